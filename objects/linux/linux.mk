@@ -88,7 +88,14 @@ $(build)/tests/linux-alone/%: tests/linux/alone/%.c
 test-linux-programs: $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
 	@BUILD=$(abspath $(build)) tests/linux/run
 
-# Public tests, too, which take half an hour (tests/linux/calls).
-test-linux: test-linux-programs
+# Others' tests, too: of Linux's calls (tests/linux/calls) and of programs (tests/linux/suites).
+# CALLS= or SUITES= names some, and then the rest is left out.
+.PHONY: test-linux-calls test-linux-suites
+test-linux: $(or $(strip $(if $(CALLS),test-linux-calls) $(if $(SUITES),test-linux-suites)),test-linux-programs test-linux-calls test-linux-suites)
+
+test-linux-calls: $(linux_image) $(world_run)
 	@third-party/setup.sh packages-calls
 	@BUILD=$(abspath $(build)) tests/linux/calls $(CALLS)
+
+test-linux-suites: $(linux_image) $(world_run)
+	@set -f; BUILD=$(abspath $(build)) tests/linux/suites/run $(SUITES)

@@ -1,0 +1,53 @@
+"""Tests that only Debian's source packages have. They are kept beside the systems, for all clones.
+
+apt runs with a configuration of its own: this machine's lists of packages are not touched."""
+
+import fcntl
+import glob
+import os
+import re
+import subprocess
+import tarfile
+import tempfile
+
+import debian_system
+
+
+def version_in(system, package):
+    with tarfile.open(system) as tar:
+        status = tar.extractfile("./var/lib/dpkg/status").read().decode()
+    return re.search(rf"^Package: {re.escape(package)}\n(?:.+\n)*?Version: (.+)", status, re.M)[1]
+
+
+def fetch(wanted, folder):
+    """Unpack it there, with Debian's patches; where it stands."""
+    os.makedirs(os.path.join(folder, "lists", "partial"))
+    with open(os.path.join(folder, "sources.list"), "w") as file:
+        file.writelines(f"deb-src{entry[len('deb'):]}\n" for entry in debian_system.sources())
+    apt = ["apt-get", "-o", f"Dir::Etc::sourcelist={folder}/sources.list",
+           "-o", "Dir::Etc::sourceparts=/nonexistent", "-o", f"Dir::State::lists={folder}/lists",
+           "-o", f"Dir::Cache={folder}", "-o", "APT::Sandbox::User=root"]
+    for command in ["update"], ["source", "--only-source", wanted]:
+        done = subprocess.run(apt + command, cwd=folder, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True)
+        if done.returncode != 0:
+            raise RuntimeError(f"could not fetch the source {wanted}. If Debian has a newer one, "
+                               f"run apt-get update and empty {debian_system.CACHE}:\n"
+                               + done.stdout[-2000:])
+    return os.path.dirname(glob.glob(os.path.join(folder, "*", "debian"))[0])
+
+
+def tar(system, package, source, *parts):
+    """The path of a tar with these parts of `source` below /source, in the version that `package`
+    has in the tar `system`."""
+    path = f"{system.removesuffix('.tar')}-{source}"
+    with open(path + ".lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not os.path.exists(path + ".tar"):
+            version = re.sub(r"\+b\d+$", "", version_in(system, package))
+            with tempfile.TemporaryDirectory() as folder, tarfile.open(path + ".new", "w") as made:
+                top = fetch(f"{source}={version}", folder)
+                for part in parts:
+                    made.add(os.path.join(top, part), arcname="source/" + part)
+            os.rename(path + ".new", path + ".tar")
+    return path + ".tar"

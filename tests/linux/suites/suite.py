@@ -1,0 +1,32 @@
+"""What a suite of others' tests has to say. Each suite_NAME.py has one class `Suite` of this kind,
+and NAME_missing beside it lists what does not pass (../missing.py)."""
+
+import collections
+
+import debian_system
+
+# `how`: "passed", "failed" or "skipped". `detail`: one line, for who reads of a failure.
+Result = collections.namedtuple("Result", "how detail", defaults=("",))
+
+
+class Base:
+    PACKAGES = ()  # of Debian, besides the essential ones
+    MEMORY_MIB = 1024  # of a world, with the system in it
+    LIMIT_S = 900  # ends a unit that hangs; a busy machine takes long
+
+    def archives(self):
+        """Paths of tars: the system, and what is put into it."""
+        return [debian_system.tar(*self.PACKAGES)]
+
+    def units(self):
+        """Names of what is run at once. Units follow each other in one world while they pass."""
+        raise NotImplementedError
+
+    def script(self, unit, tests=None):
+        """For `sh`, as root at /. If `tests` are named, the unit's others may be left out."""
+        raise NotImplementedError
+
+    def results(self, unit, output):
+        """A Result by each test's name, which has no blank, from the script's output and errors.
+        The runner adds one called `end`: that the script came to its end, with status 0."""
+        raise NotImplementedError
