@@ -62,7 +62,8 @@ const struct port_service *const port_services[] = {
 
 static bool poll_is_due(void)
 {
-    return port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due();
+    return runs_poll_is_due() || port_poll_is_due() || port_ssh_poll_is_due() ||
+           network_poll_is_due();
 }
 
 static uint64_t poll(uint64_t now_ns)

@@ -18,6 +18,14 @@ class LinuxWorld(world.World):
         client.read_to_end()
         client.close()
 
+    def renew(self, code=os.path.join(world.BUILD, "tests", "linux_moved.elf")):
+        """Give it other code: if none is named the same, with each function elsewhere."""
+        self.command(f"code {code}")
+        client = self.connect(first=b"renew\n")
+        answer = client.read_to_end()
+        client.close()
+        assert answer == b"p 1\nx 0\n", answer
+
     def start(self, command):
         """A client whose connection is the program's input and output."""
         return self.connect(first=f"run {command}\n".encode())

@@ -7,11 +7,12 @@ class Run:
     """`input`: what is given when the program wants some; None: nothing, and it waits."""
 
     def __init__(self, world, *arguments, environment=(), size=None, folder=None, stays=False,
-                 input=b""):
+                 input=b"", more=()):
         wish = [f"a{argument}" for argument in arguments] + [f"e{text}" for text in environment]
         wish += [f"t{size}"] if size else []
         wish += [f"d{folder}"] if folder else []
         wish += ["k"] if stays else []
+        wish += more
         data = b"".join(os.fsencode(text) + b"\0" for text in wish)
         self.client = world.connect(first=b"program %d\n" % len(data) + data)
         self.input, self.ends_input = input, input is not None

@@ -90,6 +90,9 @@ static char *write_wish(const struct run *run, size_t *bytes)
     if (program->folder != NULL) {
         fprintf(texts, "d%s%c", program->folder, 0);
     }
+    if (program->logs_in) { /* an older world does not know it, and runs the words */
+        fprintf(texts, "l%c", 0);
+    }
     if (program->stays) {
         fprintf(texts, "k%c", 0);
     }
@@ -348,7 +351,8 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
     const struct shell_program program = {.cluster = cluster,
                                           .what = "shell",
                                           .words = given ? arguments->rest : usual,
-                                          .count = given ? arguments->rest_count : 2};
+                                          .count = given ? arguments->rest_count : 2,
+                                          .logs_in = !given};
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         (void)outcome_fail(
             OUTCOME_FAILED,

@@ -15,7 +15,8 @@ struct shell_program {
     const char *folder; /* where it begins, in the world; NULL: at home */
     char **words;       /* the program and its arguments */
     int count;
-    bool stays; /* it goes on when this command is gone */
+    bool logs_in; /* root's login shell runs in place of the words */
+    bool stays;   /* it goes on when this command is gone */
 };
 
 /* Run it to its end. Returns its exit status, 128 and the number of the signal that ended it, or

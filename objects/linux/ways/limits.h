@@ -21,6 +21,12 @@
 #define WAY_GREETING_MS 10000u /* for which one may stay that has said nothing yet */
 #define WAY_ARCHIVE_PIECE_BYTES 16384u /* of an archive, handed on at once */
 
+/* Users and their keys are read in one step, in which nothing else runs: 2,500 keys of RSA. */
+#define WAY_TEXT_FILE_BYTES_MAX (2u << 20)
+#define WAY_USER_LINE_BYTES_MAX 4096u /* of /etc/passwd and /etc/group: a group of 400 members */
+#define WAY_USER_NAME_BYTES_MAX SSH_LOGIN_BYTES_MAX /* useradd allows 32 */
+#define WAY_USER_PATH_BYTES_MAX 255u                /* of a home, and of a shell */
+
 static_assert(WAY_INPUT_BYTES <= 65536, "an empty pipe takes it whole");
 
 #endif

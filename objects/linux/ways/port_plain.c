@@ -20,16 +20,16 @@ static struct run *run_of(struct connection *connection)
     return ((struct request *)connection_state(connection))->run;
 }
 
-static bool output(struct connection *connection, bool errors, const char *text, size_t bytes)
+static size_t output(void *connection, bool errors, const char *text, size_t bytes)
 {
     (void)errors;
     if (!connection_write_whole(connection, text, bytes))
-        return false;
+        return 0;
     connection_send(connection);
-    return true;
+    return bytes;
 }
 
-static bool ended(struct connection *connection, int status)
+static bool ended(void *connection, int status)
 {
     (void)status;
     ((struct request *)connection_state(connection))->run = NULL;
@@ -38,7 +38,7 @@ static bool ended(struct connection *connection, int status)
 }
 
 /* What came stays with the connection until the program wants it. */
-static void ask(struct connection *connection, size_t bytes_max)
+static void ask(void *connection, size_t bytes_max)
 {
     char input[WAY_PIECE_BYTES];
     size_t bytes, taken = 0;
@@ -54,7 +54,8 @@ static void ask(struct connection *connection, size_t bytes_max)
 }
 
 KEPT(029)
-const struct run_way run_way_plain = {.merged = true, .output = output, .ended = ended, .ask = ask};
+static const struct run_way run_way_plain = {
+    .merged = true, .output = output, .ended = ended, .ask = ask};
 
 /* --- The first line --------------------------------------------------------------------------- */
 
@@ -95,7 +96,7 @@ static void begin(struct connection *connection, struct words words)
     char *wish = malloc((size_t)(words.end - words.at) * 3 + 2);
     if (wish != NULL) {
         size_t bytes = write_wish(words.at, words.end, wish);
-        request->run = run_begin(connection, true, wish, bytes);
+        request->run = run_begin(&run_way_plain, connection, wish, bytes);
     }
     if (request->run == NULL)
         connection_refuse(connection, "too many programs run at once, or there is no memory");

@@ -59,19 +59,19 @@ static bool say_number(struct connection *connection, char kind, unsigned number
     return true;
 }
 
-static bool output(struct connection *connection, bool errors, const char *text, size_t bytes)
+static size_t output(void *connection, bool errors, const char *text, size_t bytes)
 {
-    return say_frame(connection, errors ? 'e' : 'o', text, bytes);
+    return say_frame(connection, errors ? 'e' : 'o', text, bytes) ? bytes : 0;
 }
 
-static void ask(struct connection *connection, size_t bytes_max)
+static void ask(void *connection, size_t bytes_max)
 {
     struct request *request = connection_state(connection);
     if (!request->asked && request->input_bytes == 0)
         request->asked = say_number(connection, 'i', (unsigned)bytes_max);
 }
 
-static bool ended(struct connection *connection, int status)
+static bool ended(void *connection, int status)
 {
     unsigned signal = (unsigned)status & 127;
     if (!say_number(connection, signal != 0 ? 'k' : 'x',
@@ -83,7 +83,7 @@ static bool ended(struct connection *connection, int status)
 }
 
 KEPT(027)
-const struct run_way run_way_framed = {.output = output, .ended = ended, .ask = ask};
+static const struct run_way run_way_framed = {.output = output, .ended = ended, .ask = ask};
 
 static void say(struct connection *connection, const char *sentence)
 {
@@ -104,7 +104,7 @@ static void take_wish(struct connection *connection, struct request *request)
     request->wish = NULL;
     connection_expect(connection, 0);
     connection_keep(connection, true);
-    request->run = run_begin(connection, false, wish, request->wish_bytes);
+    request->run = run_begin(&run_way_framed, connection, wish, request->wish_bytes);
     if (request->run == NULL)
         connection_refuse(connection, "too many programs run at once, or there is no memory");
 }

@@ -16,8 +16,9 @@
 enum { HANG_UP = 1, CONTINUE = 18, EXITED = 8 /* bits, of a status */ };
 
 struct run {
-    struct connection *connection; /* NULL: it has gone */
-    char *wish;                    /* until it has begun */
+    const struct run_way *way;
+    void *client; /* NULL: it has gone */
+    char *wish;   /* until it has begun */
     size_t wish_bytes;
     struct thread *thread;     /* that begins it */
     struct terminal *terminal; /* NULL: it has none */
@@ -27,21 +28,16 @@ struct run {
     int signal;           /* came before it began; 0: none */
     int status;           /* as wait4 tells it, when it is over */
     bool used;
-    bool plain; /* which way the client is told */
     bool stays; /* without its client, too */
     bool over;  /* the client is to hear the status, when it has all output */
     uint64_t reserved[4];
 };
 
 static struct run runs[WAY_RUNS_MAX];
-static unsigned runs_used; /* how many */
+static unsigned runs_used; /* no run stands behind so many */
+static bool runs_are_due;
 
 #define RUNS_END (runs + WAY_RUNS_MAX)
-
-static const struct run_way *way_of(const struct run *run)
-{
-    return run->plain ? &run_way_plain : &run_way_framed;
-}
 
 /* --- Ends ------------------------------------------------------------------------------------- */
 
@@ -64,7 +60,8 @@ static void forget(struct run *run)
         terminal_leave(run->terminal);
     free(run->wish);
     *run = (struct run){.used = false};
-    runs_used--;
+    while (runs_used > 0 && !runs[runs_used - 1].used)
+        runs_used--;
 }
 
 /* The process may go on without a client: then nobody waits for its end any more. */
@@ -93,7 +90,7 @@ static bool open_files(struct run *run)
         run->files[0] = terminal_file(run->terminal);
         return run->files[0] != NULL;
     }
-    for (unsigned i = 0; i < (way_of(run)->merged ? 2 : 3); i++) {
+    for (unsigned i = 0; i < (run->way->merged ? 2 : 3); i++) {
         struct file *ends[2];
         if (!pipe_files(ends))
             return false;
@@ -108,7 +105,7 @@ static void fail(struct run *run, const char *reason, int status)
     if (run->terminal != NULL)
         (void)pipe_put(terminal_screen(run->terminal), reason, strlen(reason));
     else
-        (void)pipe_put(pipe_of(run->ends[way_of(run)->merged ? 1 : 2]), reason, strlen(reason));
+        (void)pipe_put(pipe_of(run->ends[run->way->merged ? 1 : 2]), reason, strlen(reason));
     run->over = true;
     run->status = status << EXITED;
 }
@@ -120,7 +117,7 @@ static void run_thread(void *argument)
     char reason[400];
     int status;
     run->thread = NULL;
-    if (run->connection == NULL && !run->stays) {
+    if (run->client == NULL && !run->stays) {
         forget(run);
         return;
     }
@@ -142,7 +139,7 @@ static void run_thread(void *argument)
 
 GATE(160, run_thread);
 
-struct run *run_begin(struct connection *connection, bool plain, char *wish, size_t bytes)
+struct run *run_begin(const struct run_way *way, void *client, char *wish, size_t bytes)
 {
     struct run *run = runs;
     while (run < RUNS_END && run->used)
@@ -151,14 +148,26 @@ struct run *run_begin(struct connection *connection, bool plain, char *wish, siz
         free(wish);
         return NULL;
     }
-    *run = (struct run){
-        .used = true, .connection = connection, .plain = plain, .wish = wish, .wish_bytes = bytes};
-    runs_used++;
+    *run =
+        (struct run){.used = true, .way = way, .client = client, .wish = wish, .wish_bytes = bytes};
+    if (run >= runs + runs_used)
+        runs_used = (unsigned)(run - runs) + 1;
+    runs_are_due = true;
     run->stays = wish_has(wish, bytes, 'k');
     if (open_files(run))
         return run;
     forget(run);
     return NULL;
+}
+
+struct terminal *run_terminal(const struct run *run)
+{
+    return run->terminal;
+}
+
+int run_process(const struct run *run)
+{
+    return run->process;
 }
 
 /* --- From the client -------------------------------------------------------------------------- */
@@ -209,14 +218,14 @@ void run_resize(struct run *run, unsigned columns, unsigned rows)
 
 void run_leave(struct run *run)
 {
-    run->connection = NULL;
+    run->client = NULL;
     if (run->thread != NULL)
         return; /* that looks */
     if (run->stays && (run->process != 0 || run->wish != NULL)) {
         run_end_input(run);
         return;
     }
-    if (run->terminal == NULL) {
+    if (run->terminal != NULL || !run->way->as_sshd) {
         run_signal(run, HANG_UP);
         run_signal(run, CONTINUE);
     }
@@ -232,19 +241,22 @@ static bool hand_on(struct run *run, struct pipe *pipe, bool errors)
     char piece[WAY_PIECE_BYTES];
     int64_t bytes;
     while ((bytes = pipe_peek(pipe, piece, sizeof piece)) > 0) {
-        if (run->connection != NULL &&
-            !way_of(run)->output(run->connection, errors, piece, (size_t)bytes))
+        size_t taken = run->client == NULL
+                           ? (size_t)bytes
+                           : run->way->output(run->client, errors, piece, (size_t)bytes);
+        if (taken > 0)
+            (void)pipe_take(pipe, piece, taken);
+        if (taken < (size_t)bytes)
             return false;
-        (void)pipe_take(pipe, piece, (size_t)bytes);
     }
-    return true;
+    return bytes == 0 || run->terminal != NULL || !run->way->as_sshd;
 }
 
 static void ask_for_input(struct run *run)
 {
     if (run->terminal != NULL ? terminal_room(run->terminal) >= WAY_INPUT_BYTES
                               : run->ends[0] != NULL && pipe_is_wanted(pipe_of(run->ends[0])))
-        way_of(run)->ask(run->connection, WAY_INPUT_BYTES);
+        run->way->ask(run->client, WAY_INPUT_BYTES);
 }
 
 static void bring_on(struct run *run)
@@ -258,16 +270,18 @@ static void bring_on(struct run *run)
     bool all = run->terminal != NULL ? hand_on(run, terminal_screen(run->terminal), false) : true;
     for (unsigned i = 1; i < 3; i++)
         all = (run->ends[i] == NULL || hand_on(run, pipe_of(run->ends[i]), i == 2)) && all;
-    if (!run->over && run->connection != NULL)
+    bool is_through = run->over && all;
+    if (!is_through && run->client != NULL && (!run->over || run->way->as_sshd))
         ask_for_input(run);
-    else if (run->over && all &&
-             (run->connection == NULL || way_of(run)->ended(run->connection, run->status)))
+    else if (is_through && (run->client == NULL || run->way->ended(run->client, run->status)))
         forget(run);
 }
 
 void runs_poll(void)
 {
-    for (struct run *run = runs; runs_used > 0 && run < RUNS_END; run++) {
+    if (runs_are_due)
+        runs_are_due = false;
+    for (struct run *run = runs; run < runs + runs_used; run++) {
         if (!run->used || run->thread != NULL)
             continue;
         if (run->wish != NULL) /* no thread: many begin at once, and each is quick */
@@ -275,4 +289,14 @@ void runs_poll(void)
         else
             bring_on(run);
     }
+}
+
+void runs_note_due(void)
+{
+    runs_are_due = true;
+}
+
+bool runs_poll_is_due(void)
+{
+    return runs_are_due;
 }

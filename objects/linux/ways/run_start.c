@@ -11,19 +11,25 @@
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/ways/limits.h"
+#include "objects/linux/ways/users.h"
 #include "objects/session/words.h"
 
 enum { NOT_RUN = 126, NOT_FOUND = 127 }; /* exit statuses of shells */
 
 /* What each program has, unless its client says otherwise. */
 #define USUAL_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-static const char *const usual[] = {USUAL_PATH, "HOME=/root", "USER=root", "LOGNAME=root",
-                                    "LANG=C.UTF-8"};
+static const char *const usual[] = {USUAL_PATH, "LANG=C.UTF-8"};
 enum { USUAL = sizeof usual / sizeof usual[0] };
+/* What it has by its user and its terminal. */
+enum { OWN_HOME, OWN_USER, OWN_LOGNAME, OWN_SHELL, OWN_TERMINAL, OWN };
+enum { SHELL_ARGUMENTS = 3, TERMINAL_GROUP = 5 /* tty */ };
 
 struct wish {
     const char **arguments, **environment; /* each with NULL at its end, in one piece of memory */
+    const char *program;                   /* NULL: none is named */
     const char *folder;
+    struct user user;
+    char own[OWN][WAY_USER_PATH_BYTES_MAX + 16], shell_name[WAY_USER_PATH_BYTES_MAX + 1];
 };
 
 /* The next text of a wish, from `at` on; NULL: there is none, or it has no end. */
@@ -64,17 +70,52 @@ static void set(const char **environment, unsigned *count, const char *text)
     *count += i == *count;
 }
 
-/* False: there is no memory, or it is too much. */
-static bool read_wish(const char *text, const char *end, struct wish *wish)
+static void set_own(struct wish *wish, unsigned *count, unsigned which, const char *name,
+                    const char *value)
 {
+    (void)snprintf(wish->own[which], sizeof wish->own[which], "%.32s=%s", name, value);
+    set(wish->environment, count, wish->own[which]);
+}
+
+static void set_user(struct wish *wish, unsigned *count)
+{
+    set_own(wish, count, OWN_HOME, "HOME", wish->user.home);
+    set_own(wish, count, OWN_USER, "USER", wish->user.name);
+    set_own(wish, count, OWN_LOGNAME, "LOGNAME", wish->user.name);
+    set_own(wish, count, OWN_SHELL, "SHELL", wish->user.shell);
+}
+
+/* A login shell knows that it is one by the dash before its name. `command` NULL: it is. */
+static void take_shell(struct wish *wish, const char *command)
+{
+    const char *name = strrchr(wish->user.shell, '/');
+    (void)snprintf(wish->shell_name, sizeof wish->shell_name, "%s%.254s",
+                   command == NULL ? "-" : "", name == NULL ? wish->user.shell : name + 1);
+    wish->program = wish->user.shell;
+    wish->arguments[0] = wish->shell_name;
+    wish->arguments[1] = command == NULL ? NULL : "-c";
+    wish->arguments[2] = command;
+    wish->arguments[SHELL_ARGUMENTS] = NULL;
+}
+
+/* `wish` has its user. False: there is no memory, or it is too much. */
+static bool read_wish(const char *text, const char *end, const struct node *terminal,
+                      struct wish *wish)
+{
+    char path[32];
+    const char *shell = NULL;
     unsigned words = 0, arguments = 0, variables = 0;
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1)
         words++;
     const char **memory =
-        words > WAY_WORDS_MAX ? NULL : calloc(2 * (size_t)words + USUAL + 2, sizeof *memory);
-    *wish = (struct wish){memory, memory + words + 1, NULL};
+        words > WAY_WORDS_MAX
+            ? NULL
+            : calloc(2 * (size_t)words + SHELL_ARGUMENTS + USUAL + OWN + 2, sizeof *memory);
     if (memory == NULL)
         return false;
+    wish->arguments = memory;
+    wish->environment = memory + words + SHELL_ARGUMENTS + 1;
+    set_user(wish, &variables);
     for (unsigned i = 0; i < USUAL; i++)
         set(wish->environment, &variables, usual[i]);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1) {
@@ -84,7 +125,14 @@ static bool read_wish(const char *text, const char *end, struct wish *wish)
             set(wish->environment, &variables, at + 1);
         else if (*at == 'd')
             wish->folder = at + 1;
+        else if (*at == 'l' || *at == 'c')
+            shell = at;
+        else if (*at == 'n' && terminal != NULL && node_path(terminal, path, sizeof path) > 0)
+            set_own(wish, &variables, OWN_TERMINAL, at + 1, path);
     }
+    wish->program = wish->arguments[0];
+    if (shell != NULL)
+        take_shell(wish, *shell == 'c' ? shell + 1 : NULL);
     return true;
 }
 
@@ -97,7 +145,7 @@ static struct node *find(struct node *from, const char *path)
 /* As a shell looks for it. False: there is none. */
 static bool find_on_path(struct node *from, const struct wish *wish, char path[PATH_BYTES_MAX])
 {
-    const char *name = wish->arguments[0], *folders = "";
+    const char *name = wish->program, *folders = "";
     if (strchr(name, '/') != NULL) {
         (void)snprintf(path, PATH_BYTES_MAX, "%s", name);
         return find(from, path) != NULL;
@@ -132,6 +180,8 @@ static const char *sentence_of(int64_t error)
         return "the world's memory is full";
     case -E2BIG:
         return "its arguments are too long";
+    case -ESRCH:
+        return "this world's system has no such user";
     case -EAGAIN:
         return "there are too many processes";
     default:
@@ -157,8 +207,10 @@ static int64_t load(struct process *process, const struct wish *wish, int *statu
 {
     char path[PATH_BYTES_MAX];
     struct registers begins;
-    struct node *folder = find(tree_root(), wish->folder == NULL ? "/root" : wish->folder);
-    if (folder != NULL && S_ISDIR(folder->mode))
+    struct node *folder = find(tree_root(), wish->folder == NULL ? wish->user.home : wish->folder);
+    user_become(&wish->user, &process->identity);
+    if (folder != NULL && S_ISDIR(folder->mode) &&
+        identity_may(&process->identity, folder, TO_EXECUTE) == 0)
         process_set_folder(process, folder);
     else if (wish->folder != NULL)
         return -ENOTDIR;
@@ -173,12 +225,20 @@ static int64_t load(struct process *process, const struct wish *wish, int *statu
 struct process *run_start(const char *text, size_t bytes, struct file *const files[3], char *reason,
                           size_t reason_bytes, int *status)
 {
-    struct wish wish;
-    bool is_read = read_wish(text, text + bytes, &wish);
-    struct process *process = is_read && wish.arguments[0] != NULL ? process_new(NULL, NULL) : NULL;
-    int64_t error = !is_read ? -E2BIG : process == NULL ? -EAGAIN : 0;
-    const char *name = is_read && wish.arguments[0] != NULL ? wish.arguments[0] : "the program";
+    struct wish wish = {.program = NULL};
+    const char *user = find_text(text, bytes, 'u');
+    unsigned columns, rows;
+    struct node *terminal = wish_terminal(text, bytes, &columns, &rows) ? files[0]->node : NULL;
+    bool is_known = user_find(user == NULL ? "root" : user + 1, &wish.user);
+    bool is_read = is_known && read_wish(text, text + bytes, terminal, &wish);
+    struct process *process = wish.program != NULL ? process_new(NULL, NULL) : NULL;
+    int64_t error = !is_known ? -ESRCH : !is_read ? -E2BIG : process == NULL ? -EAGAIN : 0;
+    const char *name = wish.program != NULL ? wish.program : "the program";
     *status = NOT_RUN;
+    if (terminal != NULL && is_known) {
+        terminal->user = wish.user.id;
+        terminal->group = TERMINAL_GROUP;
+    }
     if (process != NULL) {
         process->watched = true;
         error = give_files(process, files) ? load(process, &wish, status) : -ENOMEM;
