@@ -9,8 +9,9 @@ PROGRAMS = os.path.join(world.BUILD, "tests", "linux")
 
 
 class LinuxWorld(world.World):
-    def __init__(self, files, ports=(), memory_mib=512, keys=None):
-        super().__init__(ports=ports, memory_mib=memory_mib, keys=keys, image="linux.elf")
+    def __init__(self, files, ports=(), memory_mib=512, keys=None, carriers=0):
+        super().__init__(ports=ports, memory_mib=memory_mib, keys=keys, image="linux.elf",
+                         carriers=carriers)
         if files is None:  # it has no system yet
             return
         client = self.connect(first=b"tar\n" + archive(files))
