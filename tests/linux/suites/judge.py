@@ -48,6 +48,7 @@ class Judge:
         self.name, self.suite, self.folder = name, suite, folder
         self.missing = Missing(os.path.join(HERE, name + "_missing"))
         self.archives = suite.archives()
+        self.linux = OnLinux(self.archives)
         self.idle = queue.SimpleQueue()  # worlds in which nothing has failed
         self.telling = threading.Lock()
         os.makedirs(folder, exist_ok=True)
@@ -78,7 +79,7 @@ class Judge:
         begun = time.monotonic()
         counts, complaints = verdicts(
             unit, self.in_world(unit),
-            lambda tests: self.results(OnLinux(self.archives), "linux", unit, tests), self.missing)
+            lambda tests: self.results(self.linux, "linux", unit, tests), self.missing)
         with self.telling:
             print(f"{self.name} {unit}: {tell(counts)}  {time.monotonic() - begun:.0f} s",
                   *complaints, sep="\n    ", flush=True)
@@ -91,6 +92,7 @@ class Judge:
             return sum(pool.map(self.run_unit, units), collections.Counter())
         finally:
             pool.shutdown(cancel_futures=True)
+            self.linux.close()
             while not self.idle.empty():
                 self.idle.get().close()
 

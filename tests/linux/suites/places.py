@@ -13,23 +13,31 @@ from way_client import Run
 
 ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root",
                "USER=root", "LOGNAME=root", "LANG=C.UTF-8")  # as programs of a world have it
+CARRIERS = 48  # of world_run: processes of a test that take turns quickly
 # What comes with a machine's installation, not with a package.
-PROLOGUE = """exec </dev/null 2>&1; cd /; hostname world
+PROLOGUE = """exec </dev/null 2>&1; cd /
 printf '127.0.0.1 localhost world\\n::1 localhost\\n' >/etc/hosts; : >/etc/resolv.conf
 """
-# In name spaces of its own. Its files are memory, as a world's are, and go with it.
+# In name spaces of its own. What it writes is memory, as in a world, and goes with it.
+# Root has no right there that reaches the whole machine: tests set the clock if they may.
 ON_LINUX = """set -e
-root=$1 script=$2; shift 2
-ip link set lo up
-mount -t tmpfs -o mode=755 none "$root"; cd "$root"
-for archive; do tar -xf "$archive" --exclude=./dev/*; done
-mkdir -p proc dev/pts dev/shm tmp; chmod 1777 dev/shm tmp
+cd "$1"; script=$2
+ip link set lo up; hostname world
+mount -t tmpfs none own; mkdir own/upper own/work own/root
+mount -t overlay -o lowerdir=system,upperdir=own/upper,workdir=own/work none own/root; cd own/root
+mount -t tmpfs none tmp; mount -t tmpfs -o mode=755 none dev
+mkdir dev/pts; mkdir -m 1777 dev/shm
 mount -t proc none proc
+for name in sys sysrq-trigger irq bus; do
+    [ ! -e proc/$name ] || mount --bind -o ro proc/$name proc/$name
+done
 mount -t devpts -o newinstance,ptmxmode=666 none dev/pts
 for name in null zero full random urandom tty; do cp -a /dev/$name dev; done
 ln -s pts/ptmx dev/ptmx; ln -s /proc/self/fd dev/fd
 ln -s fd/0 dev/stdin; ln -s fd/1 dev/stdout; ln -s fd/2 dev/stderr
-chroot . /bin/sh -c "$script" | cat
+may=+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+setfcap,+lease,+ipc_owner
+may=$may,+net_bind_service,+net_admin,+net_raw,+sys_chroot,+sys_ptrace
+setpriv --bounding-set=-all,$may --inh-caps=-all chroot . /bin/sh -c "$script" | cat
 exit ${PIPESTATUS[0]}
 """
 
@@ -53,7 +61,7 @@ class LoggedRun(Run):
 
 class InWorld:
     def __init__(self, archives, memory_mib):
-        self.world = LinuxWorld(None, memory_mib=memory_mib)
+        self.world = LinuxWorld(None, memory_mib=memory_mib, carriers=CARRIERS)
         try:
             for number, path in enumerate(archives):
                 self.bring(b"files" if number else b"system", path)
@@ -73,7 +81,7 @@ class InWorld:
         timer = threading.Timer(limit_s, lambda: (late.set(), self.world.process.kill()))
         timer.daemon = True
         timer.start()
-        program = LoggedRun(self.world, PROLOGUE + script, log)
+        program = LoggedRun(self.world, "hostname world\n" + PROLOGUE + script, log)
         program.end()
         timer.cancel()
         if late.is_set():
@@ -89,19 +97,33 @@ class InWorld:
 
 
 class OnLinux:
+    """Several may run at a time: none sees what another one writes."""
+
     def __init__(self, archives):
         self.archives = archives
+        self.folder, self.unpacking = None, threading.Lock()
+
+    def unpacked(self):
+        with self.unpacking:
+            if self.folder is None:
+                self.folder = tempfile.TemporaryDirectory(prefix="eidolon-suite.")
+                for name in "own", "system":
+                    os.mkdir(os.path.join(self.folder.name, name))
+                for archive in self.archives:
+                    subprocess.run(["tar", "-xf", archive, "--numeric-owner", "--exclude=./dev/*",
+                                    "-C", os.path.join(self.folder.name, "system")], check=True)
+        return self.folder.name
 
     def run(self, script, log, limit_s):
-        with tempfile.TemporaryDirectory() as root:
-            command = ["env", "-i", *ENVIRONMENT, "unshare", "--net", "--mount", "--ipc", "--uts",
-                       "--pid", "--kill-child", "setsid", "bash", "-c", ON_LINUX, "bash", root,
-                       PROLOGUE + script, *self.archives]
-            try:
-                status = subprocess.run(command, stdout=log, stderr=log, timeout=limit_s).returncode
-            except subprocess.TimeoutExpired:
-                return f"it did not end in {limit_s} s"
+        command = ["env", "-i", *ENVIRONMENT, "unshare", "--net", "--mount", "--ipc", "--uts",
+                   "--pid", "--kill-child", "env", "--default-signal", "setsid", "bash", "-c",
+                   ON_LINUX, "bash", self.unpacked(), PROLOGUE + script]
+        try:
+            status = subprocess.run(command, stdout=log, stderr=log, timeout=limit_s).returncode
+        except subprocess.TimeoutExpired:
+            return f"it did not end in {limit_s} s"
         return f"status {status}" if status else None
 
     def close(self):
-        pass
+        if self.folder is not None:
+            self.folder.cleanup()

@@ -7,6 +7,7 @@ import glob
 import os
 import re
 import subprocess
+import sys
 import tarfile
 import tempfile
 
@@ -19,34 +20,43 @@ def version_in(system, package):
     return re.search(rf"^Package: {re.escape(package)}\n(?:.+\n)*?Version: (.+)", status, re.M)[1]
 
 
-def fetch(wanted, folder):
-    """Unpack it there, with Debian's patches; where it stands."""
+def apt(folder, *command):
+    return subprocess.run(
+        [*command, "-o", f"Dir::Etc::sourcelist={folder}/sources.list",
+         "-o", "Dir::Etc::sourceparts=/nonexistent", "-o", f"Dir::State::lists={folder}/lists",
+         "-o", f"Dir::Cache={folder}", "-o", "APT::Sandbox::User=root"],
+        cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+def fetch(source, version, folder):
+    """Unpack it there, with Debian's patches; where it stands. If this version is not to be had,
+    another one of the release: tests that do not fit the programs then fail on Linux, too."""
     os.makedirs(os.path.join(folder, "lists", "partial"))
     with open(os.path.join(folder, "sources.list"), "w") as file:
         file.writelines(f"deb-src{entry[len('deb'):]}\n" for entry in debian_system.sources())
-    apt = ["apt-get", "-o", f"Dir::Etc::sourcelist={folder}/sources.list",
-           "-o", "Dir::Etc::sourceparts=/nonexistent", "-o", f"Dir::State::lists={folder}/lists",
-           "-o", f"Dir::Cache={folder}", "-o", "APT::Sandbox::User=root"]
-    for command in ["update"], ["source", "--only-source", wanted]:
-        done = subprocess.run(apt + command, cwd=folder, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True)
-        if done.returncode != 0:
-            raise RuntimeError(f"could not fetch the source {wanted}. If Debian has a newer one, "
-                               f"run apt-get update and empty {debian_system.CACHE}:\n"
-                               + done.stdout[-2000:])
-    return os.path.dirname(glob.glob(os.path.join(folder, "*", "debian"))[0])
+    said = apt(folder, "apt-get", "update").stdout
+    offered = re.findall(r"\| +(\S+) \|", apt(folder, "apt-cache", "madison", source).stdout)
+    for one in sorted(offered, key=lambda one: one != version):
+        done = apt(folder, "apt-get", "source", "--only-source", f"{source}={one}")
+        said = done.stdout
+        if done.returncode == 0:
+            print(f"took the source {source} {one} for programs of {version}", file=sys.stderr)
+            return os.path.dirname(glob.glob(os.path.join(folder, "*", "debian"))[0])
+    raise RuntimeError(f"could not fetch the source {source}:\n{said[-2000:]}")
 
 
-def tar(system, package, source, *parts):
+def tar(system, package, source, parts, prepare=None):
     """The path of a tar with these parts of `source` below /source, in the version that `package`
-    has in the tar `system`."""
+    has in the tar `system`. `prepare(top)` may build something there first."""
     path = f"{system.removesuffix('.tar')}-{source}"
     with open(path + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(path + ".tar"):
             version = re.sub(r"\+b\d+$", "", version_in(system, package))
             with tempfile.TemporaryDirectory() as folder, tarfile.open(path + ".new", "w") as made:
-                top = fetch(f"{source}={version}", folder)
+                top = fetch(source, version, folder)
+                if prepare:
+                    prepare(top)
                 for part in parts:
                     made.add(os.path.join(top, part), arcname="source/" + part)
             os.rename(path + ".new", path + ".tar")

@@ -3,19 +3,40 @@
 import re
 import shlex
 import tarfile
-from xml.etree import ElementTree
 
 from suite import Base, Result
 
 MODULE = re.compile(r"\./usr/lib/python3[.\d]+/test/(test_\w+)(?:\.py|/__init__\.py)")
-REPORT = "--- report ---"
-OUTCOMES = {"failure": "failed", "error": "failed", "skipped": "skipped"}
+TOLD = re.compile(r"^@@ (passed|failed|skipped) (\S+) (.*)", re.M)
+# regrtest, which says besides what became of each test, at once and in a line of its own.
+DRIVER = r'''
+from os import write
+from test.libregrtest import main
+from test.support.testresult import RegressionTestResult
+
+def tell(method, how):
+    former = getattr(RegressionTestResult, method)
+    def told(self, test, *more):
+        if method != "addSubTest" or more[-1]:
+            why = more[-1][1] if more and isinstance(more[-1], tuple) else more
+            name = getattr(test, "test_case", test).id().replace(" ", "")
+            write(1, f"\n@@ {how} {name} {ascii(why)[:200]}\n".encode())
+        former(self, test, *more)
+    setattr(RegressionTestResult, method, told)
+
+for method in "addSuccess", "addExpectedFailure":
+    tell(method, "passed")
+for method in "addError", "addFailure", "addSubTest", "addUnexpectedSuccess":
+    tell(method, "failed")
+tell("addSkip", "skipped")
+main()
+'''
 
 
 class Suite(Base):
     PACKAGES = ("libpython3.11-testsuite", "python3", "netbase", "tzdata")
     MEMORY_MIB = 2048
-    LIMIT_S = 3600
+    LIMIT_S = 7200
 
     def units(self):
         with tarfile.open(self.archives()[0]) as system:
@@ -25,33 +46,21 @@ class Suite(Base):
         # A test's last word is all that regrtest finds it by, whatever its class is called.
         names = {test.rpartition(".")[2] for test in tests or ()}
         whole = "import" in names or any("(" in test for test in tests or ())  # as setUpClass(...)
-        only = "" if whole else "".join(f" -m {shlex.quote(name)}" for name in names)
-        return (f"rm -f /tmp/report; python3 -m test -v --junit-xml /tmp/report{only} {unit}\n"
-                f"status=$?; echo '{REPORT}'; cat /tmp/report\n"
-                "[ $status = 0 -o $status = 2 -o $status = 4 ]")  # 2: tests failed, 4: none ran
+        only = "" if whole else "".join(f" -m {shlex.quote(name)}" for name in sorted(names))
+        return (f"python3 -u -c {shlex.quote(DRIVER)} -v --timeout 1800{only} {unit}\n"
+                "case $? in 0|2|4) ;; *) false;; esac")  # 2: failures; 4: no test
 
     def results(self, unit, output):
-        said, _, report = output.partition(REPORT + "\n")
-        if skipped := re.search(rf"^{unit} skipped -- (.*)", said, re.M):
-            return {"import": Result("skipped", skipped[1])}
+        """`import` stands for the module as a whole."""
         results = {}
-        report = re.sub(r"[\0-\x08\x0b-\x1f]|&#\d+;", "?", report)  # not all are allowed in XML
-        if report.startswith("<"):
-            for case in ElementTree.fromstring(report).iter("testcase"):
-                name, result = case.get("name").removeprefix(f"test.{unit}."), result_of(case)
-                name = name.replace(" ", "")
-                if name not in results or result.how == "failed":
-                    results[name] = result
-        if re.search(rf"^test {unit} crashed", said, re.M):
-            return {**results, "import": Result("failed", "it raised")}
-        if not results and "Tests result: SUCCESS" in said:  # it does not use unittest
-            return {"import": Result("passed")}
-        return {**results, "import": Result("passed")} if results else {}
-
-
-def result_of(case):
-    for part in case:
-        if part.tag in OUTCOMES:
-            lines = (part.get("message") or part.text or "").strip().splitlines()
-            return Result(OUTCOMES[part.tag], "".join(lines[:1])[:200])
-    return Result("passed")
+        for how, name, why in TOLD.findall(output):
+            name = name.removeprefix(f"test.{unit}.")
+            if name not in results or how == "failed":
+                results[name] = Result(how, why)
+        if skipped := re.search(rf"^{unit} skipped -- (.*)", output, re.M):
+            results["import"] = Result("skipped", skipped[1])
+        elif re.search(rf"^test {unit} crashed", output, re.M):
+            results["import"] = Result("failed", "it raised")
+        elif re.search(r"^Tests result: ", output, re.M):
+            results["import"] = Result("passed")
+        return results
