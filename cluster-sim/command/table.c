@@ -153,8 +153,7 @@ static enum outcome create(const struct arguments *arguments)
         outcome = fit_system(arguments, &options);
     }
     const struct create_heritage born = birth_heritage(&options);
-    /* Hosts have their processors, and other kernels their worlds: those take it when they start. */
-    if (options.system != NULL && options.hosts.count == 0 && getenv("EIDOLON_KERNEL") == NULL) {
+    if (options.system != NULL && birth_is_possible(&options)) {
         options.heritage = &born;
     }
     return outcome == OUTCOME_OK ? create_cluster(&options) : outcome;

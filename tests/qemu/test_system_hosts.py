@@ -19,10 +19,10 @@ class SystemOnHosts(test_hosts.Hosts):
     def command(self, *words, **options):
         return self.client.run(lab.EIDOLON, words[0], self.directory, *words[1:], **options)
 
-    def test_its_system_and_programs_come_in_by_one_ssh(self):
+    def test_its_system_is_on_the_first_disks_and_programs_come_in_by_one_ssh(self):
         self.wait_state("ok")
-        started = self.command("start")
-        self.assertExit(started, lab.OK, "bringing the system's files")
+        os.remove(os.path.join(self.directory, "system.tar"))
+        self.assertExit(self.command("start"), lab.OK)
         said = self.command("shell", "--", "/bin/sh", "-c", "cat; exit 3", input="by ssh\n")
         self.assertEqual((said.stdout, said.returncode), ("by ssh\n", 3), said.stderr)
         self.assertEqual(self.status()["worlds"][0]["system"], "there")

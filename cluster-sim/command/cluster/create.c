@@ -399,7 +399,7 @@ enum outcome create_cluster(const struct create_options *options)
                                                     shown);
     }
     outcome = build_folder(options, target);
-    if (outcome == OUTCOME_OK && options->hosts.count != 0 && options->heritage == NULL) {
+    if (outcome == OUTCOME_OK && options->hosts.count != 0 && (options->heritage == NULL || options->system != NULL)) {
         char shown[PATH_MAX];
         text_shell_word(shown, sizeof shown, options->directory);
         progress("each host has a bundle in %s; bring them there and install them: %s deploy %s", shown, command_name(), shown);

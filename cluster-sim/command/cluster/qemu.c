@@ -26,6 +26,12 @@ enum outcome qemu_find(const struct cluster *cluster, char path[PATH_MAX])
     return fits ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "EIDOLON_QEMU is too long a path");
 }
 
+bool qemu_is_there(void)
+{
+    const char *named = getenv("EIDOLON_QEMU");
+    return (named != NULL && named[0] != 0) || file_in_path("qemu-system-x86_64");
+}
+
 static enum outcome check_files(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];

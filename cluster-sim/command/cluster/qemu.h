@@ -19,6 +19,9 @@ MUST_CHECK enum outcome qemu_start_on_wire(const struct cluster *cluster, unsign
 /* The program to run as QEMU: a name to look for, or a path. FAILED: EIDOLON_QEMU is too long. */
 MUST_CHECK enum outcome qemu_find(const struct cluster *cluster, char path[PATH_MAX]);
 
+/* Has this machine such a program? */
+MUST_CHECK bool qemu_is_there(void);
+
 /* Is it running? `*pid` may be NULL. */
 MUST_CHECK bool qemu_running(unsigned node, pid_t *pid);
 

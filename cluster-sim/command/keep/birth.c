@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/cluster/system_file.h"
 #include "cluster-sim/command/keep/first_world.h"
@@ -43,7 +44,9 @@ static int give_birth(const struct birth *birth, const struct cluster *cluster)
     struct create_options options = *birth->options;
     options.directory = BIRTH;
     options.nodes = 1;
-    options.accel = cluster->accel; /* what was found to work here */
+    options.hosts = (struct hosts){.count = 0};
+    /* What was found to work here. That of hosts is not known, and the processor is the same. */
+    options.accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel;
     options.system = BIRTH_SYSTEM;
     options.heritage = NULL;
     int here = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -166,6 +169,11 @@ static int make_world(void *context, const struct cluster *cluster,
     unlink(BIRTH_SYSTEM);
     unlink(RENEWAL_LOG);
     return error;
+}
+
+bool birth_is_possible(const struct create_options *options)
+{
+    return getenv("EIDOLON_KERNEL") == NULL && (options->hosts.count == 0 || qemu_is_there());
 }
 
 struct create_heritage birth_heritage(const struct create_options *options)
