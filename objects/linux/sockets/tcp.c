@@ -8,7 +8,24 @@
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
 
-enum { CORK = 3, DEFER = 9, TELL_LEFT = 36 }; /* options */
+enum { CORK = 3, DEFER = 9, QUICK_ACK = 12, TELL_LEFT = 36 }; /* options */
+
+/* Those that change what a stream does. */
+static const struct {
+    int level, option;
+    enum stream_option known;
+    bool inherited; /* by what is accepted, beyond what its stream has from the listener's */
+} known[] = {{LEVEL_SOCKET, 2, STREAM_REUSE_ADDRESS, false},
+             {LEVEL_SOCKET, 9, STREAM_KEEP_ALIVE, true},
+             {LEVEL_SOCKET, 13, STREAM_RESET_AT_CLOSE, false},
+             {LEVEL_SOCKET, SHARE_PORT, STREAM_SHARE_PORT, false},
+             {TCP, 1, STREAM_NO_DELAY, true},
+             {TCP, CORK, STREAM_CORK, true},
+             {TCP, 4, STREAM_KEEP_IDLE_S, true},
+             {TCP, 5, STREAM_KEEP_INTERVAL_S, true},
+             {TCP, 6, STREAM_KEEP_COUNT, true},
+             {TCP, DEFER, STREAM_DEFER_S, false},
+             {TCP, QUICK_ACK, STREAM_QUICK_ACK, false}};
 
 static int64_t tcp_listen(struct socket *socket, int backlog)
 {
@@ -59,6 +76,13 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
     enum network_status status = stream_accept(ip_of(socket)->stream, &stream);
     if (status != NETWORK_OK)
         return error_of(status);
+    for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
+        int value = known[i].inherited ? option_value(socket, known[i].level, known[i].option) : 0;
+        if (value != 0)
+            (void)stream_set_option(stream, known[i].known, (unsigned)value);
+    }
+    (void)stream_set_option(stream, STREAM_RESET_AT_CLOSE,
+                            socket->linger[0] != 0 && socket->linger[1] == 0);
     *accepted = ip_socket_of_stream(stream, socket->family);
     return *accepted == NULL ? -ENOMEM : 0;
 }
@@ -162,14 +186,6 @@ static size_t tcp_unread(const struct socket *socket)
 
 static int64_t tcp_set(struct socket *socket, int level, int option, int value)
 {
-    static const struct {
-        int level, option;
-        enum stream_option known;
-    } known[] = {{1, 2, STREAM_REUSE_ADDRESS},     {1, 9, STREAM_KEEP_ALIVE},
-                 {TCP, 1, STREAM_NO_DELAY},        {TCP, 4, STREAM_KEEP_IDLE_S},
-                 {TCP, 5, STREAM_KEEP_INTERVAL_S}, {TCP, 6, STREAM_KEEP_COUNT},
-                 {1, 13, STREAM_RESET_AT_CLOSE},   {1, SHARE_PORT, STREAM_SHARE_PORT},
-                 {TCP, DEFER, STREAM_DEFER_S},     {TCP, CORK, STREAM_CORK}};
     for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
         if (known[i].level == level && known[i].option == option)
             (void)stream_set_option(ip_of(socket)->stream, known[i].known, (unsigned)value);
