@@ -231,6 +231,21 @@ static void try_cork(void)
     close(ends[1]);
 }
 
+/* Who sends on and on to one that has closed is told so, though it has not read the answer. */
+static void try_sending_to_closed(void)
+{
+    static char piece[4096];
+    int ends[2], sent = 0;
+    join(ends);
+    while (send(ends[1], piece, sizeof piece, MSG_DONTWAIT) > 0)
+        ;
+    close(ends[1]);
+    while (sent < 10000 && send(ends[0], piece, sizeof piece, 0) > 0)
+        sent++;
+    printf("refused: %d\n", sent < 10000);
+    close(ends[0]);
+}
+
 int main(void)
 {
     signal(SIGPIPE, SIG_IGN);
@@ -242,5 +257,6 @@ int main(void)
     try_without_waiting();
     try_without_room();
     try_cork();
+    try_sending_to_closed();
     return 0;
 }
