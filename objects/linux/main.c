@@ -25,7 +25,6 @@
 #define OWN_HEAP_BYTES (256ull << 20) /* of the personality: what is not used costs nothing */
 #define OTHER_BYTES_MIN (48ull << 20) /* beside the threads' stacks */
 #define SSH_BYTES (2u << 20)          /* for its clients: some thirty connections of one ssh */
-#define TURN_NS 10000000ull           /* for which a task computes while others want to */
 #define XSAVE_BYTES_MAX 2784          /* entry.S has room for so much */
 
 _Noreturn void world_main(void);
@@ -63,7 +62,7 @@ const struct port_service *const port_services[] = {
 static bool poll_is_due(void)
 {
     return runs_poll_is_due() || port_poll_is_due() || port_ssh_poll_is_due() ||
-           network_poll_is_due();
+           network_poll_is_due() || dues_poll_is_due();
 }
 
 static uint64_t poll(uint64_t now_ns)

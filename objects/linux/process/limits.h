@@ -19,6 +19,7 @@
 #define SEMAPHORE_SETS_MAX 128       /* PostgreSQL takes one for 16 clients */
 #define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
 #define SEMAPHORE_OPERATIONS_MAX 500 /* in a call, likewise */
+#define TURN_NS 10000000ull          /* for which a task computes while others want to */
 
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");
 

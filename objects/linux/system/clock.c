@@ -151,6 +151,8 @@ int64_t linux_time(uint64_t told)
 /* `left` 0: the program does not want to know. */
 static int64_t sleep_until(uint64_t deadline_ns, uint64_t left)
 {
+    if (abi_clock() >= deadline_ns)
+        thread_yield(); /* the shortest sleep lets others run, and timers */
     while (abi_clock() < deadline_ns) {
         if (task_wait(task_current(), deadline_ns) == 0)
             continue;

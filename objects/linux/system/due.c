@@ -5,6 +5,7 @@
 #include "objects/core/abi_calls.h"
 
 static struct due *first;
+static bool first_is_new; /* since dues_poll told its time */
 
 void due_set(struct due *due, enum due_kind kind, uint64_t at_ns)
 {
@@ -23,6 +24,12 @@ void due_set(struct due *due, enum due_kind kind, uint64_t at_ns)
     if (due->next != NULL)
         due->next->link = &due->next;
     *link = due;
+    first_is_new = first_is_new || first == due;
+}
+
+bool dues_poll_is_due(void)
+{
+    return first_is_new;
 }
 
 uint64_t dues_poll(uint64_t now_ns)
@@ -43,5 +50,7 @@ uint64_t dues_poll(uint64_t now_ns)
             break;
         }
     }
+    if (first_is_new) /* no page is written for nothing */
+        first_is_new = false;
     return first == NULL ? ABI_NEVER : first->at_ns;
 }

@@ -4,6 +4,7 @@
 #ifndef OBJECTS_LINUX_SYSTEM_DUE_H
 #define OBJECTS_LINUX_SYSTEM_DUE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum due_kind { DUE_FILE = 1, DUE_SIGNAL, DUE_ALARM };
@@ -22,6 +23,8 @@ void due_set(struct due *due, enum due_kind kind, uint64_t at_ns);
  * timer_file_is_due (files/timers.c), signal_timer_is_due and alarm_is_due (signal_timers.c).
  * Returns when the next one is due, or ABI_NEVER. */
 uint64_t dues_poll(uint64_t now_ns);
+/* One is due earlier than that said: the scheduler has to ask again. */
+bool dues_poll_is_due(void);
 
 void timer_file_is_due(struct due *due);
 void signal_timer_is_due(struct due *due, uint64_t now_ns);

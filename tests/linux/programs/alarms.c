@@ -100,6 +100,16 @@ static void test_sleep(void)
     TRY(clock_getres(CLOCK_MONOTONIC, NULL));
 }
 
+/* Sleeps that are over before they begin do not keep a timer waiting. */
+static void test_shortest_sleep(void)
+{
+    caught = 0;
+    TRY(setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_usec = 1}, NULL));
+    for (int i = 0; i < 10; i++)
+        (void)nanosleep(&(struct timespec){.tv_nsec = 100}, NULL);
+    printf("caught %d\n", (int)caught);
+}
+
 int main(void)
 {
     struct sigaction action = {.sa_sigaction = handle, .sa_flags = SA_SIGINFO};
@@ -110,5 +120,6 @@ int main(void)
     test_alarm();
     test_timers();
     test_sleep();
+    test_shortest_sleep();
     return 0;
 }
