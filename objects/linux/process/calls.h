@@ -60,16 +60,22 @@ int64_t linux_setpgid(int id, int group);
 int64_t linux_getsid(int id);
 int64_t linux_setsid(void);
 
-/* priorities.c */
-int64_t linux_setpriority(int which, int id, int nice);
+/* scheduling.c */
+int64_t linux_setpriority(int which, int id, int wanted);
 int64_t linux_getpriority(int which, int id);
-int64_t linux_ioprio_set(int which, int id, int priority);
-int64_t linux_ioprio_get(int which, int id);
 int64_t linux_sched_getscheduler(int id);
 int64_t linux_sched_setscheduler(int id, int class, uint64_t parameter);
+int64_t linux_sched_setparam(int id, uint64_t parameter);
 int64_t linux_sched_getparam(int id, uint64_t parameter);
 int64_t linux_sched_get_priority_max(int class);
 int64_t linux_sched_get_priority_min(int class);
+int64_t linux_sched_rr_get_interval(int id, uint64_t told);
+int64_t linux_sched_getattr(int id, uint64_t told, uint32_t bytes, uint32_t flags);
+int64_t linux_sched_setattr(int id, uint64_t from, uint32_t flags);
+
+/* priorities.c */
+int64_t linux_ioprio_set(int which, int id, int priority);
+int64_t linux_ioprio_get(int which, int id);
 int64_t linux_membarrier(int command, unsigned flags);
 int64_t linux_sched_getaffinity(int id, size_t bytes, uint64_t mask);
 int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask);

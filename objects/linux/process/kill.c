@@ -2,8 +2,10 @@
 #include <asm-generic/errno.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/system/proc.h"
 
 static struct signal_info from_here(int number, int code)
 {
@@ -110,7 +112,9 @@ int64_t linux_rt_tgsigqueueinfo(int group, int id, int number, uint64_t told)
 
 int64_t linux_pidfd_send_signal(int number, int signal, uint64_t told, uint32_t flags)
 {
-    int64_t id = pidfd_process(number);
+    const struct file *file = file_of(number);
+    int by_folder = file == NULL ? 0 : proc_folder_process(file->node);
+    int64_t id = by_folder != 0 ? by_folder : pidfd_process(number);
     struct signal_info info;
     if (id < 0 || flags != 0)
         return id < 0 ? id : -EINVAL;

@@ -107,6 +107,8 @@ static void set_limits(struct process *process)
     process->limits[LIMIT_TASKS][0] = process->limits[LIMIT_TASKS][1] = THREADS_PROGRAM_MAX;
     process->limits[LIMIT_FILES][0] = FILES_MAX;
     process->limits[LIMIT_FILES][1] = FILES_TOLD_MAX;
+    process->limits[LIMIT_NICE][0] = process->limits[LIMIT_NICE][1] = 0;
+    process->limits[LIMIT_PRIORITY][0] = process->limits[LIMIT_PRIORITY][1] = 0;
     process->limits[LIMIT_SIGNALS][0] = process->limits[LIMIT_SIGNALS][1] = SIGNALS_QUEUED_MAX;
     process->limits[LIMIT_LOCKED_BYTES][0] = process->limits[LIMIT_LOCKED_BYTES][1] = 8u << 20;
 }

@@ -31,6 +31,8 @@ enum {
     LIMIT_LOCKED_BYTES = 8,
     LIMIT_SPACE_BYTES = 9,
     LIMIT_SIGNALS = 11, /* that wait */
+    LIMIT_NICE = 13,    /* a task may be as little nice as 20 less this */
+    LIMIT_PRIORITY = 14,
     LIMITS = 16
 };
 
@@ -79,6 +81,15 @@ struct alternate_stack {
     uint64_t bytes;
 };
 
+/* What a task has asked for (scheduling.c). */
+struct scheduling {
+    int16_t nice;
+    uint8_t class;
+    bool resets; /* its children have no advantage of it */
+};
+
+struct scheduling scheduling_of_child(const struct scheduling *parent);
+
 /* What changes often stands at the beginning, on one page. */
 struct process {
     int id, parent, group, session; /* id 0: a free place */
@@ -108,7 +119,7 @@ struct process {
     struct interval_timer alarms[3]; /* by time, by its own computing, likewise */
     uint64_t break_first, break_end;
     uint32_t mask;
-    int nice, io_priority;
+    int io_priority;
     bool uses_barriers[2]; /* as it has said to membarrier */
     uint64_t reserved[8];
     struct identity identity;   /* of its first task */
@@ -158,6 +169,7 @@ struct task {
     uint64_t cleared_at_end; /* a word, and who waits there for it is woken; 0: none */
     struct alternate_stack alternate;
     struct identity identity;
+    struct scheduling scheduling;
     struct abi_fault fault; /* the last one that is a signal's */
     char name[16];
     uint64_t reserved[8];

@@ -42,6 +42,11 @@ const struct proc_file *proc_file_of(const struct node *node)
     return &tables[node->made >> 8][node->made & 255];
 }
 
+int proc_folder_process(const struct node *node)
+{
+    return node != NULL && proc_file_of(node) == &folders[PROC_A_PROCESS] ? node->owner : 0;
+}
+
 struct process *proc_process(const struct node *node)
 {
     return process_of(node->owner);

@@ -32,6 +32,9 @@ struct proc_file {
 /* What makes this node; all zeros for one that stands by itself. Never NULL. */
 const struct proc_file *proc_file_of(const struct node *node);
 
+/* The number of the process whose folder this is. 0: it is no such folder, or NULL. */
+int proc_folder_process(const struct node *node);
+
 /* The text behind a link. Its bytes, or a negative error number. */
 int64_t proc_read_link(const struct node *link, char *text, size_t bytes_max);
 

@@ -1,5 +1,6 @@
 /* Signals: handlers and what they find, calls that go on or not, stacks of their own, queues. */
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -295,6 +296,17 @@ static void behind_an_error(void)
     printf(" %s, came %d\n", strerror(errno), came);
 }
 
+/* A process's folder in /proc stands for it, and no other folder does. */
+static void by_folder(void)
+{
+    int own = open("/proc/self", O_DIRECTORY), other = open("/proc", O_DIRECTORY);
+    handle(SIGUSR1, note, 0);
+    came = 0;
+    printf("%ld", syscall(SYS_pidfd_send_signal, own, SIGUSR1, NULL, 0));
+    printf(" %ld", syscall(SYS_pidfd_send_signal, other, SIGUSR1, NULL, 0));
+    printf(" %s, came %d\n", strerror(errno), came);
+}
+
 int main(void)
 {
     setvbuf(stdout, NULL, _IONBF, 0);
@@ -306,6 +318,7 @@ int main(void)
     suspended();
     to_threads();
     behind_an_error();
+    by_folder();
     errors();
     return 0;
 }

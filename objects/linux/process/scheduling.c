@@ -1,0 +1,248 @@
+/* How each task wants to be scheduled: its niceness and its class. Both are kept, told and handed on
+ * to children as on Linux, and all take turns alike. Classes that would come before all others are
+ * refused, as in a container. */
+#include <asm-generic/errno.h>
+#include <string.h>
+
+#include "objects/linux/entry/calls.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/memory/space.h"
+
+enum { USUAL = 0, FIRST = 1, TURNS = 2, BATCH = 3, IDLE = 5, DEADLINE = 6 }; /* classes */
+enum { RESETS = 0x40000000 };                                                /* beside a class */
+enum { NICE_MIN = -20, NICE_MAX = 19, PRIORITY_MAX = 99 };
+
+struct scheduling scheduling_of_child(const struct scheduling *parent)
+{
+    struct scheduling child = {.nice = parent->nice, .class = parent->class};
+    if (parent->resets && child.nice < 0)
+        child.nice = 0;
+    return child;
+}
+
+static bool may_change(const struct task *task)
+{
+    const struct identity *own = identity_current();
+    return identity_can(own, CAN_NICE) || own->users[EFFECTIVE] == task->identity.users[REAL] ||
+           own->users[EFFECTIVE] == task->identity.users[EFFECTIVE];
+}
+
+static bool may_have_nice(const struct task *task, int nice)
+{
+    return identity_can(identity_current(), CAN_NICE) ||
+           (uint64_t)(NICE_MAX + 1 - nice) <= process_limit(task->process, LIMIT_NICE);
+}
+
+static int nice_of(int wanted)
+{
+    return wanted > NICE_MAX ? NICE_MAX : wanted < NICE_MIN ? NICE_MIN : wanted;
+}
+
+/* --- Niceness --------------------------------------------------------------------------------- */
+
+enum { OF_TASK, OF_GROUP, OF_USER };
+
+/* NULL: there is none any more. */
+static struct task *next_meant(struct task *task, int which, int id)
+{
+    const struct task *self = task_current();
+    const int own[] = {self->id, self->process->group, (int)self->identity.users[REAL]};
+    while ((task = tasks_next(task)) != NULL) {
+        const int its[] = {task->id, task->process->group, (int)task->identity.users[REAL]};
+        if (its[which] == (id == 0 ? own[which] : id))
+            break;
+    }
+    return task;
+}
+
+int64_t linux_setpriority(int which, int id, int wanted)
+{
+    int64_t result = -ESRCH;
+    int nice = nice_of(wanted);
+    if (which < OF_TASK || which > OF_USER)
+        return -EINVAL;
+    for (struct task *task = NULL; (task = next_meant(task, which, id)) != NULL;) {
+        if (!may_change(task)) {
+            result = -EPERM;
+        } else if (nice < task->scheduling.nice && !may_have_nice(task, nice)) {
+            result = -EACCES;
+        } else {
+            task->scheduling.nice = (int16_t)nice;
+            result = result == -ESRCH ? 0 : result;
+        }
+    }
+    return result;
+}
+
+int64_t linux_getpriority(int which, int id)
+{
+    int64_t best = -ESRCH;
+    if (which < OF_TASK || which > OF_USER)
+        return -EINVAL;
+    for (struct task *task = NULL; (task = next_meant(task, which, id)) != NULL;) {
+        int told = NICE_MAX + 1 - task->scheduling.nice;
+        best = told > best ? told : best;
+    }
+    return best;
+}
+
+/* --- Classes ---------------------------------------------------------------------------------- */
+
+static int64_t find(int id, struct task **task)
+{
+    *task = id == 0 ? task_current() : task_of(id);
+    return id < 0 ? -EINVAL : *task == NULL ? -ESRCH : 0;
+}
+
+static bool comes_first(int class)
+{
+    return class == FIRST || class == TURNS;
+}
+
+static bool takes_turns(int class)
+{
+    return class == USUAL || class == BATCH || class == IDLE;
+}
+
+static int64_t change(struct task *task, int class, int priority, int nice, bool resets)
+{
+    struct scheduling *now = &task->scheduling;
+    if (comes_first(class) || class == DEADLINE)
+        return priority < 1 || priority > PRIORITY_MAX || class == DEADLINE ? -EINVAL : -EPERM;
+    if (!takes_turns(class) || priority != 0)
+        return -EINVAL;
+    nice = class == IDLE ? now->nice : nice;
+    bool rises = nice < now->nice || (now->class == IDLE && class != IDLE);
+    if (!may_change(task) || (rises && !may_have_nice(task, nice)) ||
+        (now->resets && !resets && !identity_can(identity_current(), CAN_NICE)))
+        return -EPERM;
+    *now = (struct scheduling){.nice = (int16_t)nice, .class = (uint8_t) class, .resets = resets};
+    return 0;
+}
+
+int64_t linux_sched_getscheduler(int id)
+{
+    struct task *task;
+    int64_t error = find(id, &task);
+    return error != 0 ? error : task->scheduling.class | (task->scheduling.resets ? RESETS : 0);
+}
+
+int64_t linux_sched_setscheduler(int id, int class, uint64_t parameter)
+{
+    struct task *task;
+    int32_t priority;
+    if (id < 0 || parameter == 0 || class < 0)
+        return -EINVAL;
+    if (!program_take(&priority, parameter, sizeof priority))
+        return -EFAULT;
+    int64_t error = find(id, &task);
+    if (error != 0)
+        return error;
+    return change(task, class & ~RESETS, priority, task->scheduling.nice, (class & RESETS) != 0);
+}
+
+int64_t linux_sched_setparam(int id, uint64_t parameter)
+{
+    int64_t class = linux_sched_getscheduler(id); /* without a task any leads to the error */
+    return linux_sched_setscheduler(id, class < 0 ? USUAL : (int)class, parameter);
+}
+
+int64_t linux_sched_getparam(int id, uint64_t parameter)
+{
+    const int32_t none = 0;
+    struct task *task;
+    int64_t error = parameter == 0 ? -EINVAL : find(id, &task);
+    if (error != 0)
+        return error;
+    return program_give(parameter, &none, sizeof none) ? 0 : -EFAULT;
+}
+
+int64_t linux_sched_get_priority_max(int class)
+{
+    return comes_first(class)                        ? PRIORITY_MAX
+           : takes_turns(class) || class == DEADLINE ? 0
+                                                     : -EINVAL;
+}
+
+int64_t linux_sched_get_priority_min(int class)
+{
+    return comes_first(class) ? 1 : linux_sched_get_priority_max(class);
+}
+
+int64_t linux_sched_rr_get_interval(int id, uint64_t told)
+{
+    const struct linux_time turn = linux_time_of(TURN_NS);
+    struct task *task;
+    int64_t error = find(id, &task);
+    if (error != 0)
+        return error;
+    return program_give(told, &turn, sizeof turn) ? 0 : -EFAULT;
+}
+
+/* --- All at once ------------------------------------------------------------------------------ */
+
+/* Its first form. Later ones add what share of the processor a task asks for. */
+struct attributes {
+    uint32_t bytes, class;
+    uint64_t flags;
+    int32_t nice;
+    uint32_t priority;
+    uint64_t of_deadline[3];
+};
+
+enum { RESET = 1, KEEP_CLASS = 8, KEEP_REST = 0x10, SHARES = 0x60, FLAGS = 0x7f };
+enum { SHARES_BYTES = 8 };
+
+int64_t linux_sched_getattr(int id, uint64_t told, uint32_t bytes, uint32_t flags)
+{
+    struct task *task;
+    bool fits = told != 0 && bytes >= sizeof(struct attributes) && bytes <= PAGE_BYTES;
+    int64_t error = !fits || flags != 0 ? -EINVAL : find(id, &task);
+    if (error != 0)
+        return error;
+    const struct attributes now = {.bytes = sizeof now,
+                                   .class = task->scheduling.class,
+                                   .flags = task->scheduling.resets ? RESET : 0,
+                                   .nice = task->scheduling.nice};
+    return program_give(told, &now, sizeof now) ? 0 : -EFAULT;
+}
+
+/* A program may know more members, which are to be zeros then. Else it is told how many are known. */
+static int64_t take_attributes(struct attributes *wanted, uint64_t from)
+{
+    const uint32_t known = sizeof *wanted + SHARES_BYTES;
+    char all[PAGE_BYTES] = {0};
+    uint32_t bytes;
+    if (!program_take(&bytes, from, sizeof bytes))
+        return -EFAULT;
+    bytes = bytes == 0 ? sizeof *wanted : bytes;
+    bool fits = bytes >= sizeof *wanted && bytes <= sizeof all;
+    if (fits && !program_take(all, from, bytes))
+        return -EFAULT;
+    for (uint32_t i = known; fits && i < bytes; i++)
+        fits = all[i] == 0;
+    memcpy(wanted, all, sizeof *wanted);
+    if (!fits)
+        (void)program_give(from, &known, sizeof known);
+    return fits ? 0 : -E2BIG;
+}
+
+int64_t linux_sched_setattr(int id, uint64_t from, uint32_t flags)
+{
+    struct attributes wanted;
+    struct task *task;
+    int64_t error = from == 0 || id < 0 || flags != 0 ? -EINVAL : take_attributes(&wanted, from);
+    if (error == 0)
+        error = find(id, &task);
+    if (error != 0)
+        return error;
+    if ((wanted.flags & ~(uint64_t)FLAGS) != 0 || (wanted.flags & SHARES) != 0)
+        return (wanted.flags & ~(uint64_t)FLAGS) != 0 ? -EINVAL : -EOPNOTSUPP;
+    const struct scheduling now = task->scheduling;
+    bool keeps_rest = (wanted.flags & KEEP_REST) != 0;
+    bool keeps_class = (wanted.flags & KEEP_CLASS) != 0;
+    return change(task, keeps_class || keeps_rest ? now.class : (int)wanted.class,
+                  keeps_rest ? 0 : (int)wanted.priority,
+                  keeps_rest ? now.nice : nice_of(wanted.nice),
+                  keeps_class ? now.resets : (wanted.flags & RESET) != 0);
+}
