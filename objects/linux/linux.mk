@@ -60,7 +60,8 @@ $(eval $(call linux_rule,$(linux_moved),$(build)/linux/tests/linux/padding.S.o))
 
 # --- Tests of parts: the file tree without a world -------------------------------------------------
 
-tree_sources := $(addprefix objects/linux/files/,attributes.c folder.c node.c pages.c tar_format.c tar_members.c tar_reader.c tree.c)
+tree_sources := $(addprefix objects/linux/files/,acl.c attributes.c folder.c node.c pages.c tar_format.c tar_members.c tar_reader.c tree.c) \
+	objects/linux/mounts/mount.c objects/linux/mounts/volume.c
 # The host's C library has the modes of files in a header of its own.
 $(foreach kind,asan fuzz,$(call objects_of,$(kind),$(tree_sources) tests/unit/support/small_tree.c)): \
 	private own_flags += -include sys/stat.h -Iobjects/linux/bounds

@@ -9,6 +9,7 @@ from linux_world import PROGRAMS, LinuxWorld
 
 # They need more than a machine and a moment: test_connections.py runs them.
 ELSEWHERE = ("echo_server", "ipv6")
+SKIPPED = 77  # programs/apart.h
 
 
 class Calls(unittest.TestCase):
@@ -18,9 +19,12 @@ class Calls(unittest.TestCase):
 def test_of(name):
     def test(self):
         path = os.path.join(PROGRAMS, name)
-        expected = subprocess.run([path], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, text=True, check=True,
-                                  timeout=100).stdout
+        here = subprocess.run([path], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=100)
+        if here.returncode == SKIPPED:
+            self.skipTest("it needs name spaces of its own on this machine")
+        here.check_returncode()
+        expected = here.stdout
         self.assertNotEqual(expected, "")
         world = LinuxWorld({"/tests/" + name: path})
         self.addCleanup(world.stop)

@@ -128,7 +128,7 @@ static void test_folder_that_is_open_knows_where_it_was(void **state)
     struct place place;
     assert_int_equal(tree_find(inner, "../../..", true, &place), 0);
     assert_ptr_equal(place.node, tree_root());
-    assert_int_equal(node_path(inner, path, sizeof path), 0);
+    assert_int_equal(node_path(inner, path, sizeof path), strlen("/a/b/c (deleted)"));
     inner->opened--;
     node_release(inner);
 }

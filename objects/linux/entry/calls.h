@@ -7,6 +7,7 @@
 
 #include "objects/linux/files/calls.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/calls.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/system/calls.h"

@@ -276,6 +276,8 @@ const struct call calls[CALLS] = {
     CALL(mincore),
     CALL(setfsuid),
     CALL(setfsgid),
-    ANSWER(mount, answer_not_permitted),
-    ANSWER(chroot, answer_not_permitted),
+    CALL(mount),
+    CALL(umount2),
+    CALL(chroot),
+    CALL(openat2),
 };

@@ -6,12 +6,14 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/acl.h"
 #include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 
 static bool begins_with(const char *name, const char *word)
@@ -22,19 +24,28 @@ static bool begins_with(const char *name, const char *word)
 static int64_t check(const struct node *node, const char *name, bool writes)
 {
     const struct identity *identity = identity_current();
-    if (node->made != 0)
+    bool has_content = S_ISREG(node->mode) || S_ISDIR(node->mode);
+    if (!volume_is_for_programs(volume_of(node)))
         return -EOPNOTSUPP;
-    if (begins_with(name, XATTR_TRUSTED_PREFIX))
-        return identity_can(identity, CAN_ADMINISTER) ? 0 : writes ? -EPERM : -ENODATA;
-    if (begins_with(name, XATTR_SECURITY_PREFIX))
-        return !writes || identity_can(identity, CAN_ADMINISTER) ? 0 : -EPERM;
-    if (!begins_with(name, XATTR_USER_PREFIX))
-        return -EOPNOTSUPP;
-    if (!S_ISREG(node->mode) && !S_ISDIR(node->mode))
-        return writes ? -EPERM : -ENODATA;
-    if (writes && S_ISDIR(node->mode) && (node->mode & S_ISVTX) != 0 && !identity_owns(node))
-        return -EPERM;
-    return identity_may(identity, node, writes ? TO_WRITE : TO_READ);
+    if (acl_is_name(name))
+        return S_ISLNK(node->mode) ? -EOPNOTSUPP : writes && !identity_owns(node) ? -EPERM : 0;
+    int64_t error = 0;
+    if (begins_with(name, XATTR_TRUSTED_PREFIX)) {
+        error = identity_can(identity, CAN_ADMINISTER) ? 0 : writes ? -EPERM : -ENODATA;
+    } else if (begins_with(name, XATTR_SECURITY_PREFIX)) {
+        int needed = strcmp(name, ATTRIBUTE_CAPABILITY) == 0 ? CAN_GIVE_TO_FILES : CAN_ADMINISTER;
+        error = !writes || identity_can(identity, needed) ? 0 : -EPERM;
+    } else if (!begins_with(name, XATTR_USER_PREFIX)) {
+        error = -EOPNOTSUPP;
+    } else if (!has_content) {
+        error = writes ? -EPERM : -ENODATA;
+    } else if (writes && S_ISDIR(node->mode) && (node->mode & S_ISVTX) != 0 &&
+               !identity_owns(node)) {
+        error = -EPERM;
+    } else {
+        error = identity_may(identity, node, writes ? TO_WRITE : TO_READ);
+    }
+    return error == 0 && strchr(name, '.')[1] == 0 ? -EINVAL : error; /* the first word alone */
 }
 
 static int64_t take_name(uint64_t at, char name[NAME_BYTES_MAX + 1])
@@ -49,21 +60,33 @@ static void changed(struct node *node)
     watches_tell(node, FILE_STATE | FILE_ITSELF);
 }
 
-static int64_t set(struct node *node, const char *name, uint64_t from, size_t bytes, int flags)
+static int64_t set_list(struct node *node, const char *name, const void *value, size_t bytes)
+{
+    const struct identity *identity = identity_current();
+    int64_t error = acl_set(node, name, value, bytes);
+    if (error != 0)
+        return error;
+    if (bytes > 0 && strcmp(name, ACL_OWN) == 0 && !identity_has_group(identity, node->group) &&
+        !identity_can(identity, CAN_KEEP_SET_ID))
+        node->mode &= ~(uint32_t)S_ISGID;
+    changed(node);
+    return 0;
+}
+
+static int64_t set(struct node *node, const char *name, const void *value, size_t bytes, int flags)
 {
     int64_t error = check(node, name, true);
     if (error != 0)
         return error;
-    bool is_there = attributes_find(node->attributes, name) != NULL;
-    if (is_there ? (flags & XATTR_CREATE) != 0 : (flags & XATTR_REPLACE) != 0)
-        return is_there ? -EEXIST : -ENODATA;
-    if (attributes_bytes(node->attributes) + strlen(name) + 1 + bytes > ATTRIBUTES_BYTES_MAX)
+    const struct attribute *before = attributes_find(node->attributes, name);
+    size_t others = attributes_bytes(node->attributes) -
+                    (before == NULL ? 0 : strlen(name) + 1 + before->bytes);
+    if (others + strlen(name) + 1 + bytes > ATTRIBUTES_BYTES_MAX)
         return -ENOSPC;
-    void *value = task_scratch(bytes + 1);
-    if (value == NULL)
-        return -ENOMEM;
-    if (!program_take(value, from, bytes))
-        return -EFAULT;
+    if (acl_is_name(name))
+        return set_list(node, name, value, bytes);
+    if (before != NULL ? (flags & XATTR_CREATE) != 0 : (flags & XATTR_REPLACE) != 0)
+        return before != NULL ? -EEXIST : -ENODATA;
     if (!attributes_set(&node->attributes, name, value, bytes))
         return -ENOSPC;
     changed(node);
@@ -107,7 +130,7 @@ static int64_t drop(struct node *node, const char *name)
     int64_t error = check(node, name, true);
     if (error != 0)
         return error;
-    if (!attributes_drop(&node->attributes, name))
+    if (!attributes_drop(&node->attributes, name) && !acl_is_name(name))
         return -ENODATA;
     changed(node);
     return 0;
@@ -115,129 +138,132 @@ static int64_t drop(struct node *node, const char *name)
 
 /* --- Calls: of a path, of a link itself, of an open file ---------------------------------------- */
 
-static int64_t find_path(uint64_t path, bool follow, struct node **node)
+static int64_t find_path(uint64_t path, bool follow, struct spot *spot)
 {
     struct place place;
     int64_t error = path_find(AT_FDCWD, path, follow, &place);
-    *node = error == 0 ? place.node : NULL;
+    *spot = error == 0 ? place_spot(&place) : (struct spot){0};
     return error;
 }
 
-static int64_t find_file(int number, struct node **node)
+static int64_t find_file(int number, struct spot *spot)
 {
-    struct file *file = file_of(number);
-    *node = file == NULL ? NULL : file_node(file);
-    return file == NULL ? -EBADF : *node == NULL ? -ENOMEM : 0;
+    *spot = (struct spot){0};
+    return file_spot(file_of(number), spot);
 }
 
-/* `error`: of finding the node. */
-static int64_t set_of(int64_t error, struct node *node, uint64_t at, uint64_t value, size_t bytes,
+/* `found`: the error of finding the node. */
+static int64_t set_of(int64_t found, struct spot spot, uint64_t at, uint64_t from, size_t bytes,
                       int flags)
 {
     char name[NAME_BYTES_MAX + 1];
     if ((flags & ~(XATTR_CREATE | XATTR_REPLACE)) != 0)
         return -EINVAL;
-    int64_t wrong = take_name(at, name);
-    if (wrong == 0 && bytes > ATTRIBUTE_BYTES_MAX)
-        wrong = -E2BIG;
-    wrong = wrong == 0 ? error : wrong;
-    return wrong != 0 ? wrong : set(node, name, value, bytes, flags);
+    int64_t error = take_name(at, name);
+    if (error != 0 || bytes > ATTRIBUTE_BYTES_MAX)
+        return error != 0 ? error : -E2BIG;
+    void *value = task_scratch(bytes + 1);
+    if (value == NULL || !program_take(value, from, bytes))
+        return value == NULL ? -ENOMEM : -EFAULT;
+    error = found != 0 ? found : mount_may_write(spot.mount);
+    return error != 0 ? error : set(spot.node, name, value, bytes, flags);
 }
 
-static int64_t get_of(int64_t error, const struct node *node, uint64_t at, uint64_t to, size_t room)
+static int64_t get_of(int64_t error, struct spot spot, uint64_t at, uint64_t to, size_t room)
 {
     char name[NAME_BYTES_MAX + 1];
     error = error == 0 ? take_name(at, name) : error;
-    return error != 0 ? error : get(node, name, to, room);
+    return error != 0 ? error : get(spot.node, name, to, room);
 }
 
-static int64_t drop_of(int64_t error, struct node *node, uint64_t at)
+static int64_t drop_of(int64_t error, struct spot spot, uint64_t at)
 {
     char name[NAME_BYTES_MAX + 1];
     error = error == 0 ? take_name(at, name) : error;
-    return error != 0 ? error : drop(node, name);
+    error = error == 0 ? mount_may_write(spot.mount) : error;
+    return error != 0 ? error : drop(spot.node, name);
 }
 
 int64_t linux_setxattr(uint64_t path, uint64_t name, uint64_t value, size_t bytes, int flags)
 {
-    struct node *node;
-    int64_t error = find_path(path, true, &node);
-    return set_of(error, node, name, value, bytes, flags);
+    struct spot spot;
+    int64_t error = find_path(path, true, &spot);
+    return set_of(error, spot, name, value, bytes, flags);
 }
 
 int64_t linux_lsetxattr(uint64_t path, uint64_t name, uint64_t value, size_t bytes, int flags)
 {
-    struct node *node;
-    int64_t error = find_path(path, false, &node);
-    return set_of(error, node, name, value, bytes, flags);
+    struct spot spot;
+    int64_t error = find_path(path, false, &spot);
+    return set_of(error, spot, name, value, bytes, flags);
 }
 
 int64_t linux_fsetxattr(int number, uint64_t name, uint64_t value, size_t bytes, int flags)
 {
-    struct node *node;
-    int64_t error = find_file(number, &node);
-    return set_of(error, node, name, value, bytes, flags);
+    struct spot spot;
+    int64_t error = find_file(number, &spot);
+    return set_of(error, spot, name, value, bytes, flags);
 }
 
 int64_t linux_getxattr(uint64_t path, uint64_t name, uint64_t to, size_t bytes)
 {
-    struct node *node;
-    int64_t error = find_path(path, true, &node);
-    return get_of(error, node, name, to, bytes);
+    struct spot spot;
+    int64_t error = find_path(path, true, &spot);
+    return get_of(error, spot, name, to, bytes);
 }
 
 int64_t linux_lgetxattr(uint64_t path, uint64_t name, uint64_t to, size_t bytes)
 {
-    struct node *node;
-    int64_t error = find_path(path, false, &node);
-    return get_of(error, node, name, to, bytes);
+    struct spot spot;
+    int64_t error = find_path(path, false, &spot);
+    return get_of(error, spot, name, to, bytes);
 }
 
 int64_t linux_fgetxattr(int number, uint64_t name, uint64_t to, size_t bytes)
 {
-    struct node *node;
-    int64_t error = find_file(number, &node);
-    return get_of(error, node, name, to, bytes);
+    struct spot spot;
+    int64_t error = find_file(number, &spot);
+    return get_of(error, spot, name, to, bytes);
 }
 
 int64_t linux_listxattr(uint64_t path, uint64_t to, size_t bytes)
 {
-    struct node *node;
-    int64_t error = find_path(path, true, &node);
-    return error != 0 ? error : list(node, to, bytes);
+    struct spot spot;
+    int64_t error = find_path(path, true, &spot);
+    return error != 0 ? error : list(spot.node, to, bytes);
 }
 
 int64_t linux_llistxattr(uint64_t path, uint64_t to, size_t bytes)
 {
-    struct node *node;
-    int64_t error = find_path(path, false, &node);
-    return error != 0 ? error : list(node, to, bytes);
+    struct spot spot;
+    int64_t error = find_path(path, false, &spot);
+    return error != 0 ? error : list(spot.node, to, bytes);
 }
 
 int64_t linux_flistxattr(int number, uint64_t to, size_t bytes)
 {
-    struct node *node;
-    int64_t error = find_file(number, &node);
-    return error != 0 ? error : list(node, to, bytes);
+    struct spot spot;
+    int64_t error = find_file(number, &spot);
+    return error != 0 ? error : list(spot.node, to, bytes);
 }
 
 int64_t linux_removexattr(uint64_t path, uint64_t name)
 {
-    struct node *node;
-    int64_t error = find_path(path, true, &node);
-    return drop_of(error, node, name);
+    struct spot spot;
+    int64_t error = find_path(path, true, &spot);
+    return drop_of(error, spot, name);
 }
 
 int64_t linux_lremovexattr(uint64_t path, uint64_t name)
 {
-    struct node *node;
-    int64_t error = find_path(path, false, &node);
-    return drop_of(error, node, name);
+    struct spot spot;
+    int64_t error = find_path(path, false, &spot);
+    return drop_of(error, spot, name);
 }
 
 int64_t linux_fremovexattr(int number, uint64_t name)
 {
-    struct node *node;
-    int64_t error = find_file(number, &node);
-    return drop_of(error, node, name);
+    struct spot spot;
+    int64_t error = find_file(number, &spot);
+    return drop_of(error, spot, name);
 }

@@ -58,6 +58,7 @@ int64_t linux_copy_file_range(int from, uint64_t from_at, int to, uint64_t to_at
 /* open.c */
 int64_t linux_open(uint64_t path, uint32_t flags, uint32_t mode);
 int64_t linux_openat(int from, uint64_t path, uint32_t flags, uint32_t mode);
+int64_t linux_openat2(int from, uint64_t path, uint64_t told, size_t bytes);
 int64_t linux_creat(uint64_t path, uint32_t mode);
 int64_t linux_memfd_create(uint64_t name, unsigned flags);
 
@@ -71,8 +72,6 @@ int64_t linux_lstat(uint64_t path, uint64_t to);
 int64_t linux_fstat(int number, uint64_t to);
 int64_t linux_newfstatat(int from, uint64_t path, uint64_t to, int flags);
 int64_t linux_statx(int from, uint64_t path, int flags, unsigned mask, uint64_t to);
-int64_t linux_statfs(uint64_t path, uint64_t to);
-int64_t linux_fstatfs(int number, uint64_t to);
 int64_t linux_access(uint64_t path, int mode);
 int64_t linux_faccessat(int from, uint64_t path, int mode);
 int64_t linux_faccessat2(int from, uint64_t path, int mode, int flags);
@@ -94,6 +93,7 @@ int64_t linux_readlinkat(int from, uint64_t path, uint64_t to, int bytes);
 int64_t linux_getcwd(uint64_t to, size_t bytes);
 int64_t linux_chdir(uint64_t path);
 int64_t linux_fchdir(int number);
+int64_t linux_chroot(uint64_t path);
 int64_t linux_mkdir(uint64_t path, uint32_t mode);
 int64_t linux_mkdirat(int from, uint64_t path, uint32_t mode);
 int64_t linux_mknod(uint64_t path, uint32_t mode, uint32_t device);

@@ -11,18 +11,22 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/uses.h"
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/volume.h"
 
 #define SIGXFSZ_NUMBER 25
+#define NO_WRITING (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)
 
 /* --- As a file ---------------------------------------------------------------------------------- */
 
 static int64_t regular_read(struct file *file, void *buffer, size_t bytes)
 {
     size_t got = node_read(file->node, file->position, buffer, bytes);
-    if (got > 0 && (file->flags & O_NOATIME) == 0)
+    if (got > 0 && (file->flags & O_NOATIME) == 0 &&
+        !mount_has(file->mount, MOUNT_READ_ONLY | MOUNT_NO_ACCESS_TIMES))
         node_note_access(file->node);
     file->position += got;
     return (int64_t)got;
@@ -60,6 +64,12 @@ static int64_t regular_write(struct file *file, const void *data, size_t bytes)
     bytes = fit(file->position, bytes, false);
     if (bytes == 0)
         return -EFBIG;
+    if ((node->seals & F_SEAL_GROW) != 0 && file->position + bytes > node->bytes) {
+        uint64_t end = node->bytes & ~(PAGE_BYTES - 1); /* Linux goes page by page */
+        bytes = file->position < end ? end - file->position : 0;
+    }
+    if ((node->seals & NO_WRITING) != 0 || bytes == 0)
+        return -EPERM;
     size_t done = node_write(node, file->position, data, bytes);
     if (done == 0)
         return -ENOSPC;
@@ -256,6 +266,9 @@ int64_t file_set_bytes(struct node *node, uint64_t bytes)
 {
     if (bytes > node->bytes && fit(node->bytes, bytes - node->bytes, true) == 0)
         return -EFBIG;
+    if (bytes != node->bytes &&
+        (node->seals & (bytes > node->bytes ? F_SEAL_GROW : F_SEAL_SHRINK)) != 0)
+        return -EPERM;
     if (!node_resize(node, bytes))
         return -EFBIG;
     written(node);
@@ -272,6 +285,8 @@ int64_t linux_truncate(uint64_t path, uint64_t bytes)
     if (error == 0 && !S_ISREG(place.node->mode))
         return S_ISDIR(place.node->mode) ? -EISDIR : -EINVAL;
     if (error == 0)
+        error = mount_may_write(place.mount);
+    if (error == 0)
         error = identity_may(identity_current(), place.node, TO_WRITE);
     return error != 0 ? error : file_set_bytes(place.node, bytes);
 }
@@ -284,66 +299,111 @@ int64_t linux_ftruncate(int number, uint64_t bytes)
     return file_set_bytes(file->node, bytes);
 }
 
-/* Pages for all of it, so that writing there does not fail later; or none of those that it lacked. */
+/* Pages for all of it, so that writing there does not fail later. What is known not to fit takes
+ * none; if memory ends all the same, those behind the file's end are given back. */
 static int64_t reserve(struct node *node, uint64_t first, uint64_t end)
 {
-    uint64_t number = first / PAGE_BYTES, after = PAGE_UP(end) / PAGE_BYTES;
-    if (after - number > frames_free() + node->pages.count)
+    uint64_t number = first / PAGE_BYTES, after = PAGE_UP(end) / PAGE_BYTES, lacks = after - number;
+    for (uint64_t at = pages_next(&node->pages, number); at < after;
+         at = pages_next(&node->pages, at + 1))
+        lacks--;
+    const struct volume *volume = volume_of(node);
+    if (lacks > frames_free() ||
+        (lacks > 0 && volume->pages_max != 0 && volume->pages + lacks > volume->pages_max))
         return -ENOSPC;
+    uint64_t own = PAGE_UP(node->bytes) / PAGE_BYTES, from = number > own ? number : own;
     while (number < after && node_page(node, number, true) != 0)
         number++;
+    if (number < after && from < number)
+        node_drop_pages(node, from, number);
     return number < after ? -ENOSPC : 0;
 }
 
-/* Reads as zeros from now on, and its pages are given back. */
+/* Of the pages that are there. */
+static void zero(struct node *node, uint64_t first, uint64_t end)
+{
+    for (uint64_t at = first, next; at < end; at = next) {
+        uint64_t frame = node_page(node, at / PAGE_BYTES, false);
+        next = PAGE_UP(at + 1) < end ? PAGE_UP(at + 1) : end;
+        if (frame != 0)
+            memset((char *)frame + at % PAGE_BYTES, 0, next - at);
+    }
+}
+
+/* Reads as zeros from now on, and its whole pages are given back. */
 static void punch(struct node *node, uint64_t first, uint64_t end)
 {
-    static const uint8_t zeros[PAGE_BYTES];
     uint64_t from = PAGE_UP(first), to = end & ~(PAGE_BYTES - 1);
-    end = end < node->bytes ? end : node->bytes;
-    for (uint64_t at = first; at < end;) {
-        uint64_t next = (at & ~(PAGE_BYTES - 1)) + PAGE_BYTES;
-        next = next < end ? next : end;
-        bool is_part = at < from || next > to;
-        if (is_part && node_page(node, at / PAGE_BYTES, false) != 0)
-            (void)node_write(node, at, zeros, next - at);
-        at = is_part || to <= next ? next : to;
-    }
+    zero(node, first, from < end ? from : end);
+    if (from <= to)
+        zero(node, to, end);
     if (from < to)
         node_drop_pages(node, from / PAGE_BYTES, to / PAGE_BYTES);
-    written(node);
+}
+
+static int64_t check_allocation(const struct file *file, int mode, int64_t offset, int64_t bytes)
+{
+    int how = mode & ~FALLOC_FL_KEEP_SIZE;
+    if (file == NULL)
+        return -EBADF;
+    if (offset < 0 || bytes <= 0)
+        return -EINVAL;
+    if (how != 0 && how != FALLOC_FL_ZERO_RANGE &&
+        mode != (FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE))
+        return -EOPNOTSUPP;
+    if ((file->flags & O_ACCMODE) == O_RDONLY)
+        return -EBADF;
+    if (file->kind != &file_regular)
+        return file->kind == &file_pipe ? -ESPIPE : -ENODEV;
+    return bytes > INT64_MAX - offset ? -EFBIG : 0;
 }
 
 int64_t linux_fallocate(int number, int mode, int64_t offset, int64_t bytes)
 {
     const struct file *file = file_of(number);
-    if (file == NULL || (file->flags & O_ACCMODE) == O_RDONLY)
-        return -EBADF;
-    if (offset < 0 || bytes <= 0)
-        return -EINVAL;
-    if (mode != 0 && mode != FALLOC_FL_KEEP_SIZE &&
-        mode != (FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE))
-        return -EOPNOTSUPP;
-    if (file->kind != &file_regular)
-        return file->kind == &file_pipe ? -ESPIPE : file->kind == &file_folder ? -EISDIR : -ENODEV;
+    int64_t error = check_allocation(file, mode, offset, bytes);
+    if (error != 0)
+        return error;
     struct node *node = file->node;
     uint64_t first = (uint64_t)offset, end = first + (uint64_t)bytes;
-    if ((int64_t)end < 0)
+    bool punches = (mode & FALLOC_FL_PUNCH_HOLE) != 0, zeroes = (mode & FALLOC_FL_ZERO_RANGE) != 0;
+    bool is_beyond = !punches && end > node->bytes;
+    bool grows = is_beyond && (mode & FALLOC_FL_KEEP_SIZE) == 0;
+    if (grows && fit(node->bytes, end - node->bytes, true) == 0)
         return -EFBIG;
-    if ((mode & FALLOC_FL_PUNCH_HOLE) != 0) {
+    if ((node->seals & ((punches || zeroes ? NO_WRITING : 0) | (is_beyond ? F_SEAL_GROW : 0))) != 0)
+        return -EPERM;
+    error = punches ? 0 : reserve(node, first, end);
+    if (error != 0)
+        return error;
+    if (punches)
         punch(node, first, end);
-    } else {
-        bool grows = mode == 0 && end > node->bytes;
-        if (grows && fit(node->bytes, end - node->bytes, true) == 0)
-            return -EFBIG;
-        int64_t error = reserve(node, first, end);
-        if (error != 0)
-            return error;
-        if (grows && !node_resize(node, end))
-            return -EFBIG;
-        written(node);
-    }
+    if (zeroes)
+        zero(node, first, end);
+    if (grows)
+        (void)node_resize(node, end);
+    written(node);
     watches_tell(node, FILE_WRITTEN);
+    return 0;
+}
+
+/* --- Seals: what nobody can do with a memfd any more --------------------------------------------- */
+
+int64_t file_control_seals(const struct file *file, bool adds, uint32_t seals)
+{
+    struct node *node = file->node;
+    if (adds && (file->flags & O_ACCMODE) == O_RDONLY)
+        return -EPERM;
+    if (file->kind != &file_regular ||
+        (adds &&
+         (seals & ~(uint32_t)(F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | NO_WRITING)) != 0))
+        return -EINVAL;
+    uint32_t has = node->takes_seals ? node->seals : F_SEAL_SEAL;
+    if (!adds || (has & F_SEAL_SEAL) != 0)
+        return adds ? -EPERM : (int64_t)has;
+    if ((seals & ~has & F_SEAL_WRITE) != 0 && uses_map_to_write(node))
+        return -EBUSY;
+    node->seals |= (uint16_t)seals;
     return 0;
 }
 

@@ -11,6 +11,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/mounts/calls.h"
 #include "objects/linux/terminals/terminal.h"
 
 /* Who waits for it goes on at once. */
@@ -99,6 +100,8 @@ const struct file_kind *device_of(uint32_t number)
                                                        [7] = &full_kind,
                                                        [8] = &random_kind,
                                                        [9] = &random_kind};
+    if (number >> 8 == 5)
+        return number == 0x501 ? &file_terminal : terminal_device(number);
     return number >> 8 == 1 && (number & 255) < 10 ? memory[number & 255] : NULL;
 }
 
@@ -118,6 +121,7 @@ void devices_init(void)
     } devices[] = {{"/dev/null", &null_kind, 0x103},      {"/dev/zero", &zero_kind, 0x105},
                    {"/dev/full", &full_kind, 0x107},      {"/dev/random", &random_kind, 0x108},
                    {"/dev/urandom", &random_kind, 0x109}, {"/dev/console", &file_terminal, 0x501}};
+    mounts_add_usual();
     for (unsigned i = 0; i < sizeof devices / sizeof *devices; i++) {
         struct node *node = tree_make(devices[i].path, devices[i].kind->mode, NULL, 0);
         if (node == NULL)
@@ -132,7 +136,6 @@ void devices_init(void)
     (void)tree_make("/dev/stdout", S_IFLNK | 0777, "/proc/self/fd/1", 15);
     (void)tree_make("/dev/stderr", S_IFLNK | 0777, "/proc/self/fd/2", 15);
     (void)tree_make("/tmp", S_IFDIR | 01777, NULL, 0);
-    (void)tree_make("/dev/shm", S_IFDIR | 01777, NULL, 0);
     (void)tree_make("/root", S_IFDIR | 0700, NULL, 0);
     const volatile struct abi_info *info = abi_info();
     char text[80];

@@ -50,6 +50,7 @@ void file_release(struct file *file)
         file->node->opened--;
         node_release(file->node);
     }
+    mount_release(file->mount);
     free(file);
 }
 
@@ -69,6 +70,14 @@ struct node *file_node(struct file *file)
     if (file->node == NULL && (file->node = node_new(file->kind->mode)) != NULL)
         file->node->opened++;
     return file->node;
+}
+
+int64_t file_spot(struct file *file, struct spot *spot)
+{
+    if (file == NULL)
+        return -EBADF;
+    *spot = (struct spot){file->mount, file_node(file)};
+    return spot->node == NULL ? -ENOMEM : 0;
 }
 
 int64_t file_number(struct file *file, int least, bool closes_at_exec)
@@ -209,7 +218,7 @@ int64_t linux_fcntl(int number, int command, uint64_t argument)
         return locks_control(file, command, argument);
     case F_GET_SEALS:
     case F_ADD_SEALS:
-        return -EINVAL;
+        return file_control_seals(file, command == F_ADD_SEALS, (uint32_t)argument);
     default:
         return listener_control(file, command, argument);
     }

@@ -46,6 +46,7 @@ struct file {
     uint64_t read_patience_ns, write_patience_ns; /* of those who wait; 0: they wait for ever */
     bool quiet;                /* who writes when nobody reads any more gets no signal */
     struct listener *listener; /* gets a signal when something changes; NULL: nobody */
+    struct mount *mount;       /* by which it was opened; NULL: by none */
     uint64_t reserved[2];
 };
 
@@ -65,6 +66,8 @@ struct file *file_or_path_of(int number);
 bool file_is_path(const struct file *file);
 /* Its node; one without a name gets one. NULL: there is no memory. */
 struct node *file_node(struct file *file);
+/* Likewise, with its mount. 0, -ENOMEM, or -EBADF: `file` is NULL. */
+int64_t file_spot(struct file *file, struct spot *spot);
 /* The lowest free number from `least` on, or -EMFILE; takes the reference. */
 int64_t file_number(struct file *file, int least, bool closes_at_exec);
 void files_close_all(struct process *process);
@@ -91,6 +94,10 @@ uint64_t file_due_ns(const struct file *file);
 
 /* Another length of a file with content. */
 int64_t file_set_bytes(struct node *node, uint64_t bytes);
+/* F_ADD_SEALS and F_GET_SEALS. */
+int64_t file_control_seals(const struct file *file, bool adds, uint32_t seals);
+/* A number for it, whatever its rights; the second for one that no path has led to. */
+int64_t spot_open(struct spot spot, uint32_t flags);
 int64_t node_open(struct node *node, uint32_t flags);
 
 /* Devices, into the tree. */

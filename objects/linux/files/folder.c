@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
+#include "objects/linux/mounts/volume.h"
 
 #define HASH_BITS 32 /* where names agree in all of them, the way begins anew */
 
@@ -80,6 +81,7 @@ static void name_node(struct entry *entry, struct node *node)
     entry->next_name = node->names;
     node->names = entry;
     node->links++;
+    volume_join(node, entry->folder);
     node->can_be_named = false;
     node->parent = entry->folder;
     entry->folder->folders += S_ISDIR(node->mode);

@@ -9,7 +9,6 @@
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"
-#include "objects/linux/system/proc.h"
 
 /* --- Going ------------------------------------------------------------------------------------ */
 
@@ -32,10 +31,12 @@ int64_t linux_unlinkat(int from, uint64_t path, int flags)
     if ((flags & ~AT_REMOVEDIR) != 0)
         return -EINVAL;
     int64_t error = path_look_name(from, path, &place);
+    if (error == 0 && place.folder != NULL && !place.is_dot)
+        error = mount_may_write(place.folder_mount);
     if (error == 0 && place.node == NULL)
         error = -ENOENT;
     if (error == 0 && place.folder == NULL)
-        error = -EBUSY;
+        error = flags == 0 ? -EISDIR : -EBUSY;
     if (error != 0)
         return error;
     bool is_folder = S_ISDIR(place.node->mode), wants_folder = (flags & AT_REMOVEDIR) != 0;
@@ -48,8 +49,8 @@ int64_t linux_unlinkat(int from, uint64_t path, int flags)
         return error;
     if (is_folder != wants_folder || (place.slash && !is_folder))
         return is_folder ? -EISDIR : -ENOTDIR;
-    if (is_folder && proc_file_of(place.node)->list != NULL)
-        return -EPERM;
+    if (place_is_covered(&place))
+        return -EBUSY;
     if (is_folder && place.node->entries > 0)
         return -ENOTEMPTY;
     take_away(&place);
@@ -67,15 +68,6 @@ int64_t linux_rmdir(uint64_t path)
 }
 
 /* --- Moving ----------------------------------------------------------------------------------- */
-
-static bool is_within(const struct node *folder, const struct node *node)
-{
-    for (; folder != tree_root(); folder = folder->parent) {
-        if (folder == node)
-            return true;
-    }
-    return node == tree_root();
-}
 
 static int64_t may_replace(const struct place *old, const struct place *new)
 {
@@ -98,10 +90,13 @@ static int64_t exchange(const struct place *old, const struct place *new)
 {
     if (new->node == NULL)
         return -ENOENT;
-    if (is_within(old->folder, new->node))
+    if (node_is_within(old->folder, new->node))
         return -EINVAL;
     if (old->node == new->node)
         return 0;
+    int64_t error = new->slash && !S_ISDIR(new->node->mode) ? -ENOTDIR : place_may_remove(new);
+    if (error != 0)
+        return error;
     tree_exchange(old, new);
     tell_of_move(old, new, old->node);
     tell_of_move(new, old, new->node);
@@ -112,19 +107,23 @@ static int64_t exchange(const struct place *old, const struct place *new)
 static int64_t check_move(const struct place *old, const struct place *new, unsigned flags)
 {
     bool keeps = (flags & RENAME_NOREPLACE) != 0, exchanges = (flags & RENAME_EXCHANGE) != 0;
+    if (old->folder != NULL && new->folder != NULL && old->folder_mount != new->folder_mount)
+        return -EXDEV;
     if (new->is_dot && keeps)
         return -EEXIST;
     if (old->folder == NULL || new->folder == NULL || old->is_dot || new->is_dot)
         return -EBUSY;
+    if (mount_has(old->folder_mount, MOUNT_READ_ONLY))
+        return -EROFS;
     if (old->node == NULL)
         return -ENOENT;
     if (new->node != NULL && keeps)
         return -EEXIST;
-    if ((old->slash || new->slash) && !S_ISDIR(old->node->mode))
+    if ((old->slash || (new->slash && !exchanges)) && !S_ISDIR(old->node->mode))
         return -ENOTDIR;
-    if (is_within(new->folder, old->node))
+    if (node_is_within(new->folder, old->node))
         return -EINVAL; /* it would be in itself */
-    if (new->node != NULL && is_within(old->folder, new->node) && !exchanges)
+    if (new->node != NULL && node_is_within(old->folder, new->node) && !exchanges)
         return -ENOTEMPTY;
     bool leaves_folder = S_ISDIR(old->node->mode) && new->folder != old->folder;
     return leaves_folder ? identity_may(identity_current(), old->node, TO_WRITE) : 0; /* its `..` */
@@ -145,6 +144,8 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
         error = place_may_remove(&old);
     if (error == 0)
         error = place_may_change(&new);
+    if (error == 0 && (place_is_covered(&old) || place_is_covered(&new)))
+        error = -EBUSY;
     if (error != 0 || (flags & RENAME_EXCHANGE) != 0)
         return error != 0 ? error : exchange(&old, &new);
     if (old.node == new.node)

@@ -9,6 +9,7 @@
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/system/proc.h"
 
@@ -24,7 +25,7 @@ struct node *node_new(uint32_t mode)
     node->user = identity->users[FOR_FILES];
     node->group = identity->groups[FOR_FILES];
     node_touch(node);
-    node->accessed_ns = node->changed_ns;
+    node->born_ns = node->accessed_ns = node->changed_ns;
     return node;
 }
 
@@ -35,9 +36,18 @@ void node_touch(struct node *node)
 
 void node_note_access(struct node *node)
 {
-    if (node->accessed_ns > node->changed_ns && node->accessed_ns > node->state_ns)
+    int64_t accessed_ns = (int64_t)node->accessed_ns;
+    if (accessed_ns > (int64_t)node->changed_ns && accessed_ns > (int64_t)node->state_ns)
         return;
     node->accessed_ns = node_now_ns();
+}
+
+static void drop_pages(struct node *node, uint64_t first, uint64_t end)
+{
+    uint64_t before = node->pages.count;
+    pages_drop(&node->pages, first, end);
+    if (node->volume != NULL)
+        node->volume->pages -= before - node->pages.count;
 }
 
 void node_release(struct node *node)
@@ -45,7 +55,8 @@ void node_release(struct node *node)
     while (node != NULL && node->links == 0 && node->opened == 0) {
         struct node *folder = node->lost_name == NULL ? NULL : node->lost_name->folder;
         watches_end(node);
-        pages_drop(&node->pages, 0, PAGES_NONE);
+        drop_pages(node, 0, PAGES_NONE);
+        volume_leave(node);
         attributes_free(&node->attributes);
         free(node->lost_name);
         free(node->text);
@@ -84,7 +95,7 @@ size_t node_write(struct node *node, uint64_t at, const void *from, size_t bytes
 {
     size_t done = 0;
     for (size_t piece; done < bytes; done += piece) {
-        uint64_t frame = pages_take(&node->pages, (at + done) / PAGE_BYTES);
+        uint64_t frame = node_page(node, (at + done) / PAGE_BYTES, true);
         if (frame == 0)
             break;
         piece = piece_at(at + done, bytes - done);
@@ -113,12 +124,22 @@ bool node_resize(struct node *node, uint64_t bytes)
 void node_drop_pages(struct node *node, uint64_t first, uint64_t end)
 {
     spaces_forget_file(node);
-    pages_drop(&node->pages, first, end);
+    drop_pages(node, first, end);
 }
 
 uint64_t node_page(struct node *node, uint64_t number, bool make)
 {
-    return make ? pages_take(&node->pages, number) : pages_find(&node->pages, number);
+    if (!make || volume_lacks_pages(node->volume))
+        return pages_find(&node->pages, number);
+    uint64_t before = node->pages.count, frame = pages_take(&node->pages, number);
+    if (node->volume != NULL && node->pages.count != before)
+        node->volume->pages++;
+    return frame;
+}
+
+bool node_lacks_room(const struct node *node, uint64_t number)
+{
+    return volume_lacks_pages(node->volume) && pages_find(&node->pages, number) == 0;
 }
 
 /* --- Texts of links --------------------------------------------------------------------------- */

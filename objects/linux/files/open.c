@@ -1,6 +1,8 @@
 /* Opening files by their paths. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
+#include <linux/memfd.h>
+#include <linux/openat2.h>
 #include <linux/stat.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,12 +14,16 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/system/proc.h"
 
 #define KEPT_FLAGS \
     (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY)
 #define LARGE_FILE 0x8000 /* each is, here */
+#define PATH_FLAGS (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define ALL_FLAGS 037777703 /* that Linux knows */
+#define ALL_BOUNDS 0x3f
 #define MEMORY_NAME_BYTES_MAX 249
 
 /* Only a name for the file: it can be looked at, and be the beginning of a path. */
@@ -44,7 +50,7 @@ static int64_t create(const struct place *place, uint32_t flags, uint32_t mode, 
     int64_t error = place_may_change(place);
     if (error != 0)
         return error;
-    *node = tree_add(place, S_IFREG | (mode & 07777 & ~process_current()->mask));
+    *node = tree_add(place, folder_mode_for_new(place->folder, S_IFREG | (mode & 07777)));
     if (*node == NULL)
         return -ENOSPC;
     watches_tell_name(place->folder, place->name, *node, FILE_CREATED, 0);
@@ -60,6 +66,10 @@ static int64_t check_kind(const struct node *node, const struct place *place, ui
         return -EISDIR;
     if (!S_ISDIR(node->mode) && ((flags & O_DIRECTORY) != 0 || place->slash))
         return -ENOTDIR;
+    if ((S_ISCHR(node->mode) || S_ISBLK(node->mode)) && mount_has(place->mount, MOUNT_NO_DEVICES))
+        return -EACCES;
+    if (S_ISREG(node->mode) && (rights_for(flags) & TO_WRITE) != 0)
+        return mount_may_write(place->mount);
     return S_ISSOCK(node->mode) ? -ENXIO : 0;
 }
 
@@ -85,8 +95,9 @@ static int64_t begin(struct file *file)
     return error;
 }
 
-int64_t node_open(struct node *node, uint32_t flags)
+int64_t spot_open(struct spot spot, uint32_t flags)
 {
+    struct node *node = spot.node;
     const struct file_kind *kind = (flags & O_PATH) != 0 ? &path_kind : kind_of(node);
     if (kind == NULL)
         return -ENXIO;
@@ -99,7 +110,8 @@ int64_t node_open(struct node *node, uint32_t flags)
         return -ENOMEM;
     file->awaited = file;
     file->node = node;
-    node->opened++;
+    file->mount = spot.mount;
+    spot_hold(spot);
     int64_t error = begin(file);
     if (error != 0) {
         file->kind = file->state == NULL ? &path_kind : file->kind;
@@ -112,42 +124,56 @@ int64_t node_open(struct node *node, uint32_t flags)
     return file_number(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
-/* A file in that folder which gets a name later, or never. */
-static int64_t open_unnamed(int from, uint64_t path, uint32_t flags, uint32_t mode)
+int64_t node_open(struct node *node, uint32_t flags)
 {
-    struct place place;
-    if ((flags & O_ACCMODE) == O_RDONLY)
-        return -EINVAL;
-    int64_t error = path_find(from, path, true, &place);
-    if (error == 0 && !S_ISDIR(place.node->mode))
-        error = -ENOTDIR;
-    if (error == 0 && proc_file_of(place.node)->list != NULL)
-        error = -EOPNOTSUPP;
-    if (error == 0)
-        error = identity_may(identity_current(), place.node, TO_WRITE | TO_EXECUTE);
-    if (error != 0)
-        return error;
-    struct node *node = node_new(S_IFREG | (mode & 07777 & ~process_current()->mask));
-    if (node == NULL)
-        return -ENOSPC;
-    node->can_be_named = (flags & O_EXCL) == 0;
-    int64_t number = node_open(node, flags & ~(uint32_t)O_TMPFILE);
-    node_release(node);
+    return spot_open((struct spot){NULL, node}, flags);
+}
+
+/* Of a new node, which ends if it cannot be opened. */
+static int64_t open_new(struct spot spot, uint32_t flags)
+{
+    spot.node->opened++;
+    int64_t number = spot_open(spot, flags);
+    spot.node->opened--;
+    node_release(spot.node);
     return number;
 }
 
-int64_t linux_openat(int from, uint64_t path, uint32_t flags, uint32_t mode)
+/* A file in that folder which gets a name later, or never. */
+static int64_t open_unnamed(const struct place *place, uint32_t flags, uint32_t mode)
+{
+    const struct node *folder = place->node;
+    if (folder == NULL || !S_ISDIR(folder->mode))
+        return folder == NULL ? -ENOENT : -ENOTDIR;
+    int64_t error = mount_may_write(place->mount);
+    if (error == 0)
+        error = identity_may(identity_current(), folder, TO_WRITE | TO_EXECUTE);
+    if (error == 0 && !volume_is_for_programs(volume_of(folder)))
+        error = -EOPNOTSUPP;
+    if (error != 0)
+        return error;
+    struct node *node =
+        tree_add_unnamed(folder, folder_mode_for_new(folder, S_IFREG | (mode & 07777)));
+    if (node == NULL)
+        return -ENOSPC;
+    node->can_be_named = (flags & O_EXCL) == 0;
+    return open_new((struct spot){place->mount, node}, flags & ~(uint32_t)O_TMPFILE);
+}
+
+static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)
 {
     struct place place;
     bool is_path = (flags & O_PATH) != 0, is_new = false;
-    bool follow = (flags & O_NOFOLLOW) == 0 && (flags & (O_CREAT | O_EXCL)) != (O_CREAT | O_EXCL);
-    if (!is_path && (flags & O_TMPFILE) == O_TMPFILE)
-        return open_unnamed(from, path, flags, mode);
     if (is_path)
-        flags &= O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
-    int64_t error = path_look(from, path, follow, &place);
-    if (error != 0)
-        return error;
+        flags &= PATH_FLAGS;
+    bool follow = (flags & O_NOFOLLOW) == 0 && (flags & (O_CREAT | O_EXCL)) != (O_CREAT | O_EXCL);
+    bool is_unnamed = (flags & __O_TMPFILE) != 0;
+    if ((flags & (O_CREAT | O_DIRECTORY)) == (O_CREAT | O_DIRECTORY) ||
+        (is_unnamed && ((flags & O_DIRECTORY) == 0 || (flags & O_ACCMODE) == O_RDONLY)))
+        return -EINVAL;
+    int64_t error = path_look_within(from, path, follow, bounds, &place);
+    if (error != 0 || is_unnamed)
+        return error != 0 ? error : open_unnamed(&place, flags, mode);
     struct node *node = place.node;
     if (node == NULL) {
         error = create(&place, flags, mode, &node);
@@ -163,17 +189,35 @@ int64_t linux_openat(int from, uint64_t path, uint32_t flags, uint32_t mode)
         error = identity_may(identity_current(), node, rights_for(flags));
     if (error == 0 && (flags & O_NOATIME) != 0 && !identity_owns(node))
         error = -EPERM;
+    if (error == 0 && (flags & O_TRUNC) != 0 && kind_of(node) == &file_regular && !is_new)
+        error = file_set_bytes(node, 0);
     if (error != 0)
         return error;
-    if ((flags & O_TRUNC) != 0 && S_ISREG(node->mode) && proc_file_of(node)->fill == NULL &&
-        !is_new) {
-        (void)node_resize(node, 0);
-        node_touch(node);
-        watches_tell(node, FILE_WRITTEN);
-    }
     if (place.folder != NULL)
         folder_note_name(place.folder, place.name, node);
-    return node_open(node, flags);
+    return spot_open((struct spot){place.mount, node}, flags);
+}
+
+int64_t linux_openat(int from, uint64_t path, uint32_t flags, uint32_t mode)
+{
+    return open_within(from, path, flags, mode, 0);
+}
+
+int64_t linux_openat2(int from, uint64_t path, uint64_t told, size_t bytes)
+{
+    struct open_how how;
+    int64_t error = program_take_growing(&how, sizeof how, told, bytes, sizeof how);
+    if (error != 0)
+        return error;
+    const uint64_t scopes = RESOLVE_BENEATH | RESOLVE_IN_ROOT;
+    bool makes = (how.flags & (O_CREAT | __O_TMPFILE)) != 0;
+    if ((how.flags & ~(uint64_t)((how.flags & O_PATH) != 0 ? PATH_FLAGS : ALL_FLAGS)) != 0 ||
+        (how.resolve & ~(uint64_t)ALL_BOUNDS) != 0 || (how.resolve & scopes) == scopes ||
+        how.mode > (makes ? 07777 : 0))
+        return -EINVAL;
+    if ((how.resolve & RESOLVE_CACHED) != 0 && (makes || (how.flags & O_TRUNC) != 0))
+        return -EAGAIN;
+    return open_within(from, path, (uint32_t)how.flags, (uint32_t)how.mode, (uint32_t)how.resolve);
 }
 
 int64_t linux_open(uint64_t path, uint32_t flags, uint32_t mode)
@@ -188,16 +232,21 @@ int64_t linux_creat(uint64_t path, uint32_t mode)
 
 int64_t linux_memfd_create(uint64_t name, unsigned flags)
 {
-    char told[MEMORY_NAME_BYTES_MAX + 1]; /* which is shown nowhere */
-    int64_t bytes = program_take_text(told, name, sizeof told);
-    if ((flags & ~0x1fu) != 0 || bytes == -ENAMETOOLONG)
+    static const char first[] = "memfd:";
+    char told[sizeof first + MEMORY_NAME_BYTES_MAX];
+    strcpy(told, first);
+    int64_t bytes = program_take_text(told + strlen(first), name, MEMORY_NAME_BYTES_MAX + 1);
+    if ((flags & ~(MFD_CLOEXEC | MFD_ALLOW_SEALING)) != 0 || bytes == -ENAMETOOLONG)
         return -EINVAL;
     if (bytes < 0)
         return bytes;
     struct node *node = node_new(S_IFREG | 0777);
-    if (node == NULL)
+    if (node == NULL || !node_set_text(node, told, strlen(told))) {
+        node_release(node);
         return -ENOMEM;
-    int64_t number = node_open(node, O_RDWR | ((flags & 1) != 0 ? O_CLOEXEC : 0));
-    node_release(node);
-    return number;
+    }
+    node->bytes = 0;
+    node->takes_seals = (flags & MFD_ALLOW_SEALING) != 0;
+    return open_new((struct spot){NULL, node},
+                    O_RDWR | ((flags & MFD_CLOEXEC) != 0 ? O_CLOEXEC : 0));
 }

@@ -3,36 +3,61 @@
 
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
+#include <linux/openat2.h>
 #include <linux/stat.h>
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/acl.h"
+#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/system/proc.h"
 
 /* --- Finding ---------------------------------------------------------------------------------- */
 
-static int64_t look_from(int from, const char *path, bool follow, struct place *place)
+static int64_t look_from(int from, const char *path, bool follow, uint32_t bounds,
+                         struct place *place)
 {
-    struct node *folder = process_current()->folder;
-    if (*path != '/' && *path != 0 && from != AT_FDCWD) {
+    const struct process *process = process_current();
+    struct search search = {process->root, process->folder, follow, bounds};
+    if ((*path != '/' || (bounds & RESOLVE_IN_ROOT) != 0) && *path != 0 && from != AT_FDCWD) {
         const struct file *file = file_or_path_of(from);
-        folder = file == NULL ? NULL : file->node;
-        if (folder == NULL || !S_ISDIR(folder->mode))
+        if (file == NULL || file->node == NULL || !S_ISDIR(file->node->mode))
             return file == NULL ? -EBADF : -ENOTDIR;
+        search.from = (struct spot){file->mount, file->node};
     }
-    return tree_find(folder, path, follow, place);
+    if ((bounds & (RESOLVE_BENEATH | RESOLVE_IN_ROOT)) != 0)
+        search.root = search.from;
+    return tree_search(&search, path, place);
+}
+
+int64_t path_look_within(int from, uint64_t path, bool follow, uint32_t bounds, struct place *place)
+{
+    char text[PATH_BYTES_MAX];
+    int64_t bytes = program_take_text(text, path, sizeof text);
+    return bytes < 0 ? bytes : look_from(from, text, follow, bounds, place);
 }
 
 int64_t path_look(int from, uint64_t path, bool follow, struct place *place)
 {
-    char text[PATH_BYTES_MAX];
-    int64_t bytes = program_take_text(text, path, sizeof text);
-    return bytes < 0 ? bytes : look_from(from, text, follow, place);
+    return path_look_within(from, path, follow, 0, place);
+}
+
+int64_t path_look_own(const struct process *process, const char *path, struct place *place)
+{
+    const struct search search = {process->root, process->folder, .follow = true};
+    return tree_search(&search, path, place);
+}
+
+int64_t path_find_own(const struct process *process, const char *path, struct place *place)
+{
+    int64_t error = path_look_own(process, path, place);
+    return error == 0 && place->node == NULL ? -ENOENT : error;
 }
 
 int64_t path_look_name(int from, uint64_t path, struct place *place)
@@ -41,7 +66,7 @@ int64_t path_look_name(int from, uint64_t path, struct place *place)
     int64_t bytes = program_take_text(text, path, sizeof text), named = bytes;
     while (named > 1 && text[named - 1] == '/')
         text[--named] = 0;
-    int64_t error = bytes < 0 ? bytes : look_from(from, text, false, place);
+    int64_t error = bytes < 0 ? bytes : look_from(from, text, false, 0, place);
     place->slash = named < bytes;
     return error;
 }
@@ -60,29 +85,46 @@ int64_t path_find_flags(int from, uint64_t path, int flags, struct place *place)
         return -EFAULT;
     if (!can_be_empty || first != 0)
         return path_find(from, path, (flags & AT_SYMLINK_NOFOLLOW) == 0, place);
-    struct file *file = from == AT_FDCWD ? NULL : file_or_path_of(from);
-    if (file == NULL && from != AT_FDCWD)
-        return -EBADF;
-    *place = (struct place){.node = file == NULL ? process_current()->folder : file_node(file)};
-    return place->node == NULL ? -ENOMEM : 0;
+    struct spot spot = process_current()->folder;
+    int64_t error = from == AT_FDCWD ? 0 : file_spot(file_or_path_of(from), &spot);
+    *place = (struct place){.node = spot.node, .mount = spot.mount};
+    return error;
 }
 
-int64_t place_may_change(const struct place *place)
+static int64_t may_change(const struct place *place, bool removes)
 {
     const struct node *folder = place->folder;
     if (folder == NULL)
         return -EEXIST;
     if (folder->links == 0)
         return -ENOENT;
-    if (proc_file_of(folder)->list != NULL)
+    if (mount_has(place->folder_mount, MOUNT_READ_ONLY))
+        return -EROFS;
+    const struct volume *volume = volume_of(folder);
+    if (!volume_is_for_programs(volume) && !(removes && volume->type == VOLUME_QUEUES))
         return -EACCES; /* the personality decides what is there */
     return identity_may(identity_current(), folder, TO_WRITE | TO_EXECUTE);
+}
+
+int64_t place_may_change(const struct place *place)
+{
+    return may_change(place, false);
+}
+
+uint32_t folder_mode_for_new(const struct node *folder, uint32_t mode)
+{
+    const struct identity *identity = identity_current();
+    if (!S_ISDIR(mode) && (mode & S_IXGRP) != 0 && (folder->mode & S_ISGID) != 0 &&
+        !identity_has_group(identity, folder->group) && !identity_can(identity, CAN_KEEP_SET_ID))
+        mode &= ~(uint32_t)S_ISGID;
+    bool has_list = attributes_find(folder->attributes, ACL_FOR_NEW) != NULL;
+    return has_list ? mode : mode & ~process_current()->mask;
 }
 
 /* In a folder for all only who owns it, or the file, takes a name away. */
 int64_t place_may_remove(const struct place *place)
 {
-    int64_t error = place_may_change(place);
+    int64_t error = may_change(place, true);
     const struct identity *identity = identity_current();
     bool own = place->node->user == identity->users[FOR_FILES] ||
                place->folder->user == identity->users[FOR_FILES] ||
@@ -103,36 +145,43 @@ static int64_t find_new(int from, uint64_t path, bool is_folder, struct place *p
 
 static int64_t add(const struct place *place, uint32_t mode, struct node **node)
 {
-    *node = tree_add(place, mode);
+    *node = tree_add(place, folder_mode_for_new(place->folder, mode));
     if (*node == NULL)
         return -ENOSPC;
     watches_tell_name(place->folder, place->name, *node, FILE_CREATED, 0);
     return 0;
 }
 
-/* --- The current folder ----------------------------------------------------------------------- */
+/* --- The current folder, and the root ------------------------------------------------------------- */
 
 int64_t linux_getcwd(uint64_t to, size_t bytes)
 {
+    static const char outside[] = "(unreachable)";
     char path[PATH_BYTES_MAX];
-    const struct node *folder = process_current()->folder;
-    if (folder->links == 0)
+    const struct process *process = process_current();
+    if (process->folder.node->links == 0)
         return -ENOENT;
-    size_t got = tree_path(folder, NULL, path, sizeof path);
+    size_t before = spot_is_within(process->folder, process->root) ? 0 : sizeof outside - 1;
+    memcpy(path, outside, before);
+    size_t got = spot_path(process->root, process->folder, path + before, sizeof path - before);
     if (got == 0)
         return -ENAMETOOLONG;
-    if (got + 1 > bytes)
+    got += before + 1;
+    if (got > bytes)
         return -ERANGE;
-    return program_give(to, path, got + 1) ? (int64_t)got + 1 : -EFAULT;
+    return program_give(to, path, got) ? (int64_t)got : -EFAULT;
 }
 
-static int64_t go_to(struct node *folder)
+static int64_t may_enter(const struct node *folder)
 {
-    if (!S_ISDIR(folder->mode))
-        return -ENOTDIR;
-    int64_t error = identity_may(identity_current(), folder, TO_EXECUTE);
+    return !S_ISDIR(folder->mode) ? -ENOTDIR : identity_may(identity_current(), folder, TO_EXECUTE);
+}
+
+static int64_t go_to(struct spot folder)
+{
+    int64_t error = may_enter(folder.node);
     if (error == 0)
-        process_set_folder(process_current(), folder);
+        spot_set(&process_current()->folder, folder);
     return error;
 }
 
@@ -140,7 +189,7 @@ int64_t linux_chdir(uint64_t path)
 {
     struct place place;
     int64_t error = path_find(AT_FDCWD, path, true, &place);
-    return error != 0 ? error : go_to(place.node);
+    return error != 0 ? error : go_to(place_spot(&place));
 }
 
 int64_t linux_fchdir(int number)
@@ -148,7 +197,20 @@ int64_t linux_fchdir(int number)
     const struct file *file = file_or_path_of(number);
     if (file == NULL || file->node == NULL)
         return file == NULL ? -EBADF : -ENOTDIR;
-    return go_to(file->node);
+    return go_to((struct spot){file->mount, file->node});
+}
+
+int64_t linux_chroot(uint64_t path)
+{
+    struct place place;
+    int64_t error = path_find(AT_FDCWD, path, true, &place);
+    if (error == 0)
+        error = may_enter(place.node);
+    if (error == 0 && !identity_can(identity_current(), CAN_CHANGE_ROOT))
+        error = -EPERM;
+    if (error == 0)
+        spot_set(&process_current()->root, place_spot(&place));
+    return error;
 }
 
 int64_t linux_umask(uint32_t mask)
@@ -165,8 +227,7 @@ int64_t linux_mkdirat(int from, uint64_t path, uint32_t mode)
     struct place place;
     struct node *node;
     int64_t error = find_new(from, path, true, &place);
-    return error != 0 ? error
-                      : add(&place, S_IFDIR | (mode & 01777 & ~process_current()->mask), &node);
+    return error != 0 ? error : add(&place, S_IFDIR | (mode & 01777), &node);
 }
 
 int64_t linux_mkdir(uint64_t path, uint32_t mode)
@@ -189,7 +250,7 @@ int64_t linux_mknodat(int from, uint64_t path, uint32_t mode, uint32_t device)
         !identity_can(identity_current(), CAN_MAKE_DEVICES))
         error = -EPERM;
     if (error == 0)
-        error = add(&place, type | (mode & 07777 & ~process_current()->mask), &node);
+        error = add(&place, type | (mode & 07777), &node);
     if (error == 0 && (type == S_IFCHR || type == S_IFBLK))
         node->device_number = device;
     if (error == 0 && type == S_IFCHR)
@@ -211,6 +272,8 @@ int64_t linux_linkat(int from, uint64_t path, int to, uint64_t new_path, int fla
     int64_t error = path_find_flags(from, path, (flags & AT_EMPTY_PATH) | follows, &old);
     if (error == 0)
         error = find_new(to, new_path, false, &new);
+    if (error == 0 && old.mount != new.mount)
+        error = -EXDEV;
     if (error == 0 && S_ISDIR(old.node->mode))
         error = -EPERM;
     if (error == 0 && old.node->links == 0 && !old.node->can_be_named)

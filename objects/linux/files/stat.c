@@ -7,29 +7,22 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/acl.h"
 #include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/frames.h"
-#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/system/proc.h"
 
 #define NS_PER_S 1000000000ull
 #define US_PER_S 1000000
-#define KEEP UINT32_MAX    /* an owner that stays */
-#define FILES_TOLD 1000000 /* there is no such bound but memory */
-#define FLAGS_ARE_VALID 0x20
+#define KEEP UINT32_MAX /* an owner that stays */
 enum { NOW = 0x3fffffff, AS_IT_IS = 0x3ffffffe };
-enum {
-    TYPE_PROC = 0x9fa0,
-    TYPE_MEMORY = 0x01021994,
-    TYPE_PIPE = 0x50495045,
-    TYPE_SOCKET = 0x534f434b
-};
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
@@ -43,57 +36,65 @@ static uint64_t links_of(const struct node *node)
     return S_ISDIR(node->mode) && node->links > 0 ? 2 + node->folders : node->links;
 }
 
-static void tell(struct node *node, struct stat *stat)
+static uint64_t bytes_of(const struct node *node)
+{
+    return S_ISDIR(node->mode) ? PAGE_BYTES : node->bytes;
+}
+
+/* Times of files may lie before 1970. */
+static struct statx_timestamp time_of(uint64_t ns)
+{
+    int64_t rest = (int64_t)ns % (int64_t)NS_PER_S;
+    return (struct statx_timestamp){.tv_sec = (int64_t)ns / (int64_t)NS_PER_S - (rest < 0),
+                                    .tv_nsec =
+                                        (uint32_t)(rest < 0 ? rest + (int64_t)NS_PER_S : rest)};
+}
+
+static int64_t tell(struct node *node, uint64_t to)
 {
     if (S_ISDIR(node->mode) && proc_file_of(node)->list != NULL)
         proc_file_of(node)->list(node);
-    *stat =
-        (struct stat){.st_dev = 1,
-                      .st_ino = node->number,
-                      .st_nlink = links_of(node),
-                      .st_mode = node->mode,
-                      .st_uid = node->user,
-                      .st_gid = node->group,
-                      .st_rdev = node->device_number,
-                      .st_size = S_ISDIR(node->mode) ? (int64_t)PAGE_BYTES : (int64_t)node->bytes,
-                      .st_blksize = PAGE_BYTES,
-                      .st_blocks = (int64_t)(node->pages.count * PAGE_BYTES / 512),
-                      .st_atime = node->accessed_ns / NS_PER_S,
-                      .st_atime_nsec = node->accessed_ns % NS_PER_S,
-                      .st_mtime = node->changed_ns / NS_PER_S,
-                      .st_mtime_nsec = node->changed_ns % NS_PER_S,
-                      .st_ctime = node->state_ns / NS_PER_S,
-                      .st_ctime_nsec = node->state_ns % NS_PER_S};
+    uint32_t volume = volume_of(node)->number;
+    const struct statx_timestamp accessed = time_of(node->accessed_ns),
+                                 changed = time_of(node->changed_ns),
+                                 state = time_of(node->state_ns);
+    const struct stat stat = {.st_dev = (volume & 255) | (uint64_t)(volume & ~255u) << 12,
+                              .st_ino = node->number,
+                              .st_nlink = links_of(node),
+                              .st_mode = node->mode,
+                              .st_uid = node->user,
+                              .st_gid = node->group,
+                              .st_rdev = node->device_number,
+                              .st_size = (int64_t)bytes_of(node),
+                              .st_blksize = PAGE_BYTES,
+                              .st_blocks = (int64_t)(node->pages.count * PAGE_BYTES / 512),
+                              .st_atime = (uint64_t)accessed.tv_sec,
+                              .st_atime_nsec = accessed.tv_nsec,
+                              .st_mtime = (uint64_t)changed.tv_sec,
+                              .st_mtime_nsec = changed.tv_nsec,
+                              .st_ctime = (uint64_t)state.tv_sec,
+                              .st_ctime_nsec = state.tv_nsec};
+    return program_give(to, &stat, sizeof stat) ? 0 : -EFAULT;
 }
 
-static int64_t find_and_tell(int from, uint64_t path, int flags, struct stat *stat)
+static int64_t find(int from, uint64_t path, int flags, struct place *place)
 {
-    if ((flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE)) !=
-        0)
-        return -EINVAL;
-    struct place place;
-    int64_t error = path_find_flags(from, path, flags, &place);
-    if (error == 0)
-        tell(place.node, stat);
-    return error;
+    const int known = AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE;
+    return (flags & ~known) != 0 ? -EINVAL : path_find_flags(from, path, flags, place);
 }
 
 int64_t linux_newfstatat(int from, uint64_t path, uint64_t to, int flags)
 {
-    struct stat stat;
-    int64_t error = find_and_tell(from, path, flags, &stat);
-    return error != 0 ? error : program_give(to, &stat, sizeof stat) ? 0 : -EFAULT;
+    struct place place;
+    int64_t error = find(from, path, flags, &place);
+    return error != 0 ? error : tell(place.node, to);
 }
 
 int64_t linux_fstat(int number, uint64_t to)
 {
-    struct stat stat;
-    struct file *file = file_or_path_of(number);
-    struct node *node = file == NULL ? NULL : file_node(file);
-    if (node == NULL)
-        return file == NULL ? -EBADF : -ENOMEM;
-    tell(node, &stat);
-    return program_give(to, &stat, sizeof stat) ? 0 : -EFAULT;
+    struct spot spot;
+    int64_t error = file_spot(file_or_path_of(number), &spot);
+    return error != 0 ? error : tell(spot.node, to);
 }
 
 int64_t linux_stat(uint64_t path, uint64_t to)
@@ -110,73 +111,36 @@ int64_t linux_statx(int from, uint64_t path, int flags, unsigned mask, uint64_t 
 {
     if ((mask & STATX__RESERVED) != 0 || (flags & AT_STATX_SYNC_TYPE) == AT_STATX_SYNC_TYPE)
         return -EINVAL;
-    struct stat stat;
-    int64_t error = find_and_tell(from, path, flags, &stat);
+    struct place place;
+    int64_t error = find(from, path, flags, &place);
     if (error != 0)
         return error;
-    const struct statx told = {
-        .stx_mask = STATX_BASIC_STATS,
-        .stx_blksize = (uint32_t)stat.st_blksize,
-        .stx_nlink = (uint32_t)stat.st_nlink,
-        .stx_mode = (uint16_t)stat.st_mode,
-        .stx_ino = stat.st_ino,
-        .stx_uid = stat.st_uid,
-        .stx_gid = stat.st_gid,
-        .stx_size = (uint64_t)stat.st_size,
-        .stx_blocks = (uint64_t)stat.st_blocks,
-        .stx_rdev_major = (uint32_t)stat.st_rdev >> 8,
-        .stx_rdev_minor = (uint32_t)stat.st_rdev & 255,
-        .stx_dev_minor = 1,
-        .stx_atime = {(int64_t)stat.st_atime, (uint32_t)stat.st_atime_nsec, 0},
-        .stx_mtime = {(int64_t)stat.st_mtime, (uint32_t)stat.st_mtime_nsec, 0},
-        .stx_ctime = {(int64_t)stat.st_ctime, (uint32_t)stat.st_ctime_nsec, 0}};
+    struct node *node = place.node;
+    if (S_ISDIR(node->mode) && proc_file_of(node)->list != NULL)
+        proc_file_of(node)->list(node);
+    bool is_root = place.mount != NULL && node == place.mount->root;
+    const struct statx told = {.stx_mask = STATX_BASIC_STATS | STATX_MNT_ID |
+                                           (node->born_ns != 0 ? mask & STATX_BTIME : 0),
+                               .stx_blksize = PAGE_BYTES,
+                               .stx_attributes = is_root ? STATX_ATTR_MOUNT_ROOT : 0,
+                               .stx_attributes_mask = STATX_ATTR_MOUNT_ROOT,
+                               .stx_nlink = (uint32_t)links_of(node),
+                               .stx_mode = (uint16_t)node->mode,
+                               .stx_ino = node->number,
+                               .stx_uid = node->user,
+                               .stx_gid = node->group,
+                               .stx_size = bytes_of(node),
+                               .stx_blocks = node->pages.count * PAGE_BYTES / 512,
+                               .stx_rdev_major = node->device_number >> 8 & 0xfff,
+                               .stx_rdev_minor = (node->device_number & 255) |
+                                                 (node->device_number >> 12 & ~255u),
+                               .stx_dev_minor = volume_of(node)->number,
+                               .stx_mnt_id = place.mount == NULL ? 0 : place.mount->number,
+                               .stx_atime = time_of(node->accessed_ns),
+                               .stx_btime = time_of(node->born_ns),
+                               .stx_mtime = time_of(node->changed_ns),
+                               .stx_ctime = time_of(node->state_ns)};
     return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
-}
-
-/* As programs have it: struct statfs of Linux, whose members have other names there. */
-struct file_system {
-    uint64_t type, block_bytes, blocks, free_blocks, available_blocks, files, free_files, id;
-    uint64_t name_bytes_max, fragment_bytes, flags, unused[4];
-};
-
-static int64_t tell_system(const struct node *node, uint64_t to)
-{
-    uint64_t pages = abi_info()->heap_bytes / PAGE_BYTES, type = TYPE_MEMORY;
-    if (S_ISFIFO(node->mode) && node->links == 0)
-        type = TYPE_PIPE;
-    else if (S_ISSOCK(node->mode) && node->links == 0)
-        type = TYPE_SOCKET;
-    for (const struct node *at = node; at != NULL && at != tree_root(); at = at->parent)
-        type = at->number == 1 ? TYPE_PROC : type;
-    uint64_t free = frames_free(), kept = pages / FRAMES_KEPT_SHARE;
-    free = free > kept ? free - kept : 0;
-    const struct file_system told = {.type = type,
-                                     .block_bytes = PAGE_BYTES,
-                                     .fragment_bytes = PAGE_BYTES,
-                                     .blocks = pages,
-                                     .free_blocks = free,
-                                     .available_blocks = free,
-                                     .files = FILES_TOLD,
-                                     .free_files = FILES_TOLD,
-                                     .name_bytes_max = NAME_BYTES_MAX,
-                                     .flags = FLAGS_ARE_VALID};
-    return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
-}
-
-int64_t linux_statfs(uint64_t path, uint64_t to)
-{
-    struct place place;
-    int64_t error = path_find(AT_FDCWD, path, true, &place);
-    return error != 0 ? error : tell_system(place.node, to);
-}
-
-int64_t linux_fstatfs(int number, uint64_t to)
-{
-    struct file *file = file_or_path_of(number);
-    const struct node *node = file == NULL ? NULL : file_node(file);
-    if (node == NULL)
-        return file == NULL ? -EBADF : -ENOMEM;
-    return tell_system(node, to);
 }
 
 /* By the real user, unless the program wants it as it is for files. */
@@ -193,7 +157,14 @@ int64_t linux_faccessat2(int from, uint64_t path, int mode, int flags)
         if (identity.users[EFFECTIVE] != identity.users[REAL])
             identity.effective = identity.users[REAL] == 0 ? identity.permitted : 0;
     }
-    return error != 0 || mode == 0 ? error : identity_may(&identity, place.node, (unsigned)mode);
+    if (error != 0 || mode == 0)
+        return error;
+    uint32_t type = place.node->mode;
+    if ((mode & TO_EXECUTE) != 0 && S_ISREG(type) && mount_has(place.mount, MOUNT_NO_PROGRAMS))
+        return -EACCES;
+    error = identity_may(&identity, place.node, (unsigned)mode);
+    bool changes = (mode & TO_WRITE) != 0 && (S_ISREG(type) || S_ISDIR(type) || S_ISLNK(type));
+    return error == 0 && changes ? mount_may_write(place.mount) : error;
 }
 
 int64_t linux_faccessat(int from, uint64_t path, int mode)
@@ -219,14 +190,20 @@ static void state_changed(struct node *node)
     state_changed_by(node, FILE_STATE);
 }
 
-static int64_t set_mode(struct node *node, uint32_t mode)
+static int64_t set_mode(struct spot spot, uint32_t mode)
 {
+    struct node *node = spot.node;
+    if (mount_has(spot.mount, MOUNT_READ_ONLY))
+        return -EROFS;
+    if (S_ISLNK(node->mode))
+        return -EOPNOTSUPP;
     const struct identity *identity = identity_current();
     if (!identity_owns(node))
         return -EPERM;
     if (!identity_has_group(identity, node->group) && !identity_can(identity, CAN_KEEP_SET_ID))
         mode &= ~(uint32_t)S_ISGID;
     node->mode = (node->mode & S_IFMT) | (mode & 07777);
+    acl_note_mode(node);
     state_changed(node);
     return 0;
 }
@@ -235,14 +212,14 @@ int64_t linux_fchmodat(int from, uint64_t path, uint32_t mode)
 {
     struct place place;
     int64_t error = path_find(from, path, true, &place);
-    return error != 0 ? error : set_mode(place.node, mode);
+    return error != 0 ? error : set_mode(place_spot(&place), mode);
 }
 
 int64_t linux_fchmod(int number, uint32_t mode)
 {
-    struct file *file = file_of(number);
-    struct node *node = file == NULL ? NULL : file_node(file);
-    return node == NULL ? -EBADF : set_mode(node, mode);
+    struct spot spot;
+    int64_t error = file_spot(file_of(number), &spot);
+    return error != 0 ? error : set_mode(spot, mode);
 }
 
 int64_t linux_chmod(uint64_t path, uint32_t mode)
@@ -250,8 +227,11 @@ int64_t linux_chmod(uint64_t path, uint32_t mode)
     return linux_fchmodat(AT_FDCWD, path, mode);
 }
 
-static int64_t set_owner(struct node *node, uint32_t user, uint32_t group)
+static int64_t set_owner(struct spot spot, uint32_t user, uint32_t group)
 {
+    struct node *node = spot.node;
+    if (mount_has(spot.mount, MOUNT_READ_ONLY))
+        return -EROFS;
     const struct identity *identity = identity_current();
     bool own = node->user == identity->users[FOR_FILES];
     bool may =
@@ -273,15 +253,17 @@ static int64_t set_owner(struct node *node, uint32_t user, uint32_t group)
 int64_t linux_fchownat(int from, uint64_t path, uint32_t user, uint32_t group, int flags)
 {
     struct place place;
+    if ((flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
+        return -EINVAL;
     int64_t error = path_find_flags(from, path, flags, &place);
-    return error != 0 ? error : set_owner(place.node, user, group);
+    return error != 0 ? error : set_owner(place_spot(&place), user, group);
 }
 
 int64_t linux_fchown(int number, uint32_t user, uint32_t group)
 {
-    struct file *file = file_of(number);
-    struct node *node = file == NULL ? NULL : file_node(file);
-    return node == NULL ? -EBADF : set_owner(node, user, group);
+    struct spot spot;
+    int64_t error = file_spot(file_of(number), &spot);
+    return error != 0 ? error : set_owner(spot, user, group);
 }
 
 int64_t linux_chown(uint64_t path, uint32_t user, uint32_t group)
@@ -303,10 +285,12 @@ struct times {
 
 static void set_time(uint64_t *ns, const struct linux_time *time)
 {
+    const int64_t most = INT64_MAX / (int64_t)NS_PER_S - 1;
+    int64_t s = time->s > most ? most : time->s < -most ? -most : time->s;
     if (time->ns == NOW)
         *ns = node_now_ns();
     else if (time->ns != AS_IT_IS)
-        *ns = (uint64_t)time->s * NS_PER_S + (uint64_t)time->ns;
+        *ns = (uint64_t)s * NS_PER_S + (uint64_t)time->ns;
 }
 
 static bool is_time(const struct linux_time *time)
@@ -315,8 +299,11 @@ static bool is_time(const struct linux_time *time)
            (time->ns >= 0 && time->ns < (int64_t)NS_PER_S);
 }
 
-static int64_t set_times(struct node *node, const struct times *times)
+static int64_t set_times(struct spot spot, const struct times *times)
 {
+    struct node *node = spot.node;
+    if (mount_has(spot.mount, MOUNT_READ_ONLY))
+        return -EROFS;
     bool to_now = times->accessed.ns == NOW && times->changed.ns == NOW;
     int64_t error = identity_owns(node) ? 0
                     : to_now            ? identity_may(identity_current(), node, TO_WRITE)
@@ -335,14 +322,12 @@ static int64_t find_and_set(int from, uint64_t path, const struct times *times, 
 {
     struct place place;
     if (path == 0 && from != AT_FDCWD) {
-        struct file *file = file_of(from);
-        struct node *node = file == NULL ? NULL : file_node(file);
-        if (flags != 0 || node == NULL)
-            return flags != 0 ? -EINVAL : file == NULL ? -EBADF : -ENOMEM;
-        return set_times(node, times);
+        struct spot spot;
+        int64_t error = flags != 0 ? -EINVAL : file_spot(file_of(from), &spot);
+        return error != 0 ? error : set_times(spot, times);
     }
     int64_t error = path_find_flags(from, path, flags, &place);
-    return error != 0 ? error : set_times(place.node, times);
+    return error != 0 ? error : set_times(place_spot(&place), times);
 }
 
 int64_t linux_utimensat(int from, uint64_t path, uint64_t at, int flags)

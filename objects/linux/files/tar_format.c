@@ -8,7 +8,7 @@
 
 #define NS_PER_S 1000000000ull
 #define ATTRIBUTE_KEY "SCHILY.xattr."
-#define SECONDS_MAX (UINT64_MAX / NS_PER_S - 1)
+#define SECONDS_MAX (INT64_MAX / NS_PER_S - 1)
 
 /* A stretch in a head: two numbers. */
 struct stretch {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/core/console.h"
+#include "objects/linux/files/acl.h"
 #include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
@@ -80,6 +81,7 @@ static void set_facts(struct node *node, struct tar_member *member)
     attributes_free(&node->attributes);
     node->attributes = member->attributes;
     member->attributes = NULL;
+    member->facts.attributes += acl_drop_invalid(node);
 }
 
 /* A folder that is there stays, and so does a link to one: a system's `/lib` may be such. */
@@ -161,6 +163,8 @@ static enum outcome put_file(struct tar_member *member, struct node *content, co
         (error == 0 && place.folder != NULL && proc_file_of(place.folder)->list != NULL) ||
         (there != NULL && proc_file_of(there)->fill != NULL))
         return OWN;
+    if (there != NULL && place.folder != NULL && place_is_covered(&place))
+        return there->entries > 0 ? FULL_FOLDER : OWN;
     if (error != 0 || place.folder == NULL)
         return error == -ENOSPC ? NO_MEMORY : NO_PLACE;
     bool is_device = member->kind == TAR_LETTERS;
@@ -177,6 +181,8 @@ static enum outcome put_file(struct tar_member *member, struct node *content, co
     enum outcome outcome = find_node(member, content, &node);
     if (outcome != MADE || node == there)
         return outcome;
+    if (node->links > 0 && node->volume != place.folder->volume)
+        return NO_TARGET;
     node->opened++;
     outcome = put_name(&place, node, count);
     node->opened--;

@@ -2,10 +2,13 @@
 #include "objects/linux/files/tree.h"
 
 #include <asm-generic/errno.h>
+#include <linux/openat2.h>
 #include <linux/stat.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/linux/files/acl.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/system/proc.h"
 
@@ -15,6 +18,7 @@ void tree_init(void)
 {
     root = (struct node){.mode = S_IFDIR | 0755, .number = 2, .links = 1, .parent = &root};
     node_touch(&root);
+    mounts_init(&root);
 }
 
 struct node *tree_root(void)
@@ -28,6 +32,7 @@ struct node *tree_root(void)
 struct walk {
     const char *rests[LINKS_FOLLOWED_MAX + 1];
     unsigned depth, links;
+    const struct search *search;
 };
 
 /* Returns the bytes of the next name; 0: there is none, and *slash: there was one behind the last. */
@@ -53,28 +58,63 @@ static bool is_at_end(const struct walk *walk)
     return *walk->rests[depth] == 0;
 }
 
-static struct node *find_node(struct node *folder, const char *name)
+/* The path goes on there. */
+static int64_t arrive(const struct walk *walk, struct spot spot, struct place *place)
 {
-    if (strcmp(name, ".") == 0)
-        return folder;
-    if (strcmp(name, "..") == 0)
-        return folder->parent;
+    if (spot.mount != place->mount && (walk->search->bounds & RESOLVE_NO_XDEV) != 0)
+        return -EXDEV;
+    place->mount = spot.mount;
+    place->node = spot.node;
+    return 0;
+}
+
+static int64_t go_up(const struct walk *walk, struct place *place)
+{
+    const struct search *search = walk->search;
+    struct spot spot = place_spot(place);
+    while (!spot_is(spot, search->root) && spot.node == spot.mount->root &&
+           spot.mount->point.mount != NULL)
+        spot = spot.mount->point;
+    if (spot_is(spot, search->root) || spot.node == spot.mount->root)
+        return (search->bounds & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
+    spot.node = spot.node->parent;
+    return arrive(walk, spot_top(spot), place);
+}
+
+static int64_t go_down(const struct walk *walk, struct place *place)
+{
+    struct node *folder = place->folder;
     if (proc_file_of(folder)->list != NULL)
         proc_file_of(folder)->list(folder);
-    const struct entry *entry = folder_entry(folder, name);
-    return entry == NULL ? NULL : entry->node;
+    const struct entry *entry = folder_entry(folder, place->name);
+    place->node = entry == NULL ? NULL : entry->node;
+    if (place->node == NULL || place->node->mounts == NULL)
+        return 0;
+    return arrive(walk, spot_top(place_spot(place)), place);
+}
+
+/* By a link of /proc that leads to a node, not to a path. */
+static int64_t jump(const struct walk *walk, struct place *place)
+{
+    uint32_t bounds = walk->search->bounds;
+    struct spot target = proc_file_of(place->node)->target(place->node);
+    if (target.node == NULL || (bounds & RESOLVE_NO_MAGICLINKS) != 0)
+        return target.node == NULL ? -ENOENT : -ELOOP;
+    if ((bounds & (RESOLVE_BENEATH | RESOLVE_IN_ROOT)) != 0)
+        return -EXDEV;
+    place->folder = NULL;
+    return arrive(walk, target, place);
 }
 
 static int64_t follow_link(struct walk *walk, struct place *place)
 {
     struct node *link = place->node;
-    if (++walk->links > LINKS_FOLLOWED_MAX)
+    const struct search *search = walk->search;
+    if (++walk->links > LINKS_FOLLOWED_MAX || (search->bounds & RESOLVE_NO_SYMLINKS) != 0 ||
+        mount_has(place->mount, MOUNT_NO_LINKS))
         return -ELOOP;
-    if (proc_file_of(link)->target != NULL) {
-        place->node = proc_file_of(link)->target(link);
-        place->folder = NULL;
-        return place->node == NULL ? -ENOENT : 0;
-    }
+    if (proc_file_of(link)->target != NULL)
+        return jump(walk, place);
     int64_t error = node_refresh(link);
     if (proc_file_of(link)->fill == NULL)
         node_note_access(link);
@@ -82,14 +122,15 @@ static int64_t follow_link(struct walk *walk, struct place *place)
         error = -ENOENT;
     if (error != 0)
         return error;
-    place->node = *link->text == '/' ? &root : place->folder;
     walk->rests[++walk->depth] = link->text;
-    return 0;
+    if (*link->text != '/')
+        return arrive(walk, (struct spot){place->folder_mount, place->folder}, place);
+    place->folder = NULL;
+    return (search->bounds & RESOLVE_BENEATH) != 0 ? -EXDEV : arrive(walk, search->root, place);
 }
 
 /* One name further, which has so many bytes. */
-static int64_t go_on(struct walk *walk, const char *name, size_t bytes, bool follow,
-                     struct place *place)
+static int64_t go_on(struct walk *walk, const char *name, size_t bytes, struct place *place)
 {
     struct node *folder = place->node;
     if (folder == NULL || !S_ISDIR(folder->mode))
@@ -100,30 +141,53 @@ static int64_t go_on(struct walk *walk, const char *name, size_t bytes, bool fol
         return -ENAMETOOLONG;
     memcpy(place->name, name, bytes);
     place->name[bytes] = 0;
-    place->is_dot = strcmp(place->name, ".") == 0 || strcmp(place->name, "..") == 0;
+    place->is_dot = name[0] == '.' && (bytes == 1 || (bytes == 2 && name[1] == '.'));
     place->folder = folder;
-    place->node = find_node(folder, place->name);
-    if (place->node == NULL || !S_ISLNK(place->node->mode) || (!follow && is_at_end(walk)))
-        return 0;
+    place->folder_mount = place->mount;
+    if (place->is_dot)
+        return bytes == 1 ? 0 : go_up(walk, place);
+    int64_t error = go_down(walk, place);
+    if (error != 0 || place->node == NULL || !S_ISLNK(place->node->mode) ||
+        (!walk->search->follow && is_at_end(walk)))
+        return error;
     return follow_link(walk, place);
 }
 
-int64_t tree_find(struct node *from, const char *path, bool follow, struct place *place)
+int64_t tree_search(const struct search *search, const char *path, struct place *place)
 {
     if (strlen(path) >= PATH_BYTES_MAX)
         return -ENAMETOOLONG;
     if (*path == 0)
         return -ENOENT;
-    struct walk walk = {.rests = {path}};
+    if (*path == '/' && (search->bounds & RESOLVE_BENEATH) != 0)
+        return -EXDEV;
+    struct walk walk;
+    walk.rests[0] = path;
+    walk.depth = walk.links = 0;
+    walk.search = search;
     const char *name;
-    *place = (struct place){.node = *path == '/' ? &root : from};
+    struct spot first = *path == '/' ? search->root : search->from;
+    *place = (struct place){.node = first.node, .mount = first.mount};
     for (size_t bytes; (bytes = next_name(&walk, &name, &place->slash)) > 0;) {
-        int64_t error = go_on(&walk, name, bytes, follow, place);
+        int64_t error = go_on(&walk, name, bytes, place);
         if (error != 0)
             return error;
     }
     bool is_file = place->node != NULL && !S_ISDIR(place->node->mode);
     return place->slash && is_file ? -ENOTDIR : 0;
+}
+
+int64_t tree_find(struct node *from, const char *path, bool follow, struct place *place)
+{
+    const struct search search = {
+        .root = {mount_first(), &root}, .from = {mount_of(from), from}, .follow = follow};
+    return search.from.mount == NULL ? -ENOENT : tree_search(&search, path, place);
+}
+
+bool place_is_covered(const struct place *place)
+{
+    return place->node != NULL &&
+           (place->mount != place->folder_mount || place->node->mounts != NULL);
 }
 
 /* --- Changing --------------------------------------------------------------------------------- */
@@ -146,19 +210,30 @@ int64_t tree_link(const struct place *place, struct node *node)
     return 0;
 }
 
+struct node *tree_add_unnamed(const struct node *folder, uint32_t mode)
+{
+    struct node *node = volume_lacks_nodes(folder->volume) ? NULL : node_new(mode);
+    if (node == NULL)
+        return NULL;
+    volume_join(node, folder);
+    if ((folder->mode & S_ISGID) != 0) { /* the folder gives its group */
+        node->group = folder->group;
+        node->mode |= S_ISDIR(mode) ? S_ISGID : 0;
+    }
+    if (acl_inherit(node, folder))
+        return node;
+    node_release(node);
+    return NULL;
+}
+
 struct node *tree_add(const struct place *place, uint32_t mode)
 {
     struct entry *entry = entry_new(place->name);
-    struct node *node = entry == NULL ? NULL : node_new(mode);
-    if (node == NULL) {
+    struct node *node = entry == NULL ? NULL : tree_add_unnamed(place->folder, mode);
+    if (node == NULL)
         free(entry);
-        return NULL;
-    }
-    if ((place->folder->mode & S_ISGID) != 0) { /* the folder gives its group */
-        node->group = place->folder->group;
-        node->mode |= S_ISDIR(mode) ? S_ISGID : 0;
-    }
-    put_entry(place, entry, node);
+    else
+        put_entry(place, entry, node);
     return node;
 }
 
@@ -217,7 +292,7 @@ struct node *tree_make(const char *path, uint32_t mode, const void *data, size_t
         return NULL;
     if (place.node != NULL && S_ISDIR(place.node->mode))
         return S_ISDIR(mode) ? place.node : NULL;
-    if (place.folder == NULL)
+    if (place.folder == NULL || place_is_covered(&place))
         return NULL;
     if (place.node != NULL)
         tree_unlink(&place);
@@ -246,37 +321,69 @@ static bool put_before(char *path, size_t *at, const char *name)
     return true;
 }
 
-size_t tree_path(const struct node *folder, const char *name, char *path, size_t bytes_max)
+static const struct entry *name_of(const struct node *node)
 {
+    return node->names != NULL ? node->names : node->lost_name;
+}
+
+/* One step towards the top: to what its mount covers, or to its folder. False: there is none. */
+static bool step_up(struct spot *spot, const struct entry **name)
+{
+    *name = spot->node == spot->mount->root ? NULL : name_of(spot->node);
+    if (*name != NULL)
+        spot->node = (*name)->folder;
+    else if (spot->node == spot->mount->root && spot->mount->point.mount != NULL)
+        *spot = spot->mount->point;
+    else
+        return false;
+    return true;
+}
+
+size_t spot_path(struct spot root_spot, struct spot spot, char *path, size_t bytes_max)
+{
+    static const char gone[] = " (deleted)";
+    const struct node *node = spot.node;
     char made[PATH_BYTES_MAX];
-    size_t at = sizeof made - 1;
-    made[at] = 0;
-    if (name != NULL && !put_before(made, &at, name))
+    size_t at = sizeof made;
+    spot.mount = spot.mount != NULL ? spot.mount : mount_of(node);
+    if (spot.mount == NULL)
         return 0;
-    for (; folder != &root; folder = folder->parent) {
-        if (folder->names == NULL || !put_before(made, &at, folder->names->name))
+    if (node->links == 0 && node->lost_name == NULL &&
+        (node->text == NULL || !put_before(made, &at, node->text)))
+        return 0;
+    for (const struct entry *name; !spot_is(spot, root_spot) && step_up(&spot, &name);) {
+        if (name != NULL && !put_before(made, &at, name->name))
             return 0;
     }
-    if (made[at] == 0)
+    if (at == sizeof made)
         made[--at] = '/';
-    size_t bytes = sizeof made - 1 - at;
-    if (bytes + 1 > bytes_max)
+    size_t bytes = sizeof made - at, more = node->links == 0 ? sizeof gone - 1 : 0;
+    if (bytes + more + 1 > bytes_max)
         return 0;
-    memcpy(path, made + at, bytes + 1);
-    return bytes;
+    memcpy(path, made + at, bytes);
+    memcpy(path + bytes, gone, more);
+    path[bytes + more] = 0;
+    return bytes + more;
 }
 
 size_t node_path(const struct node *node, char *path, size_t bytes_max)
 {
-    static const char gone[] = " (deleted)";
-    const struct entry *name = node->names != NULL ? node->names : node->lost_name;
-    if (name == NULL)
-        return node == &root ? tree_path(node, NULL, path, bytes_max) : 0;
-    size_t bytes = tree_path(name->folder, name->name, path, bytes_max);
-    if (node->names != NULL || bytes == 0)
-        return bytes;
-    if (bytes + sizeof gone > bytes_max)
-        return 0;
-    memcpy(path + bytes, gone, sizeof gone);
-    return bytes + sizeof gone - 1;
+    const struct spot spot = {NULL, (struct node *)(uintptr_t)node};
+    return spot_path((struct spot){0}, spot, path, bytes_max);
+}
+
+bool spot_is_within(struct spot spot, struct spot top)
+{
+    for (const struct entry *name; !spot_is(spot, top);) {
+        if (!step_up(&spot, &name))
+            return false;
+    }
+    return true;
+}
+
+bool node_is_within(const struct node *node, const struct node *top)
+{
+    while (node != top && name_of(node) != NULL)
+        node = name_of(node)->folder;
+    return node == top;
 }

@@ -11,11 +11,13 @@
 
 #include "objects/linux/files/limits.h"
 #include "objects/linux/files/pages.h"
+#include "objects/linux/mounts/mount.h"
 
 struct attribute;
 struct entry;
 struct file_kind;
 struct lock;
+struct volume;
 struct watch;
 
 struct node {
@@ -27,7 +29,7 @@ struct node {
     uint64_t bytes;                             /* of a file's content, or a link's text */
     uint64_t changed_ns, accessed_ns, state_ns; /* the last: of what is known of the file */
     struct pages pages;                         /* of a file */
-    char *text;                                 /* of a link, with a zero behind it */
+    char *text;                                 /* of a link, or what a memfd is called */
     struct entry *names;     /* all that lead to it; first the one that was made or opened last */
     struct node *parent;     /* of a folder; of others, where they were named last */
     struct entry *lost_name; /* the last one, if it has none any more and is still open */
@@ -45,7 +47,12 @@ struct node {
     void *bound;     /* the socket that listens at this name; the pipe behind it; a terminal */
     uint16_t made;   /* what makes it anew each time (system/proc.h); 0: nothing does */
     int owner, item; /* of /proc: a process, and which of its tasks or open files */
-    uint64_t reserved[4];
+    struct volume *volume; /* NULL: the first one */
+    struct mount *mounts;  /* that stand on it */
+    uint64_t born_ns;
+    uint16_t seals; /* F_SEAL_...; only a memfd gets any */
+    bool takes_seals;
+    uint64_t reserved[3];
 };
 
 struct entry {
@@ -61,11 +68,25 @@ struct entry {
 
 /* Where a path leads. */
 struct place {
-    struct node *folder; /* NULL: the root itself, or what no path leads to */
-    struct node *node;   /* NULL: nothing has this name there yet */
-    bool is_dot;         /* the last name is `.` or `..` */
-    bool slash;          /* behind the last name: only a folder can be meant */
+    struct node *folder;                /* NULL: the root itself, or what no path leads to */
+    struct node *node;                  /* NULL: nothing has this name there yet */
+    struct mount *folder_mount, *mount; /* by which they were reached */
+    bool is_dot;                        /* the last name is `.` or `..` */
+    bool slash;                         /* behind the last name: only a folder can be meant */
     char name[NAME_BYTES_MAX + 1];
+};
+
+static inline struct spot place_spot(const struct place *place)
+{
+    return (struct spot){place->mount, place->node};
+}
+
+/* Where a path begins, and what it may lead through. */
+struct search {
+    struct spot root, from;
+    bool follow; /* a last link */
+    uint32_t
+        bounds; /* RESOLVE_..., as openat2 has them; with BENEATH or IN_ROOT `root` is `from` */
 };
 
 /* -- tree.c: paths -- */
@@ -73,11 +94,17 @@ struct place {
 void tree_init(void);
 struct node *tree_root(void);
 
-/* 0, or a negative error number. A last link is followed if `follow`. */
+/* 0, or a negative error number. */
+int64_t tree_search(const struct search *search, const char *path, struct place *place);
+/* For the personality itself, whose root is the world's. */
 int64_t tree_find(struct node *from, const char *path, bool follow, struct place *place);
 
-/* A new node at a place where there is none yet. NULL: there is no memory. */
+/* A new node at a place where there is none yet. NULL: there is no memory, or its volume is full. */
 struct node *tree_add(const struct place *place, uint32_t mode);
+/* Likewise without a name, as if it were made in that folder. */
+struct node *tree_add_unnamed(const struct node *folder, uint32_t mode);
+/* A mount stands on the name, which has to stay. */
+bool place_is_covered(const struct place *place);
 /* One more name. 0, -EMLINK or -ENOSPC. */
 int64_t tree_link(const struct place *place, struct node *node);
 void tree_unlink(const struct place *place);
@@ -93,11 +120,15 @@ int64_t tree_make_folders(const char *path);
  * folder that is wanted. NULL: there is no memory, or it cannot be there. */
 struct node *tree_make(const char *path, uint32_t mode, const void *data, size_t bytes);
 
-/* The path of a folder or of an entry in it; returns its bytes, without the zero. 0: there is none,
- * or it is longer. */
-size_t tree_path(const struct node *folder, const char *name, char *path, size_t bytes_max);
-/* Of any node; of one that has lost its name but is open, with `(deleted)` behind it. */
+/* The path from `root`, or from the topmost folder if it is not within that; of a node that has lost
+ * its name but is open, with `(deleted)` behind it. Returns its bytes, without the zero. 0: there is
+ * none, or it is longer. */
+size_t spot_path(struct spot root, struct spot spot, char *path, size_t bytes_max);
+/* From the world's root, by the oldest mount that leads there. */
 size_t node_path(const struct node *node, char *path, size_t bytes_max);
+/* Also of `top` itself. The second knows nothing of mounts. */
+bool spot_is_within(struct spot spot, struct spot top);
+bool node_is_within(const struct node *node, const struct node *top);
 
 /* -- folder.c: names in one folder, found in a time that hardly grows with their number -- */
 
@@ -139,6 +170,8 @@ bool node_resize(struct node *node, uint64_t bytes);
 /* The frame of one of its pages, which all share who map it. A hole gets one if `make`. 0: there is
  * none, or no memory. */
 uint64_t node_page(struct node *node, uint64_t number, bool make);
+/* That page is a hole, and its volume has no room for it. */
+bool node_lacks_room(const struct node *node, uint64_t number);
 
 /* Pages from `first` to before `end` become holes; who has mapped them sees that. */
 void node_drop_pages(struct node *node, uint64_t first, uint64_t end);

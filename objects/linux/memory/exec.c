@@ -28,21 +28,39 @@
 struct loading {
     struct start start;
     struct node *node, *loader;
+    bool lends;                   /* its mount lets the program have its owner's rights */
+    char found[PATH_BYTES_MAX];   /* its path without links; empty: it has none */
     char path[PATH_BYTES_MAX];    /* as it was named */
     char program[PATH_BYTES_MAX]; /* that runs: of a script, what its first line names */
 };
 
-static int64_t find_program(const struct process *process, const char *path, struct node **node)
+static int64_t may_run(const struct place *place)
+{
+    if (!S_ISREG(place->node->mode) || mount_has(place->mount, MOUNT_NO_PROGRAMS))
+        return S_ISLNK(place->node->mode) ? -ELOOP : -EACCES;
+    return identity_may(identity_current(), place->node, TO_EXECUTE);
+}
+
+static void set_program(struct loading *loading, const struct process *process, struct spot spot)
+{
+    loading->node = spot.node;
+    loading->lends = !mount_has(spot.mount, MOUNT_NO_SET_ID);
+    if (spot_path(process->root, spot, loading->found, sizeof process->program) == 0)
+        *loading->found = 0;
+}
+
+/* The program itself, or its loader. */
+static int64_t find_program(const struct process *process, const char *path, bool is_loader,
+                            struct loading *loading)
 {
     struct place place;
-    int64_t error = tree_find(process->folder, path, true, &place);
-    if (error == 0 && place.node == NULL)
-        error = -ENOENT;
-    if (error == 0 && !S_ISREG(place.node->mode))
-        error = -EACCES;
+    int64_t error = path_find_own(process, path, &place);
     if (error == 0)
-        error = identity_may(identity_current(), place.node, TO_EXECUTE);
-    *node = error == 0 ? place.node : NULL;
+        error = may_run(&place);
+    if (error == 0 && is_loader)
+        loading->loader = place.node;
+    else if (error == 0)
+        set_program(loading, process, place_spot(&place));
     return error;
 }
 
@@ -94,7 +112,7 @@ static int64_t find_all(const struct process *process, struct loading *loading)
     for (unsigned scripts = 0; error == 0 && is_script(loading->node); scripts++) {
         error = scripts == SCRIPTS_MAX ? -ELOOP : begin_script(loading->node, loading);
         if (error == 0)
-            error = find_program(process, loading->program, &loading->node);
+            error = find_program(process, loading->program, false, loading);
     }
     char path[PATH_BYTES_MAX];
     if (error == 0)
@@ -103,7 +121,7 @@ static int64_t find_all(const struct process *process, struct loading *loading)
         error = image_loader(loading->node, path, sizeof path);
     if (error != 0 || *path == 0)
         return error;
-    error = find_program(process, path, &loading->loader);
+    error = find_program(process, path, true, loading);
     return error != 0 ? error : image_check(loading->loader) != 0 ? -ELIBBAD : 0;
 }
 
@@ -111,8 +129,8 @@ static int64_t find_all(const struct process *process, struct loading *loading)
 
 static void name_process(struct process *process, const struct loading *loading)
 {
-    if (node_path(loading->node, process->program, sizeof process->program) == 0)
-        (void)snprintf(process->program, sizeof process->program, "%.255s", loading->program);
+    (void)snprintf(process->program, sizeof process->program, "%.255s",
+                   *loading->found != 0 ? loading->found : loading->program);
     const char *name = strrchr(loading->program, '/');
     memset(process->name, 0, sizeof process->name);
     (void)snprintf(process->name, sizeof process->name, "%.15s",
@@ -142,7 +160,7 @@ static int64_t fill_space(struct process *process, struct loading *loading,
 static int64_t begin(struct process *process, struct loading *loading, struct space *space,
                      struct registers *registers)
 {
-    identity_begin(&process->identity, loading->node);
+    identity_begin(&process->identity, loading->node, loading->lends);
     process_set_space(process, space);
     space_enter(space);
     int64_t error = fill_space(process, loading, registers);
@@ -175,14 +193,16 @@ static int64_t replace(struct process *process, struct loading *loading,
     return error;
 }
 
-static struct loading *loading_new(const char *path, struct node *node)
+static struct loading *loading_new(const struct process *process, const char *path,
+                                   struct spot spot)
 {
     struct loading *loading = strlen(path) < PATH_BYTES_MAX ? malloc(sizeof *loading) : NULL;
     if (loading == NULL)
         return NULL;
     loading->start = (struct start){.path = loading->path};
-    loading->node = node;
-    loading->loader = NULL;
+    loading->node = loading->loader = NULL;
+    if (spot.node != NULL)
+        set_program(loading, process, spot);
     strcpy(loading->path, path);
     strcpy(loading->program, path);
     return loading;
@@ -198,11 +218,11 @@ int64_t exec_load(struct process *process, struct node *node, const char *path,
                   const char *const *arguments, const char *const *environment,
                   struct registers *registers)
 {
-    struct loading *loading = loading_new(path, node);
+    struct loading *loading = loading_new(process, path, (struct spot){NULL, node});
     if (loading == NULL)
         return -ENOMEM;
     struct start *start = &loading->start;
-    int64_t error = node != NULL ? 0 : find_program(process, path, &loading->node);
+    int64_t error = node != NULL ? 0 : find_program(process, path, false, loading);
     if (error == 0)
         error = texts_add_all(&start->texts, arguments);
     if (error == 0)
@@ -268,17 +288,14 @@ static int64_t find_file(int from, uint64_t told, int flags, struct loading **lo
     if (bytes < 0)
         return bytes;
     int64_t error = path_find_flags(from, told, flags, &place);
-    if (error != 0)
-        return error;
-    if (!S_ISREG(place.node->mode))
-        return S_ISLNK(place.node->mode) ? -ELOOP : -EACCES;
-    error = identity_may(identity_current(), place.node, TO_EXECUTE);
+    if (error == 0)
+        error = may_run(&place);
     if (error != 0)
         return error;
     const char *named = name_of(from, path, name);
     if (named == name && is_script(place.node) && number_closes(process_current(), from))
         return -ENOENT; /* the script could not be read any more */
-    *loading = loading_new(named, place.node);
+    *loading = loading_new(process_current(), named, place_spot(&place));
     return *loading == NULL ? -ENOMEM : 0;
 }
 

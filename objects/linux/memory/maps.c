@@ -27,6 +27,15 @@ static struct node *shared_zeros(uint64_t bytes)
     return node;
 }
 
+/* Rights that no mapping of the file can get. */
+static unsigned refused_by(const struct file *file, bool shared)
+{
+    bool is_sealed =
+        file->node != NULL && (file->node->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) != 0;
+    return (shared && (is_sealed || (file->flags & O_ACCMODE) == O_RDONLY) ? MAY_WRITE : 0u) |
+           (mount_has(file->mount, MOUNT_NO_PROGRAMS) ? MAY_EXECUTE : 0u);
+}
+
 static int64_t check_file(const struct file *file, unsigned protection, bool shared, uint64_t bytes,
                           uint64_t offset)
 {
@@ -35,6 +44,8 @@ static int64_t check_file(const struct file *file, unsigned protection, bool sha
         return -EOVERFLOW;
     if (access == O_WRONLY || (shared && access == O_RDONLY && (protection & MAY_WRITE) != 0))
         return -EACCES;
+    if ((protection & refused_by(file, shared)) != 0)
+        return -EPERM;
     return file->kind == &file_regular || file->kind == device_of(ZEROS) ? 0 : -ENODEV;
 }
 
@@ -70,8 +81,8 @@ static int64_t choose_node(struct region *what, const struct file *file, uint64_
         what->node = file->node;
     else if (what->shared)
         what->node = shared_zeros(bytes);
-    if (what->shared && file != NULL && (file->flags & O_ACCMODE) == O_RDONLY)
-        what->refused = MAY_WRITE;
+    if (file != NULL)
+        what->refused = refused_by(file, what->shared);
     return what->shared && what->node == NULL ? -ENOMEM : 0;
 }
 

@@ -52,6 +52,22 @@ bool program_give(uint64_t to, const void *from, size_t bytes)
     return room == bytes;
 }
 
+int64_t program_take_growing(void *to, size_t bytes, uint64_t from, size_t told_bytes,
+                             size_t bytes_min)
+{
+    char told[PAGE_BYTES] = {0};
+    if (told_bytes < bytes_min || told_bytes > sizeof told)
+        return told_bytes > sizeof told ? -E2BIG : -EINVAL;
+    if (!program_take(told, from, told_bytes))
+        return -EFAULT;
+    for (size_t i = bytes; i < told_bytes; i++) {
+        if (told[i] != 0)
+            return -E2BIG;
+    }
+    memcpy(to, told, bytes);
+    return 0;
+}
+
 int64_t program_take_text(char *to, uint64_t from, size_t bytes_max)
 {
     for (size_t done = 0; done < bytes_max;) {

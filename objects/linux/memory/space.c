@@ -254,7 +254,8 @@ static enum outcome bring_zeros(struct space *space, const struct region *region
 
 bool space_is_beyond(const struct region *region, uint64_t address)
 {
-    return region->offset + (address - region->first) >= PAGE_UP(region->node->bytes);
+    uint64_t at = region->offset + (address - region->first);
+    return at >= PAGE_UP(region->node->bytes) || node_lacks_room(region->node, at / PAGE_BYTES);
 }
 
 /* The file's own frames. Behind its last page there is nothing. */

@@ -55,7 +55,7 @@ bool space_reach(struct space *space, uint64_t address, bool writes);
 /* It is there, whether it was brought or not. */
 bool space_holds(const struct space *space, uint64_t address);
 
-/* Whether the region's file ends before the page of this address. */
+/* Whether the region's file ends before the page of this address, or has no room for it. */
 bool space_is_beyond(const struct region *region, uint64_t address);
 /* Whether programs may stand there, and none does. */
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes);

@@ -31,7 +31,7 @@ static int64_t check(const struct birth *birth)
         return -EINVAL;
     if ((flags & CLONE_SETTLS) != 0 && birth->tls >= PROGRAM_END)
         return -EPERM;
-    return (flags & NEEDS_MORE) != 0 ? -EPERM : 0;
+    return (flags & NEEDS_MORE) != 0 ? name_spaces_refuse() : 0;
 }
 
 /* A user may have as many as the limit says, but for root. */
@@ -175,26 +175,11 @@ int64_t linux_clone(uint64_t flags, uint64_t stack, uint64_t parent_id, uint64_t
     return both ? -EINVAL : clone(&birth);
 }
 
-/* A program may know fewer members, or more, which are to be zeros then. */
-static int64_t take_arguments(struct clone_args *wanted, uint64_t from, uint64_t bytes)
-{
-    char told[PAGE_BYTES] = {0};
-    if (bytes < CLONE_ARGS_SIZE_VER0 || bytes > sizeof told)
-        return bytes > sizeof told ? -E2BIG : -EINVAL;
-    if (!program_take(told, from, bytes))
-        return -EFAULT;
-    for (uint64_t i = sizeof *wanted; i < bytes; i++) {
-        if (told[i] != 0)
-            return -E2BIG;
-    }
-    memcpy(wanted, told, sizeof *wanted);
-    return 0;
-}
-
 int64_t linux_clone3(uint64_t arguments, uint64_t bytes)
 {
     struct clone_args wanted;
-    int64_t error = take_arguments(&wanted, arguments, bytes);
+    int64_t error =
+        program_take_growing(&wanted, sizeof wanted, arguments, bytes, CLONE_ARGS_SIZE_VER0);
     if (error != 0)
         return error;
     bool threads = (wanted.flags & (CLONE_THREAD | CLONE_PARENT)) != 0;

@@ -130,6 +130,11 @@ int64_t linux_arch_prctl(int what, uint64_t value)
     return 0;
 }
 
+int64_t name_spaces_refuse(void)
+{
+    return identity_can(identity_current(), CAN_ADMINISTER) ? -EINVAL : -EPERM;
+}
+
 /* There is one name space of each kind. */
 int64_t linux_setns(int number, int flags)
 {
@@ -144,14 +149,14 @@ int64_t linux_setns(int number, int flags)
 
 #define NEW_USERS 0x10000000
 #define WITHIN_PROCESS \
-    0x20f00 /* files, folder and the like: they are not shared between processes */
+    0x50f00 /* files, folder and the like: they are not shared between processes */
 
 /* Who makes users of its own is root among them, and nobody here. */
 int64_t linux_unshare(uint64_t flags)
 {
     struct identity *identity = &task_current()->identity;
     if ((flags & ~(uint64_t)(NEW_USERS | WITHIN_PROCESS)) != 0)
-        return -EPERM;
+        return name_spaces_refuse();
     if ((flags & NEW_USERS) != 0)
         identity->effective = identity->permitted = 0;
     return 0;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/acl.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 
@@ -39,7 +40,10 @@ int64_t identity_may(const struct identity *identity, const struct node *node, u
     unsigned shift = node->user == identity->users[FOR_FILES]    ? 6
                      : identity_has_group(identity, node->group) ? 3
                                                                  : 0;
-    if ((wanted & ~(node->mode >> shift)) == 0)
+    bool allows;
+    if (node->attributes == NULL || shift == 6 || !acl_decides(node, identity, wanted, &allows))
+        allows = (wanted & ~(node->mode >> shift)) == 0;
+    if (allows)
         return 0;
     bool runs = S_ISDIR(node->mode) || (node->mode & 0111) != 0;
     if (identity_can(identity, CAN_DO_ALL_WITH_FILES) && ((wanted & TO_EXECUTE) == 0 || runs))
@@ -87,12 +91,13 @@ void identity_become(struct identity *identity, uint32_t user, uint32_t group)
     set_users(identity, user, user, user);
 }
 
-void identity_begin(struct identity *identity, const struct node *program)
+void identity_begin(struct identity *identity, const struct node *program, bool lends)
 {
+    lends = lends && !identity->gains_nothing;
     uint32_t user = identity->users[EFFECTIVE], group = identity->groups[EFFECTIVE];
-    if ((program->mode & S_ISUID) != 0 && !identity->gains_nothing)
+    if ((program->mode & S_ISUID) != 0 && lends)
         user = program->user;
-    if ((program->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP) && !identity->gains_nothing)
+    if ((program->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP) && lends)
         group = program->group;
     identity->hides = user != identity->users[REAL] || group != identity->groups[REAL];
     set_groups(identity, identity->groups[REAL], group, group);

@@ -22,10 +22,12 @@ enum {
     CAN_SET_USER = 7,
     CAN_SET_CAPABILITIES = 8,
     CAN_ADMINISTER_NETWORK = 12,
+    CAN_CHANGE_ROOT = 18,
     CAN_ADMINISTER = 21,
     CAN_NICE = 23,
     CAN_RESOURCE = 24,
-    CAN_MAKE_DEVICES = 27
+    CAN_MAKE_DEVICES = 27,
+    CAN_GIVE_TO_FILES = 31
 };
 
 enum { TO_EXECUTE = 1, TO_WRITE = 2, TO_READ = 4 };
@@ -52,8 +54,8 @@ bool identity_has_group(const struct identity *identity, uint32_t group);
 /* 0 or -EACCES. */
 int64_t identity_may(const struct identity *identity, const struct node *node, unsigned wanted);
 bool identity_owns(const struct node *node);
-/* A program of this file begins: it may bring another user. */
-void identity_begin(struct identity *identity, const struct node *program);
+/* A program of this file begins: it may bring another user, if its mount `lends` rights. */
+void identity_begin(struct identity *identity, const struct node *program, bool lends);
 void identity_become(struct identity *identity, uint32_t user, uint32_t group);
 
 #endif

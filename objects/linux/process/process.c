@@ -76,14 +76,13 @@ int process_new_id(void)
 
 void process_set_folder(struct process *process, struct node *folder)
 {
-    struct node *before = process->folder;
-    if (folder != NULL)
-        folder->opened++;
-    process->folder = folder;
-    if (before != NULL) {
-        before->opened--;
-        node_release(before);
-    }
+    spot_set(&process->folder, (struct spot){mount_of(folder), folder});
+}
+
+static void leave_tree(struct process *process)
+{
+    spot_set(&process->folder, (struct spot){0});
+    spot_set(&process->root, (struct spot){0});
 }
 
 void process_set_space(struct process *process, struct space *space)
@@ -145,7 +144,8 @@ static bool inherit(struct process *process, const struct process *from)
     process->borrows = process->stopped = process->has_begun = process->adopts = false;
     process->watched = false;
     process->traced = NULL;
-    process->folder->opened++;
+    spot_hold(process->folder);
+    spot_hold(process->root);
     return true;
 }
 
@@ -157,6 +157,7 @@ struct process *process_new(struct process *from, struct space *space)
     if (from == NULL) {
         *process = (struct process){.mask = 022, .identity = identity_root};
         process_set_folder(process, tree_root());
+        spot_set(&process->root, process->folder);
         set_limits(process);
     } else if (!inherit(process, from)) {
         *process = (struct process){.id = 0};
@@ -177,7 +178,7 @@ void process_drop(struct process *process)
 {
     files_close_all(process);
     process_set_space(process, NULL);
-    process_set_folder(process, NULL);
+    leave_tree(process);
     *process = (struct process){.id = 0};
 }
 
@@ -312,7 +313,7 @@ void process_finish(struct process *process)
     signals_drop(&process->pending);
     process->most_pages = space_pages(process->space);
     process_set_space(process, NULL);
-    process_set_folder(process, NULL);
+    leave_tree(process);
     struct process *parent = process_of(process->parent);
     process->ended = true;
     process->stopped = false;

@@ -14,6 +14,7 @@
 #include "objects/core/threads.h"
 #include "objects/linux/entry/registers.h"
 #include "objects/linux/files/numbers.h"
+#include "objects/linux/mounts/mount.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/process/limits.h"
 #include "objects/linux/system/due.h"
@@ -111,7 +112,7 @@ struct process {
     int trace_signal;    /* with which it goes on */
     struct task *traced; /* that stopped for it */
     struct space *space;
-    struct node *folder;
+    struct spot folder, root;
     struct signals pending;
     struct numbers numbers; /* its open files */
     uint64_t cpu_ns;        /* of tasks that have ended */
@@ -206,6 +207,7 @@ const void *processes_events(void);
 void process_end(struct process *process, int status);
 /* The process has another space from now on, or none; who lent it the former one goes on. */
 void process_set_space(struct process *process, struct space *space);
+/* By the oldest mount that leads there. */
 void process_set_folder(struct process *process, struct node *folder);
 uint64_t process_limit(const struct process *process, unsigned which);
 /* It stops, or goes on; its parent is told. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
@@ -14,7 +15,7 @@ static int64_t find_path(const struct address *address, struct place *place)
 {
     char path[ADDRESS_BYTES_MAX + 1] = {0};
     memcpy(path, address->data + UNIX_PATH_FIRST, address->bytes - UNIX_PATH_FIRST);
-    return tree_find(process_current()->folder, path, true, place);
+    return path_look_own(process_current(), path, place);
 }
 
 static int64_t check(const struct address *address)
@@ -92,6 +93,9 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
     error = find_path(&address, &place);
     if (error != 0 || place.node != NULL)
         return error != 0 ? error : -EADDRINUSE;
+    error = place_may_change(&place);
+    if (error != 0)
+        return error;
     const struct node *own = file_node(socket->file); /* the program may have set its rights */
     uint32_t mode = own == NULL ? S_IFSOCK | 0777 : own->mode;
     struct node *node = tree_add(&place, mode & ~process_current()->mask);

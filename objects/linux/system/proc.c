@@ -239,7 +239,6 @@ void proc_init(void)
     struct node *folder = tree_make("/proc", S_IFDIR | 0555, NULL, 0);
     if (folder == NULL || folder->made != 0)
         return;
-    folder->number = 1;
     proc_add_files(folder, PROC_FOLDERS, SELF, OWN_TASK + 1, 0, 0);
     proc_add_system(folder);
     folder->made = PROC_FOLDERS << 8 | ALL; /* from now on nobody else makes anything here */

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "objects/linux/mounts/mount.h"
+
 struct file_kind;
 struct node;
 struct process;
@@ -23,9 +25,9 @@ struct proc_file {
     int64_t (*fill)(struct text *text, const struct node *node);
     /* Takes what is written to such a file. */
     int64_t (*store)(const struct node *node, const char *text, size_t bytes);
-    struct node *(*target)(const struct node *link); /* of a link that leads to no path */
-    void (*list)(struct node *folder);               /* makes the entries as they are now */
-    const struct file_kind *kind;                    /* of one that is no text; NULL: it is */
+    struct spot (*target)(const struct node *link); /* of a link that leads to no path */
+    void (*list)(struct node *folder);              /* makes the entries as they are now */
+    const struct file_kind *kind;                   /* of one that is no text; NULL: it is */
     bool secret; /* whatever its rights: only who may look into the process opens it */
 };
 
@@ -68,11 +70,11 @@ int64_t proc_fill_file(struct text *text, const struct node *link);
 int64_t proc_fill_file_state(struct text *text, const struct node *node);
 int64_t proc_fill_folder(struct text *text, const struct node *link);
 int64_t proc_fill_program(struct text *text, const struct node *link);
-int64_t proc_fill_root(struct text *text, const struct node *link);
 int64_t proc_fill_name_space(struct text *text, const struct node *link);
-struct node *proc_target_file(const struct node *link);
-struct node *proc_target_folder(const struct node *link);
-struct node *proc_target_name_space(const struct node *link);
+struct spot proc_target_file(const struct node *link);
+struct spot proc_target_folder(const struct node *link);
+struct spot proc_target_root(const struct node *link);
+struct spot proc_target_name_space(const struct node *link);
 void proc_list_files(struct node *folder);
 void proc_list_file_states(struct node *folder);
 

@@ -16,18 +16,18 @@ static struct file *file_at(const struct node *node)
     return process == NULL ? NULL : number_file(process, node->item);
 }
 
-static int64_t add_path(struct text *text, const struct node *node)
+static int64_t add_path(struct text *text, struct spot spot)
 {
     char path[PATH_BYTES_MAX];
-    size_t bytes = node_path(node, path, sizeof path);
+    size_t bytes = spot_path(process_current()->root, spot, path, sizeof path);
     text_add(text, "%.*s", (int)bytes, path);
     return (int64_t)bytes;
 }
 
-struct node *proc_target_file(const struct node *link)
+struct spot proc_target_file(const struct node *link)
 {
     struct file *file = file_at(link);
-    return file == NULL ? NULL : file_node(file);
+    return file == NULL ? (struct spot){0} : (struct spot){file->mount, file_node(file)};
 }
 
 int64_t proc_fill_file(struct text *text, const struct node *link)
@@ -36,7 +36,7 @@ int64_t proc_fill_file(struct text *text, const struct node *link)
     const struct node *node = file == NULL ? NULL : file_node(file);
     if (node == NULL)
         return -ENOENT;
-    if (add_path(text, node) > 0)
+    if (add_path(text, proc_target_file(link)) > 0)
         return 0;
     if (S_ISSOCK(node->mode) || S_ISFIFO(node->mode))
         text_add(text, "%s:[%lu]", S_ISSOCK(node->mode) ? "socket" : "pipe", node->number);
@@ -54,9 +54,9 @@ int64_t proc_fill_file_state(struct text *text, const struct node *node)
     if (opened == NULL)
         return -ENOENT;
     bool closes = number_closes(proc_process(node), node->item);
-    text_add(text, "pos:\t%lu\nflags:\t0%o\nmnt_id:\t1\nino:\t%lu\n",
+    text_add(text, "pos:\t%lu\nflags:\t0%o\nmnt_id:\t%u\nino:\t%lu\n",
              file->kind->seeks ? file->position : 0, file->flags | (closes ? O_CLOEXEC : 0u),
-             opened->number);
+             file->mount == NULL ? 0 : file->mount->number, opened->number);
     return 0;
 }
 
@@ -86,16 +86,16 @@ void proc_list_file_states(struct node *folder)
     list_numbers(folder, PROC_A_FILE_STATE);
 }
 
-struct node *proc_target_folder(const struct node *link)
+struct spot proc_target_folder(const struct node *link)
 {
     const struct process *process = proc_process(link);
-    return process == NULL || process->ended ? NULL : process->folder;
+    return process == NULL || process->ended ? (struct spot){0} : process->folder;
 }
 
 int64_t proc_fill_folder(struct text *text, const struct node *link)
 {
-    const struct node *folder = proc_target_folder(link);
-    if (folder == NULL)
+    struct spot folder = proc_file_of(link)->target(link);
+    if (folder.node == NULL)
         return -ENOENT;
     (void)add_path(text, folder);
     return 0;
@@ -110,12 +110,10 @@ int64_t proc_fill_program(struct text *text, const struct node *link)
     return 0;
 }
 
-int64_t proc_fill_root(struct text *text, const struct node *link)
+struct spot proc_target_root(const struct node *link)
 {
-    if (proc_process(link) == NULL)
-        return -ENOENT;
-    text_add(text, "/");
-    return 0;
+    const struct process *process = proc_process(link);
+    return process == NULL || process->ended ? (struct spot){0} : process->root;
 }
 
 /* --- Name spaces: there is one of each kind --------------------------------------------------- */
@@ -132,11 +130,11 @@ int64_t proc_fill_name_space(struct text *text, const struct node *link)
     return 0;
 }
 
-struct node *proc_target_name_space(const struct node *link)
+struct spot proc_target_name_space(const struct node *link)
 {
     static struct node *all;
     (void)link;
     if (all == NULL && (all = node_new(S_IFREG | 0444)) != NULL)
         all->opened++;
-    return all;
+    return (struct spot){NULL, all};
 }

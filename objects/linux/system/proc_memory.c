@@ -8,6 +8,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/system/proc.h"
 #include "objects/linux/system/text.h"
@@ -89,11 +90,11 @@ int64_t proc_fill_maps(struct text *text, const struct node *node)
          region = region->next) {
         const char *name = place_name(region, path, process);
         size_t first = text->bytes;
-        text_add(text, "%08lx-%08lx %c%c%c%c %08lx 00:0%d %lu ", region->first, region->end,
+        text_add(text, "%08lx-%08lx %c%c%c%c %08lx 00:%02x %lu ", region->first, region->end,
                  (region->rights & MAY_READ) != 0 ? 'r' : '-',
                  (region->rights & MAY_WRITE) != 0 ? 'w' : '-',
                  (region->rights & MAY_EXECUTE) != 0 ? 'x' : '-', region->shared ? 's' : 'p',
-                 region->offset, region->node != NULL,
+                 region->offset, region->node == NULL ? 0 : volume_of(region->node)->number,
                  region->node == NULL ? 0 : region->node->number);
         if (*name != 0)
             text_fill(text, first, NAME_COLUMN);

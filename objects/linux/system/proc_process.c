@@ -7,6 +7,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/system/proc.h"
 #include "objects/linux/system/text.h"
@@ -247,22 +248,6 @@ static int64_t fill_limits(struct text *text, const struct node *node)
 
 /* --- The same for each, or nearly so ---------------------------------------------------------- */
 
-static int64_t fill_mounts(struct text *text, const struct node *node)
-{
-    (void)node;
-    text_add(text, "none / tmpfs rw 0 0\nnone /proc proc rw 0 0\nnone /dev devtmpfs rw 0 0\n"
-                   "none /sys sysfs rw 0 0\n");
-    return 0;
-}
-
-static int64_t fill_mountinfo(struct text *text, const struct node *node)
-{
-    (void)node;
-    text_add(text, "1 0 0:1 / / rw - tmpfs none rw\n2 1 0:2 / /proc rw - proc none rw\n"
-                   "3 1 0:3 / /dev rw - devtmpfs none rw\n4 1 0:4 / /sys rw - sysfs none rw\n");
-    return 0;
-}
-
 static int64_t fill_children(struct text *text, const struct node *node)
 {
     for (const struct process *process = processes_next(NULL); process != NULL;
@@ -328,13 +313,13 @@ const struct proc_file proc_process_files[] = {
     {"limits", S_IFREG | 0644, .fill = fill_limits},
     {"maps", S_IFREG | 0444, .fill = proc_fill_maps, .secret = true},
     {"mem", S_IFREG | 0600, .kind = &file_memory},
-    {"mountinfo", S_IFREG | 0444, .fill = fill_mountinfo},
-    {"mounts", S_IFREG | 0444, .fill = fill_mounts},
+    {"mountinfo", S_IFREG | 0444, .fill = proc_fill_mountinfo},
+    {"mounts", S_IFREG | 0444, .fill = proc_fill_mounts},
     {"net", S_IFDIR | 0555, .list = proc_list_network},
     {"ns", S_IFDIR | 0511, .list = list_name_spaces},
     {"oom_score", S_IFREG | 0444, .fill = fill_zero},
     {"oom_score_adj", S_IFREG | 0644, .fill = fill_zero, .store = store_score},
-    {"root", S_IFLNK | 0777, .fill = proc_fill_root},
+    {"root", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_root},
     {"smaps", S_IFREG | 0444, .fill = proc_fill_maps, .secret = true},
     {"stat", S_IFREG | 0444, .fill = fill_stat},
     {"statm", S_IFREG | 0444, .fill = fill_statm},

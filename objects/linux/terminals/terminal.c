@@ -15,6 +15,7 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/terminals/line.h"
 
 enum { HANG_UP = 1, CONTINUE = 18, WRITES_BEHIND = 22, WINDOW_CHANGED = 28 };
@@ -382,9 +383,9 @@ struct terminal *terminal_new(void)
     terminal->number = free_number();
     terminal->next = terminals;
     terminals = terminal;
-    char path[32];
-    (void)snprintf(path, sizeof path, "/dev/pts/%d", terminal->number);
-    terminal->node = tree_make(path, S_IFCHR | 0620, NULL, 0);
+    char name[16];
+    (void)snprintf(name, sizeof name, "%d", terminal->number);
+    terminal->node = folder_add(volume_of_type(VOLUME_TERMINALS)->root, name, S_IFCHR | 0620);
     terminal->node->device = &program_kind;
     terminal->node->device_number = 0x8800u | (uint32_t)terminal->number;
     terminal->node->bound = terminal;
@@ -525,13 +526,19 @@ static const struct file_kind user_kind = {.mode = S_IFCHR | 0666,
                                            .close = user_close,
                                            .open = user_open};
 
+const struct file_kind *terminal_device(uint32_t number)
+{
+    return number == 0x500 ? &own_kind : number == 0x502 ? &user_kind : NULL;
+}
+
 void terminals_init(void)
 {
-    struct node *user = tree_make("/dev/ptmx", S_IFCHR | 0666, NULL, 0);
-    user->device = &user_kind;
-    user->device_number = 0x502;
-    struct node *own = tree_make("/dev/tty", S_IFCHR | 0666, NULL, 0);
-    own->device = &own_kind;
-    own->device_number = 0x500;
-    (void)tree_make("/dev/pts", S_IFDIR | 0755, NULL, 0);
+    static const char *const paths[] = {"/dev/tty", "/dev/ptmx", "/dev/pts/ptmx"};
+    for (unsigned i = 0; i < sizeof paths / sizeof *paths; i++) {
+        struct node *node = tree_make(paths[i], S_IFCHR | 0666, NULL, 0);
+        if (node == NULL)
+            continue;
+        node->device_number = i == 0 ? 0x500 : 0x502;
+        node->device = terminal_device(node->device_number);
+    }
 }

@@ -49,7 +49,7 @@ static void remove_system(void)
     const struct entry *entry = tree_root()->first;
     while (entry != NULL) {
         const struct entry *next = entry->next;
-        if (strcmp(entry->name, "dev") != 0 && strcmp(entry->name, "proc") != 0)
+        if (entry->node->mounts == NULL)
             folder_remove(tree_root(), entry->name);
         entry = next;
     }

@@ -215,7 +215,7 @@ static int64_t load(struct process *process, const struct wish *wish, int *statu
     else if (wish->folder != NULL)
         return -ENOTDIR;
     *status = NOT_FOUND;
-    if (!find_on_path(process->folder, wish, path))
+    if (!find_on_path(process->folder.node, wish, path))
         return -ENOENT;
     *status = NOT_RUN;
     int64_t error = exec_load(process, NULL, path, wish->arguments, wish->environment, &begins);

@@ -1,5 +1,6 @@
 /* Who may do what with files, as root and as somebody else; and what stat tells of it. */
 #include <fcntl.h>
+#include <grp.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
@@ -132,6 +133,7 @@ int main(void)
     make("shared/own", 0600, 1000);
     SAY(chmod(".", 0755));
     fflush(stdout);
+    SAY(setgroups(0, NULL));
     SAY(setresgid(1000, 1000, 0));
     SAY(setresuid(1000, 1000, 0));
     of_others();

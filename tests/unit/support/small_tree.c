@@ -90,6 +90,11 @@ const struct identity *identity_current(void)
     return &root;
 }
 
+bool identity_has_group(const struct identity *identity, uint32_t group)
+{
+    return identity->groups[FOR_FILES] == group;
+}
+
 int64_t identity_may(const struct identity *identity, const struct node *node, unsigned wanted)
 {
     (void)identity, (void)node, (void)wanted;

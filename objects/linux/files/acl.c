@@ -1,0 +1,163 @@
+#include "objects/linux/files/acl.h"
+
+#include <asm-generic/errno.h>
+#include <linux/stat.h>
+#include <string.h>
+
+#include "objects/linux/files/attributes.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/process/identity.h"
+
+#define ACL_VERSION 2
+#define NO_ID UINT32_MAX
+/* Entries stand in this order. */
+enum { OWNER = 1, A_USER = 2, OWN_GROUP = 4, A_GROUP = 8, MASK = 16, OTHERS = 32 };
+enum { NEEDED = OWNER | OWN_GROUP | OTHERS, NAMED = A_USER | A_GROUP };
+
+struct acl_entry {
+    uint16_t whose, rights;
+    uint32_t id;
+} __attribute__((packed));
+
+struct acl {
+    uint32_t version;
+    struct acl_entry entries[];
+} __attribute__((packed));
+
+static size_t count_of(size_t bytes)
+{
+    return (bytes - sizeof(struct acl)) / sizeof(struct acl_entry);
+}
+
+/* Returns the kinds of entries that it has, or a negative error number. */
+static int64_t check(const struct acl *acl, size_t bytes)
+{
+    unsigned kinds = 0;
+    if (bytes < sizeof *acl || acl->version != ACL_VERSION)
+        return bytes < sizeof *acl ? -EINVAL : -EOPNOTSUPP;
+    if ((bytes - sizeof *acl) % sizeof *acl->entries != 0)
+        return -EINVAL;
+    for (size_t i = 0; i < count_of(bytes); i++) {
+        unsigned whose = acl->entries[i].whose;
+        bool is_named = (whose & NAMED) != 0;
+        bool is_in_order = kinds < (is_named ? 2 * whose : whose);
+        if ((whose & (whose - 1)) != 0 || whose > OTHERS || !is_in_order ||
+            acl->entries[i].rights > 7 || (is_named && acl->entries[i].id == NO_ID))
+            return -EINVAL;
+        kinds |= whose;
+    }
+    bool is_whole = (kinds & NEEDED) == NEEDED && ((kinds & NAMED) == 0 || (kinds & MASK) != 0);
+    return kinds == 0 || is_whole ? (int64_t)kinds : -EINVAL;
+}
+
+/* The entry that says the same as the mode's bits from `shift` on. Before that for others stands
+ * the mask; or, where there is none, the entry for the file's group. */
+static struct acl_entry *entry_for(const struct attribute *list, unsigned shift)
+{
+    struct acl *acl = (struct acl *)list->value;
+    return &acl->entries[shift == 6 ? 0 : count_of(list->bytes) - 1 - shift / 3];
+}
+
+static uint32_t rights_of(const struct attribute *list)
+{
+    uint32_t rights = 0;
+    for (unsigned shift = 0; shift <= 6; shift += 3)
+        rights |= (uint32_t)entry_for(list, shift)->rights << shift;
+    return rights;
+}
+
+static void drop_if_plain(struct node *node, const struct attribute *list)
+{
+    if (count_of(list->bytes) == 3)
+        (void)attributes_drop(&node->attributes, ACL_OWN);
+}
+
+bool acl_is_name(const char *name)
+{
+    return strcmp(name, ACL_OWN) == 0 || strcmp(name, ACL_FOR_NEW) == 0;
+}
+
+int64_t acl_set(struct node *node, const char *name, const void *value, size_t bytes)
+{
+    bool is_own = strcmp(name, ACL_OWN) == 0;
+    int64_t kinds = bytes == 0 ? 0 : check(value, bytes);
+    if (kinds <= 0) {
+        if (kinds == 0)
+            (void)attributes_drop(&node->attributes, name);
+        return kinds;
+    }
+    if (!is_own && !S_ISDIR(node->mode))
+        return -EACCES;
+    if (!attributes_set(&node->attributes, name, value, bytes))
+        return -ENOSPC;
+    const struct attribute *list = attributes_find(node->attributes, name);
+    struct acl *acl = (struct acl *)list->value;
+    for (size_t i = 0; i < count_of(bytes); i++)
+        acl->entries[i].id = (acl->entries[i].whose & NAMED) != 0 ? acl->entries[i].id : NO_ID;
+    if (is_own) {
+        node->mode = (node->mode & ~0777u) | rights_of(list);
+        drop_if_plain(node, list);
+    }
+    return 0;
+}
+
+unsigned acl_drop_invalid(struct node *node)
+{
+    unsigned dropped = 0;
+    for (unsigned i = 0; i < 2; i++) {
+        const char *name = i == 0 ? ACL_OWN : ACL_FOR_NEW;
+        const struct attribute *list = attributes_find(node->attributes, name);
+        if (list != NULL && check((const struct acl *)list->value, list->bytes) <= 0)
+            dropped += attributes_drop(&node->attributes, name);
+    }
+    acl_note_mode(node);
+    return dropped;
+}
+
+void acl_note_mode(struct node *node)
+{
+    const struct attribute *list = attributes_find(node->attributes, ACL_OWN);
+    for (unsigned shift = 0; list != NULL && shift <= 6; shift += 3)
+        entry_for(list, shift)->rights = node->mode >> shift & 7;
+}
+
+bool acl_inherit(struct node *node, const struct node *folder)
+{
+    const struct attribute *list = attributes_find(folder->attributes, ACL_FOR_NEW);
+    if (list == NULL || S_ISLNK(node->mode))
+        return true;
+    if (!attributes_set(&node->attributes, ACL_OWN, list->value, list->bytes) ||
+        (S_ISDIR(node->mode) &&
+         !attributes_set(&node->attributes, ACL_FOR_NEW, list->value, list->bytes)))
+        return false;
+    node->mode &= ~0777u | rights_of(list);
+    acl_note_mode(node);
+    drop_if_plain(node, list);
+    return true;
+}
+
+bool acl_decides(const struct node *node, const struct identity *identity, unsigned wanted,
+                 bool *allows)
+{
+    const struct attribute *list = attributes_find(node->attributes, ACL_OWN);
+    unsigned mask = node->mode >> 3 & 7;
+    if (list == NULL || mask == 0)
+        return false;
+    const struct acl *acl = (const struct acl *)list->value;
+    bool is_meant = false;
+    *allows = false;
+    for (size_t i = 0; i < count_of(list->bytes) && !*allows; i++) {
+        const struct acl_entry entry = acl->entries[i];
+        bool is_user = entry.whose == A_USER && entry.id == identity->users[FOR_FILES];
+        bool is_group =
+            (entry.whose & (OWN_GROUP | A_GROUP)) != 0 &&
+            identity_has_group(identity, entry.whose == A_GROUP ? entry.id : node->group);
+        is_meant = is_meant || is_user || is_group;
+        *allows = (is_user || is_group) && (wanted & ~(entry.rights & mask)) == 0;
+        if (is_user)
+            break;
+    }
+    if (!is_meant)
+        *allows = (wanted & ~node->mode) == 0;
+    return true;
+}

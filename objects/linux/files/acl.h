@@ -1,0 +1,34 @@
+/* Lists of rights (POSIX ACLs): rights for more users and groups than a file's mode names.
+ *
+ * A list is an extended attribute, in Linux's form, and only valid ones are kept. Its entries for
+ * the owner, the mask and others always say the same as the mode. A folder may have a second list,
+ * which what is made in it gets. */
+#ifndef OBJECTS_LINUX_FILES_ACL_H
+#define OBJECTS_LINUX_FILES_ACL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define ACL_OWN "system.posix_acl_access"
+#define ACL_FOR_NEW "system.posix_acl_default"
+
+struct identity;
+struct node;
+
+bool acl_is_name(const char *name);
+/* One without entries takes the list away. The mode follows the node's own list, which is not kept
+ * if it says no more. 0; -EINVAL, -EOPNOTSUPP: it is none; -EACCES: only folders have a second;
+ * -ENOSPC. */
+int64_t acl_set(struct node *node, const char *name, const void *value, size_t bytes);
+/* The node's attributes came from an archive: what is no list goes. Returns how many did. */
+unsigned acl_drop_invalid(struct node *node);
+/* The node has another mode. */
+void acl_note_mode(struct node *node);
+/* A new node, with the mode that was asked for. False: there is no memory. */
+bool acl_inherit(struct node *node, const struct node *folder);
+/* Of who is not the owner. False: it has no list, and the mode decides. */
+bool acl_decides(const struct node *node, const struct identity *identity, unsigned wanted,
+                 bool *allows);
+
+#endif

@@ -1,0 +1,24 @@
+/* The calls of Linux that this room answers, and what /proc tells of it. Each call returns a result,
+ * or a negative error number. */
+#ifndef OBJECTS_LINUX_MOUNTS_CALLS_H
+#define OBJECTS_LINUX_MOUNTS_CALLS_H
+
+#include <stdint.h>
+
+struct node;
+struct text;
+
+/* mount_calls.c */
+int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t flags,
+                    uint64_t options);
+int64_t linux_umount2(uint64_t target, int flags);
+/* /proc, /sys, /dev and what is below it, unless they are there. */
+void mounts_add_usual(void);
+
+/* reports.c */
+int64_t linux_statfs(uint64_t path, uint64_t to);
+int64_t linux_fstatfs(int number, uint64_t to);
+int64_t proc_fill_mounts(struct text *text, const struct node *node);
+int64_t proc_fill_mountinfo(struct text *text, const struct node *node);
+
+#endif

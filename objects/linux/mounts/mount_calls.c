@@ -1,0 +1,286 @@
+/* Programs mount, and take off: what they may, and Linux's errors in its order. */
+#include <asm-generic/errno.h>
+#include <linux/fcntl.h>
+#include <linux/mount.h>
+#include <linux/stat.h>
+#include <string.h>
+
+#include "objects/linux/files/paths.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/files/uses.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/calls.h"
+#include "objects/linux/mounts/limits.h"
+#include "objects/linux/mounts/options.h"
+#include "objects/linux/process/task.h"
+
+#define TIME_FLAGS (MOUNT_NO_ACCESS_TIMES | MOUNT_NO_FOLDER_TIMES | MOUNT_FEW_ACCESS_TIMES)
+#define SHARINGS (MS_SHARED | MS_PRIVATE | MS_SLAVE | MS_UNBINDABLE)
+enum { BY_FORCE = 1, LAZILY = 2, IF_EXPIRED = 4, NO_FOLLOW = 8 };
+
+/* What a call says; texts that it does not give are empty. */
+struct mounting {
+    char source[PATH_BYTES_MAX], type[PATH_BYTES_MAX], options[OPTIONS_BYTES_MAX];
+    uint64_t flags;
+    struct spot target;
+};
+
+static uint32_t flags_of(uint64_t told)
+{
+    uint32_t flags =
+        (uint32_t)told & (MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NODIRATIME);
+    if ((told & MS_STRICTATIME) == 0)
+        flags |= (told & MS_NOATIME) != 0 ? MOUNT_NO_ACCESS_TIMES : MOUNT_FEW_ACCESS_TIMES;
+    return flags | ((told & MS_NOSYMFOLLOW) != 0 ? MOUNT_NO_LINKS : 0u);
+}
+
+static bool is_a_mount(struct spot spot)
+{
+    return mount_is_attached(spot.mount) && spot.node == spot.mount->root;
+}
+
+/* Whether a mount with this root can stand there. */
+static int64_t check_point(struct spot point, const struct node *root)
+{
+    if (point.node->links == 0)
+        return -ENOENT;
+    if (!mount_is_attached(point.mount))
+        return -EINVAL;
+    return S_ISDIR(point.node->mode) != S_ISDIR(root->mode) ? -ENOTDIR : 0;
+}
+
+static int64_t find_source(const struct mounting *mounting, struct spot *source)
+{
+    struct place place;
+    if (*mounting->source == 0)
+        return -EINVAL;
+    int64_t error = path_find_own(process_current(), mounting->source, &place);
+    *source = error == 0 ? place_spot(&place) : (struct spot){0};
+    return error;
+}
+
+/* --- What mount does -------------------------------------------------------------------------- */
+
+static int64_t add_memory(const struct mounting *mounting, const struct volume_options *options,
+                          const char *source, struct spot point)
+{
+    struct volume *volume = volume_new();
+    if (volume == NULL)
+        return -ENOMEM;
+    volume->pages_max = options->pages_max;
+    volume->nodes_max = options->nodes_max;
+    volume->read_only = (mounting->flags & MS_RDONLY) != 0;
+    volume->root->mode = S_IFDIR | (options->mode & 07777);
+    volume->root->user = options->user;
+    volume->root->group = options->group;
+    int64_t error = mounts_add(volume, source, flags_of(mounting->flags), point);
+    if (error != 0)
+        volume_clear(volume);
+    return error;
+}
+
+static int64_t add(struct mounting *mounting)
+{
+    enum volume_type type = 0;
+    while (type < VOLUME_TYPES && strcmp(volume_type_name(type), mounting->type) != 0)
+        type++;
+    if (type == VOLUME_TYPES)
+        return *mounting->type == 0 ? -EINVAL : -ENODEV;
+    const struct identity *identity = identity_current();
+    struct volume_options options = {.pages_max = options_usual_pages(),
+                                     .nodes_max = options_usual_pages(),
+                                     .mode = 01777,
+                                     .user = identity->users[FOR_FILES],
+                                     .group = identity->groups[FOR_FILES]};
+    struct volume *volume = volume_of_type(type);
+    struct spot point = spot_top(mounting->target);
+    const char *source = *mounting->source == 0 ? "none" : mounting->source;
+    int64_t error = options_take(mounting->options, type, &options);
+    if (error == 0)
+        error = strlen(source) >= SOURCE_BYTES_MAX ? -EINVAL : check_point(point, volume->root);
+    if (error != 0)
+        return error;
+    if (type == VOLUME_MEMORY)
+        return add_memory(mounting, &options, source, point);
+    if (is_a_mount(point) && point.mount->volume == volume)
+        return -EBUSY;
+    return mounts_add(volume, source, flags_of(mounting->flags), point);
+}
+
+static int64_t bind(const struct mounting *mounting)
+{
+    struct spot source, point = spot_top(mounting->target);
+    int64_t error = find_source(mounting, &source);
+    if (error == 0 && (!mount_is_attached(source.mount) || source.mount->unbindable))
+        error = -EINVAL;
+    if (error == 0)
+        error = check_point(point, source.node);
+    return error != 0 ? error : mounts_bind(source, point, (mounting->flags & MS_REC) != 0);
+}
+
+static int64_t move(const struct mounting *mounting)
+{
+    struct spot source, point = spot_top(mounting->target);
+    int64_t error = find_source(mounting, &source);
+    if (error == 0 && (!is_a_mount(source) || source.mount == mount_first()))
+        error = -EINVAL;
+    if (error == 0)
+        error = check_point(point, source.node);
+    if (error != 0)
+        return error == -ENOTDIR && source.node != NULL ? -EINVAL : error;
+    if (mount_is_below(point.mount, source.mount))
+        return -ELOOP;
+    mounts_move(source.mount, point);
+    return 0;
+}
+
+static int64_t change_volume(struct volume *volume, struct mounting *mounting)
+{
+    struct volume_options options = {.pages_max = volume->pages_max,
+                                     .nodes_max = volume->nodes_max};
+    bool read_only = (mounting->flags & MS_RDONLY) != 0;
+    int64_t error = options_take(mounting->options, volume->type, &options);
+    if (error != 0)
+        return error;
+    if (read_only && !volume->read_only && uses_write(volume, NULL))
+        return -EBUSY;
+    bool has_bound = options.pages_max != 0 || options.nodes_max != 0;
+    if ((has_bound && volume == mount_first()->volume) || /* which counts nothing */
+        (options.pages_max != 0 && options.pages_max < volume->pages) ||
+        (options.nodes_max != 0 && options.nodes_max < volume->nodes))
+        return -EINVAL;
+    volume->pages_max = options.pages_max;
+    volume->nodes_max = options.nodes_max;
+    volume->read_only = read_only;
+    return 0;
+}
+
+/* With MS_BIND the mount alone, else its volume, too. */
+static int64_t change(struct mounting *mounting)
+{
+    struct mount *mount = mounting->target.mount;
+    uint32_t flags = flags_of(mounting->flags);
+    if (!is_a_mount(mounting->target))
+        return -EINVAL;
+    if ((mounting->flags & (MS_NOATIME | MS_NODIRATIME | MS_RELATIME | MS_STRICTATIME)) == 0)
+        flags = (flags & ~(uint32_t)TIME_FLAGS) | (mount->flags & TIME_FLAGS);
+    int64_t error = 0;
+    if ((mounting->flags & MS_BIND) == 0)
+        error = change_volume(mount->volume, mounting);
+    else if ((flags & ~mount->flags & MOUNT_READ_ONLY) != 0 && uses_write(mount->volume, mount))
+        error = -EBUSY;
+    if (error == 0)
+        mount->flags = flags;
+    return error;
+}
+
+/* No mount is shared, so each is as good as a slave. */
+static int64_t set_sharing(const struct mounting *mounting)
+{
+    uint64_t how = mounting->flags & ~(uint64_t)(MS_REC | MS_SILENT);
+    struct mount *top = mounting->target.mount;
+    if (!is_a_mount(mounting->target) ||
+        (how != MS_PRIVATE && how != MS_SLAVE && how != MS_UNBINDABLE))
+        return -EINVAL;
+    for (struct mount *mount = top; mount != NULL && how != MS_SLAVE; mount = mount->next) {
+        if (mount == top || ((mounting->flags & MS_REC) != 0 && mount_is_below(mount, top)))
+            mount->unbindable = how == MS_UNBINDABLE;
+    }
+    return 0;
+}
+
+/* --- Calls ------------------------------------------------------------------------------------ */
+
+static int64_t take_text(char *to, uint64_t from, size_t bytes_max)
+{
+    *to = 0;
+    int64_t bytes = from == 0 ? 0 : program_take_text(to, from, bytes_max);
+    return bytes == -ENAMETOOLONG ? -EINVAL : bytes < 0 ? bytes : 0;
+}
+
+int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t flags,
+                    uint64_t options)
+{
+    struct place place;
+    struct mounting *mounting = task_scratch(sizeof *mounting);
+    if (mounting == NULL)
+        return -ENOMEM;
+    int64_t error = take_text(mounting->type, type, sizeof mounting->type);
+    if (error == 0)
+        error = take_text(mounting->source, source, sizeof mounting->source);
+    if (error == 0)
+        error = take_text(mounting->options, options, sizeof mounting->options);
+    if (error == 0)
+        error = path_find(AT_FDCWD, target, true, &place);
+    if (error != 0)
+        return error;
+    if ((flags & MS_MGC_MSK) == MS_MGC_VAL)
+        flags &= ~(uint64_t)MS_MGC_MSK;
+    if ((flags & (1u << 31)) != 0) /* MS_NOUSER */
+        return -EINVAL;
+    if (!identity_can(identity_current(), CAN_ADMINISTER))
+        return -EPERM;
+    mounting->flags = flags;
+    mounting->target = place_spot(&place);
+    return (flags & MS_REMOUNT) != 0 ? change(mounting)
+           : (flags & MS_BIND) != 0  ? bind(mounting)
+           : (flags & SHARINGS) != 0 ? set_sharing(mounting)
+           : (flags & MS_MOVE) != 0  ? move(mounting)
+                                     : add(mounting);
+}
+
+static bool is_busy(const struct mount *top)
+{
+    for (const struct mount *mount = top->next; mount != NULL; mount = mount->next) {
+        if (mount->point.mount == top)
+            return true;
+    }
+    return top->users > 0 || (top->volume->mounts == 1 && uses_map(top->volume));
+}
+
+int64_t linux_umount2(uint64_t target, int flags)
+{
+    struct place place;
+    if ((flags & ~(BY_FORCE | LAZILY | IF_EXPIRED | NO_FOLLOW)) != 0)
+        return -EINVAL;
+    int64_t error = path_find(AT_FDCWD, target, (flags & NO_FOLLOW) == 0, &place);
+    if (error != 0)
+        return error;
+    if (!identity_can(identity_current(), CAN_ADMINISTER))
+        return -EPERM;
+    struct spot spot = spot_top(place_spot(&place));
+    if (!is_a_mount(spot) || (flags & IF_EXPIRED) != 0)
+        return -EINVAL;
+    if (spot.mount == mount_first() || ((flags & LAZILY) == 0 && is_busy(spot.mount)))
+        return -EBUSY;
+    mounts_take_off(spot.mount);
+    return 0;
+}
+
+/* --- What a world begins with ------------------------------------------------------------------- */
+
+void mounts_add_usual(void)
+{
+    enum { PLAIN = MOUNT_NO_SET_ID | MOUNT_NO_DEVICES | MOUNT_NO_PROGRAMS };
+    static const struct {
+        const char *path;
+        enum volume_type type;
+        uint32_t flags;
+    } usual[] = {{"/proc", VOLUME_PROC, PLAIN},
+                 {"/sys", VOLUME_SYSTEM, PLAIN},
+                 {"/dev", VOLUME_DEVICES, MOUNT_NO_SET_ID},
+                 {"/dev/pts", VOLUME_TERMINALS, MOUNT_NO_SET_ID | MOUNT_NO_PROGRAMS},
+                 {"/dev/shm", VOLUME_MEMORY, MOUNT_NO_SET_ID | MOUNT_NO_DEVICES},
+                 {"/dev/mqueue", VOLUME_QUEUES, PLAIN}};
+    for (unsigned i = 0; i < sizeof usual / sizeof *usual; i++) {
+        enum volume_type type = usual[i].type;
+        struct node *folder = tree_make(usual[i].path, S_IFDIR | 0755, NULL, 0);
+        if (folder == NULL || folder == volume_of(folder)->root)
+            continue;
+        struct volume *volume = type == VOLUME_MEMORY ? volume_new() : volume_of_type(type);
+        if (volume != NULL &&
+            mounts_add(volume, volume_type_name(type), usual[i].flags | MOUNT_FEW_ACCESS_TIMES,
+                       (struct spot){mount_of(folder), folder}) != 0)
+            volume_clear(volume);
+    }
+}

@@ -1,0 +1,20 @@
+/* Options of volumes, as `mount -o` has them. */
+#ifndef OBJECTS_LINUX_MOUNTS_OPTIONS_H
+#define OBJECTS_LINUX_MOUNTS_OPTIONS_H
+
+#include <stdint.h>
+
+#include "objects/linux/mounts/volume.h"
+
+/* Of a tmpfs: its bounds, and the rights and owners of its root. */
+struct volume_options {
+    uint64_t pages_max, nodes_max;
+    uint32_t mode, user, group;
+};
+
+/* What a tmpfs gets of which nothing is said: half of the world's memory. */
+uint64_t options_usual_pages(void);
+/* Changes what the text names, and the text. 0, or -EINVAL: that type has no such option. */
+int64_t options_take(char *text, enum volume_type type, struct volume_options *options);
+
+#endif

@@ -1,0 +1,58 @@
+/* Volumes, which Linux calls file systems: trees of nodes with a device number, and perhaps a bound.
+ *
+ * The first one has the system, and all nodes without a name; its nodes name no volume and are not
+ * counted, so they cost nothing more for there being others. Of each type but tmpfs there is one,
+ * which stays for ever. A tmpfs loses its files with its last mount, and ends with its last node. */
+#ifndef OBJECTS_LINUX_MOUNTS_VOLUME_H
+#define OBJECTS_LINUX_MOUNTS_VOLUME_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct node;
+
+enum volume_type {
+    VOLUME_MEMORY,
+    VOLUME_PROC,
+    VOLUME_DEVICES,
+    VOLUME_SYSTEM,
+    VOLUME_TERMINALS,
+    VOLUME_QUEUES,
+    VOLUME_TYPES
+};
+
+struct volume {
+    enum volume_type type;
+    uint32_t number; /* as stat has it */
+    struct node *root;
+    uint32_t mounts;
+    bool read_only;
+    uint64_t pages, nodes;
+    uint64_t pages_max, nodes_max; /* 0: as many as there is memory for */
+    uint64_t reserved[4];
+};
+
+/* The first one, with this root. */
+void volumes_init(struct node *root);
+/* The one of that type; of VOLUME_MEMORY the first. */
+struct volume *volume_of_type(enum volume_type type);
+struct volume *volume_of(const struct node *node);
+/* As `mount -t` has it. */
+const char *volume_type_name(enum volume_type type);
+/* Whether programs make names there, or only the personality does. */
+bool volume_is_for_programs(const struct volume *volume);
+
+/* An empty tmpfs without bounds, which the caller mounts or clears. NULL: there is no memory. */
+struct volume *volume_new(void);
+/* It has no mount any more. */
+void volume_clear(struct volume *volume);
+
+/* A node that has no volume yet belongs to that of the folder, with its pages. */
+void volume_join(struct node *node, const struct node *folder);
+/* A node without pages ends. */
+void volume_leave(struct node *node);
+/* One more would be beyond its bound. NULL is the first volume. */
+bool volume_lacks_pages(const struct volume *volume);
+bool volume_lacks_nodes(const struct volume *volume);
+
+#endif
