@@ -41,10 +41,13 @@ enum {
     /* World faults and calls handled before the loop looks at devices and deadlines again: some 200 us under emulation. */
     WORLD_TRAPS_PER_TURN_MAX = 64,
     /* Address spaces of programs that the processor can have at once. More than these run in turns
-     * now and then, and another one costs some faults (kernel/space.h). */
-    SPACES_MAX = 32,
+     * now and then, and another one costs some faults (kernel/space.h). PostgreSQL has one for each
+     * client, a hundred by default, and all take turns. */
+    SPACES_MAX = 256,
     /* Their page tables: twice the last tables that all memory of the world needs (a page may stand at
-     * several places), with what each space begins with and programs that are spread thinly. */
+     * several places), with what each space begins with and programs that are spread thinly.
+     * Besides, what memory a node has left, but for what the lists beside the tables take. */
+    SPACE_SPARE_BYTES = 1024 * 1024,
     SPACE_TABLES_MIN = 256,
     SPACE_TABLES_MAX = 8192,
     /* Places at which pages of the open epoch can be written to; when all are in use it ends. As many

@@ -154,6 +154,8 @@ static struct node *create_node(const struct boot *given)
     if (node_create(&node, machine_init(boot), boot, reason) != STATUS_OK) {
         platform_restart(reason);
     }
+    require(world_memory_init_spaces(), "the page tables of the world's programs",
+            "give the node some MiB more, or its world less");
     node_set_last_words(node, epitaph_last_words());
     node_set_ssh(node, given->ssh);
     node_set_network(node, given->network);

@@ -19,6 +19,7 @@ enum {
     NONE = 0,         /* in lists: entry 0 is not used */
     LEVELS = 3,       /* tables above the last one */
     TABLES_FIXED = 3, /* that each space begins with */
+    SPACE_HINTS = 1021,
     /* What one instruction can touch must fit beside the fixed ones: eight pages in eight places. */
     TABLES_LEAST = 8 * LEVELS + TABLES_FIXED,
 };
@@ -54,6 +55,7 @@ struct spaces {
     uint64_t clock;
     struct space *current; /* the processor uses its tables; NULL: the kernel's own */
     struct space spaces[SPACES_MAX];
+    uint16_t hints[SPACE_HINTS]; /* by a root: where its space was found last */
 };
 
 /* --- Tables --- */
@@ -76,11 +78,15 @@ static void list_tables(struct spaces *spaces)
     spaces->free_tables = spaces->table_count - 1;
 }
 
-/* The last tables that all pages of the world need twice, and as many as each space begins with. */
-static uint32_t wanted_tables(uint32_t pages)
+/* At least the last tables that all pages of the world need twice, and as many as spaces begin with.
+ * Many processes that share memory need more. */
+static uint32_t wanted_tables(const struct spaces_config *config)
 {
-    uint32_t wanted = 2 * (pages / ENTRIES) + SPACE_TABLES_MIN;
-    return wanted < SPACE_TABLES_MAX ? wanted : SPACE_TABLES_MAX;
+    size_t least = 2 * (config->pages / ENTRIES) + SPACE_TABLES_MIN;
+    size_t others = config->pages * (sizeof(uint32_t) + 1) + SPACE_SPARE_BYTES;
+    size_t fit = config->spare_bytes > others ? (config->spare_bytes - others) / PAGE_BYTES : 0;
+    size_t wanted = fit > least ? fit : least;
+    return (uint32_t)(wanted < SPACE_TABLES_MAX ? wanted : SPACE_TABLES_MAX);
 }
 
 enum status spaces_create(struct spaces **out, const struct spaces_config *config)
@@ -89,7 +95,7 @@ enum status spaces_create(struct spaces **out, const struct spaces_config *confi
     if (spaces == NULL) {
         return STATUS_NO_MEMORY;
     }
-    uint32_t tables = wanted_tables(config->pages);
+    uint32_t tables = wanted_tables(config);
     spaces->config = *config;
     spaces->table_count = tables;
     spaces->tables = config->reserve((size_t)tables * PAGE_BYTES, PAGE_BYTES);
@@ -188,21 +194,39 @@ static void begin_space(struct spaces *spaces, struct space *space, uint64_t roo
            PAGE_BYTES - own_first * sizeof *config->own_first);
 }
 
+static bool is_of(const struct space *space, uint64_t root)
+{
+    return space->first != NONE && space->root == root;
+}
+
+/* NULL: `root` has none. */
+static struct space *space_of(struct spaces *spaces, uint64_t root)
+{
+    uint16_t *hint = &spaces->hints[root / PAGE_BYTES % SPACE_HINTS];
+    for (uint16_t at = 0; at < SPACES_MAX && !is_of(&spaces->spaces[*hint], root); at++) {
+        *hint = at;
+    }
+    return is_of(&spaces->spaces[*hint], root) ? &spaces->spaces[*hint] : NULL;
+}
+
+/* A place for one more; the oldest one gives way if there is none. */
+static struct space *make_place(struct spaces *spaces)
+{
+    for (struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
+        if (space->first == NONE) {
+            return space;
+        }
+    }
+    struct space *space = oldest(spaces, NULL);
+    drop_space(spaces, space);
+    return space;
+}
+
 /* The space of `root`, with room for `tables` more; made if it is not there. */
 static struct space *find_space(struct spaces *spaces, uint64_t root, uint32_t tables)
 {
-    struct space *found = NULL, *unused = NULL;
-    for (struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
-        if (space->first == NONE) {
-            unused = unused == NULL ? space : unused;
-        } else if (space->root == root) {
-            found = space;
-        }
-    }
-    if (found == NULL && unused == NULL) {
-        unused = oldest(spaces, NULL);
-        drop_space(spaces, unused);
-    }
+    struct space *found = space_of(spaces, root);
+    struct space *unused = found == NULL ? make_place(spaces) : NULL;
     while (spaces->free_tables < tables + (found == NULL ? TABLES_FIXED : 0)) {
         struct space *victim = oldest(spaces, found);
         if (victim == NULL) { /* it fills all tables itself, and begins anew */
@@ -334,11 +358,8 @@ static uint32_t find_table(const struct spaces *spaces, const struct space *spac
 
 void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64_t bytes)
 {
-    struct space *space = spaces->spaces;
-    while (space < spaces->spaces + SPACES_MAX && (space->first == NONE || space->root != root)) {
-        space++;
-    }
-    if (space == spaces->spaces + SPACES_MAX) {
+    struct space *space = space_of(spaces, root);
+    if (space == NULL) {
         return;
     }
     if (bytes > SPACE_FORGET_BYTES_MAX) {

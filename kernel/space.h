@@ -32,6 +32,7 @@ struct spaces_config {
     uint64_t (*physical)(const void *memory);
     /* The processor uses the kernel's own tables from now on, until spaces_enter. */
     void (*leave)(void);
+    size_t spare_bytes; /* that nobody else will reserve: tables may fill them */
     uint32_t pages;  /* of the world */
     uint64_t frames; /* physical address of page 0; the others follow */
     const uint64_t

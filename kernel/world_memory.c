@@ -29,6 +29,7 @@ static struct world_memory {
     uint8_t *frames;
     uint64_t frames_physical;
     volatile uint64_t *entries; /* of all pages in order: the tables are contiguous */
+    const uint64_t *pointers, *directories; /* the two levels above them */
     uint32_t pages_max;
     struct spaces *spaces;      /* of its programs */
     struct stale stale;
@@ -79,17 +80,18 @@ static void leave_spaces(void)
     use_tables(memory_physical(memory_root_table()));
 }
 
-static enum status create_spaces(const uint64_t *pointers, const uint64_t *directories)
+enum status world_memory_init_spaces(void)
 {
     const struct spaces_config config = {
         .reserve = memory_reserve,
         .physical = memory_physical,
         .leave = leave_spaces,
+        .spare_bytes = memory_largest(),
         .pages = memory.pages_max,
         .frames = memory.frames_physical,
         .kernel = memory_root_table(),
-        .own = pointers,
-        .own_first = directories,
+        .own = memory.pointers,
+        .own_first = memory.directories,
         .stale = &memory.stale,
     };
     return spaces_create(&memory.spaces, &config);
@@ -118,7 +120,9 @@ enum status world_memory_init(uint64_t bytes)
     memory.entries = page_tables;
     memory.pages_max = (uint32_t)(bytes / PAGE_BYTES);
     memory.tables = read_cr3();
-    return create_spaces(pointers, directories);
+    memory.pointers = pointers;
+    memory.directories = directories;
+    return STATUS_OK;
 }
 
 uint32_t world_memory_pages_max(void)

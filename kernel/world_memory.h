@@ -17,6 +17,9 @@ struct spaces;
 /* Reserve frames and tables for `bytes` bytes of world memory (a multiple of 4096, at most ABI_WORLD_BYTES_MAX) and hang them
  * into the kernel's root table. Once. NO_MEMORY: the node has not that much. */
 MUST_CHECK enum status world_memory_init(uint64_t bytes);
+/* The same for the spaces of its programs. Once, before any page is added and when all others have
+ * reserved theirs: it takes what is left. NO_MEMORY: that is too little. */
+MUST_CHECK enum status world_memory_init_spaces(void);
 
 /* The members of struct machine of these names; `context` is not used. */
 uint32_t world_memory_pages_max(void);
