@@ -327,9 +327,14 @@ void undo_record_init(struct undo_record *undo, void *buffer, size_t capacity)
     *undo = (struct undo_record){.items = {.buffer = buffer, .capacity = capacity}};
 }
 
-static bool all_zero(const uint8_t *content)
+bool delta_page_is_zero(const uint8_t *content)
 {
-    return next_difference(content, zero_page, 0, REPLICATE_PAGE_BYTES) == REPLICATE_PAGE_BYTES;
+    for (const uint8_t *at = content; at < content + REPLICATE_PAGE_BYTES; at += 32) {
+        if ((word_at(at) | word_at(at + 8) | word_at(at + 16) | word_at(at + 24)) != 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool delta_append_page(struct page_items *now, struct page_items *before, uint32_t page, const uint8_t *old_content, const uint8_t *new_content)
@@ -339,8 +344,8 @@ bool delta_append_page(struct page_items *now, struct page_items *before, uint32
     if (list.count == 0) {
         return false;
     }
-    bool old_absent = old_content == NULL || all_zero(old_content);
-    bool new_absent = new_content == NULL || all_zero(new_content);
+    bool old_absent = old_content == NULL || delta_page_is_zero(old_content);
+    bool new_absent = new_content == NULL || delta_page_is_zero(new_content);
     append_item(now, page, &list, new_absent ? NULL : new_content);
     append_item(before, page, &list, old_absent ? NULL : old_content);
     return true;

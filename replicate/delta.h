@@ -93,6 +93,8 @@ void undo_record_init(struct undo_record *undo, void *buffer, size_t capacity);
 /* Compare two versions of `page` (4096 bytes each; NULL: absent) and append the change to `now` and its mirror to `before`. Returns whether
  * they differ. Never more than DELTA_ITEM_BYTES + REPLICATE_PAGE_BYTES each. About 2 us for a page that changed little. */
 bool delta_append_page(struct page_items *now, struct page_items *before, uint32_t page, const uint8_t *old_content, const uint8_t *new_content);
+/* Has the page nothing but zeros? */
+bool delta_page_is_zero(const uint8_t *content);
 
 /* One item, delimited and checked. */
 struct page_item {

@@ -11,6 +11,7 @@
  *   ABSENT         read                     CLEAN     image_touch_read
  *   ABSENT, CLEAN  write                    DIRTY     image_touch_write
  *   DIRTY          end of the epoch         FROZEN    image_freeze
+ *   DIRTY, busy    end of the epoch         DIRTY     image_freeze   (captured at once)
  *   FROZEN         capture, or a write      CLEAN     capture_page
  *   DIRTY, FROZEN  undo of the open epoch   CLEAN     restore_page   (ABSENT if it was first touched in it)
  *   CLEAN, ABSENT  delta, undo of an epoch  CLEAN     image_apply, image_put_page (or ABSENT) */
@@ -23,8 +24,6 @@
 #include "replicate/delta.h"
 
 static_assert((int)REPLICATE_PAGE_BYTES == (int)ABI_PAGE_BYTES, "one page size");
-
-static const uint8_t zero_page[REPLICATE_PAGE_BYTES];
 
 enum { SHADOW_STRETCHES_MAX = 24 }; /* with more changes copying a whole page costs less than applying them */
 
@@ -138,17 +137,10 @@ void image_remove_page(struct image *image, uint32_t page)
 
 /* -- content -- */
 
-static bool is_zero(const uint8_t *content)
-{
-    uint64_t first;
-    memcpy(&first, content, sizeof first);
-    return first == 0 && memcmp(content, zero_page, REPLICATE_PAGE_BYTES) == 0;
-}
-
 void image_note_content(struct image *image, uint32_t page, const uint8_t *content)
 {
     struct page *entry = &image->pages[page];
-    bool absent = content == NULL || is_zero(content);
+    bool absent = content == NULL || delta_page_is_zero(content);
     uint64_t hash = absent ? 0 : image_hash_content(page, content);
     uint32_t check = absent ? 0 : page_check(page, content);
     image->digest += hash - entry->hash;
@@ -200,7 +192,7 @@ enum status image_scrub_page(const struct image *image, uint32_t page)
     const uint8_t *content = entry->state == PAGE_CLEAN
                                  ? image_frame(image, page)
                                  : image_shadow_content(image, entry->shadow);
-    uint32_t check = is_zero(content) ? 0 : page_check(page, content);
+    uint32_t check = delta_page_is_zero(content) ? 0 : page_check(page, content);
     return check == entry->check ? STATUS_OK : STATUS_CORRUPT;
 }
 
@@ -249,11 +241,10 @@ static void update_shadow(const struct image *image, const uint8_t *frame, size_
     page_item_apply(&item, shadow);
 }
 
-/* The frozen `page` becomes CLEAN; what changed goes into the delta and the undo record. */
-static void capture_page(struct image *image, uint32_t page)
+/* What has changed in `page` goes into the delta and the undo record. */
+static void capture_changes(struct image *image, uint32_t page)
 {
     struct page *entry = &image->pages[page];
-    CHECK(entry->state == PAGE_FROZEN);
     const uint8_t *frame = image_frame(image, page);
     const uint8_t *captured = image_captured(image, page);
     size_t item_at = image->delta->items.bytes;
@@ -261,12 +252,21 @@ static void capture_page(struct image *image, uint32_t page)
     if (delta_append_page(&image->delta->items, &image->undo->items, page, captured, frame)) {
         image->config.before_change(image->config.context, page, captured);
         image_note_content(image, page, frame);
+        entry->changed = (uint8_t)image->freezes;
         if (entry->hash == 0) {
             image_shadow_release(image, page, false);
         } else if (entry->shadow != SHADOW_NONE) {
             update_shadow(image, frame, item_at, image->delta->items.runs - runs_before, image_shadow_content(image, entry->shadow));
         }
     }
+}
+
+/* The frozen `page` becomes CLEAN. */
+static void capture_page(struct image *image, uint32_t page)
+{
+    struct page *entry = &image->pages[page];
+    CHECK(entry->state == PAGE_FROZEN);
+    capture_changes(image, page);
     if (entry->shadow != SHADOW_NONE) {
         kept_append(image, entry->shadow);
     }
@@ -378,7 +378,7 @@ bool image_is_zero(const struct image *image, uint32_t page)
 {
     const struct page *entry = &image->pages[page];
     return entry->state == PAGE_ABSENT || (entry->state == PAGE_CLEAN && entry->hash == 0) ||
-           is_zero(image_frame(image, page));
+           delta_page_is_zero(image_frame(image, page));
 }
 
 enum status image_make_zero(struct image *image, uint32_t page)
@@ -395,27 +395,40 @@ uint32_t image_dirty_pages(const struct image *image)
     return image->dirty_count;
 }
 
-enum status image_freeze(struct image *image, struct delta_writer *delta, struct undo_record *undo)
+/* Has it changed in one of the last epochs? As the count wraps, a page is taken for busy by mistake
+ * now and then, which costs a few comparisons. One of zeros has no shadow to be compared with. */
+static bool is_busy(const struct image *image, const struct page *entry)
+{
+    return entry->shadow != SHADOW_NONE && entry->rights == PAGE_WRITE &&
+           (uint8_t)(image->freezes - entry->changed) <= BUSY_EPOCHS;
+}
+
+enum status image_freeze(struct image *image, struct delta_writer *delta, struct undo_record *undo,
+                         uint32_t busy_pages_max)
 {
     if (image->frozen_left > 0) {
         return STATUS_BUSY;
     }
-    uint32_t *list = image->frozen;
-    image->frozen = image->dirty;
-    image->frozen_count = image->dirty_count;
-    image->frozen_left = image->dirty_count;
-    image->frozen_next = 0;
-    image->dirty = list;
-    image->dirty_count = 0;
+    uint32_t count = image->dirty_count;
+    image->dirty_count = image->frozen_count = image->frozen_next = 0;
     image->delta = delta;
     image->undo = undo;
-    for (uint32_t i = 0; i < image->frozen_count; i++) {
-        struct page *entry = &image->pages[image->frozen[i]];
+    image->freezes++;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t page = image->dirty[i];
+        struct page *entry = &image->pages[page];
+        if (image->dirty_count < busy_pages_max && is_busy(image, entry)) {
+            capture_changes(image, page);
+            image->dirty[image->dirty_count++] = page;
+            continue;
+        }
         entry->state = PAGE_FROZEN;
+        image->frozen[image->frozen_count++] = page;
         if (entry->rights == PAGE_WRITE) {
-            image->machine->page_protect(image->machine->context, image->frozen[i], PAGE_READ);
+            image->machine->page_protect(image->machine->context, page, PAGE_READ);
         }
     }
+    image->frozen_left = image->frozen_count;
     image_flush_rights(image);
     return STATUS_OK;
 }

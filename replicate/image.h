@@ -6,6 +6,7 @@
  *
  * Page states: ABSENT, CLEAN (read-only, equal to its captured content) -> DIRTY (writable, on the dirty list) -> FROZEN (read-only, belongs to
  * the epoch just closed, not captured yet) -> CLEAN. A write to a FROZEN page captures that one page first.
+ * A busy page may stay DIRTY from epoch to epoch (image_freeze).
  *
  * Promises: no allocation after init; freeze is O(dirty); silent stores never enter a delta; all-zero pages count as absent in delta
  * and digest (ONE-STORY does not see who touched a page). Applying a delta twice is harmless.
@@ -87,8 +88,11 @@ MUST_CHECK enum status image_make_zero(struct image *image, uint32_t page);
 uint32_t image_dirty_pages(const struct image *image);
 
 /* Close the epoch: every DIRTY page becomes FROZEN and read-only; one pages_flush. O(dirty). BUSY: FROZEN pages of the previous freeze are left.
- * From here on captured pages are appended to `delta` and their old bytes to `undo` until capture ends; both are borrowed until then. */
-MUST_CHECK enum status image_freeze(struct image *image, struct delta_writer *delta, struct undo_record *undo);
+ * From here on captured pages are appended to `delta` and their old bytes to `undo` until capture ends; both are borrowed until then.
+ * Up to `busy_pages_max` pages that have changed within BUSY_EPOCHS are captured at once instead,
+ * and stay DIRTY: the next epoch will write to them again, and then takes no fault. */
+MUST_CHECK enum status image_freeze(struct image *image, struct delta_writer *delta,
+                                    struct undo_record *undo, uint32_t busy_pages_max);
 /* Capture up to `pages_max` frozen pages. True: none is left. (A write to a FROZEN page may have captured some already.) */
 bool image_capture_step(struct image *image, uint32_t pages_max);
 

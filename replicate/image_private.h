@@ -16,6 +16,7 @@ struct page {
     uint32_t check;             /* page_check; 0 as `hash` */
     uint8_t state;
     uint8_t rights;             /* of its segment */
+    uint8_t changed;            /* the low bits of `freezes` when a capture last found a change */
 };
 
 /* A shadow is free, in use by a DIRTY or FROZEN page, or kept for a CLEAN one (then it is in the kept list). */
@@ -31,6 +32,7 @@ struct image {
     uint32_t pages_max;
     uint32_t present;
     uint32_t stamp;
+    uint32_t freezes;           /* wraps */
     uint64_t digest, checks;    /* sums of hashes and of checks */
 
     uint32_t *dirty;

@@ -27,6 +27,15 @@ enum {
     DELTA_PARTS_MAX = (DELTA_BYTES_MAX + DELTA_PART_BYTES_MAX - 1) / DELTA_PART_BYTES_MAX,
     /* Pages captured in one step of the event loop: about 160 us. */
     CAPTURE_STEP_PAGES = 32,
+    /* ... of a world of programs, whose epochs have many: each turn between two steps costs an
+     * interrupt, and the emulator's translations. */
+    CAPTURE_STEP_PAGES_PROGRAMS = 256,
+    /* A page that has changed within so many epochs is busy: comparing it so often in vain costs
+     * what one fault does. So many stay writable at a freeze, which takes 4 us longer for each. */
+    BUSY_EPOCHS = 2,
+    BUSY_PAGES_MAX = 384,
+    /* ... if the epoch was no longer than this: in longer ones faults do not count. */
+    BUSY_EPOCH_MS = 80,
     /* Page store: writes under way, and blocks of one write. Few, so that the log's own requests find room in the device's queue. */
     STORE_REQUESTS_MAX = 8,
     STORE_BATCH_BLOCKS = 16,
@@ -59,6 +68,10 @@ enum {
     DIRTY_AGE_US_MAX = 10 * 1000 * 1000,
     /* A running world that produces output closes epochs no more often than this while one is in flight; a waiting one at once. */
     RUNNING_OUTPUT_INTERVAL_MS = 2,
+    /* A world of programs gathers its answers for so many times as long as a commit takes, but no
+     * longer than this: an epoch costs as much as thirty small requests. */
+    GATHER_COMMITS = 2,
+    GATHER_MS_MAX = 40,
     /* While a capture is under way the world and the capture take turns of this length. */
     CAPTURE_SLICE_US = 100,
 
@@ -108,6 +121,7 @@ static inline uint64_t replicate_step_ns(uint64_t began_ns, uint64_t ended_ns)
 }
 
 static_assert(SHADOW_PAGES_MAX >= 2 * DIRTY_PAGES_MAX, "open and frozen epoch have shadows at the same time");
+static_assert(BUSY_PAGES_MAX < DIRTY_PAGES_MAX / 2 - DIRTY_PAGES_RESERVE, "room for others");
 static_assert(DIRTY_PAGES_RESERVE < DIRTY_PAGES_MAX / 8, "the reserve is small");
 static_assert(DELTA_PARTS_MAX < 256, "part numbers fit a byte");
 

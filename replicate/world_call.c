@@ -44,7 +44,7 @@ static bool call_wait(struct world *world, const uint64_t arguments[4], uint64_t
     bool epoch_reached = arguments[2] != 0 && world->committed >= arguments[2];
     if (world_wait_over(world) || arguments[1] != world->resumed || epoch_reached || receive_pending(world)) {
         world->wake = false;
-        world->woke_ns = world->machine->now_ns(world->machine->context);
+        world_note_wake(world);
         record->waiting = 0;
         record->wait_deadline_ns = record->wait_resumed = record->wait_epoch = 0;
         *result = 0;

@@ -23,6 +23,11 @@ static uint64_t ms(uint64_t count)
     return count * 1000000u;
 }
 
+static bool has_programs(const struct world *world)
+{
+    return world->record.abi_version >= ABI_VERSION_PROGRAMS;
+}
+
 bool world_has_room(const struct world *world)
 {
     return image_dirty_pages(world->image) < DIRTY_PAGES_MAX - DIRTY_PAGES_RESERVE;
@@ -108,7 +113,7 @@ static bool output_pending(const struct world *world)
 static uint64_t age_due_ns(const struct world *world, bool waiting)
 {
     uint64_t since = world->dirty_since_ns;
-    if (world->record.abi_version < ABI_VERSION_PROGRAMS || world->heard) {
+    if (!has_programs(world) || world->heard) {
         return since + ms(waiting ? WAITING_DIRTY_AGE_MS : RUNNING_DIRTY_AGE_MS);
     }
     uint64_t latest = since + ms(QUIET_DIRTY_AGE_MS);
@@ -116,6 +121,32 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
     uint64_t computed = runs_since + ms(RUNNING_DIRTY_AGE_MS);
     bool computes = world->record.waiting == 0; /* who is about to wake has not begun */
     return computes && computed < latest ? computed : latest;
+}
+
+void world_note_wake(struct world *world)
+{
+    world->woke_ns = now_ns(world);
+    if (!output_pending(world)) {
+        world->gathers_since_ns = world->woke_ns;
+    }
+}
+
+/* Programs serve many clients, and write many pages whatever they do: so their answers are gathered
+ * until then, unless the world has done all that it can and no epoch is on its way. */
+static uint64_t gathered_ns(const struct world *world)
+{
+    uint64_t for_ns = GATHER_COMMITS * world->commit_ns;
+    return world->gathers_since_ns + (for_ns < ms(GATHER_MS_MAX) ? for_ns : ms(GATHER_MS_MAX));
+}
+
+/* When an epoch is closed that has something to say. */
+static uint64_t output_due_ns(const struct world *world, bool waiting)
+{
+    bool alone = world->flight_count == 0;
+    if (has_programs(world)) {
+        return waiting && alone ? 0 : gathered_ns(world);
+    }
+    return waiting || alone ? 0 : world->last_freeze_ns + ms(RUNNING_OUTPUT_INTERVAL_MS);
 }
 
 /* When the open epoch is to be closed at the latest, if nothing else happens; 0: now; UINT64_MAX: nothing to close. */
@@ -128,11 +159,11 @@ static uint64_t freeze_due_ns(const struct world *world)
         return UINT64_MAX;
     }
     bool waiting = world->record.waiting != 0 && !world_runnable(world);
-    if (image_dirty_pages(world->image) >= DIRTY_PAGES_MAX / 2) {
+    if (image_dirty_pages(world->image) >= DIRTY_PAGES_MAX / 2 + world->busy_pages) {
         return 0;
     }
     if (output_pending(world)) {
-        return waiting || world->flight_count == 0 ? 0 : world->last_freeze_ns + ms(RUNNING_OUTPUT_INTERVAL_MS);
+        return output_due_ns(world, waiting);
     }
     if (!waiting && world->dirty_age_us != 0) {
         return world->dirty_since_ns + world->dirty_age_us * 1000u;
@@ -147,6 +178,14 @@ enum status world_set_dirty_age(struct world *world, uint64_t age_us)
     }
     world->dirty_age_us = age_us;
     return STATUS_OK;
+}
+
+/* None where the world is to stand still, or needs the room. */
+static uint32_t busy_pages_max(const struct world *world, uint64_t frozen_ns)
+{
+    bool goes_on = world->record.life == WORLD_LIFE_RUNNING && !world->paused && !world->blocked;
+    bool is_short = frozen_ns - world->last_freeze_ns <= ms(BUSY_EPOCH_MS);
+    return has_programs(world) && goes_on && is_short ? BUSY_PAGES_MAX : 0;
 }
 
 static void freeze_epoch(struct world *world)
@@ -171,17 +210,22 @@ static void freeze_epoch(struct world *world)
     world->freeze_pages += image_dirty_pages(world->image);
     delta_writer_init(&world->delta, world->delta_buffer, DELTA_BYTES_MAX);
     undo_record_init(&flight->undo, flight->undo_buffer, UNDO_BYTES_MAX);
-    enum status status = image_freeze(world->image, &world->delta, &flight->undo);
+    enum status status = image_freeze(world->image, &world->delta, &flight->undo,
+                                      busy_pages_max(world, flight->frozen_ns));
     CHECK(status == STATUS_OK); /* no capture is under way */
     world->flight_count++;
     world->epoch = epoch;
     world->dirty_since_ns = 0;
+    world->busy_pages = image_dirty_pages(world->image);
+    if (world->busy_pages > 0) {
+        world_mark_dirty(world); /* no fault will tell */
+    }
     world->heard = false;
     if (world->blocked) {
         histogram_add(&world->times.full, flight->frozen_ns - world->blocked_ns);
     }
     world->freeze_asked = world->blocked = false;
-    world->last_freeze_ns = now_ns(world);
+    world->last_freeze_ns = world->gathers_since_ns = now_ns(world);
     histogram_add(&world->times.freeze, world->last_freeze_ns - flight->frozen_ns);
 }
 
@@ -190,7 +234,8 @@ static void freeze_epoch(struct world *world)
 static void capture_step(struct world *world, struct flight *flight)
 {
     uint64_t began_ns = now_ns(world);
-    bool captured = image_capture_step(world->image, CAPTURE_STEP_PAGES);
+    uint32_t pages = has_programs(world) ? CAPTURE_STEP_PAGES_PROGRAMS : CAPTURE_STEP_PAGES;
+    bool captured = image_capture_step(world->image, pages);
     flight->capture_ns += now_ns(world) - began_ns;
     if (!captured) {
         return;
@@ -309,8 +354,10 @@ uint64_t world_deadline_ns(const struct world *world)
         }
         deadline = due < deadline ? due : deadline;
     }
-    if (runnable && deadline > now + ms(RUNNING_OUTPUT_INTERVAL_MS)) {
-        deadline = now + ms(RUNNING_OUTPUT_INTERVAL_MS); /* look for output */
+    if (runnable) { /* look for output */
+        uint64_t look = now + ms(RUNNING_OUTPUT_INTERVAL_MS);
+        look = has_programs(world) && gathered_ns(world) > look ? gathered_ns(world) : look;
+        deadline = look < deadline ? look : deadline;
     }
     if (!runnable && world->record.life == WORLD_LIFE_RUNNING && world->record.waiting != 0 && !world->paused &&
         world->record.wait_deadline_ns != UINT64_MAX) {
@@ -339,7 +386,9 @@ void world_epoch_committed(struct world *world, uint64_t epoch)
     world->flight_first = (world->flight_first + 1) % EPOCHS_IN_FLIGHT_MAX;
     world->flight_count--;
     gate_release_epoch(world->gate, epoch);
-    histogram_add(&world->times.commit, now_ns(world) - oldest->frozen_ns);
+    uint64_t took_ns = now_ns(world) - oldest->frozen_ns;
+    world->commit_ns = (3 * world->commit_ns + took_ns) / 4;
+    histogram_add(&world->times.commit, took_ns);
     if (world->record.wait_epoch != 0 && world->record.wait_epoch <= epoch) {
         world->wake = true;
     }

@@ -62,6 +62,9 @@ struct world {
     uint64_t dirty_since_ns;         /* first write of the open epoch; 0: nothing dirty */
     bool heard;                      /* a frame came since the last freeze */
     uint64_t woke_ns;                /* when the last wait ended */
+    uint64_t gathers_since_ns;       /* the last freeze, or a later wake with nothing to say yet */
+    uint32_t busy_pages;             /* that stayed writable at the last freeze */
+    uint64_t commit_ns;              /* from freeze to commit, smoothed */
     uint64_t last_freeze_ns;
     uint64_t dirty_age_us;           /* 0: RUNNING_DIRTY_AGE_MS */
     uint64_t resumed;                /* as the ABI page says */
@@ -106,6 +109,8 @@ MUST_CHECK enum status world_write(struct world *world, uint64_t address, const 
 bool world_has_room(const struct world *world);
 /* Note that the open epoch has dirty pages. */
 void world_mark_dirty(struct world *world);
+/* A wait of the world has ended. */
+void world_note_wake(struct world *world);
 /* Write release progress into the ABI page (the epoch is dirty anyway). */
 void world_write_progress(struct world *world);
 /* Stop the world by an epoch. `code`: struct world_record. Text is borrowed. */

@@ -21,8 +21,10 @@ def patch(name, source, text, *scenarios):
 
 DEFECTS = [
     # -- the gate --
-    own("release_before_commit", "replicate/world_epoch.c", "    world->freeze_asked = world->blocked = false;\n    world->last_freeze_ns = now_ns(world);\n",
-        "    world->freeze_asked = world->blocked = false;\n    world->last_freeze_ns = now_ns(world);\n    gate_release_epoch(world->gate, epoch);\n", "one-way", "power"),
+    own("release_before_commit", "replicate/world_epoch.c",
+        "    world->freeze_asked = world->blocked = false;\n",
+        "    world->freeze_asked = world->blocked = false;\n"
+        "    gate_release_epoch(world->gate, epoch);\n", "one-way", "power"),
     own("old_host_keeps_sending", "replicate/world.c", "    gate_discard(world->gate);\n    world->hosting = false;",
         "    gate_release_epoch(world->gate, UINT64_MAX);\n    gate_discard(world->gate);\n    world->hosting = false;", "one-way", "deposed"),
     own("ring_state_outside_the_image", "replicate/world.c", "gate_resume(world->gate, info.transmit_released, info.console_released);",
@@ -41,13 +43,16 @@ DEFECTS = [
     own("a_frozen_page_stays_writable_for_programs", "kernel/space.c", "            *entry &= ~ENTRY_WRITABLE;\n", "", "programs"),
     own("tables_of_programs_kept_over_a_takeover", "replicate/world.c", "        world->machine->pages_replaced(world->machine->context);\n", "", "programs"),
     # -- capture --
+    own("busy_page_forgotten", "replicate/image.c",
+        "            capture_changes(image, page);\n            image->dirty[",
+        "            image->dirty[", "programs"),
     own("frozen_page_written", "replicate/image.c", "    } else if (entry->state == PAGE_FROZEN) {\n        capture_page(image, page);\n    }",
         "    } else if (entry->state == PAGE_FROZEN) {\n        image->frozen_left--;\n    }", "heavy"),
     own("shadow_not_renewed", "replicate/image.c",
         "            update_shadow(image, frame, item_at, image->delta->items.runs - runs_before, image_shadow_content(image, entry->shadow));\n", "",
         "calm", "one-way"),
     own("frozen_page_stays_writable", "replicate/image.c", "        if (entry->rights == PAGE_WRITE) {\n            image->machine->page_protect",
-        "        if (entry->rights == PAGE_WRITE && image->frozen[i] % 7 != 0) {\n            image->machine->page_protect", "calm", "busy"),
+        "        if (entry->rights == PAGE_WRITE && page % 7 != 0) {\n            image->machine->page_protect", "calm", "busy"),
     # -- the log --
     own("log_flush_skipped", "consensus/log_write.c", "if (log->machine->block_submit(log->machine->context, &log->flush) == STATUS_OK) {\n            log->round = LOG_ROUND_FLUSHING;",
         "if (true) {\n            log->round = LOG_ROUND_FLUSHING;\n            flush_done(&log->flush, STATUS_OK);", "power"),

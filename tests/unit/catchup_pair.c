@@ -192,7 +192,7 @@ void make_checkpoint(struct node *node)
     struct undo_record undo;
     delta_writer_init(&delta, node->delta_buffer, DELTA_BYTES_MAX);
     undo_record_init(&undo, node->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(node->image, &delta, &undo), STATUS_OK);
+    assert_int_equal(image_freeze(node->image, &delta, &undo, 0), STATUS_OK);
     assert_true(image_capture_step(node->image, UINT32_MAX));
     node->epoch++;
     struct checkpoint checkpoint = {

@@ -277,7 +277,7 @@ static void test_catchup_page_that_rotted_and_has_changed_asks_for_a_new_checkpo
     struct undo_record undo;
     delta_writer_init(&delta, leader->delta_buffer, DELTA_BYTES_MAX);
     undo_record_init(&undo, leader->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(leader->image, &delta, &undo), STATUS_OK);
+    assert_int_equal(image_freeze(leader->image, &delta, &undo, 0), STATUS_OK);
     assert_true(image_capture_step(leader->image, UINT32_MAX));
     struct catchup_facts facts;
     for (unsigned i = 0; i < CATCHUP_AGAIN_MS; i++) {

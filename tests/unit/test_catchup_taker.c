@@ -303,7 +303,7 @@ static void test_catchup_waits_for_a_checkpoint_under_way(void **state)
     struct undo_record undo;
     delta_writer_init(&delta, follower->delta_buffer, DELTA_BYTES_MAX);
     undo_record_init(&undo, follower->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(follower->image, &delta, &undo), STATUS_OK);
+    assert_int_equal(image_freeze(follower->image, &delta, &undo, 0), STATUS_OK);
     assert_true(image_capture_step(follower->image, UINT32_MAX));
     assert_int_equal(store_checkpoint_begin(follower->store, follower->image, &own), STATUS_OK);
     catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));

@@ -23,6 +23,7 @@ struct bench {
     uint8_t *undo_buffers[EPOCHS];
     struct delta_writer deltas[EPOCHS];
     struct undo_record undos[EPOCHS];
+    uint32_t busy_pages_max;            /* of each freeze */
     uint32_t changes;                   /* before_change calls */
     uint32_t last_changed;
     bool last_captured_absent;
@@ -103,7 +104,9 @@ static void freeze(struct bench *bench, unsigned slot)
 {
     delta_writer_init(&bench->deltas[slot], bench->delta_buffers[slot], DELTA_BYTES_MAX);
     undo_record_init(&bench->undos[slot], bench->undo_buffers[slot], UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(bench->image, &bench->deltas[slot], &bench->undos[slot]), STATUS_OK);
+    assert_int_equal(image_freeze(bench->image, &bench->deltas[slot], &bench->undos[slot],
+                                  bench->busy_pages_max),
+                     STATUS_OK);
 }
 
 static void close_epoch(struct bench *bench, unsigned slot)
@@ -198,9 +201,63 @@ static void test_freeze_while_capturing_is_busy(void **state)
     (void)state;
     world_write(host, 300, 0, 1);
     freeze(host, 0);
-    assert_int_equal(image_freeze(host->image, &host->deltas[1], &host->undos[1]), STATUS_BUSY);
+    assert_int_equal(image_freeze(host->image, &host->deltas[1], &host->undos[1], 0), STATUS_BUSY);
     assert_true(image_capture_step(host->image, 10));
     freeze(host, 1);
+}
+
+/* Pages from 300 on have content, and are written to in the open epoch. */
+static void make_busy(uint32_t pages)
+{
+    for (uint8_t value = 1; value <= 2; value++) {
+        close_epoch(host, 0);
+        assert_int_equal(apply(standby, host, 0), STATUS_OK);
+        for (uint32_t page = 300; page < 300 + pages; page++) {
+            world_write(host, page, 0, value);
+        }
+    }
+}
+
+static void test_busy_page_is_captured_by_the_freeze_and_stays_writable(void **state)
+{
+    (void)state;
+    make_busy(1);
+    host->busy_pages_max = 1;
+    freeze(host, 0);
+    assert_int_equal(host->fake.rights[300], PAGE_WRITE);
+    for (uint8_t value = 2; value < 10; value++) {
+        host->fake.frames[300][0] = value + 1; /* of the next epoch, without a fault */
+        assert_int_equal(apply(standby, host, 0), STATUS_OK);
+        assert_int_equal(standby->fake.frames[300][0], value);
+        image_check(host->image);
+        freeze(host, 0);
+    }
+}
+
+static void test_busy_page_that_changes_no_more_becomes_read_only(void **state)
+{
+    (void)state;
+    make_busy(1);
+    host->busy_pages_max = 1;
+    for (unsigned epoch = 0; epoch <= BUSY_EPOCHS; epoch++) {
+        close_epoch(host, 0);
+        assert_int_equal(host->fake.rights[300], PAGE_WRITE);
+    }
+    close_epoch(host, 0);
+    assert_int_equal(host->fake.rights[300], PAGE_READ);
+    assert_int_equal(image_dirty_pages(host->image), 0);
+}
+
+static void test_busy_pages_past_their_bound_are_frozen(void **state)
+{
+    (void)state;
+    make_busy(5);
+    host->busy_pages_max = 3;
+    close_epoch(host, 0);
+    assert_int_equal(image_dirty_pages(host->image), 3);
+    assert_int_equal(apply(standby, host, 0), STATUS_OK);
+    assert_int_equal(image_digest(standby->image), image_digest(host->image));
+    image_check(host->image);
 }
 
 static void test_silent_stores_give_empty_delta(void **state)
@@ -612,12 +669,12 @@ static void random_writes(struct model *model, uint64_t *random)
 static void random_window(struct model *model, uint64_t *random)
 {
     uint32_t epochs = 1 + test_random_below(random, EPOCHS), committed = test_random_below(random, epochs + 1);
-    memcpy(model->closed[0], model->open, sizeof model->open);
     model->digests[0] = image_digest(host->image);
     random_writes(model, random);
     uint32_t captured = 0;
     for (uint32_t epoch = 0; epoch < epochs; epoch++) {
         memcpy(model->closed[epoch + 1], model->open, sizeof model->open);
+        host->busy_pages_max = test_random_below(random, 2) * test_random_below(random, 30);
         freeze(host, epoch);
         random_writes(model, random);
         if (epoch + 1 < epochs || epoch < committed || test_random(random) % 2) {
@@ -635,6 +692,7 @@ static void random_window(struct model *model, uint64_t *random)
         assert_int_equal(image_digest(standby->image), model->digests[epoch + 1]);
     }
     assert_content(standby, model->closed[committed]);
+    memmove(model->closed[0], model->closed[committed], sizeof model->open); /* for the next one */
     if (captured == epochs && committed == epochs && test_random(random) % 2) {
         return; /* no step-down this time */
     }
@@ -670,6 +728,9 @@ int main(void)
         TEST(test_touch_write_of_read_only_segment_keeps_its_rights),
         TEST(test_touch_read_makes_page_zero_and_invisible),
         TEST(test_freeze_while_capturing_is_busy),
+        TEST(test_busy_page_is_captured_by_the_freeze_and_stays_writable),
+        TEST(test_busy_page_that_changes_no_more_becomes_read_only),
+        TEST(test_busy_pages_past_their_bound_are_frozen),
         TEST(test_silent_stores_give_empty_delta),
         TEST(test_page_that_becomes_zero_leaves_digest_as_if_never_touched),
         TEST(test_write_to_frozen_page_captures_it_first),

@@ -243,6 +243,69 @@ static void test_world_whose_programs_only_wake_and_sleep_closes_an_epoch_a_seco
     assert_int_equal(side_facts(host).in_flight, 1);
 }
 
+/* A world of programs that has answered ten times, and whose commits take COMMIT_MS. It runs. */
+enum { ANSWERS = 10, COMMIT_MS = 4 };
+static struct side *serve_programs(struct sides *sides)
+{
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    host->world->record.abi_version = ABI_VERSION_PROGRAMS;
+    for (uint8_t count = 0; count < ANSWERS; count++) {
+        produce_frame(host, count, 1);
+        assert_true(side_poke(host, side_heap(host), &(uint8_t){count + 1}, 1));
+        while (wait_call(host, UINT64_MAX)) {
+        }
+        side_settle(host);
+        assert_int_equal(side_facts(host).in_flight, 1); /* it has done all that it can */
+        sides_pass(sides, COMMIT_MS);
+        sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+        host->world->wake = true;
+        assert_true(wait_call(host, UINT64_MAX));
+    }
+    assert_int_equal(sides->frames_sent, ANSWERS);
+    return host;
+}
+
+static void test_world_whose_programs_work_on_gathers_their_answers(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides);
+    produce_frame(host, ANSWERS, 1);
+    sides_pass(sides, GATHER_COMMITS * COMMIT_MS / 2);
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 0);
+    produce_frame(host, ANSWERS + 1, 1);
+    sides_pass(sides, GATHER_COMMITS * COMMIT_MS / 2);
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    assert_int_equal(sides->frames_sent, ANSWERS + 2);
+}
+
+/* IDLE: pages that stayed writable cost one epoch more, and no other follows. */
+static void test_world_whose_programs_were_busy_comes_to_rest(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides);
+    assert_true(image_dirty_pages(world_image(host->world)) > 0);
+    assert_false(wait_call(host, UINT64_MAX));
+    sides_pass(sides, QUIET_DIRTY_AGE_MS);
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    assert_int_equal(world_deadline_ns(host->world), UINT64_MAX);
+}
+
+static void test_world_whose_programs_are_busy_is_drained_for_a_move(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides);
+    world_pause(host->world, true);
+    side_settle(host);
+    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    assert_true(world_drained(host->world));
+}
+
 static void test_world_dirty_age_given_closes_the_epoch_after_it(void **state)
 {
     struct sides *sides = *state;
@@ -466,6 +529,9 @@ int main(void)
         TEST(test_world_idle_closes_no_epoch),
         TEST(test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_age),
         TEST(test_world_whose_programs_only_wake_and_sleep_closes_an_epoch_a_second),
+        TEST(test_world_whose_programs_work_on_gathers_their_answers),
+        TEST(test_world_whose_programs_were_busy_comes_to_rest),
+        TEST(test_world_whose_programs_are_busy_is_drained_for_a_move),
         TEST(test_world_dirty_age_given_closes_the_epoch_after_it),
         TEST(test_world_dirty_age_out_of_range_is_refused),
         TEST(test_world_times_count_each_epoch_once),

@@ -79,7 +79,7 @@ void bench_close_epoch(struct bench *b)
     struct undo_record undo;
     delta_writer_init(&delta, b->delta_buffer, DELTA_BYTES_MAX);
     undo_record_init(&undo, b->undo_buffer, UNDO_BYTES_MAX);
-    assert_int_equal(image_freeze(b->image, &delta, &undo), STATUS_OK);
+    assert_int_equal(image_freeze(b->image, &delta, &undo, 0), STATUS_OK);
     assert_true(image_capture_step(b->image, UINT32_MAX));
     b->epoch++;
 }
