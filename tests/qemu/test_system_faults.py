@@ -7,83 +7,27 @@ more faults than kinds, `redis-benchmark` runs beside them, again and again."""
 
 import os
 import subprocess
-import threading
-import time
 
+import faults
 import system_files
-from lab import EIDOLON, Connection, TestCase
+from lab import EIDOLON, TestCase
 from test_system import COUNTER
 
 FAULTS = int(os.environ.get("EIDOLON_FAULTS", "4"))
 ANSWERS = 30  # of each server after each fault
 PAUSE_S = 0.02  # before the next question: other tests need the processors, too
-ANSWER_S = 120  # emulated nodes beside other work: none is late, but one is never
 
 REDIS = "#!/bin/sh\nexec redis-server --protected-mode no --save 5 1000\n"
 
 
-class Client:
-    """Asks again and again, and judges each answer: `answer` makes the right one of a number."""
-
-    def __init__(self, address, question, answer):
-        self.connection = Connection(address)
-        self.question, self.answer = question, answer
-        self.count, self.longest_s, self.error = 0, 0, None
-        self.ends = False
-        self.thread = threading.Thread(target=self.run)
-        self.thread.start()
-
-    def run(self):
-        try:
-            while not self.ends:
-                began = time.monotonic()
-                self.connection.send(self.question)
-                expected = self.answer(self.count + 1)
-                told = self.connection.read_exactly(len(expected), ANSWER_S)
-                if told != expected:
-                    raise AssertionError(f"told {told!r}, not {expected!r}")
-                self.count += 1
-                self.longest_s = max(self.longest_s, time.monotonic() - began)
-                time.sleep(PAUSE_S)
-        except (OSError, AssertionError) as error:
-            self.error = error
-
-    def wait_more(self, count):
-        """Returns the longest time that an answer took since the last call."""
-        wanted = self.count + count
-        while self.count < wanted:
-            if self.error:
-                raise AssertionError(f"after {self.count} answers: {self.error}")
-            time.sleep(0.01)
-        longest_s, self.longest_s = self.longest_s, 0
-        return longest_s
-
-    def close(self):
-        self.ends = True
-        self.thread.join()
-        self.connection.close()
-
-
-class Crowd:
-    """`redis-benchmark` again and again. It gives up at the first connection that ends."""
-
-    def __init__(self, address):
-        host, _, port = address.rpartition(":")
-        self.command = ("redis-benchmark", "-h", host, "-p", port, "-c", "8", "-n", "2000", "-q",
-                        "-r", "1000", "-t", "set,get,lpush,lpop,hset")
-        self.ends, self.error = False, None
-        self.thread = threading.Thread(target=self.run)
-        self.thread.start()
-
-    def run(self):
-        while not self.ends and not self.error:
-            said = subprocess.run(self.command, capture_output=True, text=True)
-            if said.returncode != 0 or "rror" in said.stdout + said.stderr:
-                self.error = said.stdout + said.stderr
-
-    def close(self):
-        self.ends = True
-        self.thread.join()
+def benchmark(address):
+    """It gives up at the first connection that ends."""
+    host, _, port = address.rpartition(":")
+    said = subprocess.run(("redis-benchmark", "-h", host, "-p", port, "-c", "8", "-n", "2000", "-q",
+                           "-r", "1000", "-t", "set,get,lpush,lpop,hset"),
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    if said.returncode != 0 or "rror" in said.stdout:
+        raise AssertionError(said.stdout)
 
 
 class Faults(TestCase):
@@ -112,54 +56,26 @@ class Faults(TestCase):
                 return
         raise AssertionError(f"{name} ended")
 
-    def client(self, port, question, answer):
-        client = Client(self.servers.forward(port), question, answer)
+    def client(self, name, ask):
+        client = faults.Client(name, ask, PAUSE_S)
         self.addCleanup(client.close)
-        client.wait_more(ANSWERS)
         return client
 
-    def kill(self, host):
-        self.servers.kill(host)
-        yield
-        self.servers.start_node(host)
+    def counter(self, name, port, question, answer):
+        connection = self.connect(self.servers.forward(port))
 
-    def cut(self, host):
-        self.servers.isolate(host)
-        yield
-        self.servers.heal()
-
-    def lose_disk(self, host):
-        self.servers.kill(host)
-        self.servers.lose_disk(host)
-        yield
-        self.servers.start_node(host)
-
-    def lose_power(self, _):
-        self.servers.kill_all()
-        self.servers.start()
-        yield
+        def ask(number):
+            connection.send(question)
+            expected = answer % number
+            self.assertEqual(connection.read_exactly(len(expected), faults.ANSWER_S), expected)
+        return self.client(name, ask)
 
     def test_nothing_is_lost_doubled_or_reset(self):
         self.start_servers()
-        clients = [self.client(8000, b"a\n", lambda number: b"%d a\n" % number),
-                   self.client(6379, b"INCR n\r\n", lambda number: b":%d\r\n" % number)]
-        kinds = [self.kill, self.cut, self.lose_disk, self.lose_power]
-        crowd = None
-        if FAULTS > len(kinds):
-            crowd = Crowd(self.servers.forward(6379))
-            self.addCleanup(crowd.close)
-        for number in range(FAULTS):
-            kind = kinds[number % len(kinds)]
-            fault = kind(self.servers.wait_host())
-            next(fault)
-            longest_s = [client.wait_more(ANSWERS) for client in clients]
-            next(fault, None)
-            self.servers.wait_ok()
-            for client in clients:
-                client.wait_more(ANSWERS)
-            told = " and ".join(f"{seconds:.2f}" for seconds in longest_s)
-            print(f"    {number + 1} {kind.__name__}: the longest answers took {told} s")
-            if crowd:
-                self.assertIsNone(crowd.error)
-        told = [client.count for client in clients]
-        print(f"    {told[0]} answers by Python, {told[1]} by Redis")
+        clients = [self.counter("Python", 8000, b"a\n", b"%d a\n"),
+                   self.counter("Redis", 6379, b"INCR n\r\n", b":%d\r\n")]
+        crowds = []
+        if FAULTS > len(faults.KINDS):
+            address = self.servers.forward(6379)
+            crowds.append(self.client("redis-benchmark", lambda _: benchmark(address)))
+        faults.strike(self.servers, FAULTS, clients, ANSWERS, crowds)
