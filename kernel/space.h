@@ -33,8 +33,8 @@ struct spaces_config {
     /* The processor uses the kernel's own tables from now on, until spaces_enter. */
     void (*leave)(void);
     size_t spare_bytes; /* that nobody else will reserve: tables may fill them */
-    uint32_t pages;  /* of the world */
-    uint64_t frames; /* physical address of page 0; the others follow */
+    uint32_t pages;     /* of the world */
+    uint64_t frames;    /* physical address of page 0; the others follow */
     const uint64_t
         *kernel;         /* the root of the kernel's tables, with the world's own memory in them */
     const uint64_t *own; /* the table of its first 512 GiB */
