@@ -226,17 +226,16 @@ static struct space *make_place(struct spaces *spaces)
 static struct space *find_space(struct spaces *spaces, uint64_t root, uint32_t tables)
 {
     struct space *found = space_of(spaces, root);
-    struct space *unused = found == NULL ? make_place(spaces) : NULL;
     while (spaces->free_tables < tables + (found == NULL ? TABLES_FIXED : 0)) {
         struct space *victim = oldest(spaces, found);
         if (victim == NULL) { /* it fills all tables itself, and begins anew */
-            victim = unused = found;
+            victim = found;
             found = NULL;
         }
         drop_space(spaces, victim);
     }
     if (found == NULL) {
-        found = unused;
+        found = make_place(spaces);
         begin_space(spaces, found, root);
     }
     found->used = ++spaces->clock;

@@ -34,10 +34,10 @@ FILES = {
     "node": ("*/bin/node", "./usr/share/nodejs/*"),
     "java": ("*/bin/java", "*/lib/modules", "*/server/libjvm.so", "*/lib/tzdb.dat",
              *(f"*/jvm/*/lib{name}.so" for name in ("java", "jli", "jimage", "net", "nio", "zip"))),
-    "gcc": ("*/bin/make", "*-gcc-12", "*-gnu-as", "*-gnu-ld.bfd", "*/cc1", "*/collect2", "*/*crt*.o",
-            "*/liblto_plugin.so", "*/lto-wrapper", "*/libgcc*", "*/libc.so", "*/libc_nonshared.a",
-            "./usr/include/std*.h", "./usr/include/string*.h", "./usr/include/features*.h",
-            "./usr/include/x86_64-linux-gnu/*", "*/12/include/std*.h"),
+    "gcc": ("*/bin/make", "*-gcc-12", "*-gnu-as", "*-gnu-ld.bfd", "*/cc1", "*/collect2",
+            "*/*crt*.o", "*/liblto_plugin.so", "*/lto-wrapper", "*/libgcc*", "*/libc.so",
+            "*/libc_nonshared.a", "*/include/std*.h", "*/include/string*.h",
+            "*/include/features*.h", "*/include/x86_64-linux-gnu/*"),
 }
 LIBRARIES = ("lib/x86_64-linux-gnu", "usr/lib/x86_64-linux-gnu")
 
@@ -81,7 +81,7 @@ def tar(*packages):
 
 
 def libraries(files, whole):
-    """The names of all that the members `files` of the tar `whole` load, and of these themselves."""
+    """The names of the members `files` of the tar `whole`, and of all that they load."""
     by_name = {os.path.basename(member.name): member for member in whole
                if os.path.dirname(member.name)[2:] in LIBRARIES}
     found, waiting = set(), list(files)
