@@ -231,19 +231,47 @@ static void try_cork(void)
     close(ends[1]);
 }
 
+static long fill(int number)
+{
+    static const char piece[1460]; /* whole segments shut a window to the last byte */
+    long all = 0;
+    for (long sent; (sent = send(number, piece, sizeof piece, MSG_DONTWAIT)) > 0;)
+        all += sent;
+    return all;
+}
+
 /* Who sends on and on to one that has closed is told so, though it has not read the answer. */
 static void try_sending_to_closed(void)
 {
     static char piece[4096];
     int ends[2], sent = 0;
     join(ends);
-    while (send(ends[1], piece, sizeof piece, MSG_DONTWAIT) > 0)
-        ;
+    (void)fill(ends[1]);
     close(ends[1]);
     while (sent < 10000 && send(ends[0], piece, sizeof piece, 0) > 0)
         sent++;
     printf("refused: %d\n", sent < 10000);
     close(ends[0]);
+}
+
+/* Both ends send until nothing more fits, and only then read. */
+static void try_both_full(void)
+{
+    char piece[4096];
+    int ends[2];
+    long sent[2] = {0};
+    join(ends);
+    for (int round = 0; round < 3; round++) {
+        sent[1] += fill(ends[0]);
+        sent[0] += fill(ends[1]);
+    }
+    for (int i = 0; i < 2; i++) {
+        for (long got; sent[i] > 0 && (got = recv(ends[i], piece, sizeof piece, 0)) > 0;)
+            sent[i] -= got;
+    }
+    printf("missing: %ld, %ld\n", sent[0], sent[1]);
+    close(ends[0]);
+    close(ends[1]);
 }
 
 int main(void)
@@ -257,6 +285,7 @@ int main(void)
     try_without_waiting();
     try_without_room();
     try_cork();
+    try_both_full();
     try_sending_to_closed();
     return 0;
 }
