@@ -15,6 +15,8 @@ a program still has memory: 1
 way 3: signal 0, status 0, the other one says d
 read: 7, behind the end: 0
 way 4: signal 0, status 0, the other one says e
+the willing one: signal 9
+way 5: signal 0, status 0, the other one says f
 """
 
 

@@ -2,18 +2,42 @@
 
 #include <stdio.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
+
+static bool can_end(const struct process *process)
+{
+    return process->space != NULL && space_pages(process->space) > 0 &&
+           process->shortage_bias > -SHORTAGE_BIAS_MAX;
+}
+
+static int64_t all_frames(void)
+{
+    return (int64_t)(abi_info()->memory_bytes / PAGE_BYTES);
+}
+
+static int64_t weight_of(const struct process *process)
+{
+    return (int64_t)space_frames(process->space) +
+           process->shortage_bias * all_frames() / SHORTAGE_BIAS_MAX;
+}
+
+int shortage_score(const struct process *process)
+{
+    if (!can_end(process))
+        return 0;
+    return (int)(SHORTAGE_BIAS_MAX + weight_of(process) * SHORTAGE_BIAS_MAX / all_frames()) * 2 / 3;
+}
 
 static struct process *largest(void)
 {
     struct process *most = NULL;
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if (process->space != NULL && space_pages(process->space) > 0 &&
-            (most == NULL || space_frames(process->space) > space_frames(most->space)))
+        if (can_end(process) && (most == NULL || weight_of(process) > weight_of(most)))
             most = process;
     }
     return most;

@@ -442,6 +442,18 @@ uint64_t space_pages(const struct space *space)
     return space->tables.held;
 }
 
+uint64_t space_count(const struct space *space, uint64_t first, uint64_t end, uint64_t *shared)
+{
+    uint64_t count = 0;
+    *shared = 0;
+    for (const uint64_t *entry; (entry = tables_next(&space->tables, &first, end)) != NULL;
+         first += PAGE_BYTES) {
+        count++;
+        *shared += frame_is_shared(tables_frame(*entry));
+    }
+    return count;
+}
+
 uint64_t space_frames(const struct space *space)
 {
     return space->tables.held + space->tables.count;

@@ -121,7 +121,8 @@ struct process {
     uint64_t break_first, break_end;
     uint32_t mask;
     int io_priority;
-    bool uses_barriers[2]; /* as it has said to membarrier */
+    int16_t shortage_bias, shortage_bias_min; /* memory/shortage.h; the least without a right */
+    bool uses_barriers[2];                    /* as it has said to membarrier */
     uint64_t reserved[8];
     struct identity identity;   /* of its first task */
     uint64_t limits[LIMITS][2]; /* what holds, and how far the program may raise it */

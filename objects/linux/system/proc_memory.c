@@ -1,12 +1,14 @@
 /* A process's memory, for others: as a file, and what stands where in it. */
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/gates.h"
 #include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/shortage.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
@@ -78,7 +80,30 @@ static const char *place_name(const struct region *region, char path[PATH_BYTES_
     return bytes > 0 ? path : region->shared ? "/dev/zero (deleted)" : "/memfd: (deleted)";
 }
 
-int64_t proc_fill_maps(struct text *text, const struct node *node)
+/* What is not a file's own page has been written, as there is no other place for it. */
+static void add_sizes(struct text *text, const struct space *space, const struct region *region)
+{
+    const uint64_t kib = PAGE_BYTES / 1024;
+    uint64_t shared, all = space_count(space, region->first, region->end, &shared);
+    uint64_t of_file = region->node != NULL ? shared : 0;
+    const struct {
+        const char *name;
+        uint64_t pages;
+    } sizes[] = {{"Size:", (region->end - region->first) / PAGE_BYTES},
+                 {"KernelPageSize:", 1},
+                 {"Rss:", all},
+                 {"Shared_Clean:", of_file},
+                 {"Shared_Dirty:", shared - of_file},
+                 {"Private_Clean:", 0},
+                 {"Private_Dirty:", all - shared},
+                 {"Anonymous:", all - of_file},
+                 {"AnonHugePages:", 0},
+                 {"Swap:", 0}};
+    for (unsigned i = 0; i < sizeof sizes / sizeof *sizes; i++)
+        text_add(text, "%-16s%8lu kB\n", sizes[i].name, sizes[i].pages * kib);
+}
+
+static int64_t add_regions(struct text *text, const struct node *node, bool with_sizes)
 {
     const struct process *process = proc_process(node);
     char path[PATH_BYTES_MAX];
@@ -99,7 +124,58 @@ int64_t proc_fill_maps(struct text *text, const struct node *node)
         if (*name != 0)
             text_fill(text, first, NAME_COLUMN);
         text_add(text, "%s\n", name);
+        if (with_sizes)
+            add_sizes(text, process->space, region);
     }
     text_add(text, "ffffffffff600000-ffffffffff601000 --xp 00000000 00:00 0%18s[vsyscall]\n", "");
     return 0;
+}
+
+int64_t proc_fill_maps(struct text *text, const struct node *node)
+{
+    return add_regions(text, node, false);
+}
+
+int64_t proc_fill_sizes(struct text *text, const struct node *node)
+{
+    return add_regions(text, node, true);
+}
+
+/* --- Who ends when memory does ---------------------------------------------------------------- */
+
+int64_t proc_fill_score(struct text *text, const struct node *node)
+{
+    const struct process *process = proc_process(node);
+    if (process == NULL)
+        return -ESRCH;
+    text_add(text, "%d\n", shortage_score(process));
+    return 0;
+}
+
+int64_t proc_fill_bias(struct text *text, const struct node *node)
+{
+    const struct process *process = proc_process(node);
+    if (process == NULL)
+        return -ESRCH;
+    text_add(text, "%d\n", process->shortage_bias);
+    return 0;
+}
+
+int64_t proc_store_bias(const struct node *node, const char *text, size_t bytes)
+{
+    struct process *process = proc_process(node);
+    char number[16] = {0}, *end;
+    memcpy(number, text, bytes < sizeof number ? bytes : sizeof number - 1);
+    long bias = strtol(number, &end, 0);
+    if (end == number || end[strspn(end, " \t\n")] != 0 || bias < -SHORTAGE_BIAS_MAX ||
+        bias > SHORTAGE_BIAS_MAX)
+        return -EINVAL;
+    if (process == NULL)
+        return -ESRCH;
+    if (identity_can(identity_current(), CAN_RESOURCE))
+        process->shortage_bias_min = (int16_t)bias;
+    if (bias < process->shortage_bias_min)
+        return -EACCES;
+    process->shortage_bias = (int16_t)bias;
+    return (int64_t)bytes;
 }

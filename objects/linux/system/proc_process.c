@@ -27,10 +27,19 @@ static int64_t add_stretch(struct text *text, const struct process *process,
     return 0;
 }
 
+/* A title that a program wrote over the end of its arguments goes on where its environment stood. */
 static int64_t fill_command(struct text *text, const struct node *node)
 {
     const struct process *process = proc_process(node);
-    return process == NULL ? -ESRCH : add_stretch(text, process, process->arguments);
+    if (process == NULL)
+        return -ESRCH;
+    (void)add_stretch(text, process, process->arguments);
+    if (text->bytes == 0 || text->at[text->bytes - 1] == 0)
+        return 0;
+    (void)add_stretch(text, process, process->environment);
+    const char *end = memchr(text->at, 0, text->bytes);
+    text->bytes = end == NULL ? text->bytes : (size_t)(end + 1 - text->at);
+    return 0;
 }
 
 static int64_t fill_environment(struct text *text, const struct node *node)
@@ -280,7 +289,7 @@ static int64_t fill_ids(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t store_score(const struct node *node, const char *text, size_t bytes)
+static int64_t store_nothing(const struct node *node, const char *text, size_t bytes)
 {
     (void)node, (void)text;
     return (int64_t)bytes;
@@ -302,7 +311,7 @@ const struct proc_file proc_process_files[] = {
     {"cmdline", S_IFREG | 0444, .fill = fill_command},
     {"cgroup", S_IFREG | 0444, .fill = fill_group},
     {"comm", S_IFREG | 0644, .fill = fill_name, .store = store_name},
-    {"coredump_filter", S_IFREG | 0644, .fill = fill_zero, .store = store_score},
+    {"coredump_filter", S_IFREG | 0644, .fill = fill_zero, .store = store_nothing},
     {"cwd", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_folder},
     {"environ", S_IFREG | 0400, .fill = fill_environment},
     {"exe", S_IFLNK | 0777, .fill = proc_fill_program},
@@ -317,10 +326,10 @@ const struct proc_file proc_process_files[] = {
     {"mounts", S_IFREG | 0444, .fill = proc_fill_mounts},
     {"net", S_IFDIR | 0555, .list = proc_list_network},
     {"ns", S_IFDIR | 0511, .list = list_name_spaces},
-    {"oom_score", S_IFREG | 0444, .fill = fill_zero},
-    {"oom_score_adj", S_IFREG | 0644, .fill = fill_zero, .store = store_score},
+    {"oom_score", S_IFREG | 0444, .fill = proc_fill_score},
+    {"oom_score_adj", S_IFREG | 0644, .fill = proc_fill_bias, .store = proc_store_bias},
     {"root", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_root},
-    {"smaps", S_IFREG | 0444, .fill = proc_fill_maps, .secret = true},
+    {"smaps", S_IFREG | 0444, .fill = proc_fill_sizes, .secret = true},
     {"stat", S_IFREG | 0444, .fill = fill_stat},
     {"statm", S_IFREG | 0444, .fill = fill_statm},
     {"status", S_IFREG | 0444, .fill = fill_status},

@@ -2,6 +2,7 @@
  * Linux itself, which would end others, too. */
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -78,9 +79,34 @@ static void by_buffers(void)
     _exit(0);
 }
 
+/* One that has said so ends first, though it has less. */
+static void beside_a_willing_one(void)
+{
+    int status = 0, ready[2];
+    char byte = 0;
+    (void)!pipe(ready);
+    pid_t willing = fork();
+    if (willing == 0) {
+        (void)!write(open("/proc/self/oom_score_adj", O_WRONLY), "1000", 4);
+        for (unsigned i = 0; i < 3; i++)
+            memset(take(), 1, PIECE);
+        (void)!write(ready[1], &byte, 1);
+        (void)pause();
+    }
+    (void)!read(ready[0], &byte, 1);
+    while (waitpid(willing, &status, WNOHANG) == 0) {
+        memset(take(), 1, PIECE / 4);
+        (void)sched_yield();
+    }
+    printf("the willing one: signal %d\n", WTERMSIG(status));
+    fflush(stdout);
+    _exit(0);
+}
+
 int main(void)
 {
-    static void (*const ways[])(void) = {by_touch, by_calls, by_forks, by_files, by_buffers};
+    static void (*const ways[])(void) = {by_touch, by_calls,   by_forks,
+                                         by_files, by_buffers, beside_a_willing_one};
     int question[2], answer[2], status;
     char byte = 0;
     if (pipe(question) != 0 || pipe(answer) != 0)
