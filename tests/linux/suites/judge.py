@@ -8,7 +8,7 @@ import os
 import queue
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import CancelledError, ThreadPoolExecutor
 
 from missing import Missing
 from places import InWorld, OnLinux
@@ -49,11 +49,15 @@ class Judge:
         self.missing = Missing(os.path.join(HERE, name + "_missing"))
         self.archives = suite.archives()
         self.linux = OnLinux(self.archives)
-        self.idle = queue.SimpleQueue()  # worlds in which nothing has failed
+        self.worlds = set()
+        self.idle = queue.SimpleQueue()  # of them, those in which nothing has failed
+        self.ended = False
         self.telling = threading.Lock()
         os.makedirs(folder, exist_ok=True)
 
     def results(self, place, where, unit, tests=None):
+        if self.ended:
+            raise CancelledError
         path = os.path.join(self.folder, f"{unit.replace('/', '.')}.{where}")
         with open(path, "wb") as log:
             trouble = place.run(self.suite.script(unit, tests), log, self.suite.LIMIT_S)
@@ -68,8 +72,10 @@ class Judge:
             world = self.idle.get_nowait()
         except queue.Empty:
             world = InWorld(self.archives, self.suite.MEMORY_MIB)
+            self.worlds.add(world)
         results = self.results(world, "world", unit)
         if any(result.how == "failed" for result in results.values()):
+            self.worlds.remove(world)
             world.close()
         else:
             self.idle.put(world)
@@ -91,10 +97,13 @@ class Judge:
         try:
             return sum(pool.map(self.run_unit, units), collections.Counter())
         finally:
-            pool.shutdown(cancel_futures=True)
-            self.linux.close()
-            while not self.idle.empty():
-                self.idle.get().close()
+            self.ended = True
+            pool.shutdown(wait=False, cancel_futures=True)
+            for place in [self.linux, *self.worlds]:
+                place.interrupt()
+            pool.shutdown()
+            for place in [self.linux, *self.worlds]:
+                place.close()
 
 
 def tell(counts):

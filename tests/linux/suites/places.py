@@ -78,7 +78,7 @@ class InWorld:
 
     def run(self, script, log, limit_s):
         late = threading.Event()
-        timer = threading.Timer(limit_s, lambda: (late.set(), self.world.process.kill()))
+        timer = threading.Timer(limit_s, lambda: (late.set(), self.interrupt()))
         timer.daemon = True
         timer.start()
         program = LoggedRun(self.world, "hostname world\n" + PROLOGUE + script, log)
@@ -92,6 +92,9 @@ class InWorld:
             return "its world was lost: " + " ".join(self.world.wait_end().splitlines()[-2:])
         return f"status {program.status}" if program.status else None
 
+    def interrupt(self):
+        self.world.process.kill()
+
     def close(self):
         self.world.stop()
 
@@ -101,6 +104,7 @@ class OnLinux:
 
     def __init__(self, archives):
         self.archives = archives
+        self.running = set()
         self.folder, self.unpacking = None, threading.Lock()
 
     def unpacked(self):
@@ -118,11 +122,20 @@ class OnLinux:
         command = ["env", "-i", *ENVIRONMENT, "unshare", "--net", "--mount", "--ipc", "--uts",
                    "--pid", "--kill-child", "env", "--default-signal", "setsid", "bash", "-c",
                    ON_LINUX, "bash", self.unpacked(), PROLOGUE + script]
+        process = subprocess.Popen(command, stdout=log, stderr=log)
+        self.running.add(process)
         try:
-            status = subprocess.run(command, stdout=log, stderr=log, timeout=limit_s).returncode
+            return f"status {process.returncode}" if process.wait(limit_s) else None
         except subprocess.TimeoutExpired:
             return f"it did not end in {limit_s} s"
-        return f"status {status}" if status else None
+        finally:
+            self.running.remove(process)
+            process.kill()
+            process.wait()
+
+    def interrupt(self):
+        for process in list(self.running):
+            process.kill()
 
     def close(self):
         if self.folder is not None:

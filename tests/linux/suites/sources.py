@@ -7,7 +7,6 @@ import glob
 import os
 import re
 import subprocess
-import sys
 import tarfile
 import tempfile
 
@@ -20,29 +19,22 @@ def version_in(system, package):
     return re.search(rf"^Package: {re.escape(package)}\n(?:.+\n)*?Version: (.+)", status, re.M)[1]
 
 
-def apt(folder, *command):
-    return subprocess.run(
-        [*command, "-o", f"Dir::Etc::sourcelist={folder}/sources.list",
-         "-o", "Dir::Etc::sourceparts=/nonexistent", "-o", f"Dir::State::lists={folder}/lists",
-         "-o", f"Dir::Cache={folder}", "-o", "APT::Sandbox::User=root"],
-        cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-
-
 def fetch(source, version, folder):
-    """Unpack it there, with Debian's patches; where it stands. If this version is not to be had,
-    another one of the release: tests that do not fit the programs then fail on Linux, too."""
+    """Unpack it there, with Debian's patches; where it stands."""
     os.makedirs(os.path.join(folder, "lists", "partial"))
     with open(os.path.join(folder, "sources.list"), "w") as file:
         file.writelines(f"deb-src{entry[len('deb'):]}\n" for entry in debian_system.sources())
-    said = apt(folder, "apt-get", "update").stdout
-    offered = re.findall(r"\| +(\S+) \|", apt(folder, "apt-cache", "madison", source).stdout)
-    for one in sorted(offered, key=lambda one: one != version):
-        done = apt(folder, "apt-get", "source", "--only-source", f"{source}={one}")
-        said = done.stdout
-        if done.returncode == 0:
-            print(f"took the source {source} {one} for programs of {version}", file=sys.stderr)
-            return os.path.dirname(glob.glob(os.path.join(folder, "*", "debian"))[0])
-    raise RuntimeError(f"could not fetch the source {source}:\n{said[-2000:]}")
+    apt = ["apt-get", "-o", f"Dir::Etc::sourcelist={folder}/sources.list",
+           "-o", "Dir::Etc::sourceparts=/nonexistent", "-o", f"Dir::State::lists={folder}/lists",
+           "-o", f"Dir::Cache={folder}", "-o", "APT::Sandbox::User=root"]
+    for command in ["update"], ["source", "--only-source", f"{source}={version}"]:
+        done = subprocess.run(apt + command, cwd=folder, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True)
+        if done.returncode != 0:
+            raise RuntimeError(f"could not fetch the source {source} {version}. If Debian has a "
+                               f"newer one, run apt-get update and empty {debian_system.CACHE}:\n"
+                               + done.stdout[-2000:])
+    return os.path.dirname(glob.glob(os.path.join(folder, "*", "debian"))[0])
 
 
 def tar(system, package, source, parts, prepare=None):

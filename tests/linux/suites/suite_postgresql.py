@@ -2,6 +2,7 @@
 a server of its own: `regress`, up to 20 sessions at a time, and `isolation`."""
 
 import glob
+import platform
 import re
 import subprocess
 
@@ -10,6 +11,8 @@ import sources
 from suite import Base, Result
 
 VERSION = 15
+# Its tests fit one version only, and mirrors may lack the source of a security update.
+RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 HOME = f"/usr/lib/postgresql/{VERSION}"
 DRIVERS = {"regress": "pg_regress --dlpath=. --schedule=parallel_schedule",
            "isolation": "pg_isolation_regress --schedule=isolation_schedule"}
@@ -19,7 +22,7 @@ TOLD = re.compile(r"^(?:test)? +(\S+) +\.\.\. (ok|FAILED|failed)(.*?) +\d+ ms$",
 def build_library(top):
     """The tests' own functions, which Debian does not ship."""
     subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root",
-                    f"postgresql-server-dev-{VERSION}"], cwd=top, check=True)
+                    f"postgresql-server-dev-{VERSION}/{RELEASE}"], cwd=top, check=True)
     subprocess.run(["dpkg-deb", "-x", *glob.glob("*.deb", root_dir=top), "dev"],
                    cwd=top, check=True)
     subprocess.run(["gcc", "-O1", "-shared", "-fPIC", "-fwrapv", "-fno-strict-aliasing",
@@ -29,12 +32,13 @@ def build_library(top):
 
 
 class Suite(Base):
-    PACKAGES = (f"postgresql-{VERSION}",)
+    PACKAGES = [f"postgresql-{name}/{RELEASE}"
+                for name in (VERSION, f"client-{VERSION}", "common", "client-common")]
     MEMORY_MIB = 3072
     LIMIT_S = 7200
 
     def archives(self):
-        system, package = debian_system.tar(*self.PACKAGES), self.PACKAGES[0]
+        system, package = debian_system.tar(*self.PACKAGES), f"postgresql-{VERSION}"
         parts = ["src/test/" + unit for unit in DRIVERS]
         return [system, sources.tar(system, package, package, parts, build_library)]
 
