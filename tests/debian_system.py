@@ -61,6 +61,8 @@ def make(packages, path):
         ["mmdebstrap", "--variant=essential", "--format=tar", "--include=" + ",".join(packages),
          *(f"--dpkgopt=path-exclude={pattern}" for pattern in LEFT_OUT),
          "--dpkgopt=path-include=/usr/share/man/man[1-9]",  # packages put links there
+         # Tests start the servers that they want: none does by itself in a world.
+         '--customize-hook=ln -s /dev/null "$1"/etc/systemd/system/multi-user.target',
          "--dpkgopt=force-unsafe-io", entries[0].split()[2], path + ".new", *entries],
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if made.returncode != 0:

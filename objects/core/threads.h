@@ -81,6 +81,9 @@ struct threads_hooks {
 /* Carve the stacks from [base, base + bytes); returns the bytes used. Called once, at birth. `hooks` is kept. */
 size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *hooks);
 
+/* In its place, for a world that has no room for all stacks: no threads of sessions, and only so many of programs. */
+size_t threads_init_few(uint8_t *base, unsigned programs, const struct threads_hooks *hooks);
+
 /* Bytes that threads_init takes. */
 size_t threads_stack_bytes(void);
 

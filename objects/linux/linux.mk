@@ -28,6 +28,16 @@ $(build)/linux/vdso.so: objects/linux/memory/vdso.S objects/linux/memory/vdso.ld
 
 $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 
+# `systemctl`, an ordinary program that each world gives to its system. That may have no C library, so
+# it brings a small one along.
+systemctl_sources := $(sort $(wildcard objects/linux/services/systemctl/*.c))
+$(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/linux/services/systemctl/*.h) objects/linux/services/places.h
+	$(call say,CC,'objects/linux/services/systemctl')
+	@mkdir -p $(@D)
+	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections $(systemctl_sources) -o $@
+
+$(build)/linux/objects/linux/services/systemctl_image.S.o: $(build)/linux/systemctl
+
 # Fixed places of what state may point to (objects/core/gates.h): by number, 16 and 256 bytes each.
 places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d))\n' $$((i * $(2))) $$i; done; \
 	printf '        . = %d;\n' $$((200 * $(2)))
@@ -38,7 +48,7 @@ $(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk
 	@sed -e '/^ *KEPT_PLACES$$/{r $(@D)/kept_places' -e 'd}' -e '/^ *GATE_PLACES$$/{r $(@D)/gate_places' -e 'd}' $< >$@
 
 # link_linux TARGET,OBJECTS,DIGEST: twice, as the form of its state is known only then (state_digest).
-linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S)
+linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S)
 linux_libraries := $(build)/linux/libworld.a $(build)/linux/liblwip.a $(linux_ssh_libraries) $(build)/world/libc.a
 link_linux = $(CC) -nostdlib -static -no-pie -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
 	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map -Wl,--defsym=STATE_DIGEST=$(3) -T $(build)/linux/world.ld \
@@ -86,7 +96,7 @@ $(build)/tests/linux-alone/%: tests/linux/alone/%.c
 	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static $< -o $@
 
 .PHONY: test-linux-programs
-test-linux-programs: $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
+test-linux-programs: $(build)/small.tar $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
 	@BUILD=$(abspath $(build)) tests/linux/run
 
 # Others' tests, too: of Linux's calls (tests/linux/calls) and of programs (tests/linux/suites).

@@ -15,6 +15,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/renewal.h"
+#include "objects/linux/services/arrival.h"
 #include "objects/linux/ways/renew.h"
 #include "objects/linux/ways/run.h"
 #include "objects/network/network.h"
@@ -24,6 +25,8 @@
 
 #define OWN_HEAP_BYTES (256ull << 20) /* of the personality: what is not used costs nothing */
 #define OTHER_BYTES_MIN (48ull << 20) /* beside the threads' stacks */
+#define HEAP_BYTES_MIN (16ull << 20)  /* of one that has no room for all of these */
+#define FEW_THREAD_BYTES (512u << 10) /* ... for each thread that it has room for */
 #define SSH_BYTES (2u << 20)          /* for its clients: some thirty connections of one ssh */
 #define XSAVE_BYTES_MAX 2784          /* entry.S has room for so much */
 
@@ -73,6 +76,7 @@ static uint64_t poll(uint64_t now_ns)
         network_end_history();
         history_take();
     }
+    arrival_poll();
     network_poll(now_ns);
     runs_poll();
     port_ssh_poll();
@@ -118,11 +122,15 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     history_init();
     look_at_processor();
     entry_memory_end = ABI_WORLD_BASE + info->memory_bytes;
-    if (info->heap_bytes < threads_stack_bytes() + OTHER_BYTES_MIN)
-        world_stop("the world's memory is too small: one of Linux programs needs 176 MiB and its "
+    if (info->heap_bytes < HEAP_BYTES_MIN)
+        world_stop("the world's memory is too small: one of Linux programs needs 64 MiB and its "
                    "system's files");
     uint8_t *heap = (uint8_t *)info->heap_base;
-    heap += threads_init(heap, info->heap_bytes, &world_hooks);
+    if (info->heap_bytes >= threads_stack_bytes() + OTHER_BYTES_MIN)
+        heap += threads_init(heap, info->heap_bytes, &world_hooks);
+    else
+        heap +=
+            threads_init_few(heap, (unsigned)(info->heap_bytes / FEW_THREAD_BYTES), &world_hooks);
     ssh_memory_init(heap, SSH_BYTES);
     heap += SSH_BYTES;
     own_heap = heap;

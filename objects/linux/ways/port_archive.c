@@ -6,7 +6,8 @@
  *   tar            the system, up to the end of what comes: for tests. The answer is a sentence
  *
  * The world says `p 1`, the number of these rules, and to `system` also `h 0`: it has none, or `h 1`: then
- * it takes no other. At last it says `x MEMBERS`, or `r BYTES` with a sentence why not.
+ * it takes no other. At last it says `x MEMBERS`, or `r BYTES` with a sentence why not. Who only asks
+ * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h).
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
@@ -18,6 +19,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/services/arrival.h"
 #include "objects/linux/ways/answer.h"
 #include "objects/linux/ways/limits.h"
 #include "objects/linux/ways/system.h"
@@ -84,6 +86,7 @@ static void finish(struct connection *connection, struct request *request)
         state = THERE;
         console_log(told);
     }
+    arrival_take_settings();
     say_line(connection, request->left == 0 ? "x %llu\n" : "%llu members\n", made);
     connection_close(connection);
 }
@@ -173,6 +176,11 @@ static void begin_system(struct connection *connection, struct words words)
     uint64_t bytes;
     (void)read_bytes(words, &bytes);
     say_line(connection, "p 1\nh %llu\n", state == THERE);
+    if (bytes == 0 && arrival_ports() != NULL) {
+        (void)connection_write_whole(connection, "o ", 2);
+        (void)connection_write_whole(connection, arrival_ports(), strlen(arrival_ports()));
+        (void)connection_write_whole(connection, "\n", 1);
+    }
     if (bytes == 0 || state == THERE)
         connection_close(connection);
     else if (state == COMES)

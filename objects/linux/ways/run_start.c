@@ -10,6 +10,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/services/arrival.h"
 #include "objects/linux/ways/limits.h"
 #include "objects/linux/ways/users.h"
 #include "objects/session/words.h"
@@ -28,6 +29,7 @@ struct wish {
     const char **arguments, **environment; /* each with NULL at its end, in one piece of memory */
     const char *program;                   /* NULL: none is named */
     const char *folder;
+    char *of_system; /* its variables, from malloc */
     struct user user;
     char own[OWN][WAY_USER_PATH_BYTES_MAX + 16], shell_name[WAY_USER_PATH_BYTES_MAX + 1];
 };
@@ -104,13 +106,16 @@ static bool read_wish(const char *text, const char *end, const struct node *term
 {
     char path[32];
     const char *shell = NULL;
-    unsigned words = 0, arguments = 0, variables = 0;
+    unsigned words = 0, arguments = 0, variables = 0, of_system;
+    const char *variable = wish->of_system = arrival_environment(&of_system);
+    of_system = of_system < WAY_WORDS_MAX ? of_system : WAY_WORDS_MAX;
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1)
         words++;
     const char **memory =
         words > WAY_WORDS_MAX
             ? NULL
-            : calloc(2 * (size_t)words + SHELL_ARGUMENTS + USUAL + OWN + 2, sizeof *memory);
+            : calloc(2 * (size_t)words + of_system + SHELL_ARGUMENTS + USUAL + OWN + 2,
+                     sizeof *memory);
     if (memory == NULL)
         return false;
     wish->arguments = memory;
@@ -118,6 +123,8 @@ static bool read_wish(const char *text, const char *end, const struct node *term
     set_user(wish, &variables);
     for (unsigned i = 0; i < USUAL; i++)
         set(wish->environment, &variables, usual[i]);
+    for (unsigned i = 0; i < of_system; i++, variable += strlen(variable) + 1)
+        set(wish->environment, &variables, variable);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1) {
         if (*at == 'a')
             wish->arguments[arguments++] = at + 1;
@@ -259,5 +266,6 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
                            sentence_of(error));
     }
     free(wish.arguments);
+    free(wish.of_system);
     return process;
 }

@@ -1,0 +1,178 @@
+#include "objects/linux/services/arrival.h"
+
+#include <asm/fcntl.h>
+#include <linux/stat.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "include/system_settings.h"
+#include "objects/core/abi_calls.h"
+#include "objects/core/console.h"
+#include "objects/core/gates.h"
+#include "objects/core/threads.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/services/limits.h"
+#include "objects/linux/services/names.h"
+#include "objects/linux/services/own_text.h"
+#include "objects/linux/services/places.h"
+#include "objects/linux/ways/run_start.h"
+
+extern const char systemctl_image[], systemctl_image_end[];
+
+static struct {
+    enum { NO_SETTINGS, MARKED, TO_BOOT, SETTLED } stage;
+    bool has_main;
+    uint64_t history, resumed; /* when the world last looked where it is */
+    char ports[ARRIVAL_PORTS_BYTES_MAX];
+    uint64_t reserved[8];
+} arrival;
+
+/* --- The first process -------------------------------------------------------------------------- */
+
+/* In a thread, as loading a program may take memory of its space. It does not wait. */
+static void boot_thread(void *argument)
+{
+    static const char with_main[] = "a" SERVICES_PROGRAM "\0aboot\0a" SERVICES_MAIN "\0d/",
+                      with_all[] = "a" SERVICES_PROGRAM "\0aboot\0amulti-user.target\0d/";
+    char reason[400] = "services cannot start: the world's memory is full";
+    int status;
+    (void)argument;
+    struct file *const files[3] = {file_new(&file_terminal, O_RDWR, NULL)};
+    struct process *process = files[0] == NULL
+                                  ? NULL
+                                  : run_start(arrival.has_main ? with_main : with_all,
+                                              arrival.has_main ? sizeof with_main : sizeof with_all,
+                                              files, reason, sizeof reason, &status);
+    if (process != NULL) {
+        process->watched = false;
+        return;
+    }
+    reason[strcspn(reason, "\n")] = 0;
+    console_log(reason);
+    own_remove(SERVICES_STARTING);
+}
+
+GATE(190, boot_thread);
+
+/* --- Settings ----------------------------------------------------------------------------------- */
+
+static void offer_link(const char *path)
+{
+    if (own_node(path, false) == NULL)
+        own_link(path, SERVICES_PROGRAM);
+}
+
+/* By the folder of systemd Debian's packages know that they may ask `systemctl`. */
+static void install_program(void)
+{
+    (void)tree_make(SERVICES_PROGRAM, S_IFREG | 0755, systemctl_image,
+                    (size_t)(systemctl_image_end - systemctl_image));
+    if (own_node("/usr/bin/systemctl", false) != NULL || own_node("/bin/systemctl", false) != NULL)
+        offer_link("/usr/local/bin/systemctl"); /* stands before systemd's own in PATH */
+    offer_link("/usr/bin/systemctl");
+    offer_link("/usr/bin/journalctl");
+    own_remove(SERVICES_STATE);
+    own_text_write(SERVICES_STARTING, "", 0);
+    (void)tree_make("/run/systemd/system", S_IFDIR | 0755, NULL, 0);
+}
+
+/* False: there is no such setting. */
+static bool copy_setting(const char *setting, const char *path)
+{
+    size_t bytes;
+    char *text = own_text_read(setting, &bytes);
+    if (text == NULL)
+        return false;
+    own_text_write(path, text, bytes);
+    free(text);
+    return true;
+}
+
+static void take_name(void)
+{
+    char *name = own_text_read(SETTING_NAME, NULL);
+    if (name != NULL)
+        names_set_host(name);
+    free(name);
+}
+
+static void settle(void)
+{
+    size_t bytes;
+    char *zone = own_text_read(SETTING_ZONE, &bytes),
+         *name = own_text_read(SETTING_ZONE_NAME, NULL);
+    char *ports = own_text_read(SETTING_PORTS, NULL);
+    names_begin();
+    take_name();
+    if (zone != NULL && name != NULL)
+        names_offer_zone(name, zone, bytes);
+    if (ports != NULL)
+        (void)snprintf(arrival.ports, sizeof arrival.ports, "%.*s",
+                       (int)strspn(ports, "0123456789 "), ports);
+    free(zone);
+    free(name);
+    free(ports);
+    (void)copy_setting(SETTING_ENVIRONMENT, SERVICES_ENVIRONMENT);
+    arrival.has_main = copy_setting(SETTING_MAIN, SERVICES_UNITS "/" SERVICES_MAIN);
+    install_program();
+    own_remove(SETTINGS_FOLDER);
+    arrival.stage = TO_BOOT;
+}
+
+void arrival_take_settings(void)
+{
+    if (own_node(SETTINGS_FOLDER, false) == NULL || arrival.stage == MARKED)
+        return;
+    if (arrival.stage != NO_SETTINGS) {
+        take_name();
+        own_remove(SETTINGS_FOLDER);
+        return;
+    }
+    arrival.history = abi_info()->history;
+    arrival.resumed = abi_info()->resumed;
+    if (own_node(SETTING_MARKED, false) != NULL)
+        arrival.stage = MARKED;
+    else
+        settle();
+}
+
+void arrival_poll(void)
+{
+    const volatile struct abi_info *info = abi_info();
+    bool lives_again = info->history != arrival.history;
+    if (arrival.stage != NO_SETTINGS && (lives_again || info->resumed != arrival.resumed)) {
+        arrival.history = info->history;
+        arrival.resumed = info->resumed;
+        if (arrival.stage != MARKED)
+            names_follow_place();
+        else if (lives_again)
+            settle();
+    }
+    if (arrival.stage == TO_BOOT &&
+        thread_create(THREAD_EXEC, gate_boot_thread, NULL, NULL) != NULL)
+        arrival.stage = SETTLED;
+}
+
+char *arrival_environment(unsigned *count)
+{
+    char *text = own_text_read(SERVICES_ENVIRONMENT, NULL), *kept = text;
+    *count = 0;
+    for (char *line = text, *next; line != NULL; line = next) {
+        size_t bytes = strcspn(line, "\n");
+        next = line[bytes] == 0 ? NULL : line + bytes + 1;
+        if (*line == '#' || *line == '=' || memchr(line, '=', bytes) == NULL)
+            continue;
+        memmove(kept, line, bytes);
+        kept[bytes] = 0;
+        kept += bytes + 1;
+        (*count)++;
+    }
+    return text;
+}
+
+const char *arrival_ports(void)
+{
+    return arrival.stage >= TO_BOOT ? arrival.ports : NULL;
+}

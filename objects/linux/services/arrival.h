@@ -1,0 +1,24 @@
+/* A system becomes this world's own: it gets its names and `systemctl`, and its services start.
+ *
+ * All that follows from the settings that come with it (include/system_settings.h). A system that
+ * comes without any is left as it is, and nothing of it starts. */
+#ifndef OBJECTS_LINUX_SERVICES_ARRIVAL_H
+#define OBJECTS_LINUX_SERVICES_ARRIVAL_H
+
+#include <stddef.h>
+
+/* A system has come whole, or more files for it. */
+void arrival_take_settings(void);
+
+/* In each round of the scheduler, before programs run. */
+void arrival_poll(void);
+
+/* Variables that all programs of the system shall have: NAME=VALUE with a zero behind each, and
+ * `*count` of them. From malloc. NULL: there are none. */
+char *arrival_environment(unsigned *count);
+
+/* The ports that its image names, with blanks between them. NULL: the system has no settings, or
+ * they are not taken yet. */
+const char *arrival_ports(void);
+
+#endif
