@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/bring/bring.h"
+#include "cluster-sim/command/bring/services.h"
 #include "cluster-sim/command/cluster/commands.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/demo.h"
@@ -13,7 +15,6 @@
 #include "cluster-sim/command/cluster/image.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/cluster/monitor.h"
-#include "cluster-sim/command/cluster/system_file.h"
 #include "cluster-sim/command/cluster/time_server.h"
 #include "cluster-sim/command/host/node_command.h"
 #include "cluster-sim/command/keep/backup.h"
@@ -80,47 +81,6 @@ static enum outcome check_hosts(const struct arguments *arguments, struct create
     return OUTCOME_OK;
 }
 
-/* A world of Linux programs is larger: what the user does not say follows from its system. */
-static enum outcome fit_system(const struct arguments *arguments, struct create_options *options)
-{
-    uint64_t bytes = 0;
-    struct cluster least = {.lock = -1, .world_program = BOOT_WORLD_LINUX};
-    enum outcome outcome = system_file_check(options->system, &bytes);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    options->world_program = BOOT_WORLD_LINUX;
-    if (!arguments_has(arguments, "--world-memory")) {
-        options->world_memory_mib = system_file_world_mib(bytes);
-    }
-    unsigned world_least = system_file_world_mib_least(bytes);
-    if (options->world_memory_mib < world_least) {
-        return outcome_fail(
-            OUTCOME_USAGE,
-            "a world of %u MiB is too small for a system of %llu MiB, which it keeps "
-            "in its memory: --world-memory takes %u or more here",
-            options->world_memory_mib, (unsigned long long)(bytes >> 20), world_least);
-    }
-    if (arguments_has(arguments, "--disk")) {
-        least.disk_mib = options->disk_mib;
-    }
-    outcome = create_fit_world(&least, options->world_memory_mib);
-    if (outcome == OUTCOME_OK && !arguments_has(arguments, "--disk")) {
-        options->disk_mib = least.disk_mib;
-    }
-    if (outcome == OUTCOME_OK && !arguments_has(arguments, "--memory")) {
-        options->memory_mib = least.memory_mib;
-    }
-    if (outcome == OUTCOME_OK) {
-        progress(
-            "a system of %llu MiB: the world has %u MiB of memory, each node %u, and a disk of "
-            "%u; others: --world-memory, --memory, --disk",
-            (unsigned long long)(bytes >> 20), options->world_memory_mib, options->memory_mib,
-            options->disk_mib);
-    }
-    return outcome;
-}
-
 static enum outcome create(const struct arguments *arguments)
 {
     struct create_options options = {
@@ -141,6 +101,10 @@ static enum outcome create(const struct arguments *arguments)
         return outcome_fail(OUTCOME_USAGE, "--protection-keys is for Linux programs: it goes with "
                                            "--system FILE");
     }
+    if (arguments->variable_count > 0 && options.system == NULL) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--env is for Linux programs: it goes with --system FILE");
+    }
     const char *ntp = arguments_option(arguments, "--ntp");
     enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
     if (outcome == OUTCOME_OK) {
@@ -150,7 +114,7 @@ static enum outcome create(const struct arguments *arguments)
         outcome = check_hosts(arguments, &options);
     }
     if (outcome == OUTCOME_OK && options.system != NULL) {
-        outcome = fit_system(arguments, &options);
+        outcome = bring_system(arguments, &options);
     }
     const struct create_heritage born = birth_heritage(&options);
     if (options.system != NULL && birth_is_possible(&options)) {
@@ -285,6 +249,17 @@ static enum outcome manage(struct cluster *cluster, const struct arguments *argu
                : command_manage(cluster, node, arguments_word(arguments, 2));
 }
 
+static enum outcome print_log(struct cluster *cluster, const struct arguments *arguments)
+{
+    unsigned node;
+    const char *service = arguments_option(arguments, "--service");
+    if (service != NULL) {
+        return monitor_is_here() ? monitor_refuse(cluster) : services_print_log(cluster, service);
+    }
+    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
+    return outcome == OUTCOME_OK ? command_log(cluster, node) : outcome;
+}
+
 /* An end of a cable: a node, or `outside`. */
 static enum outcome take_end(const struct cluster *cluster, const char *text, unsigned *end)
 {
@@ -349,9 +324,12 @@ static enum outcome version(const struct arguments *arguments)
 const struct command commands[] = {
     {"create",
      "DIR [--nodes N] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat MS] "
-     "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--protection-keys] " PLACE_FORM,
+     "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--env NAME=VALUE] "
+     "[--protection-keys] " PLACE_FORM,
      "a new cluster; N is 1, 3 or 5; defaults 3, 256, 64, 512, 50, 200\n"
-     "--system: its world runs Linux programs; FILE: a tar of their root file system\n"
+     "--system: its world runs Linux programs; FILE: their root file system, as a\n"
+     "folder or a tar; a container's image, as docker save writes it; debian; or small\n"
+     "--env: a variable for its programs; as often as you like\n"
      "--protection-keys: a program that goes astray cannot end it; slower\n"
      "LIST: machines for its nodes, as in a,b,c; the last six are for these",
      .alone = create},
@@ -431,7 +409,9 @@ const struct command commands[] = {
      "cut the cable between two nodes; one may be `outside`, the way in", .with = cut},
     {"fault isolate", "DIR NODE", "cut all cables of a node", .ask_node = command_isolate},
     {"fault heal", "DIR", "all cables are whole again", .ask_cluster = command_heal},
-    {"log", "DIR NODE", "what the node said", .looks = true, .ask_node = command_log},
+    {"log", "DIR NODE|--service NAME",
+     "what the node said, or a service of the world's Linux system", .looks = true,
+     .with = print_log},
     {"image", "DIR NODE --iso FILE", "a disc or stick that boots the node on a machine of its own",
      .with = image},
     {"backup", "DIR FILE [--passphrase-file FILE]",

@@ -12,6 +12,7 @@
  *   DIR/first-world                    the world with which all these begin, if there is one already (first_world.h)
  *   DIR/HOST.node                      of a cluster on hosts: all that a host needs to run its node
  *   DIR/nodeN/kernel.elf               the kernel that it runs, or ran last (kernel.h)
+ *   DIR/system.tar .settings .rename   of a world of Linux programs: its first files, and what it is told with them (bring/)
  *   DIR/isolated                       exists: programs of the world reach nothing outside
  *   DIR/old-world renewal-*             further clusters, of a world that was or is being renewed (renewal_cluster.h)
  *   DIR/kernel.before .next            what the nodes ran before the last upgrade; what they get while one is under way (upgrade.h)

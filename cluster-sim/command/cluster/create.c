@@ -10,11 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/cluster/system_file.h"
 #include "cluster-sim/command/system/file.h"
 #include "include/disk_format.h"
 #include "include/q35.h"
@@ -24,7 +25,7 @@
 static const char *const cluster_files[] = {
     "cluster", "cluster.new", "lock", "network", "network.new", "switch.pid", "switch.pid.new", "switch.log", "control.sock", "port.sock",
     "kernel.before", "kernel.before.new", "kernel.next", "kernel.next.new", "upgrade.lock",
-    "first-world", "system.tar", "isolated", "renewal.lock", "renewal.log", "renewal.objects", "renewal.switch", "renewal.switch.new",
+    "first-world", SYSTEM_FILE, SETTINGS_FILE, SETTINGS_RENAME_FILE, "isolated", "renewal.lock", "renewal.log", "renewal.objects", "renewal.switch", "renewal.switch.new",
 };
 static const char *const node_files[] = {
     "boot.conf", "boot.conf.new", "disk.img", "disk.img.new", "qemu.pid", "qemu.pid.new", "qemu.log", "qemu.log.1", "node.log", "node.log.1",
@@ -246,6 +247,7 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     }
     if (error == 0 && options->system != NULL) {
         error = cluster_resolve(cluster, options->system, system) ? system_file_keep(system) : ENAMETOOLONG;
+        error = error == 0 ? file_write(SETTINGS_FILE, options->settings, options->settings_bytes) : error;
     }
     if (error == 0) {
         error = heritage == NULL ? ssh_keys_draw(cluster, &secrets->ssh) : heritage->keys(heritage->context, cluster, secrets);
@@ -366,6 +368,24 @@ static bool holds_cluster(const char *target)
     return length < PATH_MAX && access(path, F_OK) == 0;
 }
 
+static enum outcome refuse_taken(const char *target, const char *directory)
+{
+    struct stat about;
+    char shown[PATH_MAX];
+    if (lstat(target, &about) != 0) {
+        return OUTCOME_OK;
+    }
+    text_shell_word(shown, sizeof shown, directory);
+    return holds_cluster(target) ? outcome_fail(OUTCOME_FAILED, "%s exists already; choose another folder, or remove that cluster, its world and its "
+                                                "keys with: %s destroy %s", shown, command_name(), shown)
+                                 : outcome_fail(OUTCOME_FAILED, "%s exists already and is no cluster; choose another folder", shown);
+}
+
+enum outcome create_check_place(const char *directory)
+{
+    return refuse_taken(directory, directory);
+}
+
 enum outcome create_cluster(const struct create_options *options)
 {
     enum outcome outcome = check_options(options);
@@ -389,16 +409,8 @@ enum outcome create_cluster(const struct create_options *options)
     while (length > 1 && target[length - 1] == '/') {
         target[--length] = 0;
     }
-    struct stat about;
-    if (lstat(target, &about) == 0) {
-        char shown[PATH_MAX];
-        text_shell_word(shown, sizeof shown, options->directory);
-        return holds_cluster(target) ? outcome_fail(OUTCOME_FAILED, "%s exists already; choose another folder, or remove that cluster, its world and its "
-                                                    "keys with: %s destroy %s", shown, command_name(), shown)
-                                     : outcome_fail(OUTCOME_FAILED, "%s exists already and is no cluster; choose another folder",
-                                                    shown);
-    }
-    outcome = build_folder(options, target);
+    outcome = refuse_taken(target, options->directory);
+    outcome = outcome == OUTCOME_OK ? build_folder(options, target) : outcome;
     if (outcome == OUTCOME_OK && options->hosts.count != 0 && (options->heritage == NULL || options->system != NULL)) {
         char shown[PATH_MAX];
         text_shell_word(shown, sizeof shown, options->directory);

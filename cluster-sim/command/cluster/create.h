@@ -34,6 +34,8 @@ struct create_options {
     unsigned world_program;         /* enum boot_world_program */
     unsigned protection_keys;       /* as in struct cluster */
     const char *system;             /* the tar of its Linux system, already checked (system_file.h); NULL: none */
+    const char *settings;           /* that go with it (settings.h) */
+    size_t settings_bytes;
     struct hosts hosts;             /* count 0: all nodes on this machine; otherwise as many as `nodes` */
     const struct create_heritage *heritage; /* NULL: none */
 };
@@ -41,6 +43,9 @@ struct create_options {
 /* Draw identity and keys of a new cluster and make its folder, all or nothing: it is built beside its place and renamed into it.
  * USAGE: a number that makes no cluster. FAILED: the folder exists, or the system refused; said, and nothing is left behind. */
 MUST_CHECK enum outcome create_cluster(const struct create_options *options);
+
+/* For who has long work to do before. FAILED: the folder exists; said. */
+MUST_CHECK enum outcome create_check_place(const char *directory);
 
 /* Write the bundle of each host in the cluster's folder, with the kernel that its node gets. Returns 0 or an errno value; ECANCELED: said
  * already. */

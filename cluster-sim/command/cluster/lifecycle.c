@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/services.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/qemu.h"
@@ -339,6 +340,7 @@ enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
     }
     progress("the world answers after %llu ms", (unsigned long long)(clock_ms() - from_ms));
     outcome = system_bring(cluster);
+    outcome = outcome == OUTCOME_OK ? services_welcome(cluster) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }

@@ -126,7 +126,7 @@ void status_print_control_json(const struct node_status *host)
     for (unsigned i = 0; i < host->notice_count; i++) {
         if (read_task(&host->notices[i], &task)) {
             printf("%s{\"session\":", comma);
-            json_string(task.session);
+            json_quoted(task.session);
             json_string_field("name", task.name, true);
             json_string_field("state", task.state, true);
             printf(",\"overdue\":%s}", task.overdue ? "true" : "false");
@@ -143,7 +143,7 @@ void status_print_control_json(const struct node_status *host)
         const char *command = read_dropped(&host->notices[i], session);
         if (command != NULL) {
             printf("%s{\"session\":", comma);
-            json_string(session);
+            json_quoted(session);
             json_string_field("command", command, true);
             printf("}");
             comma = ",";

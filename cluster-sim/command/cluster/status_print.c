@@ -203,7 +203,7 @@ static void print_node_json(unsigned number, const struct node_status *node)
     printf(",\"worlds\":[");
     if (node->world_name[0] != 0 && node->answered) {
         printf("{\"name\":");
-        json_string(node->world_name);
+        json_quoted(node->world_name);
         json_string_field("state", node->world_state, true);
         json_number_field("epoch", node->world_epoch, true);
         json_number_field("committed", node->world_committed, true);

@@ -6,14 +6,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/cluster/system_file.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/system_marks.h"
 #include "cluster-sim/command/keep/world_source.h"
+#include "include/system_settings.h"
 #include "replicate/image.h"
 #include "replicate/page_check.h"
 #include "replicate/world_record.h"
@@ -42,6 +44,17 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
 static int give_birth(const struct birth *birth, const struct cluster *cluster)
 {
     struct create_options options = *birth->options;
+    char *text;
+    FILE *settings = open_memstream(&text, &options.settings_bytes);
+    if (settings == NULL) {
+        return errno;
+    }
+    (void)fwrite(options.settings, 1, birth->options->settings_bytes, settings);
+    settings_add(settings, SETTING_MARKED, "", 0);
+    if (fclose(settings) != 0) {
+        return errno;
+    }
+    options.settings = text;
     options.directory = BIRTH;
     options.nodes = 1;
     options.hosts = (struct hosts){.count = 0};
@@ -54,6 +67,7 @@ static int give_birth(const struct birth *birth, const struct cluster *cluster)
     int error =
         here < 0 || fchdir(here) != 0 ? errno : 0; /* it works in the folder that it makes */
     close(here);
+    free(text);
     if (outcome == OUTCOME_OK && error == 0) {
         outcome = renewal_run(cluster, "start", BIRTH);
     }

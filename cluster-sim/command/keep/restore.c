@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
@@ -81,6 +82,9 @@ static int take_keys(void *context, struct cluster *cluster, struct cluster_secr
 {
     struct heir *heir = context;
     int error = secrets_draw_history(&secrets->network);
+    if (error == 0 && heir->options->clone && cluster->world_program == BOOT_WORLD_LINUX) {
+        error = settings_write_rename(heir->options->directory);
+    }
     if (error != 0) {
         return error;
     }

@@ -53,7 +53,7 @@ static struct piece next_piece(const char **form)
         piece.many = true;
         piece.name_bytes -= 3;
     }
-    if (piece.option && !piece.instead && *at == ' ') {
+    if (piece.option && *at == ' ') {
         piece.kind = ++at;
         piece.kind_bytes = strcspn(at, " ]");
         at += piece.kind_bytes;
@@ -175,12 +175,27 @@ static int find_option(const struct arguments *arguments, const char *text)
     return -1;
 }
 
+static bool is_variable(const struct option_value *option)
+{
+    return option->kind != NULL && memchr(option->kind, '=', option->kind_bytes) != NULL;
+}
+
+static enum outcome add_variable(struct arguments *arguments, const struct option_value *option)
+{
+    if (arguments->variable_count == ARGUMENT_VARIABLES_MAX) {
+        return outcome_fail(OUTCOME_USAGE, "%.*s can be given %d times at most",
+                            (int)option->name_bytes, option->name, ARGUMENT_VARIABLES_MAX);
+    }
+    arguments->variables[arguments->variable_count++] = option->value;
+    return OUTCOME_OK;
+}
+
 /* The option at texts[*at], with its value, behind which *at then stands. */
 static enum outcome take_option(struct option_value *option, char **texts, int *at)
 {
     const char *text = texts[*at], *given = strchr(text, '=');
     int bytes = (int)option->name_bytes;
-    if (option->value != NULL) {
+    if (option->value != NULL && !is_variable(option)) {
         return outcome_fail(OUTCOME_USAGE, "%.*s is given twice", bytes, option->name);
     }
     if (option->kind == NULL) {
@@ -278,6 +293,9 @@ enum outcome arguments_take(struct arguments *arguments, const char *name, const
             texts[arguments->word_count++] = texts[at];
         } else if ((option = find_option(arguments, texts[at])) >= 0) {
             enum outcome outcome = take_option(&arguments->options[option], texts, &at);
+            if (outcome == OUTCOME_OK && is_variable(&arguments->options[option])) {
+                outcome = add_variable(arguments, &arguments->options[option]);
+            }
             if (outcome != OUTCOME_OK) {
                 return outcome;
             }

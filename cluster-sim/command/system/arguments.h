@@ -4,6 +4,7 @@
  *
  *   DIR  [SESSION]  PATH...  [HOST...]   a word; one that may be missing; one or more; any number
  *   [--clone]  [--to KERNEL]  --iso FILE   an option; one with a value; one that must be given
+ *   [--env NAME=VALUE]                   one that may be given again and again
  *   FILE|--stop                          the word or the option, and not both
  *   [-- COMMAND...]                      what stands behind `--` is left as it was typed
  *   FILE [ARGUMENT...]                   so is all behind FILE, options too
@@ -22,7 +23,7 @@
 
 #include "cluster-sim/command/system/outcome.h"
 
-enum { ARGUMENT_OPTIONS_MAX = 20 };
+enum { ARGUMENT_OPTIONS_MAX = 20, ARGUMENT_VARIABLES_MAX = 256 };
 
 /* A word or an option of a form; names are not ended by a zero. */
 struct option_value {
@@ -42,6 +43,8 @@ struct arguments {
     bool help; /* the user asks for the form, by --help or -h */
     struct option_value options[ARGUMENT_OPTIONS_MAX];
     unsigned option_count;
+    const char *variables[ARGUMENT_VARIABLES_MAX]; /* of the option that takes NAME=VALUE */
+    unsigned variable_count;
 };
 
 /* Hold the `count` texts behind the command's `name` against its `form`. `texts` is borrowed for as

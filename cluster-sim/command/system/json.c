@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <time.h>
 
-void json_string(const char *text)
+void json_quoted(const char *text)
 {
     putchar('"');
     for (; *text != 0; text++) {
@@ -23,7 +23,7 @@ void json_string_field(const char *key, const char *text, bool known)
 {
     printf(",\"%s\":", key);
     if (known) {
-        json_string(text);
+        json_quoted(text);
     } else {
         printf("null");
     }

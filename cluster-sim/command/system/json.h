@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 /* A string: of text that is printable, or of a file's name. */
-void json_string(const char *text);
+void json_quoted(const char *text);
 
 /* A comma, the key, and the value; null if it is not `known`. */
 void json_string_field(const char *key, const char *text, bool known);

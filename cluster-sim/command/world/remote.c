@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/status.h"
@@ -151,6 +152,14 @@ static enum outcome read_first_line(struct remote *remote, const char *greeting,
         }
         bytes = 0;
     }
+}
+
+bool remote_goes_on(struct remote *remote)
+{
+    char byte;
+    return remote->filled > remote->taken ||
+           (descriptor_wait(remote->descriptor, POLLIN, clock_ms() + COMMAND_SSH_ANSWER_MS) &&
+            recv(remote->descriptor, &byte, 1, MSG_PEEK) == 1);
 }
 
 bool remote_has_heard(struct remote *remote)

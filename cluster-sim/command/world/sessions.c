@@ -201,7 +201,7 @@ static void print_row(const struct row *row, size_t width)
 static void print_json(const struct row *row)
 {
     printf("{\"name\":");
-    json_string(row->name);
+    json_quoted(row->name);
     json_string_field("runs", row->runs, row->runs[0] != 0);
     json_number_field("since", row->since_s, true);
     json_number_field("threads", row->threads, true);
@@ -210,7 +210,7 @@ static void print_json(const struct row *row)
         json_string_field("exception", "", false);
     } else {
         printf(",\"exception\":{\"text\":");
-        json_string(row->failure);
+        json_quoted(row->failure);
         json_number_field("thread", row->failure_thread, true);
         json_number_field("at", row->failure_s, true);
         printf("}");

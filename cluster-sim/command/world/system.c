@@ -4,11 +4,14 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/cluster/system_file.h"
+#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/plain.h"
 #include "cluster-sim/command/world/remote.h"
@@ -92,7 +95,14 @@ enum outcome system_bring(const struct cluster *cluster)
     if (error == 0 && fstat(file, &facts) != 0) {
         error = errno;
     }
-    (void)snprintf(first, sizeof first, "system %llu\n", (unsigned long long)facts.st_size);
+    char *settings = NULL;
+    size_t settings_bytes = 0;
+    if (error == 0) { /* a folder of an older release has none */
+        error = file_load(SETTINGS_FILE, BRING_SETTINGS_BYTES_MAX, &settings, &settings_bytes);
+        error = error == ENOENT ? 0 : error;
+    }
+    (void)snprintf(first, sizeof first, "system %llu\n",
+                   (unsigned long long)facts.st_size + settings_bytes);
     enum outcome outcome = remote_greet(&remote, cluster, "start", first, "p 1", "p ", line);
     if (outcome == OUTCOME_OK) {
         outcome = remote_read_line(&remote, line); /* `h 1`: it has one */
@@ -103,9 +113,12 @@ enum outcome system_bring(const struct cluster *cluster)
         } else {
             progress("bringing the system's files into the world: %llu MiB",
                      (unsigned long long)facts.st_size >> 20);
-            outcome = send_file(&remote, file, (uint64_t)facts.st_size);
+            outcome = remote_send(&remote, settings, settings_bytes);
+            outcome =
+                outcome == OUTCOME_OK ? send_file(&remote, file, (uint64_t)facts.st_size) : outcome;
         }
     }
+    free(settings);
     if (remote.descriptor >= 0) {
         remote_close(&remote);
     }

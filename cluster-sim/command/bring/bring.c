@@ -1,0 +1,214 @@
+#include "cluster-sim/command/bring/bring.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/container.h"
+#include "cluster-sim/command/bring/debian.h"
+#include "cluster-sim/command/bring/folder.h"
+#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/system/own_files.h"
+#include "include/boot_config.h"
+#include "include/check.h"
+
+#define KINDS                                                                             \
+    "--system takes `debian`, `small`, a root file system as a folder or a tar, or what " \
+    "`docker save` writes"
+
+enum source { SOURCE_NAMED, SOURCE_DEBIAN, SOURCE_SMALL };
+
+/* --- One tar --- */
+
+/* A system of the user's that has such a name is meant. */
+static enum source source_of(const char *name)
+{
+    struct stat facts;
+    if (stat(name, &facts) == 0 && (S_ISREG(facts.st_mode) || folder_may_be_system(name))) {
+        return SOURCE_NAMED;
+    }
+    return strcmp(name, "debian") == 0  ? SOURCE_DEBIAN
+           : strcmp(name, "small") == 0 ? SOURCE_SMALL
+                                        : SOURCE_NAMED;
+}
+
+/* `tar` is closed, and is `next` from now on. */
+static void replace(struct stretch *tar, struct stretch next)
+{
+    close(tar->file);
+    *tar = next;
+}
+
+static const char *unpack(struct stretch *tar)
+{
+    const char *wrong = NULL;
+    bool packed = false;
+    struct stretch from = *tar, unpacked;
+    struct archive *archive = stretch_read_unpacked(&from, false, &packed, &wrong);
+    if (archive != NULL && packed) {
+        wrong = scratch_new(&unpacked);
+        wrong = wrong == NULL ? scratch_add_member(&unpacked, archive) : wrong;
+        if (wrong == NULL && archive_read_close(archive) != ARCHIVE_OK) {
+            wrong = fault("it is damaged or ends too early");
+        }
+        replace(tar, unpacked);
+    }
+    archive_read_free(archive);
+    return wrong;
+}
+
+static const char *open_named(const char *path, struct stretch *tar)
+{
+    struct stat facts;
+    *tar = (struct stretch){.file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+    if (tar->file < 0 || fstat(tar->file, &facts) != 0) {
+        return fault("%s; " KINDS, strerror(errno));
+    }
+    tar->bytes = (uint64_t)facts.st_size;
+    if (S_ISREG(facts.st_mode)) {
+        return unpack(tar);
+    }
+    if (!S_ISDIR(facts.st_mode) || !folder_may_be_system(path)) {
+        return fault("%s; " KINDS,
+                     S_ISDIR(facts.st_mode)
+                         ? "it has no folder that a system's root has, such as usr or bin"
+                         : "it is neither a file nor a folder");
+    }
+    close(tar->file);
+    const char *wrong = scratch_new(tar);
+    return wrong == NULL ? folder_write(path, tar) : wrong;
+}
+
+/* *config: of an image; NULL: it is none. */
+static const char *make_tar(enum source source, const char *path, struct stretch *tar,
+                            json_t **config)
+{
+    struct stretch flat;
+    const char *wrong = source == SOURCE_DEBIAN ? scratch_new(tar) : open_named(path, tar);
+    if (wrong == NULL && source == SOURCE_DEBIAN) {
+        return debian_write(tar);
+    }
+    if (wrong != NULL || !container_is_in(*tar)) {
+        return wrong;
+    }
+    wrong = scratch_new(&flat);
+    wrong = wrong == NULL ? container_flatten(*tar, &flat, config) : wrong;
+    replace(tar, flat);
+    return wrong;
+}
+
+/* --- Sizes --- */
+
+/* A world keeps an eighth of its memory for what it knows of files and programs. */
+static unsigned usual_world_mib(enum source source, unsigned system_mib)
+{
+    unsigned step = COMMAND_WORLD_MIB_STEP;
+    unsigned mib = system_mib + system_mib / 7 + COMMAND_WORLD_MIB_FOR_PROGRAMS +
+                   (source == SOURCE_DEBIAN ? BRING_DEBIAN_MIB_MORE : 0);
+    mib = (mib + step - 1) / step * step;
+    return mib < COMMAND_WORLD_MEMORY_MIB_MAX ? mib : COMMAND_WORLD_MEMORY_MIB_MAX;
+}
+
+/* What the user does not say follows from the system. The small one does with what any cluster has. */
+static enum outcome fit(const struct arguments *arguments, enum source source, uint64_t bytes,
+                        struct create_options *options)
+{
+    struct cluster least = {.lock = -1, .world_program = BOOT_WORLD_LINUX};
+    if (bytes >> 20 > COMMAND_WORLD_MEMORY_MIB_MAX - COMMAND_WORLD_MIB_BESIDE_SYSTEM) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a system of %llu MiB is too large: a world keeps it in its memory, "
+                            "which is %d MiB at most; leave something out",
+                            (unsigned long long)(bytes >> 20), COMMAND_WORLD_MEMORY_MIB_MAX);
+    }
+    unsigned mib = (unsigned)(bytes >> 20);
+    unsigned world_least =
+        source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB : mib + COMMAND_WORLD_MIB_BESIDE_SYSTEM;
+    if (source != SOURCE_SMALL && !arguments_has(arguments, "--world-memory")) {
+        options->world_memory_mib = usual_world_mib(source, mib);
+    }
+    if (options->world_memory_mib < world_least) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "a world of %u MiB is too small for a system of %u MiB, which it keeps "
+                            "in its memory: --world-memory takes %u or more here",
+                            options->world_memory_mib, mib, world_least);
+    }
+    least.disk_mib = options->disk_mib;
+    least.memory_mib = arguments_has(arguments, "--memory") ? 0 : options->memory_mib;
+    enum outcome outcome = create_fit_world(&least, options->world_memory_mib);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    options->disk_mib = arguments_has(arguments, "--disk") ? options->disk_mib : least.disk_mib;
+    options->memory_mib =
+        arguments_has(arguments, "--memory") ? options->memory_mib : least.memory_mib;
+    progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of %u; "
+             "others: --world-memory, --memory, --disk",
+             mib, options->world_memory_mib, options->memory_mib, options->disk_mib);
+    return OUTCOME_OK;
+}
+
+/* --- All of it --- */
+
+static enum outcome check_variables(const struct arguments *arguments)
+{
+    for (unsigned at = 0; at < arguments->variable_count; at++) {
+        const char *text = arguments->variables[at];
+        size_t bytes = strcspn(text, "= \t\n");
+        if (bytes == 0 || text[bytes] != '=') {
+            return outcome_fail(OUTCOME_USAGE, "--env takes NAME=VALUE, not `%s`", text);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static const char *make_settings(const struct arguments *arguments, json_t *config,
+                                 struct create_options *options)
+{
+    static char *text;
+    FILE *settings = open_memstream(&text, &options->settings_bytes);
+    CHECK(settings != NULL);
+    settings_add_name(settings, options->directory);
+    settings_add_zone(settings);
+    const char *wrong =
+        settings_add_program(settings, config, arguments->variables, arguments->variable_count);
+    if (fclose(settings) != 0 && wrong == NULL) {
+        wrong = fault("%s", strerror(errno));
+    }
+    options->settings = text;
+    return wrong;
+}
+
+enum outcome bring_system(const struct arguments *arguments, struct create_options *options)
+{
+    static char path[PATH_MAX];
+    const char *named = options->system;
+    enum source source = source_of(named);
+    struct stretch tar;
+    json_t *config = NULL;
+    uint64_t bytes = 0;
+    enum outcome outcome = check_variables(arguments);
+    outcome = outcome == OUTCOME_OK ? create_check_place(options->directory) : outcome;
+    if (outcome == OUTCOME_OK && source == SOURCE_SMALL) {
+        outcome = own_file_find(OWN_FILE_SMALL_SYSTEM, path);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    scratch_choose(options->directory);
+    const char *wrong = make_tar(source, source == SOURCE_SMALL ? path : named, &tar, &config);
+    wrong = wrong == NULL ? system_file_check(tar, &bytes) : wrong;
+    wrong = wrong == NULL ? make_settings(arguments, config, options) : wrong;
+    json_decref(config);
+    if (wrong != NULL) {
+        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be a world's system: %s", named, wrong);
+    }
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
+    options->system = path;
+    options->world_program = BOOT_WORLD_LINUX;
+    return fit(arguments, source, bytes, options);
+}

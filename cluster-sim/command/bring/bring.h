@@ -1,0 +1,15 @@
+/* `create --system X`: from what a user names to one tar of a root file system, its settings, and the
+ * sizes that a cluster needs for it. */
+#ifndef EIDOLON_COMMAND_BRING_H
+#define EIDOLON_COMMAND_BRING_H
+
+#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/system/arguments.h"
+
+/* Fill in what `options` has of a system, and the sizes that `arguments` leave open; says them. Once:
+ * what it makes lives as long as the command, and has no name until `create` keeps it.
+ * FAILED: it is no system. USAGE: the sizes or a variable are wrong. Said, with what to do. */
+MUST_CHECK enum outcome bring_system(const struct arguments *arguments,
+                                     struct create_options *options);
+
+#endif

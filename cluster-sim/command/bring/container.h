@@ -1,0 +1,17 @@
+/* A container's image in an archive, as `docker save`, `podman save` and `skopeo copy` write it: which
+ * of its files are layers, and what it says of its program. Texts: scratch.h. */
+#ifndef EIDOLON_COMMAND_BRING_CONTAINER_H
+#define EIDOLON_COMMAND_BRING_CONTAINER_H
+
+#include <jansson.h>
+
+#include "cluster-sim/command/bring/scratch.h"
+
+/* Is this tar, which is not packed, such an archive and no root file system? */
+bool container_is_in(struct stretch archive);
+
+/* The root file system of its one image for Linux on x86-64, behind the end of `tar`. *config: what
+ * the image says to its runtime, an object that the caller frees. */
+const char *container_flatten(struct stretch archive, struct stretch *tar, json_t **config);
+
+#endif

@@ -1,0 +1,412 @@
+#include "cluster-sim/command/bring/layers.h"
+
+#include <archive_entry.h>
+#include <limits.h>
+#include <search.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/limits.h"
+#include "include/check.h"
+
+#define WHITEOUT ".wh."       /* before a name: what lower layers have there is gone */
+#define OPAQUE ".wh..wh..opq" /* in a folder: all is gone that lower layers have in it */
+
+/* A file of any kind, whatever its names. */
+struct file {
+    struct file *next; /* of all that there ever were */
+    struct archive_entry *facts;
+    uint64_t at;      /* of its content */
+    char *written_as; /* NULL: it has not been */
+};
+
+/* Recursion over names ends as none stands deeper than BRING_DEPTH_MAX. */
+struct name {
+    const char *text;
+    struct name *next; /* of all that there ever were */
+    struct name *folder, *first, *sibling;
+    void *index;       /* of those in it, by their texts: tsearch(3) */
+    struct file *file; /* NULL: it is gone, and so are all in it */
+    unsigned layer;    /* the last one that had it, or something in it */
+    unsigned depth;
+};
+
+struct layers {
+    struct name root, *names;
+    struct file *files;
+    struct stretch content;
+    unsigned layer, count;
+};
+
+/* --- The tree --- */
+
+static bool is_kind(const struct name *name, mode_t kind)
+{
+    return name != NULL && name->file != NULL && archive_entry_filetype(name->file->facts) == kind;
+}
+
+static int compare_names(const void *one, const void *other)
+{
+    return strcmp(((const struct name *)one)->text, ((const struct name *)other)->text);
+}
+
+static struct name *find_name(const struct name *folder, const char *text)
+{
+    struct name *const *found = tfind(&(struct name){.text = text}, &folder->index, compare_names);
+    return found == NULL ? NULL : *found;
+}
+
+static struct name *need_name(struct layers *layers, struct name *folder, const char *text)
+{
+    struct name *name = find_name(folder, text);
+    if (name != NULL) {
+        return name;
+    }
+    name = malloc(sizeof *name + strlen(text) + 1);
+    CHECK(name != NULL);
+    *name = (struct name){.text = strcpy((char *)(name + 1), text),
+                          .next = layers->names,
+                          .folder = folder,
+                          .sibling = folder->first,
+                          .depth = folder->depth + 1};
+    layers->names = folder->first = name;
+    const void *added = tsearch(name, &folder->index, compare_names);
+    CHECK(added != NULL);
+    return name;
+}
+
+/* Takes `facts`. */
+static struct file *new_file(struct layers *layers, struct archive_entry *facts)
+{
+    struct file *file = malloc(sizeof *file);
+    CHECK(file != NULL);
+    CHECK(facts != NULL);
+    *file = (struct file){.next = layers->files, .facts = facts, .at = layers->content.bytes};
+    layers->count++;
+    return layers->files = file;
+}
+
+static struct file *new_folder(struct layers *layers)
+{
+    struct file *file = new_file(layers, archive_entry_new());
+    archive_entry_set_mode(file->facts, AE_IFDIR | 0755);
+    return file;
+}
+
+/* What layers before `layer` left at this name, and below it. */
+static void remove_older(struct name *name, unsigned layer)
+{
+    if (name == NULL || name->file == NULL) {
+        return;
+    }
+    for (struct name *inside = name->first; inside != NULL; inside = inside->sibling) {
+        remove_older(inside, layer);
+    }
+    name->file = name->layer < layer ? NULL : name->file;
+}
+
+static void put_file(struct layers *layers, struct name *name, struct file *file)
+{
+    if (archive_entry_filetype(file->facts) != AE_IFDIR) {
+        remove_older(name, UINT_MAX);
+    }
+    name->file = file;
+    for (; name != NULL; name = name->folder) {
+        name->layer = layers->layer;
+    }
+}
+
+/* The folder that `path` leads to from `at`, as for a program in the image. Missing ones are made if
+ * `makes`. NULL: there is none. Recursion ends as *links does. */
+static struct name *find_folder(struct layers *layers, struct name *at, const char *path,
+                                bool makes, unsigned *links)
+{
+    char text[NAME_MAX + 1];
+    at = *path == '/' ? &layers->root : at;
+    for (size_t bytes; at != NULL && *(path += strspn(path, "/")) != 0; path += bytes) {
+        bytes = strcspn(path, "/");
+        if (bytes > NAME_MAX || at->depth >= BRING_DEPTH_MAX || layers->count > BRING_FILES_MAX) {
+            return NULL;
+        }
+        (void)snprintf(text, sizeof text, "%.*s", (int)bytes, path);
+        if (strcmp(text, ".") == 0 || strcmp(text, "..") == 0) {
+            at = text[1] == 0 || at->folder == NULL ? at : at->folder;
+            continue;
+        }
+        struct name *name = makes ? need_name(layers, at, text) : find_name(at, text);
+        if (makes && name->file == NULL) {
+            put_file(layers, name, new_folder(layers));
+        }
+        if (is_kind(name, AE_IFLNK) && ++*links <= BRING_LINKS_MAX) {
+            at = find_folder(layers, at, archive_entry_symlink(name->file->facts), makes, links);
+        } else {
+            at = is_kind(name, AE_IFDIR) ? name : NULL;
+        }
+    }
+    return at;
+}
+
+/* The folder of a member's path, and its last name: "" for the root. NULL: there is none. */
+static struct name *find_place(struct layers *layers, const char *told, bool makes,
+                               char last[NAME_MAX + 1])
+{
+    char path[PATH_MAX + 1];
+    unsigned links = 0;
+    if (told == NULL || snprintf(path, sizeof path, "/%s", told) > PATH_MAX) {
+        return NULL;
+    }
+    char *slash = strrchr(path, '/');
+    while (slash != path && (slash[1] == 0 || strcmp(slash, "/.") == 0)) {
+        *slash = 0;
+        slash = strrchr(path, '/');
+    }
+    if (strlen(slash + 1) > NAME_MAX || strcmp(slash, "/..") == 0) {
+        return NULL;
+    }
+    strcpy(last, strcmp(slash, "/.") == 0 ? "" : slash + 1);
+    *slash = 0;
+    return find_folder(layers, &layers->root, path, makes, &links);
+}
+
+const char *layers_new(struct layers **made)
+{
+    struct layers *layers = *made = calloc(1, sizeof *layers);
+    CHECK(layers != NULL);
+    layers->root = (struct name){.text = ".", .file = new_folder(layers)};
+    return scratch_new(&layers->content);
+}
+
+static void keep(void *name)
+{
+    (void)name;
+}
+
+void layers_free(struct layers *layers)
+{
+    tdestroy(layers->root.index, keep);
+    for (struct name *name = layers->names, *next; name != NULL; name = next) {
+        next = name->next;
+        tdestroy(name->index, keep);
+        free(name);
+    }
+    for (struct file *file = layers->files, *next; file != NULL; file = next) {
+        next = file->next;
+        archive_entry_free(file->facts);
+        free(file->written_as);
+        free(file);
+    }
+    if (layers->content.file >= 0) {
+        close(layers->content.file);
+    }
+    free(layers);
+}
+
+const char *layers_need_folder(struct layers *layers, const char *path)
+{
+    unsigned links = 0;
+    return find_folder(layers, &layers->root, path, true, &links) != NULL
+               ? NULL
+               : fault("it needs the folder %.200s, where none can be", path);
+}
+
+/* --- One layer --- */
+
+static void take_whiteout(struct layers *layers, struct name *folder, const char *last)
+{
+    if (strcmp(last, OPAQUE) != 0) {
+        remove_older(find_name(folder, last + strlen(WHITEOUT)), layers->layer);
+        return;
+    }
+    put_file(layers, folder, folder->file);
+    remove_older(folder, layers->layer);
+}
+
+/* The file of which a member is one more name. NULL: there is none. */
+static struct file *find_linked(struct layers *layers, const char *path)
+{
+    char last[NAME_MAX + 1];
+    const struct name *folder = find_place(layers, path, false, last);
+    const struct name *name = folder == NULL ? NULL : find_name(folder, last);
+    return name == NULL || is_kind(name, AE_IFDIR) ? NULL : name->file;
+}
+
+/* Only what a world keeps: the rest of what a member may tell would fill this machine's memory. */
+static const char *take_facts(struct layers *layers, struct archive_entry *entry,
+                              struct file **file)
+{
+    const char *link = archive_entry_symlink(entry), *key;
+    const void *value;
+    size_t bytes, all = 0;
+    if (archive_entry_filetype(entry) == AE_IFLNK && (link == NULL || strlen(link) >= PATH_MAX)) {
+        return fault("the link %.200s leads nowhere", archive_entry_pathname(entry));
+    }
+    struct archive_entry *facts = (*file = new_file(layers, archive_entry_new()))->facts;
+    archive_entry_set_mode(facts, archive_entry_mode(entry));
+    archive_entry_set_uid(facts, archive_entry_uid(entry));
+    archive_entry_set_gid(facts, archive_entry_gid(entry));
+    archive_entry_set_mtime(facts, archive_entry_mtime(entry), 0);
+    archive_entry_set_rdev(facts, archive_entry_rdev(entry));
+    archive_entry_copy_symlink(facts, archive_entry_filetype(entry) == AE_IFLNK ? link : NULL);
+    archive_entry_xattr_reset(entry);
+    while (archive_entry_xattr_next(entry, &key, &value, &bytes) == ARCHIVE_OK) {
+        all += strlen(key) + bytes + BRING_FILE_BYTES;
+        if (all > BRING_ATTRIBUTES_BYTES_MAX) {
+            return fault("%.200s has too many attributes", archive_entry_pathname(entry));
+        }
+        archive_entry_xattr_add_entry(facts, key, value, bytes);
+    }
+    return NULL;
+}
+
+static const char *take_member(struct layers *layers, struct archive *tar,
+                               struct archive_entry *entry)
+{
+    char last[NAME_MAX + 1];
+    const char *path = archive_entry_pathname(entry), *linked = archive_entry_hardlink(entry);
+    struct name *folder = find_place(layers, path, true, last);
+    struct file *file = NULL;
+    if (layers->count > BRING_FILES_MAX) {
+        return fault("there are more than %d files", BRING_FILES_MAX);
+    }
+    if (folder == NULL || (*last == 0 && archive_entry_filetype(entry) != AE_IFDIR)) {
+        return fault("no file can be called %.200s there", path == NULL ? "so" : path);
+    }
+    layers->count += linked != NULL || strncmp(last, WHITEOUT, strlen(WHITEOUT)) == 0;
+    if (strncmp(last, WHITEOUT, strlen(WHITEOUT)) == 0) {
+        take_whiteout(layers, folder, last);
+        return NULL;
+    }
+    if (linked != NULL && (file = find_linked(layers, linked)) == NULL) {
+        return fault("%.200s is another name of %.200s, which is no file", path, linked);
+    }
+    const char *wrong = linked != NULL ? NULL : take_facts(layers, entry, &file);
+    if (wrong != NULL || file == NULL) {
+        return wrong;
+    }
+    if (linked == NULL && archive_entry_filetype(entry) == AE_IFREG) {
+        wrong = scratch_add_member(&layers->content, tar);
+        archive_entry_set_size(file->facts, (la_int64_t)(layers->content.bytes - file->at));
+    }
+    put_file(layers, *last == 0 ? folder : need_name(layers, folder, last), file);
+    return wrong;
+}
+
+struct unpacking {
+    struct archive *unpacked;
+    crypto_hash_sha256_state digest;
+    uint64_t bytes;
+};
+
+static la_ssize_t read_unpacked(struct archive *tar, void *context, const void **data)
+{
+    static unsigned char piece[BRING_PIECE_BYTES];
+    struct unpacking *unpacking = context;
+    la_ssize_t got = archive_read_data(unpacking->unpacked, piece, sizeof piece);
+    if (got < 0 || (unpacking->bytes += (uint64_t)got) >> 20 > BRING_UNPACKED_MIB_MAX) {
+        archive_set_error(tar, 0, "%s", got < 0 ? "it cannot be unpacked" : "it is too large");
+        return ARCHIVE_FATAL;
+    }
+    crypto_hash_sha256_update(&unpacking->digest, piece, (size_t)got);
+    *data = piece;
+    return got;
+}
+
+static const char *take_members(struct layers *layers, struct unpacking *unpacking)
+{
+    const char *wrong = NULL;
+    const void *rest;
+    struct archive_entry *entry;
+    struct archive *tar = archive_read_new();
+    CHECK(tar != NULL);
+    archive_read_support_format_tar(tar);
+    int result = archive_read_open(tar, unpacking, NULL, read_unpacked, NULL);
+    /* The library warns of each name that is not of this machine's language, and keeps its bytes. */
+    while (wrong == NULL && result == ARCHIVE_OK) {
+        result = archive_read_next_header(tar, &entry);
+        result = result == ARCHIVE_WARN ? ARCHIVE_OK : result;
+        wrong = result == ARCHIVE_OK ? take_member(layers, tar, entry) : NULL;
+    }
+    if (wrong == NULL && result != ARCHIVE_EOF) {
+        wrong = fault("it is damaged (%s)", fault_of_archive(tar));
+    }
+    while (wrong == NULL && read_unpacked(tar, unpacking, &rest) > 0) {
+    }
+    archive_read_free(tar);
+    return wrong;
+}
+
+const char *layers_add(struct layers *layers, struct stretch layer,
+                       const uint8_t digest[LAYER_DIGEST_BYTES])
+{
+    const char *wrong = NULL;
+    bool packed;
+    uint8_t found[LAYER_DIGEST_BYTES];
+    struct unpacking unpacking = {.unpacked = stretch_read_unpacked(&layer, true, &packed, &wrong)};
+    if (unpacking.unpacked == NULL) {
+        return wrong;
+    }
+    layers->layer++;
+    crypto_hash_sha256_init(&unpacking.digest);
+    wrong = take_members(layers, &unpacking);
+    crypto_hash_sha256_final(&unpacking.digest, found);
+    archive_read_free(unpacking.unpacked);
+    return wrong != NULL || memcmp(found, digest, sizeof found) == 0
+               ? wrong
+               : fault("it is damaged: its digest is not the one that the image names");
+}
+
+/* --- All of them as one --- */
+
+static const char *write_content(const struct layers *layers, const struct file *file,
+                                 struct archive *tar)
+{
+    static char piece[BRING_PIECE_BYTES];
+    uint64_t bytes = (uint64_t)archive_entry_size(file->facts);
+    for (uint64_t done = 0, part; done < bytes; done += part) {
+        part = bytes - done < sizeof piece ? bytes - done : sizeof piece;
+        if (pread(layers->content.file, piece, part, (off_t)(file->at + done)) != (ssize_t)part ||
+            archive_write_data(tar, piece, part) < 0) {
+            return fault_of_archive(tar);
+        }
+    }
+    return NULL;
+}
+
+/* `path` has that of its folder, of so many `bytes`. */
+static const char *write_name(const struct layers *layers, const struct name *name,
+                              char path[PATH_MAX], size_t bytes, struct archive *tar)
+{
+    struct file *file = name->file;
+    bytes +=
+        (size_t)snprintf(path + bytes, PATH_MAX - bytes, bytes == 0 ? "%s" : "/%s", name->text);
+    if (bytes + 1 >= PATH_MAX) {
+        return fault("a name in it is longer than Linux takes");
+    }
+    archive_entry_copy_pathname(file->facts, path);
+    if (file->written_as != NULL) {
+        archive_entry_copy_symlink(file->facts, NULL);
+        archive_entry_copy_hardlink(file->facts, file->written_as);
+        archive_entry_set_size(file->facts, 0);
+    } else {
+        file->written_as = strdup(path);
+        CHECK(file->written_as != NULL);
+    }
+    const char *wrong = archive_write_header(tar, file->facts) < ARCHIVE_WARN
+                            ? fault_of_archive(tar)
+                            : write_content(layers, file, tar);
+    for (const struct name *inside = name->first; inside != NULL && wrong == NULL;
+         inside = inside->sibling) {
+        wrong = inside->file == NULL ? NULL : write_name(layers, inside, path, bytes, tar);
+    }
+    return wrong;
+}
+
+const char *layers_write(struct layers *layers, struct stretch *to)
+{
+    char path[PATH_MAX];
+    struct archive *tar = scratch_write_tar(to);
+    return scratch_end_tar(tar, write_name(layers, &layers->root, path, 0, tar));
+}

@@ -1,0 +1,38 @@
+/* Bounds of what `create --system` takes, each with its reason. An image may be made to exceed them. */
+#ifndef EIDOLON_COMMAND_BRING_LIMITS_H
+#define EIDOLON_COMMAND_BRING_LIMITS_H
+
+#include <assert.h>
+
+#include "cluster-sim/command/system/limits.h"
+
+enum {
+    /* Of each file that is made on the way: an image's layers may hold more than is left of them. */
+    BRING_UNPACKED_MIB_MAX = 2 * COMMAND_WORLD_MEMORY_MIB_MAX,
+    BRING_PIECE_BYTES = 1 << 18,
+    BRING_FILES_MAX = 500000,          /* of all layers: a world's own heap holds not many more */
+    BRING_DEPTH_MAX = 256,             /* folders in folders */
+    BRING_LINKS_MAX = 40,              /* on the way to one file, as Linux has it */
+    BRING_ATTRIBUTES_BYTES_MAX = 8192, /* extended ones, of a file: twice what ext4 takes */
+
+    BRING_PARTS_MAX = 4096,         /* files in an image's archive: four for each layer */
+    BRING_LAYERS_MAX = 512,         /* engines take 128 */
+    BRING_JSON_BYTES_MAX = 4 << 20, /* of a manifest, as registries have it */
+    BRING_INDEXES_MAX = 16,         /* lists of images that are looked through for the one */
+
+    BRING_PORTS_MAX = 32,          /* that `start` forwards: half of the forwards that there are */
+    BRING_WORDS_BYTES_MAX = 60000, /* of all variables, and of the command: quoted they may be four
+                                    * times as long, and a world reads 256 KiB of a unit */
+    BRING_ZONE_BYTES_MAX = 65536,  /* the longest has 4 KiB */
+    BRING_SETTINGS_BYTES_MAX = 1 << 20,
+    BRING_HOST_NAME_BYTES_MAX = 63, /* of a label in DNS */
+
+    BRING_FILE_BYTES = 384,     /* that a world needs for each file beside its pages */
+    BRING_SMALL_WORLD_MIB = 64, /* leaves some 10 MiB to files and programs */
+    BRING_DEBIAN_MIB_MORE =
+        768, /* for apt's lists and for packages, which is what it is taken for */
+};
+
+static_assert(2 * BRING_PORTS_MAX <= COMMAND_FORWARDS_MAX, "users can forward others, too");
+
+#endif

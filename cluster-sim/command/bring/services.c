@@ -1,0 +1,106 @@
+#include "cluster-sim/command/bring/services.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/world/shell.h"
+#include "cluster-sim/command/world/system.h"
+#include "include/boot_config.h"
+#include "objects/linux/services/places.h"
+
+/* *has: its system came with settings, so it has services; then `ports` are those of its image. */
+static enum outcome ask_world(const struct cluster *cluster, const char *what, bool *has,
+                              char ports[REMOTE_LINE_BYTES_MAX])
+{
+    static struct remote remote;
+    enum outcome outcome = remote_greet(&remote, cluster, what, "system 0\n", "p 1", "p ", ports);
+    outcome = outcome == OUTCOME_OK ? remote_read_line(&remote, ports) : outcome;
+    *has = outcome == OUTCOME_OK && remote_goes_on(&remote);
+    outcome = *has ? remote_read_line(&remote, ports) : outcome;
+    *has = *has && strncmp(ports, "o ", 2) == 0;
+    ports[0] = ' ';
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    return outcome;
+}
+
+static enum outcome rename_clone(const struct cluster *cluster)
+{
+    int tar = open(SETTINGS_RENAME_FILE, O_RDONLY | O_CLOEXEC);
+    if (tar < 0) {
+        return OUTCOME_OK;
+    }
+    enum outcome outcome = system_add(cluster, "start", tar);
+    close(tar);
+    if (outcome == OUTCOME_OK) {
+        unlink(SETTINGS_RENAME_FILE);
+    }
+    return outcome;
+}
+
+static enum outcome forward_port(const struct cluster *cluster, unsigned long port)
+{
+    static struct background_call call;
+    char request[48];
+    unsigned here;
+    (void)snprintf(request, sizeof request, "forward 0 %lu 0", port);
+    enum outcome outcome = background_ask(cluster, &call, "forwarding the image's ports", request);
+    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", &here) == 1) {
+        printf("port %lu of the world is 127.0.0.1:%u\n", port, here);
+        (void)fflush(stdout);
+    }
+    return outcome;
+}
+
+enum outcome services_welcome(const struct cluster *cluster)
+{
+    char ports[REMOTE_LINE_BYTES_MAX], *rest = ports;
+    bool has;
+    enum outcome outcome = ask_world(cluster, "start", &has, ports);
+    outcome = outcome == OUTCOME_OK && has ? rename_clone(cluster) : outcome;
+    for (unsigned count = 0; outcome == OUTCOME_OK && has && count < BRING_PORTS_MAX; count++) {
+        unsigned long port = strtoul(rest, &rest, 10);
+        if (port == 0 || port > UINT16_MAX) {
+            break;
+        }
+        outcome = forward_port(cluster, port);
+    }
+    return outcome;
+}
+
+enum outcome services_print_log(const struct cluster *cluster, const char *name)
+{
+    char ports[REMOTE_LINE_BYTES_MAX];
+    bool has;
+    if (cluster->world_program != BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s runs Python and has no services; what its programs "
+                            "said: %s session show %s NAME",
+                            cluster->shown, command_name(), cluster->shown);
+    }
+    enum outcome outcome = ask_world(cluster, "log", &has, ports);
+    if (outcome != OUTCOME_OK || !has) {
+        return outcome != OUTCOME_OK
+                   ? outcome
+                   : outcome_fail(
+                         OUTCOME_FAILED,
+                         "the world of %s has no services: an older release made it, or it "
+                         "has no system yet; a new cluster of `create --system` has them",
+                         cluster->shown);
+    }
+    char *words[] = {(char *)SERVICES_PROGRAM, (char *)"log", (char *)"--", (char *)name};
+    const struct shell_program program = {
+        .cluster = cluster, .what = "log", .words = words, .count = sizeof words / sizeof *words};
+    int status = shell_run(&program);
+    return status == OUTCOME_OK || status == OUTCOME_NOT_FOUND ? (enum outcome)status
+                                                               : OUTCOME_FAILED;
+}

@@ -1,0 +1,86 @@
+#include "cluster-sim/command/bring/system_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/cluster/tar_head.h"
+#include "include/disk_format.h"
+
+const char *const system_root_folders[] = {"bin", "usr", "lib", "lib64", "sbin", "etc", NULL};
+
+bool system_is_of_root(const char *name)
+{
+    name += strncmp(name, "./", 2) == 0 ? 2 : name[0] == '/';
+    size_t bytes = strcspn(name, "/");
+    for (const char *const *folder = system_root_folders; *folder != NULL; folder++) {
+        if (strlen(*folder) == bytes && memcmp(name, *folder, bytes) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t rounded_up(uint64_t bytes, uint64_t unit)
+{
+    return (bytes + unit - 1) / unit * unit;
+}
+
+const char *system_file_check(struct stretch tar, uint64_t *bytes)
+{
+    struct tar_head head;
+    uint64_t size, at = 0;
+    bool of_root = false;
+    for (*bytes = 0; pread(tar.file, &head, sizeof head, (off_t)at) == sizeof head;
+         at += sizeof head + rounded_up(size, TAR_BLOCK_BYTES)) {
+        if (head.name[0] == 0) { /* the end; what stands behind it is padding */
+            return at == 0   ? "it is empty"
+                   : of_root ? NULL
+                             : "it has no folder that a system's root has, such as usr or bin; "
+                               "make it inside that root, as in: tar -C ROOT -cf FILE .";
+        }
+        if (!tar_head_read(&head, &size)) {
+            return at == 0 ? "it is no tar archive" : "it is damaged";
+        }
+        if (size > tar.bytes) {
+            return "it ends too early";
+        }
+        of_root = of_root || system_is_of_root(head.name);
+        bool is_file = head.type == '0' || head.type == 0 || head.type == 'S';
+        *bytes += BRING_FILE_BYTES + (is_file ? rounded_up(size, DISK_BLOCK_BYTES) : 0);
+    }
+    return at == 0 ? "it is no tar archive" : "it ends too early";
+}
+
+static int copy(int from)
+{
+    ssize_t done;
+    int kept = open(SYSTEM_FILE, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (kept < 0) {
+        return errno;
+    }
+    while ((done = sendfile(kept, from, NULL, 1 << 30)) > 0) {
+    }
+    int error = done < 0 || fsync(kept) != 0 ? errno : 0;
+    close(kept);
+    return error;
+}
+
+/* One that has no name is ours, and only gets one. */
+int system_file_keep(const char *path)
+{
+    struct stat facts;
+    int from = open(path, O_RDONLY | O_CLOEXEC);
+    if (from < 0) {
+        return errno;
+    }
+    bool named = fstat(from, &facts) == 0 && facts.st_nlink == 0 && fsync(from) == 0 &&
+                 linkat(AT_FDCWD, path, AT_FDCWD, SYSTEM_FILE, AT_SYMLINK_FOLLOW) == 0;
+    int error = named ? 0 : copy(from);
+    close(from);
+    return error;
+}

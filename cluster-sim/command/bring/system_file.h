@@ -1,0 +1,25 @@
+/* The files of a system for a world of Linux programs: a tar of its root that is not packed, as the
+ * cluster's folder keeps it (DIR/system.tar). */
+#ifndef EIDOLON_COMMAND_SYSTEM_FILE_H
+#define EIDOLON_COMMAND_SYSTEM_FILE_H
+
+#include <stdint.h>
+
+#include "cluster-sim/command/bring/scratch.h"
+#include "include/status.h"
+
+#define SYSTEM_FILE "system.tar"
+
+/* Each system's root has one of them at least; NULL stands behind them. */
+extern const char *const system_root_folders[];
+/* Is a member's name one of these, or in one? */
+bool system_is_of_root(const char *name);
+
+/* Is it such a tar, from its first entry to its last? `*bytes`: what its files take of a world's
+ * memory. Returns a text of scratch.h. */
+const char *system_file_check(struct stretch tar, uint64_t *bytes);
+
+/* Let the file `path` be SYSTEM_FILE in the working directory, too. Returns 0 or an errno value. */
+MUST_CHECK int system_file_keep(const char *path);
+
+#endif
