@@ -234,6 +234,7 @@ static void command_status(struct node *node, const struct answer *answer)
     say(answer, "world main state %s host %d epoch %llu committed %llu digest %016llx resumed %llu reason %s", world_word(node, &world, group.majority),
         world.host ? 1 : 0, (ull)world.epoch, (ull)world.committed, (ull)world.digest, (ull)world.resumed, world.reason);
     say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
+    say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
     say(answer, "past started_ms %llu takeovers %lu last_ms %llu waited_ms %llu from %u", (ull)node->events.started_ms,
         (unsigned long)node->events.takeovers, (ull)node->events.takeover_ms, (ull)node->events.takeover_waited_ms, node->events.takeover_from);
     say_notices(node, answer);
@@ -482,6 +483,19 @@ static void command_reset(struct node *node, const struct answer *answer)
     say(answer, "ok");
 }
 
+static void command_grow(struct node *node, const struct answer *answer)
+{
+    enum status status = world_hosting(node->world) ? world_grow(node->world) : STATUS_NOT_LEADER;
+    if (status == STATUS_OK) {
+        say(answer, "ok");
+    } else if (status == STATUS_NOT_LEADER) {
+        fail_not_host(node, answer);
+    } else {
+        fail(answer, status,
+             status == STATUS_BUSY ? "it is not committed yet: ask again" : "the world does not run");
+    }
+}
+
 void node_management_line(struct node *node, const char *line, size_t bytes, node_answer_fn *answer_line, void *context)
 {
     const struct answer answer = {.line = answer_line, .context = context};
@@ -520,9 +534,11 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         command_move(node, &answer, text + 5);
     } else if (strcmp(text, "leave") == 0) {
         command_leave(node, &answer);
+    } else if (strcmp(text, "grow") == 0 && part) {
+        command_grow(node, &answer);
     } else if (strcmp(text, "reset") == 0 && part) {
         command_reset(node, &answer);
     } else {
-        fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, reset");
+        fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, grow, reset");
     }
 }

@@ -170,6 +170,18 @@ static enum store_disk choose_superblock(struct store *store, const uint8_t bloc
     return STORE_DISK_OK;
 }
 
+/* A node that was given more memory for its world takes what its disk has grown by, too, if the page
+ * store begins where it did. The next checkpoint says so on the disk. */
+static void take_growth(const struct store *store, struct disk_superblock *superblock)
+{
+    uint64_t bytes = store->machine->disk_bytes / STORE_BLOCK_BYTES * STORE_BLOCK_BYTES;
+    if (superblock->world_pages_max < store->pages_max && superblock->disk_bytes < bytes &&
+        superblock->store_offset == disk_store_offset(bytes) && geometry_valid(store, superblock)) {
+        superblock->disk_bytes = bytes;
+        superblock->store_slots = disk_store_slots(bytes);
+    }
+}
+
 /* Is the verified superblock one that this node can go on from? */
 static enum store_disk judge_superblock(struct store *store, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX])
 {
@@ -238,6 +250,7 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
     struct disk_superblock superblock;
     enum store_disk found = choose_superblock(store, blocks, &superblock, reason);
     if (found == STORE_DISK_OK) {
+        take_growth(store, &superblock);
         found = judge_superblock(store, &superblock, reason);
     }
     if (found == STORE_DISK_OK) {

@@ -357,6 +357,36 @@ void world_step_down(struct world *world)
     world->clock.epoch = world->committed;
 }
 
+enum status world_grow(struct world *world)
+{
+    struct world_record *record = &world->record;
+    uint64_t bytes = world->boot->world_memory_bytes;
+    CHECK(world->hosting);
+    if (record->life != WORLD_LIFE_RUNNING) {
+        return STATUS_REFUSED;
+    }
+    if (record->memory_bytes == bytes || world->paused || !world_has_room(world)) {
+        return world->committed_record.memory_bytes == bytes ? STATUS_OK : STATUS_BUSY;
+    }
+    struct abi_info info;
+    enum status status = image_read(world->image, 0, &info, sizeof info);
+    CHECK(status == STATUS_OK);
+    info.heap_bytes += bytes - record->memory_bytes;
+    info.memory_bytes = bytes;
+    status = world_write(world, ABI_INFO_ADDRESS, &info, sizeof info);
+    CHECK(status == STATUS_OK); /* there is room */
+    uint32_t first, end;
+    world_heap(world, &first, &end);
+    for (uint32_t i = 0; i < record->segment_count; i++) {
+        if (record->segments[i].first_page == first) {
+            record->segments[i].pages = (uint32_t)(bytes / ABI_PAGE_BYTES) - first;
+        }
+    }
+    record->memory_bytes = bytes;
+    world->freeze_asked = true;
+    return STATUS_BUSY;
+}
+
 bool world_hosting(const struct world *world)
 {
     return world->hosting;

@@ -115,6 +115,9 @@ void world_epoch_came(struct world *world, uint64_t epoch, uint64_t came_ns);
 void world_real_time(struct world *world, uint64_t real_ns);
 
 /* -- the running world: as node_world_* (replicate/node.h) -- */
+/* Host: the world's heap reaches to the end of what this node has for it, from the open epoch on.
+ * OK: that is committed. BUSY: not yet; call again. REFUSED: the world does not run. */
+MUST_CHECK enum status world_grow(struct world *world);
 bool world_runnable(const struct world *world);
 uint8_t *world_registers(struct world *world);
 void world_page_fault(struct world *world, uint64_t address, bool write, bool execute);

@@ -132,10 +132,13 @@ static void test_store_truncated_disk_is_small(void **state)
 /* More pages than two levels of the map reach. */
 enum { LARGER = 5000 };
 
-/* A disk that was made for PAGES, with a checkpoint of a world that speaks `abi`. */
-static struct bench *smaller_world(uint32_t abi)
+/* A disk of `made_bytes` that was made for PAGES, with a checkpoint of a world that speaks `abi`. Now
+ * its node has `pages`, and the disk `disk_bytes`. */
+static struct bench *grown_world(uint32_t abi, uint64_t made_bytes, uint32_t pages,
+                                 uint64_t disk_bytes)
 {
-    struct bench *world = bench_create(1, LARGER, DISK);
+    struct bench *world = bench_create(1, pages, disk_bytes);
+    world->fake.machine.disk_bytes = made_bytes;
     world->pages = PAGES;
     bench_reboot(world);
     assert_int_equal(store_adopt(world->store, INCARNATION), STATUS_OK);
@@ -146,9 +149,41 @@ static struct bench *smaller_world(uint32_t abi)
     checkpoint.digest = image_digest(world->image) + world_record_hash(&checkpoint.record);
     assert_int_equal(store_checkpoint_begin(world->store, world->image, &checkpoint), STATUS_OK);
     assert_int_equal(bench_run_checkpoint(world), STATUS_EMPTY);
-    world->pages = LARGER;
+    world->pages = pages;
+    world->fake.machine.disk_bytes = disk_bytes;
     bench_reboot(world);
     return world;
+}
+
+static struct bench *smaller_world(uint32_t abi)
+{
+    return grown_world(abi, DISK, LARGER, DISK);
+}
+
+static void test_store_disk_that_has_grown_with_its_world_is_used_whole(void **state)
+{
+    (void)state;
+    const uint32_t pages = 200 << 8; /* which need a disk of 601 MiB */
+    struct bench *world = grown_world(ABI_VERSION_PROGRAMS, 512ull << 20, pages, 601ull << 20);
+    for (uint8_t turn = 0; turn < 2; turn++) { /* before and behind a checkpoint that says so */
+        assert_int_equal(world->disk, STORE_DISK_OK);
+        bench_assert_filled(world);
+        assert_int_equal(bench_value_of(world, PAGES - 1), 7);
+        assert_int_equal(store_superblock(world->store)->disk_bytes, 601ull << 20);
+        bench_write_page(world, pages - 1, turn + 1);
+        bench_close_epoch(world);
+        bench_make_checkpoint(world);
+        bench_reboot(world);
+    }
+    bench_destroy(world);
+}
+
+static void test_store_disk_that_has_grown_beyond_its_log_is_small(void **state)
+{
+    (void)state;
+    struct bench *world = grown_world(ABI_VERSION_PROGRAMS, DISK, 200 << 8, 601ull << 20);
+    assert_int_equal(world->disk, STORE_DISK_SMALL);
+    bench_destroy(world);
 }
 
 static void test_store_disk_of_a_world_that_can_grow_serves_a_larger_node(void **state)
@@ -343,6 +378,8 @@ int main(void)
         TEST(test_store_one_bad_superblock_is_survived_and_two_are_corrupt),
         TEST(test_store_truncated_disk_is_small),
         TEST(test_store_disk_of_a_world_that_can_grow_serves_a_larger_node),
+        TEST(test_store_disk_that_has_grown_beyond_its_log_is_small),
+        TEST(test_store_disk_that_has_grown_with_its_world_is_used_whole),
         TEST(test_store_disk_of_a_world_that_cannot_grow_is_foreign_to_a_larger_node),
         TEST(test_fill_of_flipped_page_is_corrupt_and_names_it),
         TEST(test_fill_from_a_silent_disk_goes_on_when_it_answers),
