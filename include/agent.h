@@ -28,6 +28,8 @@
  *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image from byte FROM on, less at its
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
  *   agent lose-disk   make the disk of the node blank, which is down
+ *   agent resize MIB  give the node, which is down, memory and a disk for a world of so much; a disk
+ *                     that cannot grow becomes blank (cluster-sim/command/keep/resize.h)
  *   agent kernel FROM BASE64
  *                     a piece of another kernel, from its byte FROM on; the first one is from 0
  *   agent kernel done HEX

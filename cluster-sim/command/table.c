@@ -21,6 +21,7 @@
 #include "cluster-sim/command/keep/birth.h"
 #include "cluster-sim/command/keep/recover.h"
 #include "cluster-sim/command/keep/renewal.h"
+#include "cluster-sim/command/keep/resize.h"
 #include "cluster-sim/command/keep/upgrade.h"
 #include "cluster-sim/command/network/background.h"
 #include "cluster-sim/command/world/desktop.h"
@@ -229,6 +230,11 @@ static enum outcome upgrade(struct cluster *cluster, const struct arguments *arg
     return upgrade_cluster(cluster, arguments_option(arguments, "--to"));
 }
 
+static enum outcome resize(struct cluster *cluster, const struct arguments *arguments)
+{
+    return resize_cluster(cluster, arguments_number(arguments, "--world-memory", 0));
+}
+
 static enum outcome renew(struct cluster *cluster, const struct arguments *arguments)
 {
     return arguments_has(arguments, "--back")
@@ -383,6 +389,8 @@ const struct command commands[] = {
      "bring a running cluster to the release of this command, node by node;\n"
      "--to: to another kernel, as DIR/kernel.before, the one before",
      .with = upgrade},
+    {"resize", "DIR --world-memory MIB",
+     "give a running world of Linux programs more memory, node by node", .with = resize},
     {"world reset", "DIR", "a fresh world in place of a stopped one",
      .ask_cluster = command_world_reset},
     {"world renew", "DIR [--memory MIB] [--yes] [--back]",

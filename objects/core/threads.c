@@ -76,6 +76,22 @@ size_t threads_init_few(uint8_t *base, unsigned programs, const struct threads_h
     return (size_t)(at - base);
 }
 
+bool threads_lack_stack(void)
+{
+    return threads[THREADS_MAX - 1].stack == NULL;
+}
+
+void threads_give_stack(uint8_t *stack)
+{
+    struct thread *thread = &threads[THREADS_SESSION_MAX + THREADS_EXEC_MAX];
+    CHECK(threads_lack_stack());
+    while (thread->stack != NULL)
+        thread++;
+    thread->stack = stack;
+    thread->stack_bytes = THREAD_PROGRAM_STACK_BYTES;
+    kind_count[THREAD_PROGRAM]--;
+}
+
 /* --- Run queue ------------------------------------------------------------------------------------------ */
 
 static void append(struct queue *queue, struct thread *thread)

@@ -83,6 +83,9 @@ size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *hoo
 
 /* In its place, for a world that has no room for all stacks: no threads of sessions, and only so many of programs. */
 size_t threads_init_few(uint8_t *base, unsigned programs, const struct threads_hooks *hooks);
+/* Could programs have more threads, with more stacks? One more: THREAD_PROGRAM_STACK_BYTES, for ever. */
+bool threads_lack_stack(void);
+void threads_give_stack(uint8_t *stack);
 
 /* Bytes that threads_init takes. */
 size_t threads_stack_bytes(void);

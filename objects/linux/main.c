@@ -12,7 +12,7 @@
 #include "objects/linux/entry/registers.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/renewal.h"
 #include "objects/linux/services/arrival.h"
@@ -21,36 +21,17 @@
 #include "objects/network/network.h"
 #include "objects/session/port.h"
 #include "objects/ssh/port_ssh.h"
-#include "objects/ssh/ssh_memory.h"
 
-#define OWN_HEAP_BYTES (256ull << 20) /* of the personality: what is not used costs nothing */
-#define OTHER_BYTES_MIN (48ull << 20) /* beside the threads' stacks */
-#define HEAP_BYTES_MIN (16ull << 20)  /* of one that has no room for all of these */
-#define FEW_THREAD_BYTES (512u << 10) /* ... for each thread that it has room for */
-#define SSH_BYTES (2u << 20)          /* for its clients: some thirty connections of one ssh */
-#define XSAVE_BYTES_MAX 2784          /* entry.S has room for so much */
+#define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */
 
 _Noreturn void world_main(void);
 _Noreturn void __stack_chk_fail(void);
-void *sbrk(ptrdiff_t more);
 
 uintptr_t __stack_chk_guard;
-
-static uint8_t *own_heap, *own_heap_end;
 
 _Noreturn void __stack_chk_fail(void)
 {
     world_stop("a buffer on a stack of the world was overrun");
-}
-
-/* For the C library's malloc. */
-void *sbrk(ptrdiff_t more)
-{
-    uint8_t *before = own_heap;
-    if (more > own_heap_end - own_heap)
-        return (void *)-1;
-    own_heap += more;
-    return before;
 }
 
 /* What port 7000 offers; the first one is for who says nothing. */
@@ -76,6 +57,7 @@ static uint64_t poll(uint64_t now_ns)
         network_end_history();
         history_take();
     }
+    budget_poll();
     arrival_poll();
     network_poll(now_ns);
     runs_poll();
@@ -121,22 +103,7 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     entropy_init();
     history_init();
     look_at_processor();
-    entry_memory_end = ABI_WORLD_BASE + info->memory_bytes;
-    if (info->heap_bytes < HEAP_BYTES_MIN)
-        world_stop("the world's memory is too small: one of Linux programs needs 64 MiB and its "
-                   "system's files");
-    uint8_t *heap = (uint8_t *)info->heap_base;
-    if (info->heap_bytes >= threads_stack_bytes() + OTHER_BYTES_MIN)
-        heap += threads_init(heap, info->heap_bytes, &world_hooks);
-    else
-        heap +=
-            threads_init_few(heap, (unsigned)(info->heap_bytes / FEW_THREAD_BYTES), &world_hooks);
-    ssh_memory_init(heap, SSH_BYTES);
-    heap += SSH_BYTES;
-    own_heap = heap;
-    own_heap_end =
-        heap + (info->heap_bytes / 8 < OWN_HEAP_BYTES ? info->heap_bytes / 8 : OWN_HEAP_BYTES);
-    frames_init((uint64_t)own_heap_end, info->heap_base + info->heap_bytes);
+    budget_init(&world_hooks);
     network_init();
     (void)network_add_loopback(network_second_loopback);
     tree_init();

@@ -178,9 +178,9 @@ class System(unittest.TestCase):
         self.assertRegex(said, r"^p 1\nh 0\nx \d+\n$")
 
     def test_it_comes_once(self):
-        self.assertEqual(self.ask(b"system 0\n"), "p 1\nh 0\n")
+        self.assertRegex(self.ask(b"system 0\n"), r"\Ap 1\nh 0\nm 0 0 \d+ \d+ 0\n\Z")
         self.bring()
-        self.assertEqual(self.ask(b"system 0\n"), "p 1\nh 1\n")
+        self.assertRegex(self.ask(b"system 0\n"), r"\Ap 1\nh 1\nm [1-9]\d* \d+ \d+ \d+ 0\n\Z")
         self.assertEqual(self.ask(b"system 5\n"), "p 1\nh 1\n")
         self.assertEqual(Run(self.world, "/bin/sh", "-c", "echo here").end()[0], "here\n")
 
@@ -235,7 +235,7 @@ class Ssh(unittest.TestCase):
 
     def test_the_port_is_reached(self):
         result = self.ssh("-W", "127.0.0.1:7000", "main@127.0.0.1", said=b"system 0\n")
-        self.assertEqual(result.stdout, b"p 1\nh 1\n", result.stderr)
+        self.assertRegex(result.stdout, rb"\Ap 1\nh 1\nm ", result.stderr)
 
     def test_a_connection_goes_on_with_newer_code(self):
         client = subprocess.Popen(["ssh", *self.options, "-W", "127.0.0.1:7000", "main@127.0.0.1"],

@@ -3,26 +3,26 @@
 import os
 
 import lab
-import system_files
 import test_hosts
 
 
 class SystemOnHosts(test_hosts.Hosts):
     def make(self):
-        system = os.path.join(self.place, "system.tar")
-        with open(system, "wb") as file:
-            file.write(system_files.archive(system_files.programs("/bin/sh", "/usr/bin/cat")))
-        result = lab.eidolon("create", self.directory, "--system", system, "--world-memory", 256,
+        result = lab.eidolon("create", self.directory, "--system", "small", "--disk", 256,
                              *self.place_of_world())
         self.assertExit(result, lab.OK)
 
     def command(self, *words, **options):
         return self.client.run(lab.EIDOLON, words[0], self.directory, *words[1:], **options)
 
-    def test_its_system_is_on_the_first_disks_and_programs_come_in_by_one_ssh(self):
+    def test_its_system_is_on_the_first_disks_programs_come_in_by_one_ssh_and_it_grows(self):
         self.wait_state("ok")
         os.remove(os.path.join(self.directory, "system.tar"))
         self.assertExit(self.command("start"), lab.OK)
         said = self.command("shell", "--", "/bin/sh", "-c", "cat; exit 3", input="by ssh\n")
         self.assertEqual((said.stdout, said.returncode), ("by ssh\n", 3), said.stderr)
         self.assertEqual(self.status()["worlds"][0]["system"], "there")
+        self.assertExit(self.command("resize", "--world-memory", 200), lab.OK)  # on blank disks
+        said = self.command("shell", "--", "cat", "/proc/meminfo")
+        self.assertRegex(said.stdout, r"MemTotal: +1[6-9]\d{4} kB")
+        self.assertEqual(self.status()["state"], "ok")

@@ -56,6 +56,12 @@ bool shortage_end_one(const struct space *wanting)
     return false;
 }
 
+bool node_lacks_room(const struct node *node, uint64_t number)
+{
+    (void)node, (void)number;
+    return false;
+}
+
 uint64_t node_page(struct node *node, uint64_t number, bool make)
 {
     (void)node, (void)make;
@@ -147,6 +153,29 @@ static void test_frame_with_100000_users_is_free_after_the_last(void **state)
     assert_false(frame_is_shared(frame));
     frames_release(frame, 1);
     assert_int_equal(frames_free(), before);
+}
+
+static void test_frames_of_a_world_that_grows_are_all_there_and_zero(void **state)
+{
+    (void)state;
+    const uint64_t quarter = HEAP_PAGES / 4 * PAGE_BYTES;
+    frames_init(ABI_WORLD_BASE, ABI_WORLD_BASE + quarter);
+    uint64_t kept = frames_take(1), count;
+    frame_share(kept);
+    assert_false(frames_grow(ABI_WORLD_BASE + quarter + PAGE_BYTES));
+    assert_true(frames_grow(ABI_WORLD_BASE + 2 * quarter));
+    assert_true(frames_grow(ABI_WORLD_BASE + 4 * quarter));
+    assert_true(frame_is_shared(kept));
+    assert_int_equal(frames_used(), 1);
+    uint64_t left = frames_free();
+    assert_true(left > HEAP_PAGES - HEAP_PAGES / 100);
+    for (; left > 0; left--) {
+        count = 1;
+        uint8_t *frame = (uint8_t *)frames_take_some(&count);
+        assert_true(count == 1 && frame[0] == 0 && memcmp(frame, frame + 1, PAGE_BYTES - 1) == 0);
+        frame[0] = 1;
+    }
+    assert_int_equal(frames_take_some(&count), 0);
 }
 
 static void test_frames_for_files_leave_some_for_programs(void **state)
@@ -404,6 +433,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_frames_used_before_read_as_zero, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frames_between_others_are_found, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_frames_of_a_world_that_grows_are_all_there_and_zero,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frame_with_100000_users_is_free_after_the_last, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_frames_for_files_leave_some_for_programs, set_up,

@@ -37,7 +37,7 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
         status_world_ask(cluster, &status);
     }
     if (cluster->world_program == BOOT_WORLD_LINUX && status.background_alive && strcmp(status.world_state, "running") == 0) {
-        status.system = system_look(status.attach_port);
+        system_look(status.attach_port, COMMAND_STATUS_DEADLINE_MS, &status.system);
     }
     if (json) {
         status_print_json(cluster, &status);

@@ -11,6 +11,7 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/cluster/status_past.h"
+#include "cluster-sim/command/world/system_look.h"
 #include "include/abi.h"
 
 enum cluster_state { CLUSTER_OK, CLUSTER_DEGRADED, CLUSTER_NO_QUORUM, CLUSTER_STOPPED };
@@ -107,7 +108,7 @@ struct cluster_status {
     enum cluster_state state;
     bool background_alive;                   /* the background process answers */
     bool background_runs;                    /* ... or its process is there at least */
-    unsigned system;                         /* enum system_state: of a world of Linux programs, when it was asked */
+    struct system_look system;               /* of a world of Linux programs, when it was asked */
     unsigned attach_port;                    /* of 127.0.0.1, for the world's terminal; 0: none */
     unsigned ssh_port;                       /* the same for ssh */
     char faults[COMMAND_FAULTS_BYTES];           /* cuts in words; empty: none */

@@ -33,6 +33,8 @@ void status_past_take(struct node_past *past, const char *line)
     } else if (sscanf(line, "memory used %llu of %llu", &used, &all) == 2) {
         past->memory_used = used;
         past->memory_bytes = all;
+    } else if (sscanf(line, "memory room %llu", &all) == 1) {
+        past->memory_room = all;
     }
 }
 

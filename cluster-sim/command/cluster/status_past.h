@@ -20,6 +20,7 @@ struct node_past {
     uint64_t takeover_waited_ms;
     unsigned takeover_from;
     uint64_t memory_used, memory_bytes; /* of the world */
+    uint64_t memory_room;               /* that the node has for it; 0: it does not tell */
 };
 
 /* A line of a node's `status` (include/management.h); others are ignored. */

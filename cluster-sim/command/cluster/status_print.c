@@ -144,7 +144,8 @@ static void print_ways_in(const struct cluster *cluster, const struct cluster_st
 /* The same for one of Linux programs, which may still wait for its system. */
 static void print_linux(const struct cluster *cluster, const struct cluster_status *status)
 {
-    if (status->system == SYSTEM_MISSING) {
+    system_look_print(&status->system);
+    if (status->system.state == SYSTEM_MISSING) {
         printf("system: none yet, so no program can run; to bring it: %s start %s\n", command_name(), cluster->shown);
     } else if (status->attach_port != 0 && status->background_alive) {
         printf("shell: %s shell %s\n", command_name(), cluster->shown);
@@ -226,7 +227,7 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     json_number_field("memory", host->past.memory_bytes, host->past.memory_bytes != 0);
     json_string_field("address", world_address(cluster), true);
     json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);
-    json_string_field("system", status->system == SYSTEM_THERE ? "there" : "missing", status->system != SYSTEM_UNKNOWN);
+    system_look_print_json(&status->system);
     char attach[32];
     snprintf(attach, sizeof attach, "127.0.0.1:%u", status->attach_port);
     json_string_field("attach", attach, status->attach_port != 0);

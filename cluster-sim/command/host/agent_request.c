@@ -15,6 +15,7 @@
 #include "cluster-sim/command/cluster/status_past.h"
 #include "cluster-sim/command/host/agent.h"
 #include "cluster-sim/command/host/node_folder.h"
+#include "cluster-sim/command/keep/resize.h"
 #include "cluster-sim/command/system/file.h"
 #include "include/agent.h"
 #include "include/boot_config.h"
@@ -123,6 +124,27 @@ static void answer_lose_disk(struct agent *agent, uint64_t ticket)
     }
 }
 
+static const char *resize(struct agent *agent, const char *text)
+{
+    static struct cluster larger;
+    uint64_t mib;
+    larger = agent->cluster;
+    if (qemu_running(agent->node, NULL) || agent->wanted) {
+        return "error BUSY the node runs; it is resized only while it is down\n";
+    }
+    if (!parse_number(text, larger.world_memory_mib, UINT32_MAX, &mib) ||
+        create_fit_world(&larger, (unsigned)mib) != OUTCOME_OK) {
+        return "error INVALID no world has that size, or this one has more\n";
+    }
+    if (cluster_write(&larger, "cluster") != 0) {
+        return "error IO_ERROR the host cannot keep it; has its disk room?\n";
+    }
+    agent->cluster = larger;
+    return resize_node_files(&larger, agent->node) == 0
+               ? "ok\n"
+               : "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
+}
+
 static void pass_raw(struct agent *agent, uint64_t ticket, const char *text, uint64_t deadline_ms)
 {
     uint8_t bytes[COMMAND_RAW_BYTES_MAX];
@@ -197,6 +219,8 @@ void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t with
         agent_answer_end(agent, ticket, SIGKILL, "killed by `eidolon node kill`");
     } else if (strcmp(what, "lose-disk") == 0) {
         answer_lose_disk(agent, ticket);
+    } else if (strncmp(what, "resize ", 7) == 0) {
+        answer(agent, ticket, resize(agent, what + 7));
     } else if (strncmp(what, "events ", 7) == 0) {
         answer(agent, ticket, agent_list_events(agent, what + 7));
     } else if (strncmp(what, "monitor ", 8) == 0) {

@@ -1,9 +1,6 @@
 /* Another release for a running cluster, node by node: `eidolon upgrade`.
  *
- * A node restarts with the new kernel, and the next one only when all are well again. The one that
- * runs the world comes last, after a planned move, so sessions and connections go on. A node that
- * is down anyway is started with the new kernel first.
- *
+ * Node after node restarts with the new kernel (rolling.h); one that is down anyway comes first.
  * Nothing is remembered but in which kernel each node runs, so whatever ends this command, the next
  * call goes on where it was. DIR/kernel.before is what the nodes ran before. They get it back if one
  * does not become well under the new one. */

@@ -180,6 +180,13 @@ enum outcome agents_tell_node(const struct cluster *cluster, unsigned node, cons
     return judge(node, status, verb);
 }
 
+enum outcome agents_resize_node(const struct cluster *cluster, unsigned node)
+{
+    char line[32];
+    (void)snprintf(line, sizeof line, "agent resize %u", cluster->world_memory_mib);
+    return judge(node, request(node, line, COMMAND_AGENT_END_MS), "resize");
+}
+
 void agents_tell_all(const struct cluster *cluster, const char *verb, unsigned *silent)
 {
     char line[32];

@@ -24,6 +24,9 @@ MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigne
 MUST_CHECK enum outcome agents_tell_node(const struct cluster *cluster, unsigned node,
                                          const char *verb);
 
+/* Let the host give its node, which is down, the sizes of `cluster`. FAILED, TIMED_OUT: said. */
+MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
+
 /* Give the host the kernel `path`, which the node takes at its next start. FAILED, TIMED_OUT: said;
  * it keeps the old one. */
 MUST_CHECK enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node,

@@ -128,6 +128,7 @@ enum {
     COMMAND_LOCK_DEADLINE_MS = 30000,
     COMMAND_START_TIMEOUT_S = 60,
     COMMAND_MOVE_DEADLINE_MS = 30000,
+    COMMAND_RESIZE_MS = 30000, /* for the world to answer, and to take more memory: some takeovers */
     COMMAND_UPGRADE_NODE_MS = 120000,       /* for a node to boot and to have its whole image again: 2 GiB on a busy machine */
     COMMAND_BACKUP_CHECKPOINT_MS = 120000,  /* for a node to write one: gigabytes, at a fifth of its time */
     COMMAND_BACKUP_ASK_MS = 50,

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -126,29 +125,6 @@ enum outcome system_bring(const struct cluster *cluster)
         close(file);
     }
     return outcome;
-}
-
-enum system_state system_look(unsigned port)
-{
-    static const char question[] = "system 0\n";
-    char answer[256] = "";
-    size_t bytes = 0;
-    uint64_t deadline_ms = clock_ms() + COMMAND_STATUS_DEADLINE_MS;
-    int world = port == 0 ? -1 : local_connect((uint16_t)port);
-    if (world < 0) {
-        return SYSTEM_UNKNOWN;
-    }
-    bool asked = write(world, question, sizeof question - 1) == (ssize_t)(sizeof question - 1);
-    while (asked && strstr(answer, "\nh ") == NULL && bytes < sizeof answer - 1 &&
-           descriptor_wait(world, POLLIN, deadline_ms)) {
-        ssize_t got = read(world, answer + bytes, sizeof answer - 1 - bytes);
-        bytes += got > 0 ? (size_t)got : 0;
-        answer[bytes] = 0;
-        asked = got > 0;
-    }
-    close(world);
-    const char *told = strstr(answer, "\nh ");
-    return told == NULL ? SYSTEM_UNKNOWN : told[3] == '1' ? SYSTEM_THERE : SYSTEM_MISSING;
 }
 
 enum outcome system_add(const struct cluster *cluster, const char *what, int tar)

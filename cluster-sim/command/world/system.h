@@ -8,11 +8,6 @@
  * FAILED: said, with what to do. */
 MUST_CHECK enum outcome system_bring(const struct cluster *cluster);
 
-enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
-
-/* Has the world behind this port of 127.0.0.1 its system? UNKNOWN: it did not answer soon. */
-enum system_state system_look(unsigned port);
-
 /* Add the files of a tar, the descriptor of which may stand anywhere, to the world's system, in place of
  * those of the same name. `what`: the command, for messages. FAILED: said. */
 MUST_CHECK enum outcome system_add(const struct cluster *cluster, const char *what, int tar);

@@ -12,6 +12,13 @@
 static_assert(SLOTS * sizeof(uint64_t) == PAGE_BYTES, "a table is a frame");
 static_assert(SLOT_BITS * LEVELS_MAX >= 63 - 12, "the last page of the longest file has a place");
 
+static uint64_t in_all_files;
+
+uint64_t pages_of_all_files(void)
+{
+    return in_all_files;
+}
+
 /* How many pages stand below one slot of a table of that level. */
 static uint64_t pages_below(uint32_t level)
 {
@@ -64,6 +71,7 @@ uint64_t pages_take(struct pages *pages, uint64_t number)
         if (*slot == 0)
             return 0; /* tables without a page go when the file ends */
         pages->count += level == 0;
+        in_all_files += level == 0;
     }
     return *slot;
 }
@@ -102,6 +110,7 @@ static void drop(struct pages *pages, uint64_t *slot, uint32_t level, uint64_t f
     if (is_used)
         return;
     pages->count -= level == 0;
+    in_all_files -= level == 0;
     give_back(run, *slot);
     *slot = 0;
 }

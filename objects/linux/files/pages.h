@@ -26,5 +26,7 @@ uint64_t pages_take(struct pages *pages, uint64_t number);
 void pages_drop(struct pages *pages, uint64_t first, uint64_t end);
 /* The first page from `number` on that is there. PAGES_NONE: there is none. */
 uint64_t pages_next(const struct pages *pages, uint64_t number);
+/* How many are there. */
+uint64_t pages_of_all_files(void);
 
 #endif

@@ -1,6 +1,6 @@
 /* Each frame has a count of its users, and each group of frames one of those in use: so full and
  * empty groups are passed in one step. Both stand before the frames, as zeros at first: memory that
- * was never used costs nothing. */
+ * was never used costs nothing. In a world that has grown they stand behind them. */
 #include "objects/linux/memory/frames.h"
 
 #include <string.h>
@@ -41,6 +41,30 @@ void frames_init(uint64_t base, uint64_t end)
     first_frame = PAGE_UP((uint64_t)(group_used + groups));
     frame_count = free_count = (end - first_frame) / PAGE_BYTES;
     lowest_free = 0;
+}
+
+static uint64_t counts_bytes(uint64_t count)
+{
+    return count * sizeof *frame_users + (count / GROUP + 1) * sizeof *group_used;
+}
+
+bool frames_grow(uint64_t end)
+{
+    uint64_t base = end - PAGE_UP(counts_bytes((end - first_frame) / PAGE_BYTES));
+    uint64_t former = (uint64_t)frame_users,
+             former_end = PAGE_UP(former + counts_bytes(frame_count));
+    if (base <= frame_at(frame_count) || base < former_end)
+        return false;
+    uint64_t count = (base - first_frame) / PAGE_BYTES;
+    uint32_t *users = (uint32_t *)base;
+    memcpy(users, frame_users, frame_count * sizeof *users);
+    group_used = memcpy(users + count, group_used, (frame_count / GROUP + 1) * sizeof *group_used);
+    frame_users = users;
+    free_count += count - frame_count;
+    frame_count = count;
+    for (uint64_t frame = former; former > first_frame && frame < former_end; frame += PAGE_BYTES)
+        frame_users[number_of(frame)] = USED_BEFORE;
+    return true;
 }
 
 static uint64_t next_group(uint64_t number)
@@ -157,4 +181,9 @@ void frames_release(uint64_t first, uint64_t count)
 uint64_t frames_free(void)
 {
     return free_count;
+}
+
+uint64_t frames_used(void)
+{
+    return frame_count - free_count;
 }

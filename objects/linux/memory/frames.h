@@ -13,6 +13,8 @@
 
 /* All between these addresses, which reads as zero. A thousandth of it counts the users. */
 void frames_init(uint64_t base, uint64_t end);
+/* Up to `end` from now on. False: that is too little more to be used; nothing has changed. */
+bool frames_grow(uint64_t end);
 
 /* So many in a row for a file, which read as zero and have one user each. 0: there is no such room;
  * the last ones are kept for programs' pages. */
@@ -25,5 +27,6 @@ bool frame_is_shared(uint64_t frame);
 void frames_release(uint64_t first, uint64_t count);
 
 uint64_t frames_free(void);
+uint64_t frames_used(void);
 
 #endif

@@ -20,4 +20,15 @@
 
 static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits its height");
 
+/* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */
+#define OWN_HEAP_SHARE 8 /* for the personality itself: names of files, pipes, sockets */
+#define OWN_HEAP_BYTES_MAX (256ull << 20)
+#define OWN_HEAP_PIECE_BYTES \
+    (1ull << 20)                      /* that it takes at a time of what the world has grown by */
+#define OTHER_BYTES_MIN (48ull << 20) /* beside the threads' stacks */
+#define HEAP_BYTES_MIN (16ull << 20)  /* of one that has no room for all of these */
+#define FEW_THREAD_BYTES (512u << 10) /* ... for each thread that it has room for */
+#define SSH_BYTES (2u << 20)          /* for its clients: some thirty connections of one ssh */
+#define BUDGET_PROGRAMS_MAX 16        /* that `status` names: they fit a screen */
+
 #endif

@@ -7,7 +7,8 @@
  *
  * The world says `p 1`, the number of these rules, and to `system` also `h 0`: it has none, or `h 1`: then
  * it takes no other. At last it says `x MEMBERS`, or `r BYTES` with a sentence why not. Who only asks
- * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h).
+ * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h), and then
+ * who has the memory (../memory/budget.h).
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
@@ -19,6 +20,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/ways/answer.h"
 #include "objects/linux/ways/limits.h"
@@ -171,6 +173,15 @@ static void begin(struct connection *connection, uint64_t bytes, bool is_system)
     connection_expect(connection, WAY_PATIENCE_MS);
 }
 
+static void tell_memory(struct connection *connection)
+{
+    struct text text = {0};
+    budget_tell(&text);
+    if (!text.failed)
+        (void)connection_write_whole(connection, text.at, text.bytes);
+    text_free(&text);
+}
+
 static void begin_system(struct connection *connection, struct words words)
 {
     uint64_t bytes;
@@ -181,6 +192,8 @@ static void begin_system(struct connection *connection, struct words words)
         (void)connection_write_whole(connection, arrival_ports(), strlen(arrival_ports()));
         (void)connection_write_whole(connection, "\n", 1);
     }
+    if (bytes == 0)
+        tell_memory(connection);
     if (bytes == 0 || state == THERE)
         connection_close(connection);
     else if (state == COMES)

@@ -1,0 +1,193 @@
+#include "cluster-sim/command/keep/resize.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/cluster/bundle.h"
+#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/keep/rolling.h"
+#include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/system/file.h"
+#include "include/disk_format.h"
+
+enum { LOOK_MS = 100 };
+
+static struct cluster_status status;
+
+static uint64_t bytes_of(unsigned mib)
+{
+    return (uint64_t)mib << 20;
+}
+
+/* --- One node --- */
+
+static bool grows_in_place(uint64_t from_bytes, uint64_t to_bytes)
+{
+    return disk_store_offset(from_bytes) == disk_store_offset(to_bytes);
+}
+
+static int write_boot_configuration(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    uint8_t key[32];
+    node_path(path, node, "boot.conf");
+    int error = disk_copy_boot_configuration(cluster, path, path, 0, key);
+    explicit_bzero(key, sizeof key);
+    return error;
+}
+
+int resize_node_files(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    struct stat about;
+    uint64_t wanted = bytes_of(cluster->disk_mib);
+    int error = stat(node_path(path, node, "disk.img"), &about) == 0 ? 0 : errno;
+    if (error == 0 && (uint64_t)about.st_size < wanted) {
+        error = !grows_in_place((uint64_t)about.st_size, wanted) ? disk_write_blank(cluster, path)
+                : truncate(path, (off_t)wanted) == 0             ? 0
+                                                                 : errno;
+    }
+    return error != 0 ? error : write_boot_configuration(cluster, node);
+}
+
+/* Its host changes the node; its files here make its next bundle. */
+static enum outcome prepare_on_host(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    enum outcome outcome = agents_resize_node(cluster, node);
+    if (outcome == OUTCOME_OK &&
+        (write_boot_configuration(cluster, node) != 0 ||
+         bundle_write(cluster, node, node_path(path, node, "kernel.elf")) != 0)) {
+        progress("the bundle of node %u keeps the sizes that it had", node);
+    }
+    return outcome;
+}
+
+/* A disk may become blank, so only while all others are well. */
+static enum outcome prepare(const struct rolling *rolling, unsigned node, bool planned)
+{
+    const struct cluster *cluster = rolling->cluster;
+    if (!planned || cluster_on_hosts(cluster)) {
+        return planned ? prepare_on_host(cluster, node) : OUTCOME_OK;
+    }
+    int error = resize_node_files(cluster, node);
+    return error == 0 ? OUTCOME_OK
+                      : outcome_fail(OUTCOME_FAILED, "cannot write the files of node %u in %s: %s",
+                                     node, cluster->shown, strerror(error));
+}
+
+static bool has_room(const struct rolling *rolling, unsigned node)
+{
+    return status.nodes[node].past.memory_room >= bytes_of(rolling->cluster->world_memory_mib);
+}
+
+/* --- The world --- */
+
+/* Can it, and can its nodes? Changes nothing. */
+static enum outcome check(const struct cluster *cluster, const struct cluster *larger)
+{
+    enum outcome outcome = status_require_world(cluster, &status, "resize");
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (larger->world_memory_mib < cluster->world_memory_mib) {
+        return outcome_fail(OUTCOME_USAGE, "a world only grows: this one has %u MiB",
+                            cluster->world_memory_mib);
+    }
+    if (status.nodes[status.host].past.memory_room == 0) {
+        return outcome_fail(OUTCOME_FAILED, "the nodes run an older release; first: %s upgrade %s",
+                            command_name(), cluster->shown);
+    }
+    system_look(status.attach_port, COMMAND_RESIZE_MS, &status.system);
+    if (status.system.state == SYSTEM_UNKNOWN) {
+        return outcome_fail(OUTCOME_FAILED, "the world does not answer; look at: %s status %s",
+                            command_name(), cluster->shown);
+    }
+    if (!status.system.memory_told) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "this world runs the code of an older release, which cannot use more "
+                            "memory; make a new cluster with --world-memory, and bring its files");
+    }
+    if (cluster->nodes == 1 &&
+        !grows_in_place(bytes_of(cluster->disk_mib), bytes_of(larger->disk_mib))) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a disk of %u MiB cannot grow, and no other node has the world while "
+                            "it is replaced; a cluster of one node needs --disk 512 or more for "
+                            "that, when it is created",
+                            cluster->disk_mib);
+    }
+    return OUTCOME_OK;
+}
+
+/* Whoever hosts is asked until the world has it for good: a takeover may take it back. */
+static enum outcome grow_world(const struct cluster *cluster)
+{
+    static struct background_call call;
+    uint64_t deadline_ms = clock_ms() + COMMAND_RESIZE_MS;
+    do {
+        status_collect(cluster, &status);
+        if (status.host != 0 &&
+            background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d grow",
+                               status.host, COMMAND_MANAGEMENT_DEADLINE_MS) == STATUS_OK) {
+            printf("the world has %u MiB of memory, each node %u, and a disk of %u\n",
+                   cluster->world_memory_mib, cluster->memory_mib, cluster->disk_mib);
+            return OUTCOME_OK;
+        }
+        sleep_ms(LOOK_MS);
+    } while (clock_ms() < deadline_ms);
+    return outcome_fail(OUTCOME_FAILED,
+                        "all nodes have room, but the world has not got it: %s; look at: %s "
+                        "status %s",
+                        status.host != 0 ? call.sentence : "no node runs it", command_name(),
+                        cluster->shown);
+}
+
+static enum outcome resize(struct cluster *cluster)
+{
+    char options[32];
+    (void)snprintf(options, sizeof options, " --world-memory %u", cluster->world_memory_mib);
+    struct rolling rolling = {.cluster = cluster,
+                              .status = &status,
+                              .verb = "resize",
+                              .options = options,
+                              .is_changed = has_room,
+                              .prepare = prepare};
+    enum outcome outcome = rolling_run(&rolling);
+    if (rolling.blamed != 0) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "resize stopped: it needs all nodes well, and node %u is not: %s; the "
+                            "world goes on as it is; when that is mended: %s resize %s%s",
+                            rolling.blamed, rolling.reason, command_name(), cluster->shown,
+                            options);
+    }
+    return outcome == OUTCOME_OK ? grow_world(cluster) : outcome;
+}
+
+enum outcome resize_cluster(struct cluster *cluster, unsigned world_mib)
+{
+    static struct cluster larger;
+    if (cluster->world_program != BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a world of Python objects gets more memory as a new one: %s world "
+                            "renew %s --memory %u",
+                            command_name(), cluster->shown, world_mib);
+    }
+    larger = *cluster;
+    enum outcome outcome = create_fit_world(&larger, world_mib);
+    if (outcome == OUTCOME_OK) {
+        outcome = rolling_begin(cluster, &status, "resize", "it grows while it runs");
+    }
+    outcome = outcome == OUTCOME_OK ? check(cluster, &larger) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    int error = cluster_write(&larger, "cluster");
+    return error == 0 ? resize(&larger)
+                      : outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
+                                     strerror(error));
+}

@@ -1,0 +1,20 @@
+/* More memory for a running world of Linux programs: `eidolon resize`.
+ *
+ * The folder is told the new sizes first. Then node after node restarts with more memory and a larger
+ * disk (rolling.h), and at last the host gives the world what all nodes have room for. A disk grows
+ * where it is. One that is too small for a whole log cannot, as its page store would have to move:
+ * its node gets a blank one and joins anew. Whatever ends this, the same command finishes it. */
+#ifndef EIDOLON_COMMAND_RESIZE_H
+#define EIDOLON_COMMAND_RESIZE_H
+
+#include "cluster-sim/command/cluster/cluster.h"
+
+/* USAGE: no such size, or less than the world has. NO_QUORUM: the cluster is stopped. DEGRADED: a
+ * node is not well. FAILED: this world or its nodes cannot grow, or it was interrupted. All said. */
+MUST_CHECK enum outcome resize_cluster(struct cluster *cluster, unsigned world_mib);
+
+/* Give the disk and the boot configuration of `node`, which is down, the sizes of `cluster`. Works in
+ * the folder that has that disk. Returns 0 or an errno value; the node can start in any case. */
+MUST_CHECK int resize_node_files(const struct cluster *cluster, unsigned node);
+
+#endif

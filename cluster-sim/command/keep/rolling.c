@@ -1,0 +1,253 @@
+#include "cluster-sim/command/keep/rolling.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/cluster/commands.h"
+#include "cluster-sim/command/cluster/lifecycle.h"
+#include "cluster-sim/command/system/file.h"
+
+enum {
+    STARTS_MAX =
+        2, /* of a node that ends before it was well: the first end may be somebody's kill */
+    MOVES_MAX = 3,
+    LOOK_MS = 100,
+    SILENCE_MS = 5000, /* then the user is told what is waited for */
+};
+
+static volatile sig_atomic_t interrupted;
+
+static void on_interrupt(int signal_number)
+{
+    (void)signal_number;
+    interrupted = 1;
+}
+
+/* --- Looking --- */
+
+/* Has the node all that it needs to vote, and to run the world? */
+static bool is_whole(const struct node_status *node)
+{
+    return node->state == NODE_UP && node->reason[0] == 0 &&
+           strcmp(node->world_state, "filling") != 0;
+}
+
+/* The first node that is not well. 0: all are. */
+static unsigned find_unwell(const struct rolling *rolling)
+{
+    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+        if (!is_whole(&rolling->status->nodes[node])) {
+            return node;
+        }
+    }
+    return 0;
+}
+
+/* --- One step --- */
+
+static enum outcome fail_interrupted(const struct rolling *rolling)
+{
+    return outcome_fail(OUTCOME_FAILED,
+                        "interrupted; the nodes go on as they are; to finish: %s %s %s%s",
+                        command_name(), rolling->verb, rolling->cluster->shown, rolling->options);
+}
+
+static const char *why(const struct rolling *rolling, unsigned node)
+{
+    const char *reason = rolling->status->nodes[node].reason;
+    return reason[0] != 0 ? reason : "it is still filling its image";
+}
+
+static enum outcome blame(struct rolling *rolling, unsigned node)
+{
+    rolling->blamed = node;
+    text_copy(rolling->reason, sizeof rolling->reason, why(rolling, node));
+    return OUTCOME_DEGRADED;
+}
+
+static enum outcome start_node(struct rolling *rolling, unsigned node, bool planned)
+{
+    struct cluster *cluster = rolling->cluster;
+    enum outcome outcome = rolling->prepare(rolling, node, planned);
+    rolling->starts[node]++;
+    if (outcome == OUTCOME_OK && lifecycle_node_start(cluster, node) == OUTCOME_OK) {
+        return OUTCOME_OK;
+    }
+    snprintf(rolling->reason, sizeof rolling->reason, "it cannot be started, as said above");
+    rolling->blamed = node;
+    return OUTCOME_DEGRADED;
+}
+
+static enum outcome start_missing(struct rolling *rolling)
+{
+    struct cluster *cluster = rolling->cluster;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (rolling->status->nodes[node].pid != 0 || rolling->status->nodes[node].host_silent) {
+            continue;
+        }
+        if (rolling->starts[node] == STARTS_MAX) {
+            return blame(rolling, node);
+        }
+        progress("node %u is down (%s); starting it", node, rolling->status->nodes[node].reason);
+        enum outcome outcome = start_node(rolling, node, false);
+        if (outcome != OUTCOME_OK) {
+            return outcome;
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static enum outcome restart(struct rolling *rolling, unsigned node, bool planned)
+{
+    progress("node %u restarts%s", node,
+             rolling->cluster->nodes == 1 ? "; the world stands still until it is back" : "");
+    enum outcome outcome = lifecycle_node_stop(rolling->cluster, node);
+    return outcome == OUTCOME_OK ? start_node(rolling, node, planned) : outcome;
+}
+
+/* A node that does not know what another release wrote on its disk takes no part, so nobody waits for
+ * it, and the changed node may know it. */
+static enum outcome restart_refused(struct rolling *rolling)
+{
+    struct cluster *cluster = rolling->cluster;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (rolling->status->nodes[node].need == NEED_RELEASE && rolling->starts[node] == 0 &&
+            !rolling->is_changed(rolling, node)) {
+            return restart(rolling, node, false);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+/* Until `status` is ok and every node has its whole image. DEGRADED: `blamed` and `reason` say why
+ * not, or there is nobody to blame and it was said. */
+static enum outcome await_well(struct rolling *rolling)
+{
+    struct cluster *cluster = rolling->cluster;
+    uint64_t began_ms = clock_ms();
+    bool told = false;
+    for (;;) {
+        status_collect(cluster, rolling->status);
+        unsigned unwell = find_unwell(rolling);
+        if (rolling->status->state == CLUSTER_OK && unwell == 0) {
+            memset(rolling->starts, 0, sizeof rolling->starts);
+            return OUTCOME_OK;
+        }
+        if (interrupted) {
+            return fail_interrupted(rolling);
+        }
+        if (!rolling->status->background_alive ||
+            strcmp(rolling->status->world_state, "stopped") == 0) {
+            return status_require_world(cluster, rolling->status, rolling->verb);
+        }
+        enum outcome outcome = start_missing(rolling);
+        if (outcome == OUTCOME_OK) {
+            outcome = restart_refused(rolling);
+        }
+        if (outcome != OUTCOME_OK) {
+            return outcome;
+        }
+        if (!told && unwell != 0 && clock_ms() > began_ms + SILENCE_MS) {
+            progress("waiting for node %u: %s", unwell, why(rolling, unwell));
+            told = true;
+        }
+        if (clock_ms() > began_ms + COMMAND_UPGRADE_NODE_MS) {
+            return unwell != 0
+                       ? blame(rolling, unwell)
+                       : outcome_fail(OUTCOME_DEGRADED,
+                                      "%s stopped: no node runs the world; look at: %s status %s",
+                                      rolling->verb, command_name(), cluster->shown);
+        }
+        sleep_ms(LOOK_MS);
+    }
+}
+
+unsigned rolling_next(const struct rolling *rolling)
+{
+    unsigned next = 0;
+    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+        if ((next == 0 || next == rolling->status->host) && !rolling->is_changed(rolling, node)) {
+            next = node;
+        }
+    }
+    return next;
+}
+
+/* Let the world leave `node`. One that it cannot leave now is asked again when all are well. */
+static enum outcome move_away(struct rolling *rolling, unsigned node)
+{
+    unsigned to = node == 1 ? 2 : 1;
+    enum outcome outcome = command_move(rolling->cluster, to);
+    return outcome == OUTCOME_OK || ++rolling->moves < MOVES_MAX ? OUTCOME_OK : outcome;
+}
+
+enum outcome rolling_run(struct rolling *rolling)
+{
+    for (;;) {
+        enum outcome outcome = await_well(rolling);
+        unsigned node = outcome == OUTCOME_OK ? rolling_next(rolling) : 0;
+        if (outcome != OUTCOME_OK || node == 0) {
+            return outcome;
+        }
+        if (interrupted) {
+            return fail_interrupted(rolling);
+        }
+        outcome = node == rolling->status->host && rolling->cluster->nodes > 1
+                      ? move_away(rolling, node)
+                      : restart(rolling, node, true);
+        if (outcome != OUTCOME_OK) {
+            return outcome;
+        }
+    }
+}
+
+/* --- Alone --- */
+
+/* Two at once would stop two nodes at once. */
+static enum outcome be_alone(const struct cluster *cluster)
+{
+    int descriptor = open("upgrade.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (descriptor >= 0 && flock(descriptor, LOCK_EX | LOCK_NB) == 0) {
+        return OUTCOME_OK;
+    }
+    int error = errno;
+    if (descriptor >= 0) {
+        close(descriptor);
+    }
+    return error == EWOULDBLOCK
+               ? outcome_fail(OUTCOME_FAILED, "another upgrade or resize of %s is under way",
+                              cluster->shown)
+               : outcome_fail(OUTCOME_FAILED, "cannot lock %s/upgrade.lock: %s", cluster->shown,
+                              strerror(error));
+}
+
+enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status *status,
+                           const char *verb, const char *stopped)
+{
+    if (cluster_on_hosts(cluster) && lifecycle_need_background(cluster) != OUTCOME_OK) {
+        return OUTCOME_FAILED;
+    }
+    status_collect(cluster, status);
+    if (status->state == CLUSTER_STOPPED) {
+        return outcome_fail(OUTCOME_NO_QUORUM, "the cluster in %s is stopped; %s: %s start %s",
+                            cluster->shown, stopped, command_name(), cluster->shown);
+    }
+    if (status->blind) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s failed: the hosts' agents do it, and too few answer; nothing was "
+                            "changed; look at: %s status %s",
+                            verb, command_name(), cluster->shown);
+    }
+    enum outcome outcome = be_alone(cluster);
+    if (outcome == OUTCOME_OK) {
+        struct sigaction action = {.sa_handler = on_interrupt};
+        sigaction(SIGINT, &action, NULL);
+        sigaction(SIGTERM, &action, NULL);
+    }
+    return outcome;
+}

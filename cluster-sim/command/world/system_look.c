@@ -1,0 +1,93 @@
+#include "cluster-sim/command/world/system_look.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/system/json.h"
+#include "cluster-sim/command/world/remote.h"
+
+enum { ANSWER_BYTES = 4096 };
+
+static void take_line(struct system_look *look, const char *line)
+{
+    struct system_program program;
+    if (strncmp(line, "h ", 2) == 0) {
+        look->state = line[2] == '1' ? SYSTEM_THERE : SYSTEM_MISSING;
+    } else if (sscanf(line, "m %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %u",
+                      &look->files_bytes, &look->programs_bytes, &look->own_bytes,
+                      &look->free_bytes, &look->processes) == 5) {
+        look->memory_told = true;
+    } else if (look->count < SYSTEM_PROGRAMS_MAX &&
+               sscanf(line, "q %u %" SCNu64 " %15[ -~]", &program.id, &program.bytes,
+                      program.name) == 3) {
+        look->programs[look->count++] = program;
+    }
+}
+
+void system_look(unsigned port, unsigned within_ms, struct system_look *out)
+{
+    static const char question[] = "system 0\n";
+    char answer[ANSWER_BYTES] = "";
+    size_t bytes = 0;
+    uint64_t deadline_ms = clock_ms() + within_ms;
+    *out = (struct system_look){.state = SYSTEM_UNKNOWN};
+    int world = port == 0 ? -1 : local_connect((uint16_t)port);
+    if (world < 0) {
+        return;
+    }
+    ssize_t got = write(world, question, sizeof question - 1);
+    while (got > 0 && bytes < sizeof answer && descriptor_wait(world, POLLIN, deadline_ms)) {
+        got = read(world, answer + bytes, sizeof answer - bytes);
+        bytes += got > 0 ? (size_t)got : 0;
+    }
+    close(world);
+    char *line = answer, *end;
+    for (; (end = memchr(line, '\n', (size_t)(answer + bytes - line))) != NULL; line = end + 1) {
+        *end = 0;
+        take_line(out, line);
+    }
+}
+
+static double mib(uint64_t bytes)
+{
+    return (double)bytes / (1 << 20);
+}
+
+void system_look_print(const struct system_look *look)
+{
+    if (!look->memory_told) {
+        return;
+    }
+    printf("memory: files %.0f MiB, programs %.0f, the world's own %.0f, free %.0f\n",
+           mib(look->files_bytes), mib(look->programs_bytes), mib(look->own_bytes),
+           mib(look->free_bytes));
+    for (unsigned i = 0; i < look->count; i++) {
+        const struct system_program *program = &look->programs[i];
+        printf("  %7.1f MiB  %s (%u)\n", mib(program->bytes), program->name, program->id);
+    }
+    if (look->processes > look->count) {
+        printf("  and %u smaller ones\n", look->processes - look->count);
+    }
+}
+
+void system_look_print_json(const struct system_look *look)
+{
+    json_string_field("system", look->state == SYSTEM_THERE ? "there" : "missing",
+                      look->state != SYSTEM_UNKNOWN);
+    json_number_field("memory_files", look->files_bytes, look->memory_told);
+    json_number_field("memory_programs", look->programs_bytes, look->memory_told);
+    json_number_field("memory_own", look->own_bytes, look->memory_told);
+    json_number_field("memory_free", look->free_bytes, look->memory_told);
+    printf(",\"processes\":[");
+    for (unsigned i = 0; i < look->count; i++) {
+        printf("%s{\"id\":%u", i > 0 ? "," : "", look->programs[i].id);
+        json_string_field("name", look->programs[i].name, true);
+        json_number_field("memory", look->programs[i].bytes, true);
+        printf("}");
+    }
+    printf("]");
+}

@@ -1,0 +1,31 @@
+/* A short look at a world of Linux programs, for `status`: has it its system, and who has its memory
+ * (objects/linux/memory/budget.h)? */
+#ifndef EIDOLON_COMMAND_SYSTEM_LOOK_H
+#define EIDOLON_COMMAND_SYSTEM_LOOK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
+enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16 };
+
+struct system_look {
+    enum system_state state; /* UNKNOWN: the world did not answer in time */
+    bool memory_told;        /* not by the code of release 0.2.0 */
+    uint64_t files_bytes, programs_bytes, own_bytes, free_bytes;
+    unsigned processes, count; /* all, and the largest ones below */
+    struct system_program {
+        unsigned id;
+        uint64_t bytes;
+        char name[SYSTEM_PROGRAM_NAME_BYTES];
+    } programs[SYSTEM_PROGRAMS_MAX];
+};
+
+/* Ask the world behind this port of 127.0.0.1; 0: there is none. */
+void system_look(unsigned port, unsigned within_ms, struct system_look *out);
+
+/* Lines for people; members of the world's object. */
+void system_look_print(const struct system_look *look);
+void system_look_print_json(const struct system_look *look);
+
+#endif

@@ -1,0 +1,131 @@
+#include "objects/linux/memory/budget.h"
+
+#include <stddef.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/core/console.h"
+#include "objects/core/limits.h"
+#include "objects/linux/files/pages.h"
+#include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/space.h"
+#include "objects/linux/process/task.h"
+#include "objects/ssh/ssh_memory.h"
+
+void *sbrk(ptrdiff_t more);
+
+static uint8_t *own_heap, *own_heap_end;
+static uint64_t own_heap_bytes; /* that it may have in all */
+static uint64_t own_heap_owed;  /* ... of them not given yet: it takes frames for these */
+static uint64_t own_frames;     /* that it and stacks have taken */
+
+static uint64_t own_heap_of(uint64_t heap_bytes)
+{
+    uint64_t share = heap_bytes / OWN_HEAP_SHARE;
+    return share < OWN_HEAP_BYTES_MAX ? share : OWN_HEAP_BYTES_MAX;
+}
+
+static void *take_frames(uint64_t bytes)
+{
+    uint64_t frames = frames_take(bytes / PAGE_BYTES);
+    own_frames += frames == 0 ? 0 : bytes / PAGE_BYTES;
+    return (void *)frames;
+}
+
+/* For the C library's malloc, which does not mind gaps. */
+void *sbrk(ptrdiff_t more)
+{
+    if (more > own_heap_end - own_heap) {
+        uint64_t bytes = PAGE_UP(more) + OWN_HEAP_PIECE_BYTES;
+        uint8_t *piece = bytes <= own_heap_owed ? take_frames(bytes) : NULL;
+        if (piece == NULL)
+            return (void *)-1;
+        own_heap_owed -= bytes;
+        own_heap = piece;
+        own_heap_end = piece + bytes;
+    }
+    own_heap += more;
+    return own_heap - more;
+}
+
+void budget_init(const struct threads_hooks *hooks)
+{
+    const volatile struct abi_info *info = abi_info();
+    uint64_t bytes = info->heap_bytes;
+    uint8_t *heap = (uint8_t *)info->heap_base;
+    entry_memory_end = info->heap_base + bytes;
+    if (bytes < HEAP_BYTES_MIN)
+        world_stop("the world's memory is too small: one of Linux programs needs 64 MiB and its "
+                   "system's files");
+    if (bytes >= threads_stack_bytes() + OTHER_BYTES_MIN)
+        heap += threads_init(heap, bytes, hooks);
+    else
+        heap += threads_init_few(heap, (unsigned)(bytes / FEW_THREAD_BYTES), hooks);
+    ssh_memory_init(heap, SSH_BYTES);
+    own_heap = heap + SSH_BYTES;
+    own_heap_bytes = own_heap_of(bytes);
+    own_heap_end = own_heap + own_heap_bytes;
+    frames_init((uint64_t)own_heap_end, entry_memory_end);
+}
+
+void budget_poll(void)
+{
+    uint64_t end = ABI_WORLD_BASE + abi_info()->memory_bytes;
+    if (end == entry_memory_end || !frames_grow(end))
+        return;
+    uint64_t threads = (end - entry_memory_end) / FEW_THREAD_BYTES;
+    uint64_t more = own_heap_of(end - abi_info()->heap_base) - own_heap_bytes;
+    entry_memory_end = end;
+    own_heap_bytes += more;
+    own_heap_owed += more;
+    for (; threads > 0 && threads_lack_stack(); threads--) {
+        uint8_t *stack = take_frames(THREAD_PROGRAM_STACK_BYTES);
+        if (stack == NULL)
+            return;
+        threads_give_stack(stack);
+    }
+}
+
+/* --- Who has what ----------------------------------------------------------------------------- */
+
+static uint64_t bytes_of(const struct process *process)
+{
+    return process->space == NULL ? 0 : space_frames(process->space) * PAGE_BYTES;
+}
+
+/* Puts `process` among the `*count` largest ones, which stand in order. */
+static void rank(const struct process *largest[], unsigned *count, const struct process *process)
+{
+    unsigned at = *count;
+    for (; at > 0 && bytes_of(largest[at - 1]) < bytes_of(process); at--)
+        largest[at] = largest[at - 1];
+    largest[at] = process;
+    *count += *count < BUDGET_PROGRAMS_MAX;
+}
+
+static void tell_process(struct text *text, const struct process *process)
+{
+    text_add(text, "q %d %lu ", process->id, bytes_of(process));
+    for (const char *at = process->name; *at != 0; at++)
+        text_add(text, "%c", *at >= ' ' && *at <= '~' ? *at : '?');
+    text_add(text, "\n");
+}
+
+void budget_tell(struct text *text)
+{
+    const struct process *largest[BUDGET_PROGRAMS_MAX + 1];
+    unsigned count = 0, all = 0;
+    for (const struct process *process = processes_next(NULL); process != NULL;
+         process = processes_next(process)) {
+        if (process->space != NULL) {
+            rank(largest, &count, process);
+            all++;
+        }
+    }
+    uint64_t files = pages_of_all_files() * PAGE_BYTES, free = frames_free() * PAGE_BYTES;
+    uint64_t programs = (frames_used() - own_frames) * PAGE_BYTES - files;
+    uint64_t own = entry_memory_end - ABI_WORLD_BASE - files - programs - free;
+    text_add(text, "m %lu %lu %lu %lu %u\n", files, programs, own, free, all);
+    for (unsigned i = 0; i < count; i++)
+        tell_process(text, largest[i]);
+}

@@ -1,0 +1,21 @@
+/* How the world's memory is divided: stacks of threads, the personality's own heap, and frames for
+ * files and programs. A world may be given more while it runs (include/abi.h); each part gets its
+ * share of that. */
+#ifndef OBJECTS_LINUX_MEMORY_BUDGET_H
+#define OBJECTS_LINUX_MEMORY_BUDGET_H
+
+#include "objects/linux/system/text.h"
+
+struct threads_hooks;
+
+/* At birth, before any thread or malloc. Stops a world that is too small. */
+void budget_init(const struct threads_hooks *hooks);
+/* From the scheduler: takes what the world has grown by. */
+void budget_poll(void);
+
+/* For `status`, in bytes. A line `m FILES PROGRAMS OWN FREE PROCESSES`: the first four are all of the
+ * world's memory. Then `q ID BYTES NAME` for the BUDGET_PROGRAMS_MAX largest processes, each with the
+ * pages of files that it has mapped. NAME is printable ASCII. */
+void budget_tell(struct text *text);
+
+#endif

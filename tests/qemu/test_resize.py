@@ -1,0 +1,55 @@
+"""`eidolon resize`, and what `status` tells of a world's memory."""
+
+import signal
+import subprocess
+
+from lab import EIDOLON, FAILED, NO_QUORUM, USAGE, TestCase
+
+FILL = "head -c 40000000 /dev/zero | tr '\\0' x >/large"  # more than a world of 64 MiB has left
+PARTS = ("files", "programs", "own", "free")
+
+
+class Resize(TestCase):
+    def test_a_running_world_gets_more_though_the_command_and_all_power_are_lost(self):
+        cluster = self.cluster(system="small")
+        echo = subprocess.Popen([EIDOLON, "shell", cluster.directory, "--", "cat"], bufsize=0,
+                                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.addCleanup(echo.communicate)
+        self.addCleanup(echo.kill)
+
+        def goes_on():
+            echo.stdin.write(b"on\n")
+            self.assertEqual(echo.stdout.readline(), b"on\n")
+        goes_on()
+        world = cluster.status()["worlds"][0]
+        self.assertLess(world["memory_free"], 40_000_000)
+        self.assertIn("cat", [process["name"] for process in world["processes"]])
+
+        with subprocess.Popen([EIDOLON, "resize", cluster.directory, "--world-memory", "200"],
+                              stderr=subprocess.PIPE, text=True) as first:
+            self.assertIn("restarts", first.stderr.readline())
+            first.send_signal(signal.SIGKILL)
+        self.assertIn("the world has 200 MiB", cluster.command("resize", "--world-memory", 200))
+        goes_on()
+        cluster.command("shell", "--", "sh", "-c", FILL)
+        cluster.kill_all()
+        cluster.start()
+        goes_on()
+        grown = cluster.status()["worlds"][0]
+        self.assertEqual(sum(grown[f"memory_{part}"] for part in PARTS), 200 << 20)
+        self.assertAlmostEqual(grown["memory_files"] - world["memory_files"], 40e6, delta=4096)
+        self.assertRegex(cluster.command("status"), r"(?s)memory: files 4\d MiB, .* MiB  cat \(")
+        cluster.wait_equal_digests()
+
+    def test_what_cannot_be_is_said_and_changes_nothing(self):
+        cluster = self.cluster(1, system="small", disk=256)
+        for mib, code, words in ((32, USAGE, "only grows"), (5000, USAGE, "not possible"),
+                                 (200, FAILED, "cannot grow")):
+            self.assertExit(cluster.try_command("resize", "--world-memory", mib), code, words)
+        self.assertIn("the world has 80 MiB", cluster.command("resize", "--world-memory", 80))
+        cluster.stop()
+        self.assertExit(cluster.try_command("resize", "--world-memory", 81), NO_QUORUM, "start")
+
+    def test_a_world_of_python_names_its_own_way(self):
+        self.assertExit(self.cluster(1, start=False).try_command("resize", "--world-memory", 200),
+                        FAILED, "world renew", "--memory 200")
