@@ -42,11 +42,12 @@ class Suite(Base):
         with tarfile.open(self.archives()[0]) as system:
             return sorted(found[1] for found in map(MODULE.fullmatch, system.getnames()) if found)
 
-    def script(self, unit, tests=None):
+    def script(self, unit, tests=None, left_out=()):
         # A test's last word is all that regrtest finds it by, whatever its class is called.
         names = {test.rpartition(".")[2] for test in tests or ()}
         whole = "import" in names or any("(" in test for test in tests or ())  # as setUpClass(...)
         only = "" if whole else "".join(f" -m {shlex.quote(name)}" for name in sorted(names))
+        only += "".join(f" -i {shlex.quote(pattern)}" for pattern in left_out)
         return (f"python3 -u -c {shlex.quote(DRIVER)} -v --timeout 1800{only} {unit}\n"
                 "case $? in 0|2|4) ;; *) false;; esac")  # 2: failures; 4: no test
 

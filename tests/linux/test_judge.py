@@ -1,0 +1,56 @@
+"""What counts as a failure of others' tests (suites/judge.py, missing.py)."""
+
+import os
+import sys
+import tempfile
+import unittest
+
+from missing import Missing
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "suites"))
+from judge import verdicts  # noqa: E402
+from suite import Result  # noqa: E402
+
+
+def results(tests):
+    return {name: Result(how) for name, how in {"end": "passed", **tests}.items()}
+
+
+def counted(in_world, on_linux=None, listed=""):
+    """`on_linux` None: it must not be asked."""
+    with tempfile.NamedTemporaryFile("w") as file:
+        print(listed, file=file, flush=True)
+        missing = Missing(file.name)
+    counts, complaints = verdicts("unit", results(in_world), lambda _: results(on_linux), missing)
+    assert bool(complaints) == bool(counts["failed"]), complaints
+    return dict(counts)
+
+
+class Verdicts(unittest.TestCase):
+    def test_what_passes_is_not_run_on_linux(self):
+        self.assertEqual(counted({"a": "passed"}), {"passed": 1})
+
+    def test_what_only_linux_passes_has_failed(self):
+        self.assertEqual(counted({"a": "failed", "b": "skipped"}, {"a": "passed", "b": "passed"}),
+                         {"failed": 2})
+
+    def test_what_linux_does_not_pass_is_counted_apart(self):
+        self.assertEqual(counted({"a": "failed"}, {"a": "skipped"}), {"not on Linux either": 1})
+
+    def test_what_linux_says_nothing_of_has_failed(self):
+        self.assertEqual(counted({"a": "failed"}, {}), {"failed": 1})
+
+    def test_unit_that_does_not_end_fails_with_all_that_it_did_not_reach(self):
+        self.assertEqual(counted({"end": "failed"}, {"end": "failed", "a": "passed"}), {"failed": 2})
+
+    def test_listed_test_must_fail(self):
+        self.assertEqual(counted({"a1": "failed", "a2": "passed"}, listed="unit:a* a reason"),
+                         {"listed": 1, "failed": 1})
+
+    def test_unsteady_test_may_do_either(self):
+        self.assertEqual(counted({"a1": "failed", "a2": "passed"}, listed="?unit:a* a reason"),
+                         {"listed": 1, "passed": 1})
+
+    def test_list_without_a_reason_is_refused(self):
+        with self.assertRaisesRegex(ValueError, "no reason"):
+            counted({}, listed="unit:a")
