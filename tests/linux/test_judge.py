@@ -41,7 +41,8 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(counted({"a": "failed"}, {}), {"failed": 1})
 
     def test_unit_that_does_not_end_fails_with_all_that_it_did_not_reach(self):
-        self.assertEqual(counted({"end": "failed"}, {"end": "failed", "a": "passed"}), {"failed": 2})
+        self.assertEqual(counted({"end": "failed"}, {"end": "failed", "a": "passed"}),
+                         {"failed": 2})
 
     def test_listed_test_must_fail(self):
         self.assertEqual(counted({"a1": "failed", "a2": "passed"}, listed="unit:a* a reason"),
