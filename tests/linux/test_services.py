@@ -185,6 +185,10 @@ class Names(System):
         self.assertEqual(self.sh("hostname; cat /etc/hostname; ls -A /var/lib/systemd"), "box\nbox")
         self.sh("test ! -e /.eidolon")
 
+    def test_all_may_share_memory_whatever_the_system_says_of_its_folder(self):
+        self.begin(member("dev/shm/"))
+        self.sh("su -s /bin/sh nobody -c 'touch /dev/shm/mine'")
+
     def test_a_time_zone_that_the_system_has_chosen_stays(self):
         for own, now in ((b"TZif\nUTC0\n", "TZif offered"), (b"TZif\nCET-1\n", "TZif\nCET-1")):
             self.begin(member("etc/localtime", own), zone=b"TZif offered", zone_name=b"Far/Away")

@@ -275,6 +275,8 @@ void mounts_add_usual(void)
     for (unsigned i = 0; i < sizeof usual / sizeof *usual; i++) {
         enum volume_type type = usual[i].type;
         struct node *folder = tree_make(usual[i].path, S_IFDIR | 0755, NULL, 0);
+        if (folder != NULL && (type == VOLUME_MEMORY || type == VOLUME_QUEUES))
+            folder->mode = S_IFDIR | 01777; /* an archive tells of the folder below the mount */
         if (folder == NULL || folder == volume_of(folder)->root)
             continue;
         struct volume *volume = type == VOLUME_MEMORY ? volume_new() : volume_of_type(type);
