@@ -11,7 +11,7 @@ from lab import ROOT
 
 # What `make install` needs of a build folder.
 BUILT = ("eidolon", "guest", "host", "include", "kernel.elf", "linux", "linux.elf", "page",
-         "setup.stamp", "third-party", "world", "world.elf")
+         "setup.stamp", "small.tar", "third-party", "world", "world.elf")
 
 
 def run(*command, folder=ROOT, **variables):

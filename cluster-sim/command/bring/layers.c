@@ -38,7 +38,8 @@ struct layers {
     struct name root, *names;
     struct file *files;
     struct stretch content;
-    unsigned layer, count;
+    unsigned layer;
+    unsigned count; /* of files; one that takes much memory here counts as several */
 };
 
 /* --- The tree --- */
@@ -258,6 +259,7 @@ static const char *take_facts(struct layers *layers, struct archive_entry *entry
         }
         archive_entry_xattr_add_entry(facts, key, value, bytes);
     }
+    layers->count += (unsigned)((all + (link == NULL ? 0 : strlen(link))) / BRING_FILE_BYTES);
     return NULL;
 }
 

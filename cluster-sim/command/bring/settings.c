@@ -279,6 +279,9 @@ const char *settings_add_program(FILE *settings, json_t *config, const char *con
     }
     wrong = wrong != NULL ? wrong : take_texts(NULL, "environment, with --env,", variables);
     wrong = wrong != NULL ? wrong : take_texts(config, "Entrypoint", words);
+    if (json_array_size(words) == 1 && json_string_length(json_array_get(words, 0)) == 0) {
+        json_array_clear(words); /* so an image does without the one that it has inherited */
+    }
     wrong = wrong != NULL ? wrong : take_texts(config, "Cmd", words);
     if (wrong == NULL) {
         bool serves = add_ports(settings, json_object_get(config, "ExposedPorts")) > 0;

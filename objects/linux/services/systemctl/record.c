@@ -42,6 +42,8 @@ struct record record_read(const char *name)
     if (text != NULL)
         (void)sscanf(text, "%u %u %d %u %ld", &phase, &failed, &record.main, &record.restarts,
                      &since);
+    else if (keeper > 0) /* it has just begun */
+        phase = PHASE_STARTS;
     record.keeper = keeper > 0 ? keeper : 0;
     record.phase = keeper > 0 && phase <= PHASE_PAUSES ? (enum phase)phase : PHASE_DEAD;
     record.failed = failed != 0 || record.phase != phase;

@@ -304,6 +304,8 @@ static bool holds(const char *kind, const char *value)
         return (is_there && facts.st_size > 0) != is_not;
     if (strcmp(kind, "FileIsExecutable") == 0)
         return (S_ISREG(facts.st_mode) && (facts.st_mode & 0111) != 0) != is_not;
+    if (strcmp(kind, "Capability") == 0)
+        return text_is_one_of(value, "CAP_SYS_MODULE CAP_SYS_RAWIO CAP_SYS_TIME") == is_not;
     if (strcmp(kind, "Virtualization") == 0)
         return text_is_one_of(value, "container yes true") != is_not;
     return true;
