@@ -133,7 +133,8 @@ class System(TestCase):
         contents["/data/zeros"] = bytes(page * 4 + 100)
         contents["/data/holes"] = bytes(page * 2) + b"x" * page + bytes(page * 2)
         contents["/data/" + "long/" * 30 + "name"] = os.urandom(page * 3)
-        files = {**system_files.python("binascii"), **contents}
+        files = {"/data/./holes": b"replaced" * 10 * page, **system_files.python("binascii"),
+                 **contents}
         system = os.path.join(folder, "system.tar")
         with open(system, "wb") as file:
             file.write(system_files.archive(files))

@@ -125,7 +125,8 @@ static int fill_pages(struct birth *birth)
     }
     birth->digest = hashes + world_record_hash(&birth->record);
     birth->page_count = kept;
-    if (error == 0 && filled != birth->marks.count) {
+    /* Fewer are right: a later member of the archive may have taken a file's place. */
+    if (error == 0 && (filled > birth->marks.count || (filled == 0 && birth->marks.count > 0))) {
         (void)outcome_fail(OUTCOME_FAILED,
                            "the world took %llu pages of its system's files, not %llu",
                            (unsigned long long)filled, (unsigned long long)birth->marks.count);
