@@ -116,6 +116,8 @@ const struct call calls[CALLS] = {
     CALL(set_tid_address),
     CALL(clock_gettime),
     CALL(clock_getres),
+    CALL(clock_adjtime),
+    CALL(adjtimex),
     CALL(clock_nanosleep),
     CALL(exit_group),
     CALL(epoll_wait),

@@ -20,17 +20,17 @@ struct scheduling scheduling_of_child(const struct scheduling *parent)
     return child;
 }
 
-static bool may_change(const struct task *task)
+static bool may_change(const struct identity *theirs)
 {
     const struct identity *own = identity_current();
-    return identity_can(own, CAN_NICE) || own->users[EFFECTIVE] == task->identity.users[REAL] ||
-           own->users[EFFECTIVE] == task->identity.users[EFFECTIVE];
+    return identity_can(own, CAN_NICE) || own->users[EFFECTIVE] == theirs->users[REAL] ||
+           own->users[EFFECTIVE] == theirs->users[EFFECTIVE];
 }
 
-static bool may_have_nice(const struct task *task, int nice)
+static bool may_have_nice(const struct process *process, int nice)
 {
     return identity_can(identity_current(), CAN_NICE) ||
-           (uint64_t)(NICE_MAX + 1 - nice) <= process_limit(task->process, LIMIT_NICE);
+           (uint64_t)(NICE_MAX + 1 - nice) <= process_limit(process, LIMIT_NICE);
 }
 
 static int nice_of(int wanted)
@@ -42,17 +42,33 @@ static int nice_of(int wanted)
 
 enum { OF_TASK, OF_GROUP, OF_USER };
 
-/* NULL: there is none any more. */
-static struct task *next_meant(struct task *task, int which, int id)
+/* A task, or a process that has ended and was not waited for yet. Zeros: before the first. */
+struct meant {
+    struct process *process;
+    struct task *task;
+    const struct identity *identity;
+    struct scheduling *scheduling;
+};
+
+/* False: there is none any more. */
+static bool next_meant(struct meant *meant, int which, int id)
 {
     const struct task *self = task_current();
     const int own[] = {self->id, self->process->group, (int)self->identity.users[REAL]};
-    while ((task = tasks_next(task)) != NULL) {
-        const int its[] = {task->id, task->process->group, (int)task->identity.users[REAL]};
+    for (;;) {
+        struct task *task = meant->task == NULL ? NULL : meant->task->next;
+        struct process *process = task != NULL ? meant->process : processes_next(meant->process);
+        if (process == NULL)
+            return false;
+        task = task != NULL ? task : process->first;
+        *meant = task != NULL
+                     ? (struct meant){process, task, &task->identity, &task->scheduling}
+                     : (struct meant){process, NULL, &process->identity, &process->scheduling};
+        const int its[] = {task != NULL ? task->id : process->id, process->group,
+                           (int)meant->identity->users[REAL]};
         if (its[which] == (id == 0 ? own[which] : id))
-            break;
+            return true;
     }
-    return task;
 }
 
 int64_t linux_setpriority(int which, int id, int wanted)
@@ -61,13 +77,13 @@ int64_t linux_setpriority(int which, int id, int wanted)
     int nice = nice_of(wanted);
     if (which < OF_TASK || which > OF_USER)
         return -EINVAL;
-    for (struct task *task = NULL; (task = next_meant(task, which, id)) != NULL;) {
-        if (!may_change(task)) {
+    for (struct meant meant = {0}; next_meant(&meant, which, id);) {
+        if (!may_change(meant.identity)) {
             result = -EPERM;
-        } else if (nice < task->scheduling.nice && !may_have_nice(task, nice)) {
+        } else if (nice < meant.scheduling->nice && !may_have_nice(meant.process, nice)) {
             result = -EACCES;
         } else {
-            task->scheduling.nice = (int16_t)nice;
+            meant.scheduling->nice = (int16_t)nice;
             result = result == -ESRCH ? 0 : result;
         }
     }
@@ -79,8 +95,8 @@ int64_t linux_getpriority(int which, int id)
     int64_t best = -ESRCH;
     if (which < OF_TASK || which > OF_USER)
         return -EINVAL;
-    for (struct task *task = NULL; (task = next_meant(task, which, id)) != NULL;) {
-        int told = NICE_MAX + 1 - task->scheduling.nice;
+    for (struct meant meant = {0}; next_meant(&meant, which, id);) {
+        int told = NICE_MAX + 1 - meant.scheduling->nice;
         best = told > best ? told : best;
     }
     return best;
@@ -113,7 +129,7 @@ static int64_t change(struct task *task, int class, int priority, int nice, bool
         return -EINVAL;
     nice = class == IDLE ? now->nice : nice;
     bool rises = nice < now->nice || (now->class == IDLE && class != IDLE);
-    if (!may_change(task) || (rises && !may_have_nice(task, nice)) ||
+    if (!may_change(&task->identity) || (rises && !may_have_nice(task->process, nice)) ||
         (now->resets && !resets && !identity_can(identity_current(), CAN_NICE)))
         return -EPERM;
     *now = (struct scheduling){.nice = (int16_t)nice, .class = (uint8_t) class, .resets = resets};

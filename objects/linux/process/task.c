@@ -239,6 +239,7 @@ _Noreturn void task_exit(void)
     task->thread->language_state = NULL;
     task->thread = NULL;
     if (--process->tasks == 0) {
+        process->scheduling = task->scheduling;
         process_finish(process);
     } else {
         signals_find_taker(process, UINT64_MAX);

@@ -121,6 +121,7 @@ struct process {
     uint64_t break_first, break_end;
     uint32_t mask;
     int io_priority;
+    struct scheduling scheduling;             /* of its last task, once that has ended */
     int16_t shortage_bias, shortage_bias_min; /* memory/shortage.h; the least without a right */
     bool uses_barriers[2];                    /* as it has said to membarrier */
     uint64_t reserved[8];

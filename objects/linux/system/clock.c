@@ -148,6 +148,45 @@ int64_t linux_time(uint64_t told)
     return told != 0 && !program_give(told, &s, sizeof s) ? -EFAULT : s;
 }
 
+/* How the wall clock is steered, as Linux has it. */
+struct steering {
+    int64_t modes, offset, frequency, error_max_us, error_us, status, constant, precision_us;
+    int64_t tolerance, s, us, tick_us, rest[14];
+};
+
+enum { ONLY_READS = 0xa001, NOT_IN_STEP = 0x40, CLOCK_IS_UNSURE = 5 };
+
+/* Nothing in a world steers it, and nobody may: it is the nodes'. So it is told as on a Linux without
+ * a server of time. */
+int64_t linux_clock_adjtime(int clock, uint64_t at)
+{
+    struct steering asked;
+    if (!program_take(&asked, at, sizeof asked))
+        return -EFAULT;
+    if (clock != CLOCK_WALL)
+        return clock_exists(clock) ? -EOPNOTSUPP : -EINVAL;
+    uint32_t modes = (uint32_t)asked.modes;
+    if (modes != 0 && modes != ONLY_READS)
+        return -EPERM;
+    const struct linux_time now = linux_time_of((uint64_t)clock_ns(CLOCK_WALL));
+    const struct steering told = {.modes = modes,
+                                  .error_max_us = 16000000,
+                                  .error_us = 16000000,
+                                  .status = NOT_IN_STEP,
+                                  .constant = 2,
+                                  .precision_us = 1,
+                                  .tolerance = 500 << 16,
+                                  .s = now.s,
+                                  .us = now.ns / 1000,
+                                  .tick_us = NS_A_TICK / 1000};
+    return program_give(at, &told, sizeof told) ? CLOCK_IS_UNSURE : -EFAULT;
+}
+
+int64_t linux_adjtimex(uint64_t at)
+{
+    return linux_clock_adjtime(CLOCK_WALL, at);
+}
+
 /* `left` 0: the program does not want to know. */
 static int64_t sleep_until(uint64_t deadline_ns, uint64_t left)
 {

@@ -193,7 +193,7 @@ static int64_t fill_stat(struct text *text, const struct node *node)
              name_of(process, task), state_of(process, task), process->parent, process->group,
              process->session, terminal, front);
     uint64_t own_ns = node->item != 0 && task != NULL ? task_cpu_ns(task) : process_cpu_ns(process);
-    int nice = task == NULL ? 0 : task->scheduling.nice;
+    int nice = task == NULL ? process->scheduling.nice : task->scheduling.nice;
     text_add(text, "0 0 0 0 %lu 0 %lu 0 %d %d %u 0 %lu ", ticks_of(own_ns),
              ticks_of(process->children_cpu_ns), 20 + nice, nice, process->tasks,
              ticks_of(process->born_ns));

@@ -1,6 +1,7 @@
 /* Timers that send signals: to who sleeps, to who computes, once and again, and how often. */
 #include <signal.h>
 #include <sys/time.h>
+#include <sys/timex.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -110,6 +111,19 @@ static void test_shortest_sleep(void)
     printf("caught %d\n", (int)caught);
 }
 
+/* It only reads: on Linux this is the machine's clock. */
+static void test_steering(void)
+{
+    struct timex told = {0};
+    time_t before = time(NULL);
+    TRY(adjtimex(&told) >= 0);
+    printf("%d, %ld\n", told.time.tv_sec >= before, told.tolerance);
+    told = (struct timex){0};
+    TRY(clock_adjtime(CLOCK_MONOTONIC, &told));
+    TRY(clock_adjtime(99, &told));
+    TRY(adjtimex(BAD_ADDRESS));
+}
+
 int main(void)
 {
     struct sigaction action = {.sa_sigaction = handle, .sa_flags = SA_SIGINFO};
@@ -120,6 +134,7 @@ int main(void)
     test_alarm();
     test_timers();
     test_sleep();
+    test_steering();
     test_shortest_sleep();
     return 0;
 }

@@ -65,6 +65,19 @@ static void test_attributes(void)
     printf("it knows %u bytes\n", wanted.bytes);
 }
 
+static void test_ended(void)
+{
+    siginfo_t info;
+    pid_t child = fork();
+    if (child == 0)
+        _exit(0);
+    TRY(waitid(P_PID, (id_t)child, &info, WEXITED | WNOWAIT));
+    TRY(getpriority(PRIO_PROCESS, (id_t)child));
+    TRY(setpriority(PRIO_PROCESS, (id_t)child, 19));
+    TRY(waitid(P_PID, (id_t)child, &info, WEXITED));
+    TRY(getpriority(PRIO_PROCESS, (id_t)child));
+}
+
 static void test_rights(void)
 {
     TRY(setrlimit(RLIMIT_NICE, &(struct rlimit){0, 0}));
@@ -83,6 +96,7 @@ int main(void)
     TRY(setpriority(PRIO_PROCESS, 0, 18));
     test_classes();
     test_attributes();
+    test_ended();
     test_rights();
     return 0;
 }
