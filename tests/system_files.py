@@ -15,11 +15,9 @@ def said(*command):
 
 def programs(*paths):
     """Programs with the libraries that they load: where each stands there, and here."""
-    files = {}
-    for path in paths or USUAL:
-        files[path] = path
-        files.update((word, word) for word in said("ldd", path).split() if word.startswith("/"))
-    return files
+    paths = paths or USUAL
+    loaded = [word for word in said("ldd", *paths).split() if word.startswith("/")]
+    return {path: path for path in (*paths, *loaded) if not path.endswith(":")}
 
 
 def python(*modules):

@@ -1,5 +1,5 @@
-/* What a language provides to sessions. Python does today (objects/python/language.c); others will
- * stand beside it.
+/* What a language provides to sessions. Python does (objects/python/language.c), and so do Linux
+ * programs with their terminals (objects/linux/login/sessions.c). Each session has one language.
  *
  * A session has a thread of its own in which its language talks with whoever watches: it reads keys
  * and lines (objects/session/input.h), runs them, and writes (objects/session/session.h). Programs
@@ -54,6 +54,18 @@ struct language {
 
     /* Take back what nobody has any more, such as sockets of sessions that ended. */
     void (*collect)(void);
+
+    /* --- For programs that run outside of the session's threads. Each may be NULL. Such a language
+     * is never busy and runs no exec: of the above it needs converse, may_wait, has_names and forget. */
+
+    /* The session has another size. */
+    void (*resized)(struct session *session);
+
+    /* Somebody asks what runs: bring `runs` of the session's thread up to date. */
+    void (*look)(struct session *session);
+
+    /* The session is to end; said again and again. True: something of it still runs. */
+    bool (*stop)(struct session *session);
 };
 
 /* What a language keeps in the session itself (session_language_state): what changes with each line

@@ -128,6 +128,9 @@
 #define SSH_TRIES_MAX 30              /* requests to log in: an agent offers all its keys */
 #define SSH_LOGIN_BYTES_MAX 64u       /* longer than any session's name, which is refused by its own rule */
 #define SSH_KEY_BLOB_BYTES_MAX 2200u  /* of a user's public key: RSA of 16384 bits */
+#define SSH_COMMAND_BYTES_MAX 511u    /* of the one command that a user's key is for */
+#define SSH_VARIABLES_BYTES 1024u     /* of a channel's environment: TERM, and all that a locale has */
+#define SSH_MODES_BYTES 384u          /* of a terminal's modes: five for each of the 60 that there are */
 #define SSH_PACKET_BYTES_MAX 35000u   /* RFC 4253, 6.1: the least that each side has to take */
 #define SSH_PACKET_BYTES_MORE 64u     /* of a packet besides its message: length, padding, tag */
 #define SSH_REPLY_BYTES_MAX 2560u     /* that one message of a client may cause: two key exchanges' worth are 1.9 KB */

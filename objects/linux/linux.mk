@@ -11,11 +11,13 @@ $(linux_include)/linux:
 	@ln -sfn /usr/include/asm-generic $(@D)/asm-generic
 	@ln -sfn /usr/include/$(shell $(CC) -print-multiarch)/asm $(@D)/asm
 
-# Of sessions the port, of ssh what leads there.
-linux_session_sources := $(addprefix objects/session/,answer.c port.c words.c) \
-	$(addprefix objects/ssh/,cipher.c kem.c key_exchange.c login.c owner.c port_ssh.c signature.c ssh_channels.c \
-		ssh_memory.c transport.c way_port.c wire.c)
-linux_ssh_libraries := $(addprefix $(build)/world/,libhashes.a libkem.a libbearssl.a libsodium.a)
+# Sessions, and of ssh all that objects/linux/login/ does not have in another form.
+linux_session_sources := $(sort $(wildcard objects/session/*.c)) \
+	$(addprefix objects/ssh/,authorized_line.c cipher.c kem.c key_exchange.c login.c owner.c port_ssh.c settings.c \
+		signature.c ssh_channels.c ssh_memory.c transport.c way_port.c way_shell.c wire.c)
+$(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/linux/login/ssh_keys.c): \
+	| $(sodium_world_include)/sodium/version.h
+linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhashes.a libkem.a libbearssl.a libsodium.a)
 own_flags_linux += -isystem $(sodium_world_include) -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include
 $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(sort $(wildcard $(addsuffix /*.c,objects/core objects/network))) $(linux_session_sources))))
 
@@ -38,6 +40,15 @@ $(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/linux/services
 
 $(build)/linux/objects/linux/services/systemctl_image.S.o: $(build)/linux/systemctl
 
+# The program that serves files to clients, as data of the personality.
+file_server_objects := $(call objects_of,linux,$(sort $(wildcard objects/linux/login/server/*.c)) objects/ssh/wire.c)
+$(build)/linux/file_server: $(file_server_objects) $(build)/world/libc.a
+	$(quiet)$(CC) -nostdlib -static -no-pie -s -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
+		-Wl,--build-id=none $^ -o $@
+
+flags_objects/linux/login/file_server_image.S.o = -DFILE_SERVER='"$(build)/linux/file_server"'
+$(build)/linux/objects/linux/login/file_server_image.S.o: $(build)/linux/file_server
+
 # Fixed places of what state may point to (objects/core/gates.h): by number, 16 and 256 bytes each.
 places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d))\n' $$((i * $(2))) $$i; done; \
 	printf '        . = %d;\n' $$((200 * $(2)))
@@ -48,7 +59,8 @@ $(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk
 	@sed -e '/^ *KEPT_PLACES$$/{r $(@D)/kept_places' -e 'd}' -e '/^ *GATE_PLACES$$/{r $(@D)/gate_places' -e 'd}' $< >$@
 
 # link_linux TARGET,OBJECTS,DIGEST: twice, as the form of its state is known only then (state_digest).
-linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S)
+linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S \
+	objects/linux/login/file_server_image.S)
 linux_libraries := $(build)/linux/libworld.a $(build)/linux/liblwip.a $(linux_ssh_libraries) $(build)/world/libc.a
 link_linux = $(CC) -nostdlib -static -no-pie -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
 	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map -Wl,--defsym=STATE_DIGEST=$(3) -T $(build)/linux/world.ld \

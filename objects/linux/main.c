@@ -1,4 +1,5 @@
 /* A world that runs Linux programs, at its birth. */
+#include <assert.h>
 #include <stddef.h>
 #include <stdio.h>
 
@@ -20,6 +21,7 @@
 #include "objects/linux/ways/run.h"
 #include "objects/network/network.h"
 #include "objects/session/port.h"
+#include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */
@@ -34,19 +36,27 @@ _Noreturn void __stack_chk_fail(void)
     world_stop("a buffer on a stack of the world was overrun");
 }
 
+/* For libsodium's assertions; the C library's own would print. */
+_Noreturn void __assert_func(const char *file, int line, const char *function, const char *claim)
+{
+    (void)file, (void)line, (void)function;
+    world_stop(claim);
+}
+
 /* What port 7000 offers; the first one is for who says nothing. */
 extern const struct port_service port_greeting, port_program, port_plain, port_system,
     port_more_files, port_tar, port_session, port_terminal, port_exec, port_calls, port_trace,
-    port_renew;
+    port_renew, port_sessions, port_new_session, port_system_files;
 const struct port_service *const port_services[] = {
-    &port_greeting, &port_program, &port_plain,    &port_system, &port_more_files,
-    &port_tar,      &port_session, &port_terminal, &port_exec,   &port_calls,
-    &port_trace,    &port_renew,   &port_ssh,      NULL};
+    &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
+    &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
+    &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
+    &port_ssh,          NULL};
 
 static bool poll_is_due(void)
 {
-    return runs_poll_is_due() || port_poll_is_due() || port_ssh_poll_is_due() ||
-           network_poll_is_due() || dues_poll_is_due();
+    return runs_poll_is_due() || viewers_poll_is_due() || port_poll_is_due() ||
+           port_ssh_poll_is_due() || network_poll_is_due() || dues_poll_is_due();
 }
 
 static uint64_t poll(uint64_t now_ns)
@@ -61,6 +71,7 @@ static uint64_t poll(uint64_t now_ns)
     arrival_poll();
     network_poll(now_ns);
     runs_poll();
+    viewers_poll();
     port_ssh_poll();
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);

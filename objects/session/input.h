@@ -21,6 +21,9 @@ bool session_input_waits(const struct session *session, bool keys);
 enum input_kind session_take_input(struct session *session, bool keys, int *key, char *line,
                                    size_t *bytes, struct viewer **from);
 
+/* Take up to `bytes` keys of any viewer, just as they were typed; returns how many there were. */
+size_t session_take_keys(struct session *session, char *keys, size_t bytes);
+
 /* What a thread is parked for until input waits. */
 const void *session_input_event(const struct session *session);
 

@@ -64,7 +64,7 @@ static void release(void *memory, void *unused)
     (void)unused;
 }
 
-static VTermAllocatorFunctions allocator = {.malloc = allocate, .free = release};
+static const VTermAllocatorFunctions allocator = {.malloc = allocate, .free = release};
 
 void picture_init(void *memory, size_t bytes)
 {
@@ -309,6 +309,7 @@ void picture_end(void)
     own.lines = own.out = none;
     own.terminal = NULL;
     own.screen = NULL;
+    memset(own.left, 0, sizeof own.left); /* addresses of code must not stay in state */
 }
 
 /* --- The picture ------------------------------------------------------------------------------ */

@@ -106,6 +106,16 @@ void connection_cut(struct connection *connection, size_t from, size_t bytes)
     }
 }
 
+void connection_tell_ends(const struct connection *connection, char text[CONNECTION_ENDS_BYTES])
+{
+    char there[IP4ADDR_STRLEN_MAX], here[IP4ADDR_STRLEN_MAX];
+    const struct tcp_pcb *tcp = connection->tcp;
+    (void)ipaddr_ntoa_r(&tcp->remote_ip, there, sizeof there);
+    (void)ipaddr_ntoa_r(&tcp->local_ip, here, sizeof here);
+    (void)snprintf(text, CONNECTION_ENDS_BYTES, "%s %u %s %u", there, tcp->remote_port, here,
+                   tcp->local_port);
+}
+
 bool connection_peer_closed(const struct connection *connection)
 {
     return connection->peer_closed;

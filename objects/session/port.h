@@ -86,6 +86,9 @@ size_t connection_peek(const struct connection *connection, size_t from, void *b
 void connection_take(struct connection *connection, size_t bytes);
 /* Take `bytes` bytes out from amid them, behind the first `from`. */
 void connection_cut(struct connection *connection, size_t from, size_t bytes);
+/* Who is at its two ends: the client's address and port, then the world's, with blanks between. */
+#define CONNECTION_ENDS_BYTES 48
+void connection_tell_ends(const struct connection *connection, char text[CONNECTION_ENDS_BYTES]);
 /* Nothing more will arrive. */
 bool connection_peer_closed(const struct connection *connection);
 

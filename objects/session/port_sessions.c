@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/language.h"
 #include "objects/core/limits.h"
 #include "objects/core/threads.h"
 #include "objects/session/answer.h"
@@ -92,9 +93,11 @@ static const struct thread *busiest(const struct session *session)
     return own;
 }
 
-static void tell_session(struct telling *telling, const struct session *session)
+static void tell_session(struct telling *telling, struct session *session)
 {
     char head[HEAD_BYTES_MAX];
+    if (session_language(session)->look != NULL)
+        session_language(session)->look(session);
     const struct thread *thread = busiest(session);
     (void)snprintf(head, sizeof head, "session %s %u %u %lu", session_name(session),
                    session_count_viewers(session), session_count_threads(session),

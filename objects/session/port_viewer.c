@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "objects/core/gates.h"
 #include "objects/core/limits.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
@@ -96,6 +97,7 @@ static void end(struct viewer *viewer)
     connection_close(connection_of_state(viewer));
 }
 
+KEPT(034)
 static const struct viewer_way plain = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 

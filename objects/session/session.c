@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/core/console.h"
+#include "objects/core/gates.h"
 #include "objects/core/language.h"
 #include "objects/core/limits.h"
 #include "objects/core/threads.h"
@@ -23,6 +24,7 @@ struct session {
     bool busy; /* runs a line or a program: not waiting at the prompt */
     bool over; /* the program that it was made for has ended */
     char name[SESSION_NAME_BYTES_MAX + 1];
+    const struct language *language;
     struct thread *thread;       /* the foreground */
     void (*run)(void *argument); /* what it was made for; NULL: to talk */
     void *argument;
@@ -30,7 +32,7 @@ struct session {
 };
 
 static struct session sessions[SESSIONS_MAX];
-static const struct language *language;
+static const struct language *language; /* of those that are made for whoever asks */
 static bool collection_is_due;
 static const char last_words[] =
     "(session ended)\r\n"; /* cluster-sim/command/world/terminal.c knows it */
@@ -50,6 +52,10 @@ const char session_name_rule[] =
 const char session_bound_rule[] = "no session can be added until one ends (`eidolon session list "
                                   "DIR` shows them, `eidolon session "
                                   "end DIR NAME` ends one): the world has as many as it may have";
+
+const char session_missing[] =
+    "there is no session of this name; `eidolon shell DIR --session NAME` begins one, and `eidolon "
+    "shell DIR` opens a shell";
 
 bool session_name_is_valid(const char *name, size_t bytes)
 {
@@ -95,8 +101,7 @@ unsigned session_number(const struct session *session)
 
 const struct language *session_language(const struct session *session)
 {
-    (void)session;
-    return language;
+    return session != NULL && session->used ? session->language : language;
 }
 
 void *session_language_state(struct session *session)
@@ -141,12 +146,12 @@ static void forget(struct session *session)
     session_write(session, last_words, sizeof last_words - 1);
     viewers_end(session);
     execs_end(session);
-    language->forget(session);
+    session->language->forget(session);
     failures_forget(session);
     notices_forget(session);
     screen_forget(&session->screen);
     memset(&session->used, 0, sizeof *session - offsetof(struct session, used));
-    collection_is_due = true;
+    collection_is_due = language != NULL;
 }
 
 void session_end(struct session *session)
@@ -172,7 +177,7 @@ static bool may_give_way(struct session *session)
 {
     return is_at_rest(session) && session_count_viewers(session) == 0 &&
            execs_next(session, NULL) == NULL && strcmp(session->name, "main") != 0 &&
-           (session->over || !language->has_names(session));
+           (session->over || !session->language->has_names(session));
 }
 
 static void end_at_rest(struct session *session)
@@ -198,6 +203,8 @@ bool session_press_to_end(uint32_t number)
     session = session_of(number);
     if (session == NULL)
         return false;
+    if (session->language->stop != NULL && session->language->stop(session))
+        return true;
     if (is_at_rest(session)) {
         end_at_rest(session);
         return false;
@@ -231,8 +238,10 @@ static void converse(void *argument)
         session->run(session->argument);
         session->over = true;
     }
-    language->converse(session);
+    session->language->converse(session);
 }
+
+GATE(024, converse);
 
 /* A place for a new session; NULL: there is none. */
 static struct session *find_place(void)
@@ -250,17 +259,18 @@ static struct session *find_place(void)
     return leaving;
 }
 
-static struct session *create(const char *name, size_t bytes, void (*run)(void *argument),
-                              void *argument, const char **refusal)
+static struct session *create(const struct language *spoken, const char *name, size_t bytes,
+                              void (*run)(void *argument), void *argument, const char **refusal)
 {
     *refusal = session_bound_rule;
     struct session *session = find_place();
     if (session == NULL)
         return NULL;
-    session->thread = thread_create(THREAD_SESSION, converse, session, session);
+    session->thread = thread_create(THREAD_SESSION, gate_converse, session, session);
     if (session->thread == NULL)
         return NULL;
     memcpy(session->name, name, bytes);
+    session->language = spoken;
     session->run = run;
     session->argument = argument;
     session->used = true;
@@ -274,7 +284,15 @@ struct session *session_find_or_create(const char *name, size_t bytes, const cha
     if (!session_name_is_valid(name, bytes))
         return NULL;
     struct session *session = session_find(name, bytes);
-    return session != NULL ? session : create(name, bytes, NULL, NULL, refusal);
+    *refusal = session_missing;
+    return session != NULL || language == NULL ? session
+                                               : create(language, name, bytes, NULL, NULL, refusal);
+}
+
+struct session *session_create_in(const struct language *spoken, const char *name, size_t bytes,
+                                  const char **refusal)
+{
+    return create(spoken, name, bytes, NULL, NULL, refusal);
 }
 
 struct session *session_create_for(const char *name, void (*run)(void *argument), void *argument,
@@ -290,7 +308,7 @@ struct session *session_create_for(const char *name, void (*run)(void *argument)
         }
         (void)snprintf(chosen, sizeof chosen, "%.*s-%u", SESSION_NAME_BYTES_MAX - 3, name, number);
     }
-    return create(chosen, strlen(chosen), run, argument, refusal);
+    return create(language, chosen, strlen(chosen), run, argument, refusal);
 }
 
 /* --- The screen ------------------------------------------------------------------------------- */
@@ -347,6 +365,8 @@ void session_set_size(struct session *session, unsigned columns, unsigned rows)
     if (session->screen.columns == columns && session->screen.rows == rows)
         return;
     screen_resize(&session->screen, columns, rows);
+    if (session->language->resized != NULL)
+        session->language->resized(session);
     threads_wake_all(&threads_any_event);
 }
 

@@ -20,7 +20,8 @@ struct session;
 struct thread;
 struct viewer;
 
-/* Sessions speak this language. Makes session `main`. Once, at birth. */
+/* Sessions that are made for whoever asks speak this language. Makes session `main`. Once, at birth.
+ * In a world that does not call it there are only those of session_create_in. */
 void sessions_init(const struct language *language);
 
 /* What a name is, as a sentence for the user. */
@@ -29,14 +30,21 @@ extern const char session_name_rule[];
 /* Why there cannot be one more, likewise. */
 extern const char session_bound_rule[];
 
+/* That there is none, and none is made for who asks, likewise. */
+extern const char session_missing[];
+
 /* Letters, digits, '_', '-' and '.', 1 to SESSION_NAME_BYTES_MAX. */
 bool session_name_is_valid(const char *name, size_t bytes);
 
 /* The session of that name, made if there is none; NULL, and a sentence for the user in *refusal:
- * the name is not valid, or SESSIONS_MAX is reached. */
+ * the name is not valid, SESSIONS_MAX is reached, or the world has no language for it. */
 struct session *session_find_or_create(const char *name, size_t bytes, const char **refusal);
 /* The session of that name; NULL: there is none. */
 struct session *session_find(const char *name, size_t bytes);
+
+/* A new session of that language and name, which is valid and nobody's. NULL: as above. */
+struct session *session_create_in(const struct language *spoken, const char *name, size_t bytes,
+                                  const char **refusal);
 
 /* A new session, in whose thread `run(argument)` is called before anybody talks with it. It is
  * called `name`, or `name-2` and so on while there is one. NULL: as above. */

@@ -109,8 +109,16 @@ void viewer_resize(struct viewer *viewer, unsigned columns, unsigned rows)
 
 void viewer_ready(struct viewer *viewer)
 {
-    if (viewer->session != NULL)
-        work_waits = true;
+    if (viewer->session == NULL)
+        return;
+    struct screen *screen = session_screen(viewer->session);
+    if (viewer->left_behind && viewer->shown < screen_start(screen)) {
+        begin_to_show(viewer, screen);
+        viewer->revision = screen->revision - 1; /* what it has is of another picture */
+        viewer->painted = 1;
+    }
+    viewer->left_behind = false;
+    work_waits = true;
 }
 
 void viewer_typed_last(struct viewer *viewer)

@@ -7,7 +7,8 @@
  * send ahead is its own bound. Output stays with the session until the way in takes it. A viewer
  * that falls behind by more than the session keeps holds up whoever prints, for VIEWER_LAG_MS in
  * all until it has caught up; then it is ended. Time in which nothing left the world, as its gate
- * was shut, is not counted, and a resume begins the count anew. */
+ * was shut, is not counted, and a resume begins the count anew. A language may instead leave it
+ * behind (viewers.h): it is shown the screen anew when it takes output again. */
 #ifndef OBJECTS_VIEWER_H
 #define OBJECTS_VIEWER_H
 
@@ -50,6 +51,7 @@ struct viewer {
     struct viewer *next;
     uint64_t shown;    /* up to this position of the session's output */
     bool paints;       /* the picture of what was said before is not shown whole yet */
+    bool left_behind;  /* nobody waits for it, and it is shown nothing, until it is ready again */
     uint32_t revision; /* of that picture */
     size_t painted;    /* so much of it is shown */
     uint64_t lag_left_ns;

@@ -168,6 +168,16 @@ enum input_kind session_take_input(struct session *session, bool keys, int *key,
     return INPUT_KEY;
 }
 
+size_t session_take_keys(struct session *session, char *keys, size_t bytes)
+{
+    struct viewer *viewer = bytes == 0 ? NULL : next_typist(session, NULL, true);
+    if (viewer == NULL)
+        return 0;
+    size_t typed = viewer->way->typed(viewer, 0, keys, bytes);
+    take(viewer, typed);
+    return typed;
+}
+
 bool session_has_terminal(const struct session *session)
 {
     const struct viewer *viewer = viewers_next(session, NULL);

@@ -130,6 +130,8 @@ void viewer_show(struct viewer *viewer)
     const struct screen *screen = session_screen(viewer->session);
     uint64_t before = viewer->shown;
     bool painted = viewer->paints;
+    if (viewer->left_behind)
+        return;
     if (painted && !paint(viewer, screen)) {
         viewer->way->send(viewer);
         return;
@@ -149,7 +151,8 @@ void viewer_show(struct viewer *viewer)
 /* Would saying `bytes` more take output away from the viewer that it has not had? */
 static bool would_lose(const struct viewer *viewer, size_t bytes)
 {
-    return session_screen(viewer->session)->end + bytes - viewer->shown > SESSION_REPLAY_BYTES;
+    return !viewer->left_behind &&
+           session_screen(viewer->session)->end + bytes - viewer->shown > SESSION_REPLAY_BYTES;
 }
 
 /* The next viewer that would lose output. */
@@ -216,4 +219,36 @@ void viewers_make_room(struct session *session, size_t bytes)
         }
         wait_for_room(session, bytes, left_ns < step_ns ? left_ns : step_ns);
     }
+}
+
+/* --- Without waiting -------------------------------------------------------------------------- */
+
+size_t viewers_room(struct session *session)
+{
+    size_t room = SESSION_REPLAY_BYTES;
+    for (struct viewer *viewer = viewers_next(session, NULL); viewer != NULL;
+         viewer = viewers_next(session, viewer)) {
+        if (would_lose(viewer, SESSION_REPLAY_BYTES / 2))
+            viewer_show(viewer);
+        uint64_t unseen = session_screen(session)->end - viewer->shown;
+        if (would_lose(viewer, room))
+            room = unseen < SESSION_REPLAY_BYTES ? SESSION_REPLAY_BYTES - (size_t)unseen : 0;
+    }
+    return room;
+}
+
+void viewers_leave_behind(struct session *session, size_t bytes)
+{
+    struct viewer *viewer;
+    while ((viewer = next_loser(session, NULL, bytes)) != NULL)
+        viewer->left_behind = true;
+}
+
+bool viewers_have_all(const struct session *session)
+{
+    const struct viewer *viewer = viewers_next(session, NULL);
+    while (viewer != NULL && !viewer->paints &&
+           viewer->shown == session_screen(viewer->session)->end)
+        viewer = viewers_next(session, viewer);
+    return viewer == NULL;
 }

@@ -13,6 +13,13 @@
 /* Let viewers catch up before `bytes` more are said: holds the running thread up, within each one's
  * allowance. */
 void viewers_make_room(struct session *session, size_t bytes);
+/* For a language that is never held up. So much can be said now without a loss for any viewer but
+ * those left behind; when it has grown, a poll follows. */
+size_t viewers_room(struct session *session);
+/* Those that leave no room for `bytes` more are left behind. */
+void viewers_leave_behind(struct session *session, size_t bytes);
+/* Has each viewer taken all that was said? */
+bool viewers_have_all(const struct session *session);
 /* The session has said something: it is shown at the next poll. */
 void viewers_note_output(void);
 /* [from, to) is not shown to the viewer: it typed that itself. */

@@ -197,9 +197,14 @@ bool authorized_was_read(uint32_t number)
     return (int32_t)(answered - number) >= 0;
 }
 
-bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes)
+const char authorized_how[] =
+    "No key of yours may enter this world. `eidolon ssh DIR` has the key of the cluster's "
+    "owner;\r\nfurther ones stand in root.ssh.authorized_keys, one a line.\r\n";
+
+bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes,
+                    struct ssh_grant *grant)
 {
-    (void)login; /* a key opens every session */
+    (void)login, (void)grant; /* a key opens every session */
     if (owner_has_key(key_blob, key_bytes))
         return true;
     struct fingerprint key = fingerprint_of_key(key_blob, key_bytes);

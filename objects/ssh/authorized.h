@@ -5,13 +5,17 @@
  * they forbid would be allowed. A line that does not count is told once in the node's log, with its
  * number and why, and to whoever comes with its key.
  *
- * Objects are read by threads only, so the list is read ahead of a login: authorized_read. */
+ * Objects are read by threads only, so the list is read ahead of a login: authorized_read.
+ *
+ * That is authorized.c. A world of Linux programs has users too: objects/linux/login/ssh_keys.c. */
 #ifndef OBJECTS_SSH_AUTHORIZED_H
 #define OBJECTS_SSH_AUTHORIZED_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+struct ssh_grant;
 
 /* Have the list read, by a thread of its own. Returns a number for authorized_was_read. */
 uint32_t authorized_read(void);
@@ -20,8 +24,13 @@ uint32_t authorized_read(void);
 bool authorized_was_read(uint32_t number);
 
 /* May who has this key enter under that name? `key_blob` is a public key as SSH writes it (RFC 4253,
- * 6.6). Says nothing of whether the client has the private one. */
-bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes);
+ * 6.6). Says nothing of whether the client has the private one. *grant is zeros, and becomes what
+ * the key opens. */
+bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes,
+                    struct ssh_grant *grant);
+
+/* Where keys have to stand, as lines for who has none that may enter. */
+extern const char authorized_how[];
 
 #define AUTHORIZED_SENTENCE_BYTES_MAX 240
 

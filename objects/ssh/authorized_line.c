@@ -6,6 +6,7 @@
 #include <sodium.h>
 
 #include "objects/ssh/signature.h"
+#include "objects/ssh/ssh.h"
 
 struct part {
     const char *at;
@@ -55,8 +56,82 @@ static size_t take_key(struct part *rest, struct part type, uint8_t *key, size_t
     return has_type(key, bytes, type) ? bytes : 0;
 }
 
+/* --- Options, as sshd(8) has them ------------------------------------------------------------- */
+
+/* Take `word`, which has no capitals, off the beginning, which may have some. */
+static bool skip(struct part *options, const char *word)
+{
+    size_t bytes = strlen(word);
+    if (options->bytes < bytes)
+        return false;
+    for (size_t i = 0; i < bytes; i++) {
+        char got = options->at[i];
+        if ((got >= 'A' && got <= 'Z' ? got - 'A' + 'a' : got) != word[i])
+            return false;
+    }
+    options->at += bytes;
+    options->bytes -= bytes;
+    return true;
+}
+
+/* Up to the quote that ends it. */
+static bool take_command(struct part *options, struct ssh_grant *grant)
+{
+    if (grant->has_command)
+        return false;
+    grant->has_command = true;
+    for (size_t bytes = 0; !skip(options, "\""); bytes++) {
+        if (options->bytes == 0 || *options->at == 0 || bytes == SSH_COMMAND_BYTES_MAX)
+            return false;
+        if (skip(options, "\\\"")) {
+            grant->command[bytes] = '"';
+        } else {
+            grant->command[bytes] = *options->at++;
+            options->bytes--;
+        }
+    }
+    return true;
+}
+
+static bool take_option(struct part *options, struct ssh_grant *grant)
+{
+    if (skip(options, "command=\""))
+        return take_command(options, grant);
+    if (skip(options, "restrict")) {
+        grant->no_terminal = grant->no_ways = true;
+        return true;
+    }
+    bool forbids = skip(options, "no-");
+    if (skip(options, "pty"))
+        grant->no_terminal = forbids;
+    else if (skip(options, "port-forwarding"))
+        grant->no_ways = forbids;
+    else /* nobody gets these */
+        return skip(options, "agent-forwarding") || skip(options, "x11-forwarding") ||
+               skip(options, "user-rc");
+    return true;
+}
+
+static bool take_options(struct part options, struct ssh_grant *grant)
+{
+    do {
+        if (!take_option(&options, grant))
+            return false;
+    } while (skip(&options, ","));
+    return options.bytes == 0;
+}
+
+/* --- Lines ------------------------------------------------------------------------------------ */
+
 enum status authorized_line_parse(const char *line, size_t bytes, uint8_t *key, size_t *key_bytes,
                                   const char **why)
+{
+    return authorized_line_parse_options(line, bytes, key, key_bytes, NULL, why);
+}
+
+enum status authorized_line_parse_options(const char *line, size_t bytes, uint8_t *key,
+                                          size_t *key_bytes, struct ssh_grant *grant,
+                                          const char **why)
 {
     struct part rest = {line, bytes};
     struct part type = take_word(&rest), options = {line, 0};
@@ -81,8 +156,13 @@ enum status authorized_line_parse(const char *line, size_t bytes, uint8_t *key, 
         *why = "the key is damaged, or too short to be safe (RSA: 2048 bits at least)";
         return STATUS_UNSUPPORTED;
     }
-    if (options.bytes > 0) {
+    if (options.bytes > 0 && grant == NULL) {
         *why = "it has options before the key, and none are supported here";
+        return STATUS_UNSUPPORTED;
+    }
+    if (options.bytes > 0 && !take_options(options, grant)) {
+        *why = "it has an option that is not enforced here, or a command that is too long; these "
+               "are: command, restrict, pty, port-forwarding, no-...";
         return STATUS_UNSUPPORTED;
     }
     return STATUS_OK;

@@ -11,6 +11,8 @@
 
 #include "include/status.h"
 
+struct ssh_grant;
+
 /* Decode the line, without its newline. OK: *key_bytes of the key stand in `key`, which has room for
  * all that a line of `bytes` can hold (three quarters). EMPTY: nothing, or a comment. Else *why is a
  * constant that says why the line does not count:
@@ -18,5 +20,11 @@
  * far as it could be found (*key_bytes 0: it could not); INVALID: no key. */
 MUST_CHECK enum status authorized_line_parse(const char *line, size_t bytes, uint8_t *key,
                                              size_t *key_bytes, const char **why);
+
+/* Likewise, but options that can be enforced are taken into *grant, which is zeros: `command`,
+ * `restrict`, `pty`, `port-forwarding`, and those that forbid something. Others are UNSUPPORTED. */
+MUST_CHECK enum status authorized_line_parse_options(const char *line, size_t bytes, uint8_t *key,
+                                                     size_t *key_bytes, struct ssh_grant *grant,
+                                                     const char **why);
 
 #endif

@@ -3,7 +3,8 @@
  *   transport.c     greeting, packets (cipher.h); hands each message to the part it belongs to
  *   key_exchange.c  which keys packets have
  *   login.c         who the client is
- *   ssh_channels.c  what it is there for */
+ *   ssh_channels.c  what it is there for
+ *   settings.c      what it says of a channel before that: terminal and environment */
 #ifndef OBJECTS_SSH_ENGINE_H
 #define OBJECTS_SSH_ENGINE_H
 
@@ -79,13 +80,17 @@ struct ssh_channel {
     bool ends_output, output_ended; /* asked for, and sent */
     bool closes, close_sent;
     bool has_status;
-    const char *refusal; /* to be told; NULL: none */
-    uint64_t wanted;     /* the round in which it found no room; 0: it has had some since */
-    uint64_t served;     /* when it last wrote */
+    bool refuses;    /* the reason is to be told; it stands in `input`, which takes no more */
+    char signal[16]; /* that is told in place of the status; empty: none */
+    uint64_t wanted; /* the round in which it found no room; 0: it has had some since */
+    uint64_t served; /* when it last wrote */
     unsigned columns, rows, port, status;
     size_t input_from, input_bytes; /* in the ring */
+    size_t variables_bytes, modes_bytes;
     alignas(16) unsigned char state[SSH_STATE_BYTES];
     uint8_t input[SSH_WINDOW_BYTES];
+    char variables[SSH_VARIABLES_BYTES];
+    uint8_t modes[SSH_MODES_BYTES];
 };
 
 struct ssh {
@@ -126,6 +131,7 @@ struct ssh {
     uint8_t output[SSH_OUTPUT_BYTES];
     /* Messages that wait until an exchange of keys is over, each with its length in front. */
     uint8_t held[SSH_HELD_BYTES];
+    struct ssh_grant grant; /* once it has logged in */
 };
 
 static_assert(SSH_OUTPUT_BYTES >= 4 * SSH_REPLY_BYTES_MAX, "most of it is for channels' output");
@@ -172,5 +178,11 @@ void channels_tend(struct ssh *ssh);
 /* Output is taken again. */
 void channels_tell_writable(struct ssh *ssh);
 void channels_forget(struct ssh *ssh);
+
+/* --- settings.c: each takes the rest of a request; false: it is refused ----------------------- */
+
+bool settings_take_terminal(struct ssh_channel *channel, struct wire_reader *reader);
+bool settings_take_variable(struct ssh_channel *channel, struct wire_reader *reader);
+void settings_take_size(struct ssh_channel *channel, struct wire_reader *reader);
 
 #endif

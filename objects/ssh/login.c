@@ -43,11 +43,8 @@ static void tell(struct ssh *ssh, const char *sentence)
 
 static void tell_how(struct ssh *ssh)
 {
-    static const char sentence[] =
-        "No key of yours may enter this world. `eidolon ssh DIR` has the key of the cluster's "
-        "owner;\r\nfurther ones stand in root.ssh.authorized_keys, one a line.\r\n";
     ssh->told_how = true;
-    tell(ssh, sentence);
+    tell(ssh, authorized_how);
 }
 
 /* The key stands in the list, and its line does not count. */
@@ -82,10 +79,11 @@ static void take_key(struct ssh *ssh, struct wire_text request, struct wire_text
     bool has_signature = wire_take_flag(reader);
     struct wire_text algorithm = wire_take_text(reader), key = wire_take_text(reader);
     char name[SSH_LOGIN_BYTES_MAX + 1] = "";
+    struct ssh_grant grant = {.user_shell = NULL};
     memcpy(name, login.at, login.bytes);
     bool may_enter = !reader->bad && key.bytes <= SSH_KEY_BLOB_BYTES_MAX &&
                      signature_algorithm_known((const char *)algorithm.at, algorithm.bytes) &&
-                     authorized_key(name, key.at, key.bytes);
+                     authorized_key(name, key.at, key.bytes, &grant);
     if (may_enter && !has_signature) {
         struct wire_writer *writer = message_begin(ssh, MESSAGE_LOGIN_KEY_OK);
         wire_put_text(writer, algorithm.at, algorithm.bytes);
@@ -93,6 +91,7 @@ static void take_key(struct ssh *ssh, struct wire_text request, struct wire_text
         message_end(ssh);
     } else if (may_enter && is_signed(ssh, request, algorithm, key, reader)) {
         memcpy(ssh->login, name, sizeof name);
+        ssh->grant = grant;
         ssh->logged_in = true;
         (void)message_begin(ssh, MESSAGE_LOGIN_SUCCESS);
         message_end(ssh);

@@ -18,6 +18,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "objects/core/limits.h"
+
 struct ssh;
 struct ssh_channel;
 
@@ -36,6 +38,20 @@ struct ssh_service {
     void (*interrupted)(struct ssh_channel *channel);
     /* The client has closed the channel, or has gone. */
     void (*gone)(struct ssh_channel *channel);
+    /* In place of `interrupted`: what runs is to get the signal of this name, as "TERM". False: it
+     * does not. May be NULL. */
+    bool (*signalled)(struct ssh_channel *channel, const char *name, size_t bytes);
+};
+
+/* What a login opens (authorized.h). Zeros: the session of its name, and all that there is. */
+struct ssh_grant {
+    /* Not NULL: the name is that of a user of a system, whose shell this is. Only users' channels
+     * take variables of the environment. */
+    const struct ssh_service *user_shell;
+    bool no_terminal, no_ways;
+    bool no_world_port; /* no way leads to WORLD_PORT, where everybody is root */
+    bool has_command;   /* which runs in place of whatever the client asks for */
+    char command[SSH_COMMAND_BYTES_MAX + 1];
 };
 
 /* What the engine asks for. `owner` is that of ssh_begin. */
@@ -90,6 +106,12 @@ struct ssh_channel *ssh_channel_of_state(const void *state);
 void *ssh_channel_owner(const struct ssh_channel *channel);
 /* The name under which the client has logged in. */
 const char *ssh_channel_login(const struct ssh_channel *channel);
+const struct ssh_grant *ssh_channel_grant(const struct ssh_channel *channel);
+/* Of a user: TERM, and what the client sent of LANG, LC_..., COLORTERM and GIT_PROTOCOL; each as
+ * NAME=VALUE with a zero behind it. */
+const char *ssh_channel_variables(const struct ssh_channel *channel, size_t *bytes);
+/* Those of the client's terminal, as it wrote them (RFC 4254, 8). */
+const uint8_t *ssh_channel_modes(const struct ssh_channel *channel, size_t *bytes);
 /* False: there is no terminal at the client's end. */
 bool ssh_channel_terminal(const struct ssh_channel *channel, unsigned *columns, unsigned *rows);
 /* Of a way. */
@@ -97,8 +119,7 @@ unsigned ssh_channel_port(const struct ssh_channel *channel);
 
 /* A way is open. Before that, it neither brings nor takes anything. */
 void ssh_channel_accept(struct ssh_channel *channel);
-/* What was asked for is not done, for this reason: a constant, as it is told later. Nothing more is
- * called. */
+/* What was asked for is not done, for this reason. Nothing more is called. */
 void ssh_channel_refuse(struct ssh_channel *channel, const char *reason);
 
 /* Copy input that was not taken yet, from the `from`th byte on; returns how much of `bytes` there
@@ -121,5 +142,7 @@ size_t ssh_channel_room(struct ssh_channel *channel);
 void ssh_channel_end_output(struct ssh_channel *channel);
 /* It is over, with this exit status of a shell or command. Nothing more is called. */
 void ssh_channel_close(struct ssh_channel *channel, unsigned status);
+/* ... or by the signal of this name, as "TERM". */
+void ssh_channel_close_by_signal(struct ssh_channel *channel, const char *name);
 
 #endif

@@ -11,7 +11,6 @@
 enum { FAILURE_PROHIBITED = 1, FAILURE_CONNECT = 2, FAILURE_KIND = 3, FAILURE_SHORTAGE = 4 };
 
 #define DATA_HEAD_BYTES (1u + 4u + 4u + 4u)
-#define SIDE_MAX 10000u
 #define REFUSED_STATUS 255u /* as ssh itself ends when there is no connection */
 
 /* --- Opening ---------------------------------------------------------------------------------- */
@@ -80,6 +79,10 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
         refuse_open(ssh, peer, FAILURE_KIND, "there are no channels of this kind");
         return;
     }
+    if (is_way && (ssh->grant.no_ways || (ssh->grant.no_world_port && port == WORLD_PORT))) {
+        refuse_open(ssh, peer, FAILURE_PROHIBITED, "your key opens no way to this port");
+        return;
+    }
     struct ssh_channel *channel = new_channel(ssh);
     if (channel == NULL) {
         refuse_open(ssh, peer, FAILURE_SHORTAGE, "too many channels are open");
@@ -110,28 +113,21 @@ void ssh_channel_refuse(struct ssh_channel *channel, const char *reason)
         refuse_open(channel->ssh, channel->peer, FAILURE_CONNECT, reason);
         free_channel(channel);
     } else {
-        channel->refusal = reason;
+        (void)snprintf((char *)channel->input, PORT_SENTENCE_BYTES_MAX, "%s", reason);
+        channel->refuses = true;
         ssh_channel_close(channel, REFUSED_STATUS);
     }
 }
 
 /* --- What the client asks of a channel -------------------------------------------------------- */
 
-static void take_size(struct ssh_channel *channel, struct wire_reader *reader)
-{
-    uint32_t columns = wire_take_number(reader), rows = wire_take_number(reader);
-    if (columns < SIDE_MAX && rows < SIDE_MAX) {
-        channel->columns = columns;
-        channel->rows = rows;
-    }
-}
-
 /* The service that a request is for; NULL: none. */
-static const struct ssh_service *service_for(const struct ssh_host *host, struct wire_text kind,
+static const struct ssh_service *service_for(const struct ssh *ssh, struct wire_text kind,
                                              struct wire_reader *reader, struct wire_text *text)
 {
+    const struct ssh_host *host = ssh->host;
     if (wire_is(kind, "shell"))
-        return host->shell;
+        return ssh->grant.user_shell != NULL ? ssh->grant.user_shell : host->shell;
     *text = wire_take_text(reader);
     if (wire_is(kind, "exec"))
         return host->command;
@@ -155,7 +151,7 @@ static void start(struct ssh_channel *channel, bool wants_answer, struct wire_te
 {
     struct wire_text text = {.at = (const uint8_t *)""};
     const struct ssh_service *service =
-        channel->started ? NULL : service_for(channel->ssh->host, kind, reader, &text);
+        channel->started ? NULL : service_for(channel->ssh, kind, reader, &text);
     bool good = service != NULL && !reader->bad;
     answer(channel, wants_answer, good);
     if (!good)
@@ -173,31 +169,37 @@ static bool is_interrupt(struct wire_text signal)
            wire_is(signal, "QUIT") || wire_is(signal, "KILL");
 }
 
+static bool take_signal(struct ssh_channel *channel, struct wire_text signal)
+{
+    const struct ssh_service *service = channel->service;
+    if (service != NULL && service->signalled != NULL)
+        return service->signalled(channel, (const char *)signal.at, signal.bytes);
+    if (service == NULL || service->interrupted == NULL || !is_interrupt(signal))
+        return false;
+    service->interrupted(channel);
+    return true;
+}
+
 static void take_request(struct ssh_channel *channel, struct wire_reader *reader)
 {
     struct wire_text kind = wire_take_text(reader);
     bool wants_answer = wire_take_flag(reader);
     const struct ssh_service *service = channel->service;
     if (wire_is(kind, "pty-req") && !channel->started) {
-        (void)wire_take_text(reader); /* which terminal: all are alike here */
-        take_size(channel, reader);
-        channel->terminal = !reader->bad;
-        answer(channel, wants_answer, channel->terminal);
+        answer(channel, wants_answer, settings_take_terminal(channel, reader));
+    } else if (wire_is(kind, "env") && !channel->started) {
+        answer(channel, wants_answer, settings_take_variable(channel, reader));
     } else if (wire_is(kind, "window-change")) {
-        take_size(channel, reader);
+        settings_take_size(channel, reader);
         if (service != NULL && service->resized != NULL)
             service->resized(channel);
         answer(channel, wants_answer, true);
     } else if (wire_is(kind, "signal")) {
-        bool known =
-            is_interrupt(wire_take_text(reader)) && service != NULL && service->interrupted != NULL;
-        if (known)
-            service->interrupted(channel);
-        answer(channel, wants_answer, known);
+        answer(channel, wants_answer, take_signal(channel, wire_take_text(reader)));
     } else if (wire_is(kind, "shell") || wire_is(kind, "exec") || wire_is(kind, "subsystem")) {
         start(channel, wants_answer, kind, reader);
     } else {
-        answer(channel, wants_answer, false); /* variables of the environment, among others */
+        answer(channel, wants_answer, false);
     }
 }
 
@@ -385,6 +387,12 @@ void ssh_channel_close(struct ssh_channel *channel, unsigned status)
     ssh_channel_end_output(channel);
 }
 
+void ssh_channel_close_by_signal(struct ssh_channel *channel, const char *name)
+{
+    (void)snprintf(channel->signal, sizeof channel->signal, "%s", name);
+    ssh_channel_close(channel, 0);
+}
+
 /* --- What is due ------------------------------------------------------------------------------ */
 
 static void say(struct ssh_channel *channel, enum message message)
@@ -396,9 +404,9 @@ static void say(struct ssh_channel *channel, enum message message)
 static void tell_refusal(struct ssh_channel *channel)
 {
     char line[PORT_SENTENCE_BYTES_MAX];
-    int bytes =
-        snprintf(line, sizeof line, "%s%s", channel->refusal, channel->terminal ? "\r\n" : "\n");
-    channel->refusal = NULL;
+    int bytes = snprintf(line, sizeof line, "%s%s", (const char *)channel->input,
+                         channel->terminal ? "\r\n" : "\n");
+    channel->refuses = false;
     if (bytes > 0 && (size_t)bytes < sizeof line && (size_t)bytes <= channel->room)
         write_data(channel, SSH_ERRORS, line, (size_t)bytes);
 }
@@ -407,9 +415,16 @@ static void tell_status(struct ssh_channel *channel)
 {
     struct wire_writer *writer = message_begin(channel->ssh, MESSAGE_CHANNEL_REQUEST);
     wire_put_number(writer, channel->peer);
-    wire_put_word(writer, "exit-status");
+    wire_put_word(writer, channel->signal[0] == 0 ? "exit-status" : "exit-signal");
     wire_put_byte(writer, 0);
-    wire_put_number(writer, channel->status);
+    if (channel->signal[0] == 0) {
+        wire_put_number(writer, channel->status);
+    } else {
+        wire_put_word(writer, channel->signal);
+        wire_put_byte(writer, 0); /* no core, no sentence, in no language */
+        wire_put_word(writer, "");
+        wire_put_word(writer, "");
+    }
     message_end(channel->ssh);
     channel->has_status = false;
 }
@@ -430,7 +445,7 @@ static void tend(struct ssh_channel *channel)
 {
     if (channel->taken >= SSH_WINDOW_BYTES / 2 && !channel->closes)
         tell_window(channel);
-    if (channel->refusal != NULL)
+    if (channel->refuses)
         tell_refusal(channel);
     if (channel->has_status)
         tell_status(channel);
@@ -493,6 +508,11 @@ void *ssh_channel_owner(const struct ssh_channel *channel)
 const char *ssh_channel_login(const struct ssh_channel *channel)
 {
     return channel->ssh->login;
+}
+
+const struct ssh_grant *ssh_channel_grant(const struct ssh_channel *channel)
+{
+    return &channel->ssh->grant;
 }
 
 bool ssh_channel_terminal(const struct ssh_channel *channel, unsigned *columns, unsigned *rows)

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "objects/core/gates.h"
 #include "objects/session/session.h"
 #include "objects/session/viewer.h"
 #include "objects/ssh/port_ssh.h"
@@ -38,6 +39,7 @@ static void end(struct viewer *viewer)
     ssh_channel_close(ssh_channel_of_state(viewer), 0);
 }
 
+KEPT(043)
 static const struct viewer_way way = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
@@ -106,6 +108,7 @@ static void gone(struct ssh_channel *channel)
     viewer_detach(ssh_channel_state(channel));
 }
 
+KEPT(044)
 const struct ssh_service way_shell = {.begin = begin,
                                       .arrived = arrived,
                                       .writable = writable,

@@ -6,6 +6,7 @@
 
 #include "objects/ssh/authorized_line.h"
 #include "objects/ssh/signature.h"
+#include "objects/ssh/ssh.h"
 #include "tests/fuzz/support/fuzz.h"
 
 static const char *const names[] = {
@@ -34,7 +35,9 @@ static void check_line(const uint8_t *line, size_t bytes)
     size_t key_bytes = 0;
     const char *why = NULL;
     CHECK(key != NULL);
-    enum status status = authorized_line_parse((const char *)line, bytes, key, &key_bytes, &why);
+    struct ssh_grant grant = {.user_shell = NULL};
+    enum status status =
+        authorized_line_parse_options((const char *)line, bytes, key, &key_bytes, &grant, &why);
     if (status == STATUS_OK) {
         CHECK(key_bytes <= bytes);
         CHECK(signature_key_valid(key, key_bytes));

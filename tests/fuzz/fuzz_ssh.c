@@ -30,11 +30,17 @@ static unsigned reserved;
 /* Channels that a service has. */
 static struct ssh_channel *served[SSH_CHANNELS_MAX];
 
-bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes)
+static const struct ssh_service service;
+
+bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes,
+                    struct ssh_grant *grant)
 {
     (void)login;
+    grant->user_shell = &service; /* so that variables are taken, too */
     return key_bytes == 51 && memcmp(key_blob + 19, owner_key + 32, 32) == 0;
 }
+
+const char authorized_how[] = "Keys stand in root.ssh.authorized_keys.\r\n";
 
 const char *authorized_why_not(const uint8_t *key_blob, size_t key_bytes)
 {

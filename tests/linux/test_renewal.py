@@ -6,6 +6,8 @@ import unittest
 
 import world
 from linux_world import LinuxWorld
+from session_client import begin_session
+from ssh_world import SshTest
 
 SAME = os.path.join(world.BUILD, "linux.elf")
 # The same code, each function elsewhere.
@@ -26,10 +28,8 @@ def name_at(place):
     return found
 
 
-class Renewal(unittest.TestCase):
-    def setUp(self):
-        self.world = LinuxWorld({"/tests/waits": WAITS})
-        self.addCleanup(self.world.stop)
+class Renewing:
+    """For tests that have a world."""
 
     def renew(self, code):
         self.assertEqual(self.world.command(f"code {code}"), "ok")
@@ -37,6 +37,41 @@ class Renewal(unittest.TestCase):
         answer = client.read_to_end()
         client.close()
         return answer.decode()
+
+    def places_of_code(self):
+        """In the world's state, when MOVED takes over."""
+        with open(self.world.log_path) as log:
+            told = len(log.read())
+            self.assertEqual(self.renew(MOVED), "p 1\nx 0\n")
+            log.seek(told)
+            return {int(line.split()[2], 16) for line in log if "points to" in line}
+
+    def assert_state_points_to_no_code(self):
+        places = self.places_of_code()
+        self.assertEqual(self.renew(SAME), "p 1\nx 0\n")
+        places &= self.places_of_code()  # a count that looks like an address has gone on meanwhile
+        self.assertEqual({name_at(place) for place in places} - TOLD_ANEW, set())
+
+
+class Logins(Renewing, SshTest):
+    def test_sessions_and_logins_point_to_no_code_that_may_move(self):
+        begin_session(self.world, "work", "/bin/sh", "-c", r"printf '\033[3;3Hplaced'; cat")
+        terminals = [self.terminal("work@w"), self.terminal("-t", "ann@w", "echo placed; cat"),
+                     self.world.connect(first=b"terminal work 80x24\n")]
+        self.addCleanup(terminals[-1].close)
+        for terminal in terminals:
+            terminal.expect("placed")
+        self.assertNotEqual(self.ssh("nobody@w").returncode, 0)
+        self.assert_state_points_to_no_code()
+        for number, terminal in enumerate(terminals):
+            terminal.send(f"on {number}\r")
+            terminal.expect(f"on {number}\r\non {number}")
+
+
+class Renewal(Renewing, unittest.TestCase):
+    def setUp(self):
+        self.world = LinuxWorld({"/tests/waits": WAITS})
+        self.addCleanup(self.world.stop)
 
     def test_calls_that_wait_go_on_in_newer_code(self):
         program = self.world.start("/tests/waits")
@@ -48,21 +83,10 @@ class Renewal(unittest.TestCase):
         program.socket.shutdown(1)
         self.assertEqual(program.read_to_end(), b"done\n")
 
-    def places_of_code(self):
-        """In the world's state, when MOVED takes over."""
-        with open(self.world.log_path) as log:
-            told = len(log.read())
-            self.assertEqual(self.renew(MOVED), "p 1\nx 0\n")
-            log.seek(told)
-            return {int(line.split()[2], 16) for line in log if "points to" in line}
-
     def test_state_points_to_no_code_that_may_move(self):
         program = self.world.start("/tests/waits")
         program.expect("begun\n")
-        places = self.places_of_code()
-        self.assertEqual(self.renew(SAME), "p 1\nx 0\n")
-        places &= self.places_of_code()  # a count that looks like an address has gone on meanwhile
-        self.assertEqual({name_at(place) for place in places} - TOLD_ANEW, set())
+        self.assert_state_points_to_no_code()
 
     def test_code_that_is_the_same_changes_nothing(self):
         self.assertEqual(self.renew(SAME), "p 1\nx 1\n")

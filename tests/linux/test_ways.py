@@ -12,14 +12,6 @@ from system_files import archive, programs
 from way_client import Run
 
 
-def renew(running):
-    """Give it the same code, with each function elsewhere."""
-    running.command(f"code {os.path.join(world.BUILD, 'tests', 'linux_moved.elf')}")
-    running.connect(first=b"renew\n").read_to_end()
-    world.wait_until(lambda: "newer code has taken over" in open(running.log_path).read(),
-                     "newer code takes over")
-
-
 class Programs(unittest.TestCase):
     def setUp(self):
         self.world = LinuxWorld(programs())
@@ -124,7 +116,7 @@ class Programs(unittest.TestCase):
                 for size in (None, "80x24")]
         for run in runs:
             run.until(b"begun")
-        renew(self.world)
+        self.world.renew()
         for run in runs:
             run.type(b"word\r" if run is runs[1] else b"word\n")
             run.end()
@@ -217,7 +209,7 @@ class System(unittest.TestCase):
 
 
 class Ssh(unittest.TestCase):
-    """It leads the cluster's owner to port 7000, and nowhere else yet."""
+    """It leads the cluster's owner to port 7000, under any name."""
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -244,12 +236,7 @@ class Ssh(unittest.TestCase):
         self.addCleanup(client.kill)
         client.stdin.write(b"system 5\n"[:6])
         client.stdin.flush()
-        renew(self.world)
+        self.world.renew()
         client.stdin.write(b" 0\n")
         client.stdin.flush()
         self.assertEqual(client.stdout.read(), b"p 1\nh 1\n")
-
-    def test_commands_are_refused(self):
-        result = self.ssh("main@127.0.0.1", "true")
-        self.assertIn(b"eidolon shell", result.stdout + result.stderr)
-        self.assertNotEqual(result.returncode, 0)

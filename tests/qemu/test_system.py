@@ -1,13 +1,15 @@
 """Clusters whose world runs Linux programs: a system from a tar, and what `eidolon` runs of it."""
 
 import binascii
+import json
 import os
 import signal
 import subprocess
 
+import ssh_clients
 import system_files
-from lab import (EIDOLON, FAILED, OK, ROOT, USAGE, Cluster, TestCase, altered_hardware,
-                 eidolon)
+from lab import (EIDOLON, FAILED, NOT_FOUND, OK, ROOT, USAGE, Cluster, TestCase,
+                 altered_hardware, eidolon)
 
 NOT_REACHED = 255
 
@@ -73,6 +75,54 @@ class System(TestCase):
             file.write("NAME = 'both came'\n")
         said = cluster.try_command("run", os.path.join(place, "told.py"), "along")
         self.assertEqual((said.stdout, said.returncode), ("both came along\n", OK), said.stderr)
+
+        self.assert_files_come_and_go(cluster)
+        self.assertExit(cluster.try_command("ssh", "root"), NOT_FOUND, "eidolon shell")
+
+    def assert_files_come_and_go(self, cluster):
+        place = self.folder()
+        with open(os.path.join(place, "hello"), "w") as file:
+            file.write("#!/bin/sh\necho hello\n")
+        os.chmod(file.name, 0o755)
+        cluster.command("put", file.name, "--to", "/usr/local/bin/")
+        self.assertEqual(cluster.command("shell", "--", "hello"), "hello\n")
+        cluster.command("get", "/usr/local", os.path.join(place, "back"))
+        self.assertEqual(subprocess.check_output([f"{place}/back/bin/hello"]), b"hello\n")
+        self.assertExit(cluster.try_command("get", "/none", "-"), FAILED, "/none was not brought")
+
+    def terminal(self, *command):
+        terminal = ssh_clients.Terminal(command)
+        self.addCleanup(terminal.close)
+        return terminal
+
+    def log_in(self, cluster):
+        """Terminals at a login by ssh and at a session. Each shell has a number in `n`."""
+        config = os.path.join(self.folder(), "config")
+        with open(config, "w") as file:
+            file.write(cluster.command("ssh", "--config"))
+        terminals = [self.terminal("ssh", "-F", config, "eidolon"),
+                     self.terminal(EIDOLON, "shell", cluster.directory, "--session", "work")]
+        for terminal in terminals:
+            terminal.expect("# ")
+            terminal.send("n=40; echo is$n\r")
+            terminal.expect("is40")
+        return terminals
+
+    def assert_logins_went_on(self, cluster, login, session):
+        login.send("exit $((n + 1))\r")
+        self.assertEqual(login.wait_end(), 41)
+        session.send("echo is$((n + 1))\r")
+        session.expect("is41")
+        session.send("\x1d")
+        self.assertEqual(session.wait_end(), OK)
+        (told,) = json.loads(cluster.command("session", "list", "-o", "json"))["sessions"]
+        self.assertEqual((told["name"], told["runs"], told["exception"]), ("work", None, None))
+        by_ssh = self.terminal(EIDOLON, "ssh", cluster.directory, "work")
+        again = self.terminal(EIDOLON, "shell", cluster.directory, "--session", "work")
+        for terminal in (by_ssh, again):
+            terminal.expect("is40.*is41")
+        by_ssh.send("exit $((n + 2))\r")
+        self.assertEqual((again.wait_end(), by_ssh.wait_end()), (42, OK))
 
     def assert_strays_end_alone(self, cluster):
         for stray in STRAYS:
@@ -150,14 +200,17 @@ class System(TestCase):
             self.assertEqual(kept.read(), system_files.archive(files))
         self.assertFalse([name for name in os.listdir(cluster.directory) if "birth" in name])
 
-    def test_an_upgrade_brings_newer_code_under_running_programs(self):
+    def test_programs_logins_and_sessions_go_on_over_an_upgrade_and_a_kill(self):
         cluster = self.linux_cluster()
         command, connection = self.start_counter(cluster)
+        terminals = self.log_in(cluster)
         newer = os.path.join(ROOT, "build", "tests", "linux_moved_kernel.elf")
         said = cluster.command("upgrade", "--to", newer)
         self.assertIn("the world runs this release's code, too; its programs went on", said)
         connection.send(b"b\n")
         connection.wait_for(b"2 b\n")
+        cluster.kill(cluster.wait_host())
+        self.assert_logins_went_on(cluster, *terminals)
         self.assertIsNone(command.poll())
 
     def test_what_is_no_system_makes_no_cluster(self):

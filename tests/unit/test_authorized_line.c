@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "objects/ssh/authorized_line.h"
+#include "objects/ssh/ssh.h"
 #include "tests/unit/support/random_set_up.h"
 #include "tests/unit/support/ssh_signatures.h"
 
@@ -65,6 +66,55 @@ static void test_line_with_options_does_not_count(void **state)
                 STATUS_UNSUPPORTED, "options");
 }
 
+static enum status parse_options(const char *options, struct ssh_grant *grant)
+{
+    char line[LINE_BYTES];
+    uint8_t key[LINE_BYTES];
+    size_t key_bytes;
+    const char *why;
+    *grant = (struct ssh_grant){.user_shell = NULL};
+    (void)snprintf(line, sizeof line, "%s ssh-ed25519 %s", options, signatures_good[0].key);
+    return authorized_line_parse_options(line, strlen(line), key, &key_bytes, grant, &why);
+}
+
+static void test_line_with_enforced_options_says_what_it_opens(void **state)
+{
+    struct ssh_grant grant;
+    (void)state;
+    assert_int_equal(parse_options("Restrict,pty,no-X11-forwarding", &grant), STATUS_OK);
+    assert_true(grant.no_ways && !grant.no_terminal && !grant.has_command);
+    assert_int_equal(parse_options("command=\"say \\\"a, b\\\"\",no-pty", &grant), STATUS_OK);
+    assert_true(!grant.no_ways && grant.no_terminal && grant.has_command);
+    assert_string_equal(grant.command, "say \"a, b\"");
+    assert_int_equal(parse_options("command=\"\"", &grant), STATUS_OK);
+    assert_true(grant.has_command);
+}
+
+static void test_line_with_other_options_opens_nothing(void **state)
+{
+    static const char *const others[] = {"from=\"a\"",
+                                         "cert-authority",
+                                         "restrict,permitopen=\"a:1\"",
+                                         "no-ptys",
+                                         "no-restrict",
+                                         "pty,",
+                                         "command=a",
+                                         "command=\"a\"b",
+                                         "command=\"a\",command=\"b\"",
+                                         "expiry-time=\"20000101\""};
+    struct ssh_grant grant;
+    char longest[SSH_COMMAND_BYTES_MAX + 16];
+    (void)state;
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        assert_int_equal(parse_options(others[i], &grant), STATUS_UNSUPPORTED);
+    for (int more = 0; more < 2; more++) {
+        (void)snprintf(longest, sizeof longest, "command=\"%*s\"",
+                       (int)SSH_COMMAND_BYTES_MAX + more, "");
+        assert_int_equal(parse_options(longest, &grant),
+                         more == 0 ? STATUS_OK : STATUS_UNSUPPORTED);
+    }
+}
+
 static void test_line_of_an_unknown_type_does_not_count(void **state)
 {
     (void)state;
@@ -102,6 +152,8 @@ int main(void)
         cmocka_unit_test(test_line_with_a_key_counts),
         cmocka_unit_test(test_line_without_anything_is_empty),
         cmocka_unit_test(test_line_with_options_does_not_count),
+        cmocka_unit_test(test_line_with_enforced_options_says_what_it_opens),
+        cmocka_unit_test(test_line_with_other_options_opens_nothing),
         cmocka_unit_test(test_line_of_an_unknown_type_does_not_count),
         cmocka_unit_test(test_line_with_a_damaged_key_does_not_count),
         cmocka_unit_test(test_line_with_a_short_key_does_not_count),

@@ -45,14 +45,15 @@ struct answer {
     bool broken;
 };
 
-/* The first line of a world that knows the target, or the refusal of one that does not. */
+/* The first line of a world that knows the target, or the refusal of one that does not: `r` in
+ * the first worlds of Linux programs. */
 static bool take_greeting(struct answer *answer)
 {
     struct exec_request *request = answer->request;
     if (request->greeting == NULL || answer->begun) {
         return false;
     }
-    request->unknown = answer->head[0] == 'o' && answer->head[1] == ' ';
+    request->unknown = (answer->head[0] == 'o' || answer->head[0] == 'r') && answer->head[1] == ' ';
     answer->over = answer->raised = request->unknown;
     return request->unknown || strcmp(answer->head, request->greeting) == 0;
 }

@@ -10,7 +10,10 @@
 
 #include "cluster-sim/command/cluster/status.h"
 #include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/system/names.h"
+#include "cluster-sim/command/world/shell.h"
 #include "cluster-sim/command/world/terminal.h"
+#include "include/boot_config.h"
 
 enum { LOOK_IDLE_MS = 5000 };
 
@@ -180,15 +183,35 @@ enum outcome remote_greet(struct remote *remote, const struct cluster *cluster, 
     return outcome == OUTCOME_OK ? read_first_line(remote, greeting, refusal, line) : outcome;
 }
 
+/* Of a world of Linux programs: `head` is `r BYTES`, and a sentence follows. */
+static enum outcome fail_refused(struct remote *remote, const char *head)
+{
+    char sentence[REMOTE_LINE_BYTES_MAX] = "";
+    uint64_t bytes;
+    if (!parse_number(head + 2, 0, sizeof sentence - 1, &bytes)) {
+        return fail_garbled(remote);
+    }
+    enum outcome outcome = remote_read(remote, sentence, (size_t)bytes);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    return strstr(sentence, "has no Python prompt") != NULL
+               ? shell_fail_older(remote->cluster, remote->what)
+               : outcome_fail(OUTCOME_FAILED, "%s failed: the world said: %s", remote->what,
+                              sentence);
+}
+
 enum outcome remote_open(struct remote *remote, const struct cluster *cluster, const char *what)
 {
     char line[REMOTE_LINE_BYTES_MAX];
-    enum outcome outcome =
-        remote_greet(remote, cluster, what, "exec /files 1\n", "files 1", "o ", line);
+    enum outcome outcome = remote_greet(remote, cluster, what, "exec /files 1\n", "files 1",
+                                        remote_is_system(cluster) ? "r " : "o ", line);
     if (remote->descriptor < 0) {
         return outcome;
     }
-    if (outcome == OUTCOME_OK && strcmp(line, "files 1") != 0) {
+    if (outcome == OUTCOME_OK && line[0] == 'r') {
+        outcome = fail_refused(remote, line);
+    } else if (outcome == OUTCOME_OK && strcmp(line, "files 1") != 0) {
         /* An exec's answer: `o` and a length, then why it was refused. */
         bool refused = line[0] == 'o' && remote_read_line(remote, line) == OUTCOME_OK &&
                        strstr(line, "session's name") == NULL;
@@ -213,19 +236,54 @@ void remote_close(struct remote *remote)
     remote->descriptor = -1;
 }
 
-enum outcome remote_ask(struct remote *remote, const char *verb, const char *path, const void *data,
-                        size_t bytes)
+bool remote_is_system(const struct cluster *cluster)
+{
+    return cluster->world_program == BOOT_WORLD_LINUX;
+}
+
+const char *remote_top(const struct cluster *cluster)
+{
+    return remote_is_system(cluster) ? "/" : "root/";
+}
+
+static bool copy_name(const char *name, char *to, size_t bytes_max)
+{
+    return (size_t)snprintf(to, bytes_max, "%s", name) < bytes_max;
+}
+
+bool remote_name_there(const struct cluster *cluster, const char *name, char *to, size_t bytes_max)
+{
+    return (remote_is_system(cluster) ? copy_name : name_to_world)(name, to, bytes_max);
+}
+
+bool remote_name_here(const struct cluster *cluster, const char *name, char *to, size_t bytes_max)
+{
+    return (remote_is_system(cluster) ? copy_name : name_from_world)(name, to, bytes_max);
+}
+
+static enum outcome send_request(struct remote *remote, const char *line, const char *path)
+{
+    enum outcome outcome = remote_send(remote, line, strlen(line));
+    return outcome == OUTCOME_OK ? remote_send(remote, path, strlen(path)) : outcome;
+}
+
+enum outcome remote_ask(struct remote *remote, const char *verb, const char *path)
 {
     char line[REMOTE_LINE_BYTES_MAX];
-    size_t path_bytes = strlen(path);
-    int length = data == NULL
-                     ? snprintf(line, sizeof line, "%s %zu\n", verb, path_bytes)
-                     : snprintf(line, sizeof line, "%s %zu %zu\n", verb, path_bytes, bytes);
-    enum outcome outcome = remote_send(remote, line, (size_t)length);
-    if (outcome == OUTCOME_OK) {
-        outcome = remote_send(remote, path, path_bytes);
+    (void)snprintf(line, sizeof line, "%s %zu\n", verb, strlen(path));
+    return send_request(remote, line, path);
+}
+
+enum outcome remote_put(struct remote *remote, const char *path, const void *data, size_t bytes,
+                        unsigned rights)
+{
+    char line[REMOTE_LINE_BYTES_MAX], more[16] = "";
+    if (remote_is_system(remote->cluster)) {
+        (void)snprintf(more, sizeof more, " %u", rights & 0777);
     }
-    return outcome == OUTCOME_OK && data != NULL ? remote_send(remote, data, bytes) : outcome;
+    (void)snprintf(line, sizeof line, "put %zu %zu%s\n", strlen(path), bytes, more);
+    enum outcome outcome = send_request(remote, line, path);
+    return outcome == OUTCOME_OK ? remote_send(remote, data, bytes) : outcome;
 }
 
 static enum status status_named(const char *name)
@@ -246,17 +304,20 @@ static enum status status_named(const char *name)
     return STATUS_REFUSED;
 }
 
-/* `is KIND BYTES NAME_BYTES` */
+/* `is KIND BYTES NAME_BYTES`, and the rights of a system's file */
 static bool parse_thing(char *line, struct remote_thing *thing)
 {
     char *rest = line;
     const char *is = strsep(&rest, " "), *kind = strsep(&rest, " "), *bytes = strsep(&rest, " ");
-    uint64_t name_bytes;
-    if (strcmp(is, "is") != 0 || rest == NULL ||
+    const char *name = strsep(&rest, " ");
+    uint64_t name_bytes, rights = 0666;
+    if (strcmp(is, "is") != 0 || name == NULL ||
+        (rest != NULL && !parse_number(rest, 0, 0777, &rights)) ||
         !parse_number(bytes, 0, INT64_MAX, &thing->bytes) ||
-        !parse_number(rest, 0, REMOTE_NAME_BYTES_MAX, &name_bytes)) {
+        !parse_number(name, 0, REMOTE_NAME_BYTES_MAX, &name_bytes)) {
         return false;
     }
+    thing->rights = (unsigned)rights;
     thing->kind = kind[0];
     thing->name_bytes = (size_t)name_bytes;
     return true;

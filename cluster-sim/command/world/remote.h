@@ -29,6 +29,7 @@ struct remote {
 struct remote_thing {
     char kind; /* 'f'older, 't'ext, 'b'ytes, 'o'ther */
     uint64_t bytes;
+    unsigned rights; /* objects have none: 0666 */
     size_t name_bytes;
     char name[REMOTE_NAME_BYTES_MAX + 1];
 };
@@ -39,9 +40,11 @@ MUST_CHECK enum outcome remote_open(struct remote *remote, const struct cluster 
                                     const char *what);
 void remote_close(struct remote *remote);
 
-/* Ask: `verb` and a path; for `put` with `bytes` of data behind it. */
-MUST_CHECK enum outcome remote_ask(struct remote *remote, const char *verb, const char *path,
-                                   const void *data, size_t bytes);
+/* Ask: `verb` and a path. */
+MUST_CHECK enum outcome remote_ask(struct remote *remote, const char *verb, const char *path);
+/* Likewise `put`. `rights`: of a file that is new in a system. */
+MUST_CHECK enum outcome remote_put(struct remote *remote, const char *path, const void *data,
+                                   size_t bytes, unsigned rights);
 
 /* The next line of an answer. *over: it was the last one, and *status says how it ended; else
  * *thing is filled. */
@@ -66,6 +69,16 @@ bool remote_goes_on(struct remote *remote);
 bool remote_has_heard(struct remote *remote);
 
 /* --- Files ------------------------------------------------------------------------------------ */
+
+/* Are they those of a Linux system, and no objects? */
+bool remote_is_system(const struct cluster *cluster);
+/* What stands before a path in messages. */
+const char *remote_top(const struct cluster *cluster);
+/* A file's name as the world has it, and back (system/names.h). False: it does not fit. */
+MUST_CHECK bool remote_name_there(const struct cluster *cluster, const char *name, char *to,
+                                  size_t bytes_max);
+MUST_CHECK bool remote_name_here(const struct cluster *cluster, const char *name, char *to,
+                                 size_t bytes_max);
 
 /* An answer of which only the end counts. */
 MUST_CHECK enum outcome remote_finish(struct remote *remote, enum status *status);

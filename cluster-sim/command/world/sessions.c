@@ -10,6 +10,8 @@
 #include "cluster-sim/command/system/json.h"
 #include "cluster-sim/command/system/plain.h"
 #include "cluster-sim/command/world/exec.h"
+#include "cluster-sim/command/world/shell.h"
+#include "include/boot_config.h"
 
 #define NO_SESSION "there is no such session" /* objects/session/port_sessions.c says so */
 
@@ -79,22 +81,24 @@ static bool is_item(const struct item *item, const char *kind, unsigned names, u
     return true;
 }
 
-/* NOT_FOUND: there is no such session; not said. */
-static enum outcome ask(const struct cluster *cluster, const char *verb, const char *session,
-                        struct answer *answer)
+/* `request` has the cluster, the source, and what the command is called in messages. NOT_FOUND: there is
+ * no such session; not said. */
+static enum outcome ask_with(struct exec_request request, const char *verb, const char *session,
+                             struct answer *answer)
 {
+    const struct cluster *cluster = request.cluster;
     char target[64];
     size_t bytes = 0;
     (void)snprintf(target, sizeof target, "/sessions/%s%s%s", verb, session == NULL ? "" : "/",
                    session == NULL ? "" : session);
-    struct exec_request request = {.cluster = cluster,
-                                   .what = "session",
-                                   .target = target,
-                                   .greeting = "sessions 1",
-                                   .source = ""};
+    request.target = target;
+    request.greeting = "sessions 1";
     enum outcome outcome = exec_ask(&request, &answer->all, &bytes);
     answer->at = answer->all;
     answer->end = answer->all + bytes;
+    if (request.unknown && cluster->world_program == BOOT_WORLD_LINUX) {
+        return shell_fail_older(cluster, request.what);
+    }
     if (request.unknown) {
         return outcome_fail(OUTCOME_FAILED,
                             "session %s failed: this cluster's world was made by an older release "
@@ -112,6 +116,13 @@ static enum outcome ask(const struct cluster *cluster, const char *verb, const c
         return outcome_fail(OUTCOME_FAILED, "session %s failed: %s", verb, reason);
     }
     return outcome;
+}
+
+static enum outcome ask(const struct cluster *cluster, const char *verb, const char *session,
+                        struct answer *answer)
+{
+    return ask_with((struct exec_request){.cluster = cluster, .what = "session", .source = ""},
+                    verb, session, answer);
 }
 
 static enum outcome fail_garbled(void)
@@ -302,6 +313,27 @@ static enum outcome say_if_missing(const struct cluster *cluster, const char *se
                ? outcome
                : outcome_fail(outcome, "there is no session `%s`; see: %s session list %s", session,
                               command_name(), cluster->shown);
+}
+
+enum outcome sessions_find(const struct cluster *cluster, const char *what, const char *session)
+{
+    struct answer answer;
+    const struct exec_request request = {.cluster = cluster, .what = what, .source = ""};
+    enum outcome outcome = ask_with(request, "show", session, &answer);
+    free(answer.all);
+    return outcome;
+}
+
+enum outcome sessions_begin(const struct cluster *cluster, const char *session, const char *wish,
+                            size_t bytes, bool anew, bool *begun)
+{
+    struct answer answer;
+    const struct exec_request request = {
+        .cluster = cluster, .what = "shell --session", .source = wish, .bytes = bytes};
+    enum outcome outcome = ask_with(request, anew ? "anew" : "begin", session, &answer);
+    *begun = outcome == OUTCOME_OK && strcmp(answer.all, "begun") == 0;
+    free(answer.all);
+    return outcome;
 }
 
 enum outcome sessions_end_if_there(const struct cluster *cluster, const char *session)

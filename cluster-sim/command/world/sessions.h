@@ -17,4 +17,13 @@ MUST_CHECK enum outcome sessions_end(const struct cluster *cluster, const char *
 /* The same, but one that has ended already is no failure. */
 MUST_CHECK enum outcome sessions_end_if_there(const struct cluster *cluster, const char *session);
 
+/* Is there one of that name? NOT_FOUND: no; not said. */
+MUST_CHECK enum outcome sessions_find(const struct cluster *cluster, const char *what,
+                                      const char *session);
+
+/* In a world of Linux programs: begin a session with the program of `wish`, unless there is one; *begun
+ * says which. `anew`: one whose program has ended does not count. Not OK: said. */
+MUST_CHECK enum outcome sessions_begin(const struct cluster *cluster, const char *session,
+                                       const char *wish, size_t bytes, bool anew, bool *begun);
+
 #endif

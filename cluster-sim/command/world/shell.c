@@ -13,6 +13,7 @@
 #include "cluster-sim/command/cluster/status.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec_input.h"
+#include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"
 
@@ -75,11 +76,11 @@ static bool window_size(struct winsize *size)
     return ioctl(STDIN_FILENO, TIOCGWINSZ, size) == 0 && size->ws_col != 0 && size->ws_row != 0;
 }
 
-/* Texts with a letter before each, as the world reads them. To be freed. NULL: no memory. */
-static char *write_wish(const struct run *run, size_t *bytes)
+/* Texts with a letter before each, as the world reads them. `terminal`: its kind, or NULL.
+ * To be freed. NULL: no memory. */
+static char *write_wish(const struct shell_program *program, const char *terminal, size_t *bytes)
 {
     char *wish = NULL;
-    const struct shell_program *program = run->program;
     FILE *texts = open_memstream(&wish, bytes);
     if (texts == NULL) {
         return NULL;
@@ -96,12 +97,10 @@ static char *write_wish(const struct run *run, size_t *bytes)
     if (program->stays) {
         fprintf(texts, "k%c", 0);
     }
-    if (run->terminal) {
+    if (terminal != NULL) {
         struct winsize size = {.ws_col = 80, .ws_row = 24};
-        const char *kind = getenv("TERM");
         (void)window_size(&size);
-        fprintf(texts, "t%ux%u%ceTERM=%s%c", size.ws_col, size.ws_row, 0,
-                kind == NULL ? "xterm" : kind, 0);
+        fprintf(texts, "t%ux%u%ceTERM=%s%c", size.ws_col, size.ws_row, 0, terminal, 0);
     }
     return fclose(texts) == 0 ? wish : NULL;
 }
@@ -327,7 +326,8 @@ int shell_run(const struct shell_program *program)
         return SHELL_FAILED;
     }
     begin_terminal(&run);
-    char *wish = write_wish(&run, &bytes);
+    const char *kind = getenv("TERM") == NULL ? "xterm" : getenv("TERM");
+    char *wish = write_wish(program, run.terminal ? kind : NULL, &bytes);
     (void)snprintf(first, sizeof first, "program %zu\n", bytes);
     take_signals();
     bool connected = wish != NULL && say(&run, first) &&
@@ -342,6 +342,50 @@ int shell_run(const struct shell_program *program)
     }
     close(run.descriptor);
     return tell_end(&run, connected);
+}
+
+/* --- In a session ----------------------------------------------------------------------------- */
+
+/* Its screen is drawn for any terminal that comes, so it has a kind of its own. Who names a program, or
+ * cannot watch, wants no last screen of one that has ended. */
+static int run_in_session(const struct shell_program *program, const char *session)
+{
+    const struct cluster *cluster = program->cluster;
+    bool watches = isatty(STDIN_FILENO), begun = false;
+    size_t bytes = 0;
+    int exit_status = 0;
+    if (terminal_check_session(&session) != OUTCOME_OK) {
+        return OUTCOME_USAGE;
+    }
+    char *wish = write_wish(program, "xterm-256color", &bytes);
+    enum outcome outcome = wish == NULL ? outcome_fail(OUTCOME_FAILED, "there is no memory")
+                                        : sessions_begin(cluster, session, wish, bytes,
+                                                         !watches || !program->logs_in, &begun);
+    free(wish);
+    if (outcome == OUTCOME_OK && !begun && !program->logs_in) {
+        progress("session %s is there already, so `%s` was not started", session,
+                 program->words[0]);
+    }
+    if (outcome == OUTCOME_OK && watches) {
+        outcome = terminal_attach_program(cluster, session, &exit_status);
+    } else if (outcome == OUTCOME_OK) {
+        progress("session %s runs, and takes no input from here; from a terminal: %s shell %s "
+                 "--session %s",
+                 session, command_name(), cluster->shown, session);
+    }
+    return outcome == OUTCOME_OK ? exit_status : SHELL_FAILED;
+}
+
+/* --- The command ------------------------------------------------------------------------------ */
+
+enum outcome shell_fail_older(const struct cluster *cluster, const char *what)
+{
+    return outcome_fail(
+        OUTCOME_FAILED,
+        "%s failed: this cluster's world was made by an older release and keeps its "
+        "own code, which has no sessions, no logins by ssh, and no put or get; this "
+        "works with it: %s shell %s -- PROGRAM",
+        what, command_name(), cluster->shown);
 }
 
 enum outcome shell_command(struct cluster *cluster, const struct arguments *arguments)
@@ -361,5 +405,7 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
             cluster->shown, command_name());
         return (enum outcome)SHELL_FAILED;
     }
-    return (enum outcome)shell_run(&program);
+    const char *session = arguments_option(arguments, "--session");
+    return (enum outcome)(session == NULL ? shell_run(&program)
+                                          : run_in_session(&program, session));
 }

@@ -23,7 +23,10 @@ struct shell_program {
  * SHELL_FAILED: said. */
 int shell_run(const struct shell_program *program);
 
-/* `eidolon shell DIR -- PROGRAM [ARGUMENT...]` */
+/* Say that a world of Linux programs is too old for `what`. Returns FAILED. */
+enum outcome shell_fail_older(const struct cluster *cluster, const char *what);
+
+/* `eidolon shell DIR [--session NAME] [-- PROGRAM [ARGUMENT...]]` */
 enum outcome shell_command(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

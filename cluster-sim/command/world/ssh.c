@@ -13,8 +13,10 @@
 #include "cluster-sim/command/cluster/status.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/ssh_settings.h"
 #include "cluster-sim/command/world/terminal.h"
+#include "include/boot_config.h"
 
 #define HOST SSH_SETTINGS_HOST
 
@@ -106,6 +108,19 @@ static enum outcome check_keys(void)
                         cluster->shown);
 }
 
+/* In a world of Linux programs ssh itself would take the name for a user's. */
+static enum outcome check_session_is_there(const char *session)
+{
+    enum outcome outcome = sessions_find(cluster, "ssh", session);
+    return outcome != OUTCOME_NOT_FOUND
+               ? outcome
+               : outcome_fail(outcome,
+                              "there is no session `%s`; a shell: %s shell %s; in that session: %s "
+                              "shell %s --session %s; for ssh as a user: %s ssh %s --config",
+                              session, command_name(), cluster->shown, command_name(),
+                              cluster->shown, session, command_name(), cluster->shown);
+}
+
 /* --- The command --- */
 
 static enum outcome print_config(const struct ssh_settings *settings)
@@ -165,6 +180,10 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
                             "%s ssh DIR --config, or: %s ssh DIR -- COMMAND...",
                             command_name(), command_name());
     }
+    bool has_users = cluster->world_program == BOOT_WORLD_LINUX;
+    if (has_users && config && session == NULL) {
+        session = "root";
+    }
     enum outcome outcome = terminal_check_session(&session);
     if (outcome == OUTCOME_OK && !config) {
         outcome = status_reach_world(cluster, &status, "ssh", 0);
@@ -173,6 +192,9 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
         outcome = status.state == CLUSTER_STOPPED
                       ? status_require_world(cluster, &status, "ssh --config")
                       : OUTCOME_OK;
+    }
+    if (outcome == OUTCOME_OK && has_users && !config) {
+        outcome = check_session_is_there(session);
     }
     if (outcome == OUTCOME_OK) {
         outcome = check_keys();

@@ -17,6 +17,8 @@
 
 /* The last words of a session that its own program ended: objects/session/session.c. */
 #define SESSION_ENDED "(session ended)\r\n"
+/* What stands before them if that was a Linux program and failed: objects/linux/login/sessions.c. */
+#define EXIT_STATUS "(exit status "
 
 /* How the world says, first of all, that it takes sizes amid the keys: objects/session/port_viewer.c. */
 #define TAKES_SIZES "\x1b[?7000l"
@@ -82,12 +84,13 @@ enum outcome terminal_connect(const struct cluster *cluster, const char *what, u
 struct attachment {
     const struct cluster *cluster;
     const char *session;
+    const char *verb;                /* of the command that leads here */
     int descriptor;
     uint64_t heard_ms;               /* from the world */
     uint64_t typed_ms;               /* the first key since then; 0: none */
     uint64_t look_ms;                /* when the cluster was looked at last */
     bool waiting_told;
-    char last[sizeof SESSION_ENDED - 1];   /* what the world said last */
+    char last[sizeof EXIT_STATUS "255) " SESSION_ENDED - 1];   /* what the world said last */
     size_t takes_sizes;              /* so much of TAKES_SIZES came, and nothing else */
     size_t alternate_bytes;          /* so much of ALTERNATE came last */
     bool alternate;                  /* the terminal shows its other screen */
@@ -245,31 +248,37 @@ static enum attach_end copy_both_ways(struct attachment *attachment)
     return end == ATTACH_GOES_ON ? ATTACH_DETACHED : end;
 }
 
+static bool has_ended(const struct attachment *attachment)
+{
+    size_t bytes = sizeof SESSION_ENDED - 1;
+    return memcmp(attachment->last + sizeof attachment->last - bytes, SESSION_ENDED, bytes) == 0;
+}
+
 static enum outcome tell_end(const struct attachment *attachment, enum attach_end end)
 {
-    const char *shown = attachment->cluster->shown;
+    const char *shown = attachment->cluster->shown, *verb = attachment->verb;
     if (end == ATTACH_DETACHED) {
         const char *name = command_name();
         progress("\n[detached from session %s; it goes on]\n"
-                 "  come back:       %s attach %s --session %s\n"
+                 "  come back:       %s %s %s --session %s\n"
                  "  kill a node:     %s node kill %s 1\n"
                  "  start it again:  %s node start %s 1\n"
                  "  look at it:      %s status %s\n"
                  "  stop everything: %s stop %s",
-                 attachment->session, name, shown, attachment->session, name, shown, name, shown, name, shown, name, shown);
+                 attachment->session, name, verb, shown, attachment->session, name, shown, name, shown, name, shown, name, shown);
         return OUTCOME_OK;
     }
-    if (end == ATTACH_CLOSED && memcmp(attachment->last, SESSION_ENDED, sizeof attachment->last) == 0) {
-        progress("[session %s ended by itself; a fresh one: %s attach %s --session %s]", attachment->session, command_name(), shown, attachment->session);
+    if (end == ATTACH_CLOSED && has_ended(attachment)) {
+        progress("[session %s ended by itself; a fresh one: %s %s %s --session %s]", attachment->session, command_name(), verb, shown, attachment->session);
         return OUTCOME_OK;
     }
     status_collect(attachment->cluster, &status);
-    enum outcome outcome = status_require_world(attachment->cluster, &status, "attach");
+    enum outcome outcome = status_require_world(attachment->cluster, &status, verb);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    return outcome_fail(OUTCOME_FAILED, "the connection to session %s ended; come back with: %s attach %s --session %s",
-                        attachment->session, command_name(),
+    return outcome_fail(OUTCOME_FAILED, "the connection to session %s ended; come back with: %s %s %s --session %s",
+                        attachment->session, command_name(), verb,
                         shown, attachment->session);
 }
 
@@ -282,30 +291,45 @@ static int send_first_line(const struct attachment *attachment)
     return descriptor_write(attachment->descriptor, line, (size_t)length, &ended_by_signal);
 }
 
-enum outcome terminal_attach(const struct cluster *cluster, const char *session)
+static enum outcome attach(struct attachment *attachment)
 {
-    struct attachment attachment = {.cluster = cluster, .session = session, .descriptor = -1};
-    enum outcome outcome = terminal_check_session(&attachment.session);
+    const struct cluster *cluster = attachment->cluster;
+    enum outcome outcome = terminal_check_session(&attachment->session);
     struct termios before;
     if (outcome == OUTCOME_OK && (!isatty(STDIN_FILENO) || tcgetattr(STDIN_FILENO, &before) != 0)) {
         outcome = outcome_fail(OUTCOME_FAILED, "attach needs a terminal on standard input; without one use: %s exec %s SOURCE",
                                command_name(), cluster->shown);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = terminal_connect(cluster, "attach", 0, &attachment.descriptor);
+        outcome = terminal_connect(cluster, attachment->verb, 0, &attachment->descriptor);
     }
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    progress("[session %s; Ctrl-] detaches]", attachment.session);
+    progress("[session %s; Ctrl-] detaches]", attachment->session);
     handle_end_signals();
     struct termios raw = before;
     cfmakeraw(&raw);
     tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
-    attachment.heard_ms = clock_ms();
-    enum attach_end end = send_first_line(&attachment) == 0 ? copy_both_ways(&attachment) : ATTACH_CLOSED;
-    (void)restore_terminal(&attachment);
+    attachment->heard_ms = clock_ms();
+    enum attach_end end = send_first_line(attachment) == 0 ? copy_both_ways(attachment) : ATTACH_CLOSED;
+    (void)restore_terminal(attachment);
     tcsetattr(STDIN_FILENO, TCSADRAIN, &before);
-    close(attachment.descriptor);
-    return tell_end(&attachment, end);
+    close(attachment->descriptor);
+    return tell_end(attachment, end);
+}
+
+enum outcome terminal_attach(const struct cluster *cluster, const char *session)
+{
+    struct attachment attachment = {.cluster = cluster, .session = session, .verb = "attach", .descriptor = -1};
+    return attach(&attachment);
+}
+
+enum outcome terminal_attach_program(const struct cluster *cluster, const char *session, int *exit_status)
+{
+    struct attachment attachment = {.cluster = cluster, .session = session, .verb = "shell", .descriptor = -1};
+    enum outcome outcome = attach(&attachment);
+    const char *told = memmem(attachment.last, sizeof attachment.last, EXIT_STATUS, sizeof EXIT_STATUS - 1);
+    *exit_status = has_ended(&attachment) && told != NULL ? (int)strtol(told + sizeof EXIT_STATUS - 1, NULL, 10) : 0;
+    return outcome;
 }

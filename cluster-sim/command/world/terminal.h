@@ -16,6 +16,9 @@ MUST_CHECK enum outcome terminal_connect(const struct cluster *cluster, const ch
  * then bytes both ways. FAILED: the connection ended, or standard input is no terminal; said. */
 MUST_CHECK enum outcome terminal_attach(const struct cluster *cluster, const char *session);
 
+/* Likewise to a session of a Linux program, which is there. *exit_status: the program's, if it ended meanwhile, else 0. */
+MUST_CHECK enum outcome terminal_attach_program(const struct cluster *cluster, const char *session, int *exit_status);
+
 /* The session's name, `main` if it is NULL. USAGE: it is none; said. */
 MUST_CHECK enum outcome terminal_check_session(const char **session);
 

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/names.h"
 #include "cluster-sim/command/world/remote.h"
 
 struct getting {
@@ -21,11 +20,18 @@ struct getting {
 
 static void tell(struct getting *getting, const char *object, const char *why)
 {
-    getting->outcome = outcome_fail(OUTCOME_FAILED, "root/%s was not brought: %s", object, why);
+    getting->outcome = outcome_fail(OUTCOME_FAILED, "%s%s was not brought: %s",
+                                    remote_top(getting->remote->cluster), object, why);
 }
 
-static const char *refusal_of(enum status status)
+static const char *refusal_of(const struct getting *getting, enum status status)
 {
+    if (remote_is_system(getting->remote->cluster)) {
+        return status == STATUS_EXISTS
+                   ? "it is neither a file nor a folder, or a link to a folder within another"
+               : status == STATUS_REFUSED ? "it cannot be read"
+                                          : status_sentence(status);
+    }
     switch (status) {
     case STATUS_EXISTS:
         return "it is neither a text nor bytes nor a Directory; look at it with `exec`";
@@ -45,7 +51,7 @@ struct output {
     char place[PATH_MAX], temporary[PATH_MAX + 8]; /* empty: written in place */
 };
 
-static int output_open(struct output *output, const char *path)
+static int output_open(struct output *output, const char *path, unsigned rights)
 {
     struct stat facts;
     *output = (struct output){.descriptor = -1};
@@ -68,8 +74,8 @@ static int output_open(struct output *output, const char *path)
     }
     mode_t mask = umask(0);
     umask(mask);
-    return fchmod(output->descriptor, there ? facts.st_mode & 07777 : 0666 & ~mask) == 0 ? 0
-                                                                                         : errno;
+    return fchmod(output->descriptor, there ? facts.st_mode & 07777 : rights & ~mask) == 0 ? 0
+                                                                                           : errno;
 }
 
 /* `error` is what went wrong before. Returns 0 or an errno value; then nothing of the file is left.
@@ -103,11 +109,11 @@ static enum outcome take_file(struct getting *getting, const char *object, const
     enum outcome outcome = remote_take(getting->remote, &thing, &over, &status);
     if (outcome != OUTCOME_OK || over) {
         if (outcome == OUTCOME_OK) {
-            tell(getting, object, refusal_of(status));
+            tell(getting, object, refusal_of(getting, status));
         }
         return outcome;
     }
-    int error = output_open(&output, path);
+    int error = output_open(&output, path, thing.rights);
     for (uint64_t left = thing.bytes; left > 0 && outcome == OUTCOME_OK;) {
         size_t bytes = left < sizeof part ? (size_t)left : sizeof part;
         outcome = remote_read(getting->remote, part, bytes);
@@ -144,12 +150,13 @@ static struct entry entry_of(struct getting *getting, const char *object, const 
         return entry;
     }
     bool usable = strlen(thing->name) == thing->name_bytes &&
-                  name_from_world(thing->name, name, sizeof name) && *name != 0 &&
-                  strchr(name, '/') == NULL && strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
+                  remote_name_here(getting->remote->cluster, thing->name, name, sizeof name) &&
+                  *name != 0 && strchr(name, '/') == NULL && strcmp(name, ".") != 0 &&
+                  strcmp(name, "..") != 0;
     if (!usable) {
         tell(getting, entry.object, "its name cannot be that of a file here");
     } else if (thing->kind == 'o') {
-        tell(getting, entry.object, refusal_of(STATUS_EXISTS));
+        tell(getting, entry.object, refusal_of(getting, STATUS_EXISTS));
     } else if (asprintf(&entry.path, "%s/%s", path, name) >= 0) {
         entry.kind = thing->kind;
     }
@@ -162,7 +169,7 @@ static enum outcome list_folder(struct getting *getting, const char *object, con
     static struct remote_thing thing;
     enum status status = STATUS_OK;
     size_t room = 0;
-    enum outcome outcome = remote_ask(getting->remote, "list", object, NULL, 0);
+    enum outcome outcome = remote_ask(getting->remote, "list", object);
     for (bool over = false; outcome == OUTCOME_OK;) {
         outcome = remote_take(getting->remote, &thing, &over, &status);
         if (outcome != OUTCOME_OK || over) {
@@ -179,7 +186,7 @@ static enum outcome list_folder(struct getting *getting, const char *object, con
         (*entries)[(*count)++] = entry_of(getting, object, path, &thing);
     }
     if (outcome == OUTCOME_OK && status != STATUS_OK) {
-        tell(getting, object, refusal_of(status));
+        tell(getting, object, refusal_of(getting, status));
     }
     return outcome;
 }
@@ -193,7 +200,7 @@ static enum outcome take_files(struct getting *getting, const struct entry *entr
     for (size_t taken = 0; taken < count && outcome == OUTCOME_OK; taken++) {
         for (; asked < count && pending < REMOTE_PENDING_MAX && outcome == OUTCOME_OK; asked++) {
             if (entries[asked].kind == 't' || entries[asked].kind == 'b') {
-                outcome = remote_ask(getting->remote, "get", entries[asked].object, NULL, 0);
+                outcome = remote_ask(getting->remote, "get", entries[asked].object);
                 pending++;
             }
         }
@@ -251,7 +258,7 @@ static enum outcome choose_path(const struct cluster *cluster, const char *objec
         text_copy(chosen, PATH_MAX, "-");
         return OUTCOME_OK;
     }
-    bool fits = name_from_world(*last == 0 ? "root" : last, name, sizeof name) &&
+    bool fits = remote_name_here(cluster, *last == 0 ? "root" : last, name, sizeof name) &&
                 cluster_resolve(cluster, path == NULL ? "." : path, resolved);
     if (!fits) {
         return outcome_fail(OUTCOME_USAGE, "the path is too long");
@@ -267,7 +274,7 @@ static enum outcome get_object(struct getting *getting, const char *object, cons
     static struct remote_thing thing, end;
     enum status status = STATUS_OK;
     bool over = false;
-    enum outcome outcome = remote_ask(getting->remote, "look", object, NULL, 0);
+    enum outcome outcome = remote_ask(getting->remote, "look", object);
     if (outcome == OUTCOME_OK) {
         outcome = remote_take(getting->remote, &thing, &over, &status);
     }
@@ -278,7 +285,7 @@ static enum outcome get_object(struct getting *getting, const char *object, cons
         return outcome;
     }
     if (status != STATUS_OK || thing.kind == 'o') {
-        tell(getting, object, refusal_of(status != STATUS_OK ? status : STATUS_EXISTS));
+        tell(getting, object, refusal_of(getting, status != STATUS_OK ? status : STATUS_EXISTS));
         return OUTCOME_OK;
     }
     if (thing.kind == 'f' && strcmp(path, "-") == 0) {
@@ -288,7 +295,7 @@ static enum outcome get_object(struct getting *getting, const char *object, cons
     if (thing.kind == 'f') {
         return take_folder(getting, object, path, 1);
     }
-    outcome = remote_ask(getting->remote, "get", object, NULL, 0);
+    outcome = remote_ask(getting->remote, "get", object);
     return outcome == OUTCOME_OK ? take_file(getting, object, path) : outcome;
 }
 

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/names.h"
 #include "cluster-sim/command/world/remote.h"
 
 enum { DEPTH_MAX = 32 }; /* of folders: what a path in the world may have */
@@ -37,6 +36,24 @@ struct folder {
 
 /* --- Answers --- */
 
+/* Where a system's files differ from objects. NULL: they do not. */
+static const char *refusal_of_system(enum status status)
+{
+    switch (status) {
+    case STATUS_EXISTS:
+        return "something else has that name, and stays; take another name with --to";
+    case STATUS_NO_MEMORY:
+        return "the world's memory is full; nothing of it was stored; remove files to make room";
+    case STATUS_INVALID:
+        return "the path is too long, or links in it lead in a circle";
+    case STATUS_REFUSED:
+    case STATUS_NOT_FOUND:
+        return "no file can be made there";
+    default:
+        return NULL;
+    }
+}
+
 static void tell_refusal(struct sending *sending, const char *target, enum status status)
 {
     const char *why = status_sentence(status);
@@ -60,7 +77,12 @@ static void tell_refusal(struct sending *sending, const char *target, enum statu
     default:
         break;
     }
-    sending->outcome = outcome_fail(OUTCOME_FAILED, "root/%s was not stored: %s", target, why);
+    const struct cluster *cluster = sending->remote->cluster;
+    if (remote_is_system(cluster) && refusal_of_system(status) != NULL) {
+        why = refusal_of_system(status);
+    }
+    sending->outcome =
+        outcome_fail(OUTCOME_FAILED, "%s%s was not stored: %s", remote_top(cluster), target, why);
 }
 
 /* Take answers until at most `left` requests have none. */
@@ -85,7 +107,7 @@ static enum outcome take_answers(struct sending *sending, unsigned left)
 
 /* `data` NULL: a folder. */
 static enum outcome request(struct sending *sending, const char *target, const char *data,
-                            size_t bytes)
+                            size_t bytes, unsigned rights)
 {
     enum outcome outcome = take_answers(sending, REMOTE_PENDING_MAX - 1);
     if (outcome != OUTCOME_OK) {
@@ -93,7 +115,8 @@ static enum outcome request(struct sending *sending, const char *target, const c
     }
     sending->targets[(sending->first + sending->pending) % REMOTE_PENDING_MAX] = strdup(target);
     sending->pending++;
-    return remote_ask(sending->remote, data == NULL ? "folder" : "put", target, data, bytes);
+    return data == NULL ? remote_ask(sending->remote, "folder", target)
+                        : remote_put(sending->remote, target, data, bytes, rights);
 }
 
 /* --- Files --- */
@@ -135,12 +158,13 @@ static int read_all(int descriptor, size_t expected, char **data, size_t *bytes)
 }
 
 static enum outcome send_file(struct sending *sending, const char *source, const char *shown,
-                              const char *target, size_t expected)
+                              const char *target, const struct stat *facts)
 {
     char *data = NULL;
     size_t bytes = 0;
     int descriptor = open(source, O_RDONLY | O_CLOEXEC);
-    int error = descriptor < 0 ? errno : read_all(descriptor, expected, &data, &bytes);
+    int error =
+        descriptor < 0 ? errno : read_all(descriptor, (size_t)facts->st_size, &data, &bytes);
     if (descriptor >= 0) {
         close(descriptor);
     }
@@ -148,7 +172,8 @@ static enum outcome send_file(struct sending *sending, const char *source, const
         tell(sending, shown, error == EFBIG ? "it is larger than a world can be" : strerror(error));
         return OUTCOME_OK;
     }
-    enum outcome outcome = request(sending, target, data, bytes);
+    enum outcome outcome =
+        request(sending, target, data, bytes, S_ISREG(facts->st_mode) ? facts->st_mode : 0666);
     free(data);
     return outcome;
 }
@@ -172,7 +197,9 @@ static enum outcome send_entry(struct sending *sending, const char *source, cons
     char encoded[3 * NAME_MAX + 1];
     enum outcome outcome = OUTCOME_OK;
     char *from = join(source, name), *seen = join(shown, name);
-    char *to = name_to_world(name, encoded, sizeof encoded) ? join(target, encoded) : NULL;
+    char *to = remote_name_there(sending->remote->cluster, name, encoded, sizeof encoded)
+                   ? join(target, encoded)
+                   : NULL;
     if (from == NULL || seen == NULL || to == NULL || strlen(to) > REMOTE_NAME_BYTES_MAX) {
         tell(sending, seen == NULL ? shown : seen, "the path is too long");
     } else {
@@ -201,7 +228,7 @@ static enum outcome send_folder(struct sending *sending, const char *source, con
                                        : strerror(errno));
         return OUTCOME_OK;
     }
-    enum outcome outcome = *target == 0 ? OUTCOME_OK : request(sending, target, NULL, 0);
+    enum outcome outcome = *target == 0 ? OUTCOME_OK : request(sending, target, NULL, 0, 0);
     for (int at = 0; at < count; at++) {
         const char *name = entries[at]->d_name;
         if (outcome == OUTCOME_OK && strcmp(name, ".") != 0 && strcmp(name, "..") != 0) {
@@ -242,7 +269,7 @@ static enum outcome send_thing(struct sending *sending, const char *source, cons
         tell(sending, shown, "`root` itself is a folder; name the file with --to");
         return OUTCOME_OK;
     }
-    return send_file(sending, source, shown, target, (size_t)facts.st_size);
+    return send_file(sending, source, shown, target, &facts);
 }
 
 enum outcome transfer_send(struct remote *remote, const char *source, const char *shown,
@@ -262,7 +289,8 @@ enum outcome transfer_send(struct remote *remote, const char *source, const char
 /* --- The command --- */
 
 /* Where `path` goes: `to` itself, or the path's last name in it. */
-static enum outcome choose_target(const char *resolved, const char *path, const char *to, bool into,
+static enum outcome choose_target(const struct cluster *cluster, const char *resolved,
+                                  const char *path, const char *to, bool into,
                                   char target[REMOTE_NAME_BYTES_MAX])
 {
     char real[PATH_MAX], encoded[3 * NAME_MAX + 1];
@@ -284,7 +312,7 @@ static enum outcome choose_target(const char *resolved, const char *path, const 
     } else if (*name == 0) {
         return outcome_fail(OUTCOME_USAGE, "`%s` has no name of its own; give it one with --to",
                             path);
-    } else if (name_to_world(name, encoded, sizeof encoded)) {
+    } else if (remote_name_there(cluster, name, encoded, sizeof encoded)) {
         length = snprintf(target, REMOTE_NAME_BYTES_MAX, "%s%s", to, encoded);
     }
     return length >= 0 && length < REMOTE_NAME_BYTES_MAX
@@ -314,7 +342,7 @@ static enum outcome put_all(const struct cluster *cluster, int count, char **pat
             outcome = outcome_fail(OUTCOME_FAILED, "`%s` was not stored: the path is too long",
                                    paths[at]);
         } else {
-            outcome = choose_target(resolved, paths[at], folder, into, target);
+            outcome = choose_target(cluster, resolved, paths[at], folder, into, target);
         }
         if (outcome == OUTCOME_OK) {
             outcome = transfer_send(&remote, resolved, paths[at], target, NULL);

@@ -10,6 +10,7 @@
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/task.h"
+#include "objects/session/screen.h"
 #include "objects/ssh/ssh_memory.h"
 
 void *sbrk(ptrdiff_t more);
@@ -62,7 +63,8 @@ void budget_init(const struct threads_hooks *hooks)
     else
         heap += threads_init_few(heap, (unsigned)(bytes / FEW_THREAD_BYTES), hooks);
     ssh_memory_init(heap, SSH_BYTES);
-    own_heap = heap + SSH_BYTES;
+    screens_init(heap + SSH_BYTES, SCREENS_BYTES);
+    own_heap = heap + SSH_BYTES + SCREENS_BYTES;
     own_heap_bytes = own_heap_of(bytes);
     own_heap_end = own_heap + own_heap_bytes;
     frames_init((uint64_t)own_heap_end, entry_memory_end);

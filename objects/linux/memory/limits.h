@@ -29,6 +29,7 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits
 #define HEAP_BYTES_MIN (16ull << 20)  /* of one that has no room for all of these */
 #define FEW_THREAD_BYTES (512u << 10) /* ... for each thread that it has room for */
 #define SSH_BYTES (2u << 20)          /* for its clients: some thirty connections of one ssh */
+#define SCREENS_BYTES (2u << 20)      /* for pictures of sessions' screens: up to 300x90 */
 #define BUDGET_PROGRAMS_MAX 16        /* that `status` names: they fit a screen */
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 enum {
+    SIGNAL_HANG_UP = 1,
     SIGNAL_ILLEGAL = 4,
     SIGNAL_TRAP = 5,
     SIGNAL_BUS = 7,

@@ -223,6 +223,8 @@ static void list_processes(struct node *folder)
 static int64_t fill_self(struct text *text, const struct node *node)
 {
     (void)node;
+    if (process_current() == NULL)
+        return -ENOENT; /* the personality looks for a file of its own accord */
     text_add(text, "%d", process_current()->id);
     return 0;
 }
@@ -230,6 +232,8 @@ static int64_t fill_self(struct text *text, const struct node *node)
 static int64_t fill_own_task(struct text *text, const struct node *node)
 {
     (void)node;
+    if (process_current() == NULL)
+        return -ENOENT;
     text_add(text, "%d/task/%d", process_current()->id, task_current()->id);
     return 0;
 }

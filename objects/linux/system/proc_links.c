@@ -19,6 +19,8 @@ static struct file *file_at(const struct node *node)
 static int64_t add_path(struct text *text, struct spot spot)
 {
     char path[PATH_BYTES_MAX];
+    if (process_current() == NULL)
+        return -ENOENT;
     size_t bytes = spot_path(process_current()->root, spot, path, sizeof path);
     text_add(text, "%.*s", (int)bytes, path);
     return (int64_t)bytes;

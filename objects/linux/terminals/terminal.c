@@ -393,6 +393,16 @@ struct terminal *terminal_new(void)
     return terminal;
 }
 
+void terminal_get_modes(const struct terminal *terminal, struct termios *modes)
+{
+    *modes = terminal->line.modes;
+}
+
+void terminal_set_modes(struct terminal *terminal, const struct termios *modes)
+{
+    line_set_modes(&terminal->line, modes);
+}
+
 size_t terminal_room(const struct terminal *terminal)
 {
     return pipe_room(terminal->keys);

@@ -12,6 +12,7 @@
 struct file;
 struct pipe;
 struct terminal;
+struct termios;
 
 struct terminal *terminal_new(void);
 /* The programs' end. NULL: there is no memory. */
@@ -24,6 +25,9 @@ struct pipe *terminal_screen(const struct terminal *terminal);
 /* Whose processes get signals by keys, and how large the screen is; they are told if it changes. */
 void terminal_set_session(struct terminal *terminal, int session);
 void terminal_set_window(struct terminal *terminal, uint16_t rows, uint16_t columns);
+/* How it treats keys and output, as programs ask for that and set it. */
+void terminal_get_modes(const struct terminal *terminal, struct termios *modes);
+void terminal_set_modes(struct terminal *terminal, const struct termios *modes);
 /* The user has gone. */
 void terminal_leave(struct terminal *terminal);
 /* The session's first process has ended: others may have its terminal. */

@@ -6,7 +6,7 @@
 #include "objects/linux/ways/limits.h"
 #include "objects/session/port.h"
 
-void answer_refusal(struct connection *connection, const char *sentence)
+void way_refusal(struct connection *connection, const char *sentence)
 {
     char frame[WAY_HEAD_BYTES_MAX + PORT_SENTENCE_BYTES_MAX];
     size_t bytes = strlen(sentence);

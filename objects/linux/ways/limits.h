@@ -7,7 +7,7 @@
 #include "objects/core/limits.h"
 
 #define WAY_RUNS_MAX \
-    (VIEWERS_MAX + 80) /* programs: each connection may have one, and others stay */
+    (VIEWERS_MAX + SESSIONS_MAX + 80) /* programs: of connections, sessions, and that stay */
 #define WAY_WISH_BYTES_MAX \
     131072u                    /* of a program's arguments and environment: as long as Linux
                                         * lets one of them be */

@@ -231,7 +231,7 @@ const struct port_service port_system = {.word = "system",
                                          .arrived = arrived,
                                          .writable = writable,
                                          .expired = expired,
-                                         .say = answer_refusal,
+                                         .say = way_refusal,
                                          .gone = gone};
 
 KEPT(032)
@@ -242,7 +242,7 @@ const struct port_service port_more_files = {.word = "files",
                                              .arrived = arrived,
                                              .writable = writable,
                                              .expired = expired,
-                                             .say = answer_refusal,
+                                             .say = way_refusal,
                                              .gone = gone};
 
 KEPT(033)

@@ -1,5 +1,5 @@
 /* What is said to clients who want something that a world of Linux programs does not have: a prompt,
- * sessions, Python. And for tests: `calls`, `trace`. */
+ * Python. And for tests: `calls`, `trace`. */
 #include <stdio.h>
 #include <string.h>
 
@@ -51,8 +51,7 @@ static void look(struct connection *connection)
         connection_close(connection);
 }
 
-extern const struct port_service port_greeting, port_session, port_terminal, port_exec, port_calls,
-    port_trace;
+extern const struct port_service port_greeting, port_exec, port_calls, port_trace;
 
 KEPT(020)
 const struct port_service port_greeting = {.matches = matches,
@@ -64,23 +63,7 @@ const struct port_service port_greeting = {.matches = matches,
 
 /* --- Words of other worlds --------------------------------------------------------------------- */
 
-KEPT(021)
-const struct port_service port_session = {.word = "session",
-                                          .matches = matches,
-                                          .begin = refuse,
-                                          .arrived = nothing,
-                                          .writable = nothing,
-                                          .gone = nothing};
-
-KEPT(022)
-const struct port_service port_terminal = {.word = "terminal",
-                                           .matches = matches,
-                                           .begin = refuse,
-                                           .arrived = nothing,
-                                           .writable = nothing,
-                                           .gone = nothing};
-
-/* In the form that its clients read: files and sessions are asked for by it, too. */
+/* In the form that its clients read. */
 KEPT(023)
 const struct port_service port_exec = {.word = "exec",
                                        .for_programs = true,

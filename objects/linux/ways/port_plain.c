@@ -2,13 +2,18 @@
  *
  * The first line is `run PROGRAM ARGUMENT...`; quotes keep blanks together, and words NAME=VALUE before
  * the program are its environment. The connection is its input, and its output with its errors. It
- * ends with the program. */
+ * ends with the program.
+ *
+ * `exec /files 1`, the first line of `eidolon put` and `get`, runs the world's own server of files so. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/gates.h"
+#include "objects/linux/login/file_server.h"
+#include "objects/linux/ways/answer.h"
 #include "objects/linux/ways/limits.h"
 #include "objects/linux/ways/run.h"
+#include "objects/linux/ways/system.h"
 #include "objects/session/port.h"
 
 struct request {
@@ -85,6 +90,17 @@ static size_t write_wish(const char *line, const char *end, char *wish)
     return (size_t)(to - wish);
 }
 
+static void begin_run(struct connection *connection, char *wish, size_t bytes)
+{
+    struct request *request = connection_state(connection);
+    if (wish != NULL)
+        request->run = run_begin(&run_way_plain, connection, wish, bytes);
+    if (request->run == NULL)
+        connection_refuse(connection, RUN_NO_PLACE);
+    else
+        connection_keep(connection, true);
+}
+
 static bool matches(struct words words)
 {
     return !words_end(&words);
@@ -92,16 +108,29 @@ static bool matches(struct words words)
 
 static void begin(struct connection *connection, struct words words)
 {
-    struct request *request = connection_state(connection);
     char *wish = malloc((size_t)(words.end - words.at) * 3 + 2);
-    if (wish != NULL) {
-        size_t bytes = write_wish(words.at, words.end, wish);
-        request->run = run_begin(&run_way_plain, connection, wish, bytes);
+    begin_run(connection, wish, wish == NULL ? 0 : write_wish(words.at, words.end, wish));
+}
+
+static bool matches_files(struct words words)
+{
+    struct word name, version;
+    return words_take(&words, &name) && word_is(name, "/files") && words_take(&words, &version) &&
+           word_is(version, "1") && words_end(&words);
+}
+
+static void begin_files(struct connection *connection, struct words words)
+{
+    static const char server[] = "a" FILE_SERVER_PATH "\0afiles";
+    (void)words;
+    if (!system_is_there()) {
+        connection_refuse(connection, SYSTEM_MISSING);
+        return;
     }
-    if (request->run == NULL)
-        connection_refuse(connection, "too many programs run at once, or there is no memory");
-    else
-        connection_keep(connection, true);
+    char *wish = file_server_provide() ? malloc(sizeof server) : NULL;
+    if (wish != NULL)
+        memcpy(wish, server, sizeof server);
+    begin_run(connection, wish, sizeof server);
 }
 
 static void arrived(struct connection *connection)
@@ -115,7 +144,7 @@ static void gone(struct connection *connection)
         run_leave(run_of(connection));
 }
 
-extern const struct port_service port_plain;
+extern const struct port_service port_plain, port_system_files;
 
 KEPT(028)
 const struct port_service port_plain = {.word = "run",
@@ -124,3 +153,12 @@ const struct port_service port_plain = {.word = "run",
                                         .arrived = arrived,
                                         .writable = arrived,
                                         .gone = gone};
+
+const struct port_service port_system_files = {.word = "exec",
+                                               .for_programs = true,
+                                               .matches = matches_files,
+                                               .begin = begin_files,
+                                               .arrived = arrived,
+                                               .writable = arrived,
+                                               .say = way_refusal,
+                                               .gone = gone};

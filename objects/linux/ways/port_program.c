@@ -106,7 +106,7 @@ static void take_wish(struct connection *connection, struct request *request)
     connection_keep(connection, true);
     request->run = run_begin(&run_way_framed, connection, wish, request->wish_bytes);
     if (request->run == NULL)
-        connection_refuse(connection, "too many programs run at once, or there is no memory");
+        connection_refuse(connection, RUN_NO_PLACE);
 }
 
 static void take_input(struct connection *connection, struct request *request)

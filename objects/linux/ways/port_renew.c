@@ -16,7 +16,7 @@ void renewals_tell(void)
     if (client == NULL || result == RENEWAL_NONE)
         return;
     if (result == RENEWAL_REFUSED)
-        answer_refusal(client, renewal_reason());
+        way_refusal(client, renewal_reason());
     else
         (void)connection_write_whole(client, result == RENEWAL_SAME ? "x 1\n" : "x 0\n", 4);
     connection_close(client);
@@ -56,7 +56,7 @@ KEPT(030)
 const struct port_service port_renew = {.word = "renew",
                                         .matches = matches,
                                         .begin = begin,
-                                        .say = answer_refusal,
+                                        .say = way_refusal,
                                         .arrived = nothing,
                                         .writable = nothing,
                                         .gone = gone};

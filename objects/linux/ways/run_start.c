@@ -18,11 +18,10 @@
 enum { NOT_RUN = 126, NOT_FOUND = 127 }; /* exit statuses of shells */
 
 /* What each program has, unless its client says otherwise. */
-#define USUAL_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-static const char *const usual[] = {USUAL_PATH, "LANG=C.UTF-8"};
-enum { USUAL = sizeof usual / sizeof usual[0] };
-/* What it has by its user and its terminal. */
-enum { OWN_HOME, OWN_USER, OWN_LOGNAME, OWN_SHELL, OWN_TERMINAL, OWN };
+#define USUAL_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define USUAL_LANG "C.UTF-8"
+/* These, and what it has by its user and its terminal. All are copies: state has no address of a text. */
+enum { OWN_PATH, OWN_LANG, OWN_HOME, OWN_USER, OWN_LOGNAME, OWN_SHELL, OWN_TERMINAL, OWN };
 enum { SHELL_ARGUMENTS = 3, TERMINAL_GROUP = 5 /* tty */ };
 
 struct wish {
@@ -31,6 +30,7 @@ struct wish {
     const char *folder;
     char *of_system; /* its variables, from malloc */
     struct user user;
+    char shell_option[3];
     char own[OWN][WAY_USER_PATH_BYTES_MAX + 16], shell_name[WAY_USER_PATH_BYTES_MAX + 1];
 };
 
@@ -95,7 +95,7 @@ static void take_shell(struct wish *wish, const char *command)
                    command == NULL ? "-" : "", name == NULL ? wish->user.shell : name + 1);
     wish->program = wish->user.shell;
     wish->arguments[0] = wish->shell_name;
-    wish->arguments[1] = command == NULL ? NULL : "-c";
+    wish->arguments[1] = command == NULL ? NULL : strcpy(wish->shell_option, "-c");
     wish->arguments[2] = command;
     wish->arguments[SHELL_ARGUMENTS] = NULL;
 }
@@ -114,17 +114,18 @@ static bool read_wish(const char *text, const char *end, const struct node *term
     const char **memory =
         words > WAY_WORDS_MAX
             ? NULL
-            : calloc(2 * (size_t)words + of_system + SHELL_ARGUMENTS + USUAL + OWN + 2,
-                     sizeof *memory);
+            : calloc(2 * (size_t)words + of_system + SHELL_ARGUMENTS + OWN + 2, sizeof *memory);
     if (memory == NULL)
         return false;
     wish->arguments = memory;
     wish->environment = memory + words + SHELL_ARGUMENTS + 1;
     set_user(wish, &variables);
-    for (unsigned i = 0; i < USUAL; i++)
-        set(wish->environment, &variables, usual[i]);
+    set_own(wish, &variables, OWN_PATH, "PATH", USUAL_PATH);
+    set_own(wish, &variables, OWN_LANG, "LANG", USUAL_LANG);
     for (unsigned i = 0; i < of_system; i++, variable += strlen(variable) + 1)
         set(wish->environment, &variables, variable);
+    if (wish->user.id != 0) /* what a system says of a home is not meant for everybody */
+        set_user(wish, &variables);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1) {
         if (*at == 'a')
             wish->arguments[arguments++] = at + 1;

@@ -17,11 +17,15 @@ uint8_t owner_key[64];
 static const uint8_t host_seed[32] = "the host's seed";
 
 /* Stands in for the world's list of keys: one may enter, by any name but "nobody". */
-bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes)
+bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes,
+                    struct ssh_grant *grant)
 {
+    (void)grant;
     return key_bytes == 51 && memcmp(key_blob + 19, owner_key + 32, 32) == 0 &&
            strcmp(login, "nobody") != 0;
 }
+
+const char authorized_how[] = "Keys stand in root.ssh.authorized_keys.\r\n";
 
 const char *authorized_why_not(const uint8_t *key_blob, size_t key_bytes)
 {

@@ -1,0 +1,284 @@
+/* What `eidolon put` and `get` say (objects/session/port_files.c), on the system's files.
+ *
+ * Paths count from the root. Files have rights here: `put` has them as a third number, for a file that
+ * is new, and `is` as a fourth. A file that is replaced keeps its owner and its rights, and a link to it
+ * stays. In a listing a link to a file is that file; one to a folder is `other`, as it may lead in a
+ * circle. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "include/status.h"
+#include "objects/linux/login/limits.h"
+#include "objects/linux/login/server/system.h"
+
+enum { LINE_BYTES_MAX = 64, COPY_BYTES = 65536, USUAL_RIGHTS = 0644 };
+
+struct file_request {
+    char verb[LINE_BYTES_MAX];
+    uint64_t path_bytes, bytes, rights;
+    char path[PATH_MAX + 2];
+};
+
+static char content[LOGIN_UNTOLD_BYTES_MAX];
+
+/* --- The protocol ----------------------------------------------------------------------------- */
+
+static void take_number(const char **at, uint64_t *number)
+{
+    if (**at != ' ')
+        return;
+    size_t digits = strspn(++*at, "0123456789");
+    if (digits == 0 || digits > 18)
+        system_exit(1);
+    for (*number = 0; digits > 0; digits--)
+        *number = *number * 10 + (uint64_t)(*(*at)++ - '0');
+}
+
+static void take_request(struct file_request *request)
+{
+    size_t bytes = 0;
+    do {
+        if (bytes == sizeof request->verb)
+            system_exit(1);
+        client_hear(request->verb + bytes, 1);
+    } while (request->verb[bytes++] != '\n');
+    request->verb[bytes - 1] = 0;
+    size_t verb_bytes = strcspn(request->verb, " ");
+    const char *at = request->verb + verb_bytes;
+    request->path_bytes = UINT64_MAX;
+    request->bytes = 0;
+    request->rights = USUAL_RIGHTS;
+    take_number(&at, &request->path_bytes);
+    take_number(&at, &request->bytes);
+    take_number(&at, &request->rights);
+    if (*at != 0 || request->path_bytes > PATH_MAX)
+        system_exit(1);
+    request->verb[verb_bytes] = 0;
+    request->path[0] = '/';
+    client_hear(request->path + 1, request->path_bytes);
+    request->path[1 + request->path_bytes] = 0;
+    if (strlen(request->path) != 1 + request->path_bytes)
+        system_exit(1);
+}
+
+static enum status status_of(int64_t error)
+{
+    switch (error) {
+    case -ENOENT:
+        return STATUS_NOT_FOUND;
+    case -ENOTDIR:
+        return STATUS_NOT_FOLDER;
+    case -EISDIR:
+        return STATUS_FOLDER;
+    case -EEXIST:
+        return STATUS_EXISTS;
+    case -ENOSPC:
+    case -ENOMEM:
+        return STATUS_NO_MEMORY;
+    case -ENAMETOOLONG:
+    case -ELOOP:
+        return STATUS_INVALID;
+    default:
+        return STATUS_REFUSED;
+    }
+}
+
+static void answer(int64_t error)
+{
+    char line[LINE_BYTES_MAX];
+    int bytes = error == 0 ? snprintf(line, sizeof line, "ok\n")
+                           : snprintf(line, sizeof line, "no %s\n", status_name(status_of(error)));
+    client_say(line, (size_t)bytes);
+}
+
+static void tell(const struct stat *facts, const char *name)
+{
+    char line[LINE_BYTES_MAX];
+    const char *kind = S_ISDIR(facts->st_mode)   ? "folder"
+                       : S_ISREG(facts->st_mode) ? "bytes"
+                                                 : "other";
+    int bytes =
+        snprintf(line, sizeof line, "is %s %lu %u %u\n", kind, (unsigned long)facts->st_size,
+                 (unsigned)strlen(name), facts->st_mode & 0777);
+    client_say(line, (size_t)bytes);
+    client_say(name, strlen(name));
+}
+
+/* --- Storing ---------------------------------------------------------------------------------- */
+
+/* Each that has a slash behind it. */
+static int64_t make_folders(char *path)
+{
+    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = 0;
+        int64_t error = CALL(mkdir, path, 0777);
+        *slash = '/';
+        if (error != 0 && error != -EEXIST)
+            return error;
+    }
+    return 0;
+}
+
+static int64_t make_folder(struct file_request *request)
+{
+    struct stat facts = {0};
+    int64_t error = make_folders(request->path);
+    if (error == 0)
+        error = CALL(mkdir, request->path, 0777);
+    bool is_there = CALL(stat, request->path, &facts) == 0 && S_ISDIR(facts.st_mode);
+    return is_there ? 0 : error;
+}
+
+/* A file without a name, in the folder of `place`. */
+static int64_t begin_file(struct file_request *request, char place[PATH_MAX])
+{
+    struct stat before = {0};
+    int64_t error = make_folders(request->path);
+    if (error == 0)
+        error = system_resolve(request->path, place);
+    if (error != 0)
+        return error;
+    bool is_there = CALL(stat, place, &before) == 0;
+    if (is_there && !S_ISREG(before.st_mode))
+        return S_ISDIR(before.st_mode) ? -EISDIR : -EEXIST;
+    char folder[PATH_MAX];
+    (void)snprintf(folder, sizeof folder, "%.*s/", (int)(strrchr(place, '/') - place), place);
+    int64_t file = CALL(open, folder, O_TMPFILE | O_WRONLY, request->rights & 0777);
+    if (file < 0 || !is_there)
+        return file;
+    error = CALL(fchown, file, before.st_uid, before.st_gid);
+    if (error == 0)
+        error = CALL(fchmod, file, before.st_mode & 0777);
+    if (error != 0)
+        (void)CALL(close, file);
+    return error != 0 ? error : file;
+}
+
+/* In one step, in place of what has that name. */
+static int64_t name_file(int64_t file, const char *place)
+{
+    char beside[PATH_MAX + 32];
+    int64_t error = CALL(linkat, file, "", AT_FDCWD, place, AT_EMPTY_PATH);
+    if (error != -EEXIST)
+        return error;
+    (void)snprintf(beside, sizeof beside, "%.*s/.put-%d", (int)(strrchr(place, '/') - place), place,
+                   (int)CALL(getpid, 0));
+    error = CALL(linkat, file, "", AT_FDCWD, beside, AT_EMPTY_PATH);
+    if (error != 0)
+        return error;
+    error = CALL(rename, beside, place);
+    if (error != 0)
+        (void)CALL(unlink, beside);
+    return error;
+}
+
+static int64_t put(struct file_request *request)
+{
+    char place[PATH_MAX] = "/";
+    int64_t file = begin_file(request, place), error = file < 0 ? file : 0;
+    for (uint64_t left = request->bytes; left > 0;) {
+        size_t bytes = left < COPY_BYTES ? left : COPY_BYTES;
+        client_hear(content, bytes);
+        if (error == 0)
+            error = system_write(file, content, bytes);
+        left -= bytes;
+    }
+    if (error == 0)
+        error = name_file(file, place);
+    if (file >= 0)
+        (void)CALL(close, file);
+    return error;
+}
+
+/* --- Bringing --------------------------------------------------------------------------------- */
+
+static int64_t look(struct file_request *request)
+{
+    struct stat facts = {0};
+    int64_t error = CALL(stat, request->path, &facts);
+    if (error == 0)
+        tell(&facts, "");
+    return error;
+}
+
+static void list_name(void *unused, int64_t folder, const char *name)
+{
+    struct stat facts = {0}, behind = {0};
+    (void)unused;
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
+        CALL(newfstatat, folder, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
+        return;
+    bool leads_to_file = S_ISLNK(facts.st_mode) && CALL(newfstatat, folder, name, &behind) == 0 &&
+                         S_ISREG(behind.st_mode);
+    tell(leads_to_file ? &behind : &facts, name);
+}
+
+static int64_t list(struct file_request *request)
+{
+    int64_t folder = CALL(open, request->path, O_RDONLY | O_DIRECTORY), count;
+    if (folder < 0)
+        return folder;
+    while ((count = system_list(folder, list_name, NULL)) > 0) {
+    }
+    (void)CALL(close, folder);
+    return count;
+}
+
+/* A short file is read before its length is told, as those of /proc have none. A long one that is cut
+ * meanwhile ends the connection: its length was promised. */
+static int64_t send_file(int64_t file)
+{
+    struct stat facts = {0};
+    int64_t got = system_read(file, content, sizeof content);
+    int64_t error = got < 0 ? got : CALL(fstat, file, &facts);
+    if (error != 0)
+        return error;
+    if (got < (int64_t)sizeof content)
+        facts.st_size = got;
+    else if (facts.st_size < got)
+        return -EFBIG;
+    tell(&facts, "");
+    client_say(content, (size_t)got);
+    for (int64_t left = facts.st_size - got; left > 0; left -= got) {
+        got = system_read(file, content, (size_t)(left < COPY_BYTES ? left : COPY_BYTES));
+        if (got <= 0)
+            system_exit(1);
+        client_say(content, (size_t)got);
+    }
+    return 0;
+}
+
+static int64_t get(struct file_request *request)
+{
+    struct stat facts = {0};
+    int64_t error = CALL(stat, request->path, &facts);
+    if (error != 0 || !S_ISREG(facts.st_mode))
+        return error != 0 ? error : S_ISDIR(facts.st_mode) ? -EISDIR : -EEXIST;
+    int64_t file = CALL(open, request->path, O_RDONLY | O_NONBLOCK);
+    if (file < 0)
+        return file;
+    error = send_file(file);
+    (void)CALL(close, file);
+    return error;
+}
+
+_Noreturn void files_serve(void)
+{
+    static const struct {
+        const char *verb;
+        int64_t (*serve)(struct file_request *request);
+    } verbs[] = {
+        {"put", put}, {"get", get}, {"look", look}, {"list", list}, {"folder", make_folder}};
+    static struct file_request request;
+    client_say("files 1\n", 8);
+    for (;;) {
+        size_t i = 0;
+        take_request(&request);
+        while (strcmp(request.verb, verbs[i].verb) != 0) {
+            if (++i == sizeof verbs / sizeof verbs[0])
+                system_exit(1);
+        }
+        answer(verbs[i].serve(&request));
+    }
+}

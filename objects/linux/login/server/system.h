@@ -1,0 +1,52 @@
+/* What the server of files (../file_server.h) has in place of a C library's calls.
+ *
+ * It is a Linux program: nothing here is the personality's. Calls return what Linux does: a negative
+ * error number if they fail. Its client is at its standard input and output. */
+#ifndef OBJECTS_LINUX_LOGIN_SERVER_SYSTEM_H
+#define OBJECTS_LINUX_LOGIN_SERVER_SYSTEM_H
+
+#include <sys/cdefs.h>
+#undef __unused /* the C library's word is a member of Linux's structures */
+
+#include <asm-generic/errno.h>
+#include <asm/stat.h>
+#include <asm/unistd.h>
+#include <linux/fcntl.h>
+#include <linux/limits.h>
+#include <linux/stat.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+int64_t system_call(int64_t number, int64_t a, int64_t b, int64_t c, int64_t d, int64_t e);
+/* CALL(mkdir, path, mode): up to five arguments. */
+#define CALL(name, ...) CALL_WITH(__NR_##name, __VA_ARGS__, 0, 0, 0, 0, 0)
+#define CALL_WITH(number, a, b, c, d, e, ...) \
+    system_call(number, (int64_t)(a), (int64_t)(b), (int64_t)(c), (int64_t)(d), (int64_t)(e))
+
+_Noreturn void system_exit(int status);
+
+/* Up to `bytes`, less only at the end. */
+int64_t system_read(int64_t file, void *to, size_t bytes);
+/* All of it: 0, or the error. */
+int64_t system_write(int64_t file, const void *from, size_t bytes);
+
+/* The path without links and dots. Its last name need not be there. */
+int64_t system_resolve(const char *path, char resolved[PATH_MAX]);
+
+/* Calls `visit` for the next names of an open folder, `.` and `..` among them. Returns how many: at
+ * most FOLDER_NAMES_MAX, of FOLDER_PIECE_BYTES together; 0 at its end. */
+enum { FOLDER_PIECE_BYTES = 8192, FOLDER_NAMES_MAX = FOLDER_PIECE_BYTES / 24 };
+int64_t system_list(int64_t folder, void (*visit)(void *context, int64_t folder, const char *name),
+                    void *context);
+
+/* All of it, from and to the client. When that has gone the program ends. What is said leaves when the
+ * program waits for the client, or ends. */
+void client_hear(void *to, size_t bytes);
+void client_say(const void *from, size_t bytes);
+
+/* The two protocols. They end the program. */
+_Noreturn void sftp_serve(void);
+_Noreturn void files_serve(void);
+
+#endif

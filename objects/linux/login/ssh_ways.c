@@ -1,0 +1,263 @@
+#include "objects/linux/login/ssh_ways.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/gates.h"
+#include "objects/linux/login/file_server.h"
+#include "objects/linux/login/ssh_terminal.h"
+#include "objects/linux/ways/limits.h"
+#include "objects/linux/ways/run.h"
+#include "objects/linux/ways/system.h"
+#include "objects/linux/ways/users.h"
+#include "objects/session/port.h"
+#include "objects/session/session.h"
+#include "objects/ssh/port_ssh.h"
+
+#define FILES_COMMAND FILE_SERVER_PATH " sftp"
+#define WISH_BYTES_MORE 512u /* besides commands and variables: a user, addresses, a size */
+
+enum asked { ASKED_SHELL, ASKED_COMMAND, ASKED_FILES };
+
+/* What a channel keeps. */
+struct login {
+    struct run *run;
+    bool takes_signals;
+};
+
+/* Those that ssh has names for (RFC 4254, 6.10), by their numbers. */
+static const char signals[][5] = {"",    "HUP",  "INT",  "QUIT", "ILL",  "",     "ABRT", "",
+                                  "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM", "TERM"};
+enum { NAMED_SIGNALS = sizeof signals / sizeof signals[0] };
+
+static struct login *login_of(struct ssh_channel *channel)
+{
+    return ssh_channel_state(channel);
+}
+
+/* --- What the program does -------------------------------------------------------------------- */
+
+static size_t output(void *channel, bool errors, const char *text, size_t bytes)
+{
+    return ssh_channel_write(channel, errors ? SSH_ERRORS : SSH_OUTPUT, text, bytes);
+}
+
+static bool ended(void *channel, int status)
+{
+    unsigned signal = (unsigned)status & 127;
+    port_ssh_keep(channel, false);
+    if (signal == 0)
+        ssh_channel_close(channel, (unsigned)status >> 8 & 255);
+    else
+        ssh_channel_close_by_signal(channel, signal < NAMED_SIGNALS && signals[signal][0] != 0
+                                                 ? signals[signal]
+                                                 : "SIG@openssh.com");
+    return true;
+}
+
+/* What finds no room stays with the channel, until the program asks. */
+static void arrived(struct ssh_channel *channel)
+{
+    struct run *run = login_of(channel)->run;
+    char input[WAY_PIECE_BYTES];
+    size_t bytes;
+    while ((bytes = ssh_channel_peek(channel, 0, input, sizeof input)) > 0) {
+        size_t taken = run_room(run) == 0 ? 0 : run_type(run, input, bytes);
+        if (taken == 0)
+            return;
+        ssh_channel_take(channel, taken);
+        runs_note_due(); /* a terminal echoes */
+    }
+    if (ssh_channel_input_ended(channel))
+        run_end_input(run);
+}
+
+static void ask(void *channel, size_t bytes_max)
+{
+    (void)bytes_max;
+    arrived(channel);
+}
+
+KEPT(155)
+static const struct run_way way = {.as_sshd = true, .output = output, .ended = ended, .ask = ask};
+
+/* --- What it shall be ------------------------------------------------------------------------- */
+
+struct wishing {
+    char *wish;
+    size_t bytes;
+};
+
+/* A text of the wish, in two parts. It has room. */
+static void add_part(struct wishing *wishing, const char *head, const char *text, size_t bytes)
+{
+    memcpy(wishing->wish + wishing->bytes, head, strlen(head));
+    wishing->bytes += strlen(head);
+    memcpy(wishing->wish + wishing->bytes, text, bytes);
+    wishing->bytes += bytes;
+    wishing->wish[wishing->bytes++] = 0;
+}
+
+static void add(struct wishing *wishing, const char *head, const char *text)
+{
+    add_part(wishing, head, text, strlen(text));
+}
+
+static void add_surroundings(struct wishing *wishing, const struct ssh_channel *channel)
+{
+    char text[CONNECTION_ENDS_BYTES];
+    size_t bytes;
+    unsigned columns, rows;
+    const char *variables = ssh_channel_variables(channel, &bytes);
+    for (const char *at = variables; at < variables + bytes; at += strlen(at) + 1)
+        add(wishing, "e", at);
+    connection_tell_ends(connection_of_state(ssh_channel_owner(channel)), text);
+    add(wishing, "eSSH_CONNECTION=", text);
+    char *here = strchr(strchr(text, ' ') + 1, ' '), *port = strrchr(text, ' ');
+    memmove(here, port, strlen(port) + 1);
+    add(wishing, "eSSH_CLIENT=", text);
+    if (ssh_channel_terminal(channel, &columns, &rows)) {
+        (void)snprintf(text, sizeof text, "%ux%u", columns == 0 ? SESSION_COLUMNS : columns,
+                       rows == 0 ? SESSION_ROWS : rows);
+        add(wishing, "t", text);
+        add(wishing, "n", "SSH_TTY");
+    }
+}
+
+/* By the user's shell, so that one which allows little allows no files either. Root needs none. */
+static void add_files(struct wishing *wishing, const struct user *user)
+{
+    if (user->id != 0) {
+        add(wishing, "c", FILES_COMMAND);
+        return;
+    }
+    add(wishing, "a", FILE_SERVER_PATH);
+    add(wishing, "a", "sftp");
+}
+
+/* From malloc; NULL: there is no memory. */
+static struct wishing write_wish(const struct ssh_channel *channel, const struct user *user,
+                                 enum asked asked, const char *command, size_t bytes)
+{
+    const struct ssh_grant *grant = ssh_channel_grant(channel);
+    bool serves_files =
+        grant->has_command ? strcmp(grant->command, "internal-sftp") == 0 : asked == ASKED_FILES;
+    size_t most = bytes + SSH_COMMAND_BYTES_MAX + 2 * (size_t)SSH_VARIABLES_BYTES + WISH_BYTES_MORE;
+    struct wishing wishing = {.wish = serves_files && !file_server_provide() ? NULL : malloc(most)};
+    if (wishing.wish == NULL)
+        return wishing;
+    add(&wishing, "u", user->name);
+    add_surroundings(&wishing, channel);
+    if (grant->has_command && asked == ASKED_COMMAND)
+        add_part(&wishing, "eSSH_ORIGINAL_COMMAND=", command, bytes);
+    if (serves_files)
+        add_files(&wishing, user);
+    else if (grant->has_command)
+        add(&wishing, "c", grant->command);
+    else if (asked == ASKED_COMMAND)
+        add_part(&wishing, "c", command, bytes);
+    else
+        add(&wishing, "l", "");
+    return wishing;
+}
+
+/* Returns why nothing runs for this login now; NULL: it does, as *user. */
+static const char *find_user(const struct ssh_channel *channel, struct user *user)
+{
+    const char *name = ssh_channel_login(channel);
+    if (!system_is_there())
+        return SYSTEM_MISSING;
+    if (ssh_channel_grant(channel)->user_shell != NULL)
+        return user_find(name, user) && user_may_log_in(user) ? NULL
+                                                              : "this user may not log in any more";
+    return session_find(name, strlen(name)) != NULL && user_find("root", user)
+               ? NULL
+               : "this is the name of no session, and of no user with a login shell; `eidolon "
+                 "shell "
+                 "DIR` opens a shell";
+}
+
+static void begin(struct ssh_channel *channel, enum asked asked, const char *command, size_t bytes)
+{
+    struct login *login = login_of(channel);
+    struct user user;
+    const char *refusal = find_user(channel, &user);
+    if (memchr(command, 0, bytes) != NULL) /* what stands behind it would be more of the wish */
+        refusal = "a command has no zero byte in it";
+    if (refusal != NULL) {
+        ssh_channel_refuse(channel, refusal);
+        return;
+    }
+    struct wishing wishing = write_wish(channel, &user, asked, command, bytes);
+    login->run =
+        wishing.wish == NULL ? NULL : run_begin(&way, channel, wishing.wish, wishing.bytes);
+    if (login->run == NULL) {
+        ssh_channel_refuse(channel, RUN_NO_PLACE);
+        return;
+    }
+    login->takes_signals = asked != ASKED_FILES && !ssh_channel_grant(channel)->has_command;
+    if (run_terminal(login->run) != NULL)
+        ssh_terminal_set_modes(run_terminal(login->run), channel);
+    port_ssh_keep(channel, true);
+}
+
+/* --- What the channel tells ------------------------------------------------------------------- */
+
+static void begin_shell(struct ssh_channel *channel, const char *text, size_t bytes)
+{
+    begin(channel, ASKED_SHELL, text, bytes);
+}
+
+static void begin_command(struct ssh_channel *channel, const char *text, size_t bytes)
+{
+    begin(channel, ASKED_COMMAND, text, bytes);
+}
+
+static void begin_files(struct ssh_channel *channel, const char *text, size_t bytes)
+{
+    begin(channel, ASKED_FILES, text, bytes);
+}
+
+static void writable(struct ssh_channel *channel)
+{
+    (void)channel;
+    runs_note_due();
+}
+
+static void resized(struct ssh_channel *channel)
+{
+    unsigned columns, rows;
+    if (ssh_channel_terminal(channel, &columns, &rows))
+        run_resize(login_of(channel)->run, columns, rows);
+}
+
+static bool signalled(struct ssh_channel *channel, const char *name, size_t bytes)
+{
+    for (int number = 1; number < NAMED_SIGNALS && login_of(channel)->takes_signals; number++) {
+        if (bytes > 0 && word_is((struct word){name, bytes}, signals[number])) {
+            run_signal(login_of(channel)->run, number);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void gone(struct ssh_channel *channel)
+{
+    port_ssh_keep(channel, false);
+    run_leave(login_of(channel)->run);
+}
+
+#define SERVICE(begin_it)                                                                  \
+    {                                                                                      \
+        .begin = (begin_it), .arrived = arrived, .writable = writable, .resized = resized, \
+        .gone = gone, .signalled = signalled                                               \
+    }
+
+KEPT(150)
+const struct ssh_service way_user_shell = SERVICE(begin_shell);
+KEPT(151)
+const struct ssh_service way_command = SERVICE(begin_command);
+KEPT(152)
+const struct ssh_service way_files = SERVICE(begin_files);

@@ -1,0 +1,13 @@
+/* What ssh runs in a world of Linux programs, as sshd does: a user's login shell, a command by that
+ * shell, the server of files. This is the world's way_command and way_files (objects/ssh/port_ssh.h).
+ *
+ * Under the name of a session a shell is a viewer of it (objects/ssh/way_shell.c); commands and files are
+ * root's, as the session is. */
+#ifndef OBJECTS_LINUX_LOGIN_SSH_WAYS_H
+#define OBJECTS_LINUX_LOGIN_SSH_WAYS_H
+
+#include "objects/ssh/ssh.h"
+
+extern const struct ssh_service way_user_shell;
+
+#endif
