@@ -1,4 +1,4 @@
-/* Ethernet, ARP and IPv4 headers as far as the drivers look at them (RFC 826, RFC 791, RFC 9293): offsets into a frame. */
+/* Ethernet, ARP and IP headers as far as the drivers look at them (RFC 826, RFC 791, RFC 8200, RFC 9293): offsets into a frame. */
 #ifndef EIDOLON_DRIVERS_ETHERNET_H
 #define EIDOLON_DRIVERS_ETHERNET_H
 
@@ -16,6 +16,7 @@ enum {
     ETHERNET_FRAME_BYTES_MIN = 60,     /* shorter frames are padded with zeros */
     ETHERNET_TYPE_IPV4 = 0x0800,
     ETHERNET_TYPE_ARP = 0x0806,
+    ETHERNET_TYPE_IPV6 = 0x86dd,
 
     ARP_FIXED = 14,                    /* hardware and protocol, their address sizes: the same in every packet */
     ARP_FIXED_BYTES = 6,
@@ -43,6 +44,25 @@ enum {
     IPV4_PROTOCOL_TCP = 6,
     IPV4_PROTOCOL_UDP = 17,
     IPV4_ADDRESS_BYTES = 4,
+
+    IPV6_VERSION = 14,
+    IPV6_CONTENT_BYTES = 18,
+    IPV6_PROTOCOL = 20,                /* TCP and UDP as above */
+    IPV6_HOPS = 21,
+    IPV6_SOURCE = 22,
+    IPV6_DESTINATION = 38,
+    IPV6_CONTENT = 54,
+    IPV6_HEADER_BYTES = 40,
+    IPV6_PROTOCOL_OPTIONS = 0,
+    IPV6_PROTOCOL_PIECE = 44,
+    IPV6_PROTOCOL_ICMP = 58,
+    IPV6_ADDRESS_BYTES = 16,
+    IPV6_GROUP_HARDWARE = 0x33,        /* the first two bytes of a group's hardware address */
+    IPV6_PIECE_PLACE = 2,              /* from the start of a piece's header: where it begins, and a flag */
+    IPV6_PIECE_START = 0xfff8,
+    IPV6_PIECE_MORE = 1,
+    IPV6_PIECE_NUMBER = 4,             /* of the packet that it is of */
+    IPV6_PIECE_BYTES = 8,
 
     TCP_SOURCE_PORT = 0,               /* from the start of the TCP header */
     TCP_DESTINATION_PORT = 2,
@@ -88,6 +108,13 @@ static inline bool ethernet_is_arp(const uint8_t *frame, size_t bytes)
     static const uint8_t fixed[ARP_FIXED_BYTES] = {0, 1, 8, 0, 6, 4};
     return bytes >= ARP_FRAME_BYTES && ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_ARP &&
            memcmp(frame + ARP_FIXED, fixed, ARP_FIXED_BYTES) == 0;
+}
+
+/* Is the frame a whole packet of IPv6? */
+static inline bool ethernet_is_ipv6(const uint8_t *frame, size_t bytes)
+{
+    return bytes >= IPV6_CONTENT && ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV6 && frame[IPV6_VERSION] >> 4 == 6 &&
+           ethernet_read16(frame + IPV6_CONTENT_BYTES) <= bytes - IPV6_CONTENT;
 }
 
 #endif

@@ -95,6 +95,12 @@ enum {
     WORLD_NEIGHBOURS_MAX = 64,
     /* Announcements of the world's address after a takeover: at 0, 50, 150 and 350 ms. Each one lost costs the next delay. */
     WORLD_ANNOUNCEMENTS = 4,
+    /* Of IPv6, twice as many as a world has at once. Of more, the one that was silent longest is unknown until the world uses it. */
+    WORLD_ADDRESSES_MAX = 8,
+    /* Whose last advertisement is remembered. Of more than that each one costs the world an epoch. */
+    WORLD_ROUTERS_MAX = 8,
+    /* Advertisements with such a lifetime always reach the world, which asks for others 10 s before they end. */
+    WORLD_LIFETIME_SHORT_S = 20,
 };
 
 /* The page store keeps a byte of memory for each block of its disk: so it gets no more than `eidolon

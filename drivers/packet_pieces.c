@@ -13,6 +13,9 @@ static size_t header_bytes_of(const uint8_t *frame)
 
 bool packet_may_be_cut(const uint8_t *frame, size_t bytes)
 {
+    if (ethernet_is_ipv6(frame, bytes)) {
+        return ethernet_read16(frame + IPV6_CONTENT_BYTES) >= IPV6_PIECE_BYTES;
+    }
     if (bytes < ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN ||
         ethernet_read16(frame + ETHERNET_TYPE) != ETHERNET_TYPE_IPV4) {
         return false;
@@ -56,4 +59,29 @@ size_t packet_next_piece(const uint8_t *frame, unsigned packet_bytes_max, size_t
     write_checksum(piece + ETHERNET_HEADER_BYTES, header_bytes);
     *done += content;
     return start + content;
+}
+
+size_t packet_next_piece6(const uint8_t *frame, unsigned packet_bytes_max, uint32_t number,
+                          size_t *done, uint8_t *piece)
+{
+    size_t had = frame[IPV6_PROTOCOL] == IPV6_PROTOCOL_PIECE ? IPV6_PIECE_BYTES : 0;
+    size_t left = ethernet_read16(frame + IPV6_CONTENT_BYTES) - had - *done;
+    if (left == 0) {
+        return 0;
+    }
+    size_t most = (size_t)(packet_bytes_max - IPV6_HEADER_BYTES - IPV6_PIECE_BYTES) / UNIT * UNIT;
+    size_t content = left < most ? left : most;
+    uint8_t *header = piece + IPV6_CONTENT;
+    memset(header, 0, IPV6_PIECE_BYTES);
+    header[0] = frame[IPV6_PROTOCOL];
+    memcpy(header + IPV6_PIECE_NUMBER, &number, sizeof number);
+    memcpy(piece, frame, IPV6_CONTENT + had); /* a piece brings its own header */
+    memcpy(header + IPV6_PIECE_BYTES, frame + IPV6_CONTENT + had + *done, content);
+    unsigned place = ethernet_read16(header + IPV6_PIECE_PLACE) + (unsigned)*done;
+    place |= content < left ? IPV6_PIECE_MORE : 0;
+    ethernet_write16(header + IPV6_PIECE_PLACE, (uint16_t)place);
+    piece[IPV6_PROTOCOL] = IPV6_PROTOCOL_PIECE;
+    ethernet_write16(piece + IPV6_CONTENT_BYTES, (uint16_t)(IPV6_PIECE_BYTES + content));
+    *done += content;
+    return IPV6_CONTENT + IPV6_PIECE_BYTES + content;
 }

@@ -22,18 +22,27 @@ static void replace16(uint8_t *segment, size_t at, uint16_t value)
     ethernet_write16(segment + at, value);
 }
 
-/* The TCP header of a frame that begins a connection, all of it inside; NULL: it is no such frame. */
-static uint8_t *find_first_segment(uint8_t *frame, size_t bytes, size_t *header_bytes)
+/* Where the frame has a header of TCP; 0: it has none. */
+static size_t find_segment(const uint8_t *frame, size_t bytes)
 {
+    if (ethernet_is_ipv6(frame, bytes)) {
+        return frame[IPV6_PROTOCOL] == IPV4_PROTOCOL_TCP ? IPV6_CONTENT : 0;
+    }
     if (bytes < ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN ||
         ethernet_read16(frame + ETHERNET_TYPE) != ETHERNET_TYPE_IPV4 ||
         frame[IPV4_PROTOCOL] != IPV4_PROTOCOL_TCP ||
         (ethernet_read16(frame + IPV4_FRAGMENT) & IPV4_FRAGMENT_START) != 0) {
-        return NULL;
+        return 0;
     }
-    size_t start = ETHERNET_HEADER_BYTES + (size_t)(frame[IPV4_VERSION] & 15) * 4;
-    if (start < ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN ||
-        bytes < start + TCP_HEADER_BYTES_MIN ||
+    size_t header_bytes = (size_t)(frame[IPV4_VERSION] & 15) * 4;
+    return header_bytes < IPV4_HEADER_BYTES_MIN ? 0 : ETHERNET_HEADER_BYTES + header_bytes;
+}
+
+/* The TCP header of a frame that begins a connection, all of it inside; NULL: it is no such frame. */
+static uint8_t *find_first_segment(uint8_t *frame, size_t bytes, size_t *header_bytes)
+{
+    size_t start = find_segment(frame, bytes);
+    if (start == 0 || bytes < start + TCP_HEADER_BYTES_MIN ||
         (frame[start + TCP_FLAG_BITS] & TCP_FLAG_SYN) == 0) {
         return NULL;
     }
@@ -48,7 +57,8 @@ void segment_size_limit(uint8_t *frame, size_t bytes, unsigned packet_bytes_max)
     if (segment == NULL) {
         return;
     }
-    unsigned most = packet_bytes_max - IPV4_HEADER_BYTES_MIN - TCP_HEADER_BYTES_MIN;
+    unsigned most = packet_bytes_max - TCP_HEADER_BYTES_MIN -
+                    (ethernet_is_ipv6(frame, bytes) ? IPV6_HEADER_BYTES : IPV4_HEADER_BYTES_MIN);
     size_t at = TCP_HEADER_BYTES_MIN;
     while (at + 1 < header_bytes && segment[at] != OPTION_END) {
         if (segment[at] == OPTION_NOTHING) {

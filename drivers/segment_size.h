@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* In an Ethernet frame that begins a TCP connection over IPv4 (SYN), lower the largest segment
+/* In an Ethernet frame that begins a TCP connection (SYN), lower the largest segment
  * that its sender takes (RFC 9293, 3.7.1) to what fits a packet of `packet_bytes_max`. Any other
  * frame, and a malformed one, stays as it is. */
 void segment_size_limit(uint8_t *frame, size_t bytes, unsigned packet_bytes_max);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "drivers/card.h"
+#include "drivers/entropy.h"
 #include "drivers/ethernet.h"
 #include "drivers/limits.h"
 #include "drivers/net.h"
@@ -11,6 +12,7 @@
 #include "drivers/segment_size.h"
 #include "drivers/tcp_reset.h"
 #include "drivers/timer.h"
+#include "drivers/world_ipv6.h"
 
 static const uint64_t announce_after_ns[WORLD_ANNOUNCEMENTS] = {0, 50000000, 150000000, 350000000};
 static const uint64_t log_interval_ns = 1000000000;
@@ -22,6 +24,7 @@ static bool held;
 static uint64_t held_since_ns;
 static unsigned announced = WORLD_ANNOUNCEMENTS;
 static uint64_t logged_at_ns;
+static struct world_ipv6 ipv6;
 
 /* Who asked for the world's address last, and whose question the world has seen. */
 struct neighbour {
@@ -72,12 +75,21 @@ static void send_arp(uint8_t operation, const uint8_t *destination, const uint8_
     card_commit(ETHERNET_FRAME_BYTES_MIN);
 }
 
+static void announce_ipv6(void)
+{
+    uint8_t *frame;
+    for (unsigned i = 0; (frame = card_place()) != NULL && world_ipv6_announce(&ipv6, i, world_hardware(), frame); i++) {
+        card_commit(WORLD_IPV6_FRAME_BYTES);
+    }
+}
+
 /* A request for one's own address: switches and neighbours learn from it where the world is now (RFC 5227, 3). */
 static void announce(void)
 {
     static const uint8_t everyone[ETHERNET_ADDRESS_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     static const uint8_t nobody[ETHERNET_ADDRESS_BYTES] = {0};
     send_arp(ARP_OPERATION_REQUEST, everyone, nobody, boot->world_address);
+    announce_ipv6();
 }
 
 void world_port_hold(bool hold)
@@ -86,6 +98,7 @@ void world_port_hold(bool hold)
     announced = hold ? 0 : WORLD_ANNOUNCEMENTS;
     held_since_ns = timer_now_ns();
     memset(neighbours, 0, sizeof neighbours); /* another node may have heard more since */
+    memset(&ipv6, 0, sizeof ipv6);            /* the world tells its addresses at each resume */
     if (boot != NULL) { /* held before the network starts: announced when it does */
         world_port_tick(held_since_ns);
         card_flush();
@@ -105,7 +118,17 @@ uint64_t world_port_next_deadline_ns(void)
     return announced < WORLD_ANNOUNCEMENTS ? held_since_ns + announce_after_ns[announced] : UINT64_MAX;
 }
 
-/* May the world say this? Its own hardware address, and its own IPv4 address wherever the frame names a sender. */
+/* Switches must hear of the world's group before neighbours can ask for an address. */
+static bool sender_is_world_ipv6(const uint8_t *frame, size_t bytes)
+{
+    enum world_ipv6_leave leave = world_ipv6_check(&ipv6, boot->world_mac, frame, bytes);
+    if (leave == WORLD_IPV6_LEAVES_FIRST && ipv6.address_count == 1) {
+        announce_ipv6();
+    }
+    return leave != WORLD_IPV6_REFUSED;
+}
+
+/* May the world say this? Its own hardware address, and its own address wherever the frame names a sender. */
 static bool sender_is_world(const uint8_t *frame, size_t bytes)
 {
     if (bytes < ETHERNET_HEADER_BYTES || bytes > ABI_FRAME_BYTES_MAX ||
@@ -119,6 +142,8 @@ static bool sender_is_world(const uint8_t *frame, size_t bytes)
     case ETHERNET_TYPE_IPV4:
         return bytes >= ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN &&
                ethernet_same_ipv4(frame + IPV4_SOURCE, boot->world_address);
+    case ETHERNET_TYPE_IPV6:
+        return sender_is_world_ipv6(frame, bytes);
     default:
         return false;
     }
@@ -140,6 +165,9 @@ static void send_placed(uint8_t *place, size_t bytes)
     if (ethernet_read16(place + ETHERNET_TYPE) == ETHERNET_TYPE_ARP) {
         memcpy(place + ARP_SENDER_HARDWARE, world_hardware(), ETHERNET_ADDRESS_BYTES);
     }
+    if (shares_hardware() && ethernet_is_ipv6(place, bytes)) {
+        world_ipv6_rename(place, world_hardware());
+    }
     segment_size_limit(place, bytes, card_mtu());
     if (bytes < ETHERNET_FRAME_BYTES_MIN) {
         memset(place + bytes, 0, ETHERNET_FRAME_BYTES_MIN - bytes);
@@ -150,9 +178,14 @@ static void send_placed(uint8_t *place, size_t bytes)
 
 static void send_pieces(const uint8_t *frame)
 {
+    bool six = ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV6;
+    uint32_t number = 0;
     size_t done = 0, bytes = 1;
+    if (six) {
+        entropy_fill(&number, sizeof number);
+    }
     for (uint8_t *place; bytes > 0 && (place = card_place()) != NULL;) {
-        bytes = packet_next_piece(frame, card_mtu(), &done, place);
+        bytes = six ? packet_next_piece6(frame, card_mtu(), number, &done, place) : packet_next_piece(frame, card_mtu(), &done, place);
         if (bytes > 0) {
             send_placed(place, bytes);
         }
@@ -234,6 +267,9 @@ static bool is_for_world(const uint8_t *frame, size_t bytes)
 
 bool world_port_owns(const uint8_t *frame, size_t bytes)
 {
+    if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV6) { /* the node itself has none */
+        return frame[ETHERNET_DESTINATION] == IPV6_GROUP_HARDWARE || ethernet_same(frame + ETHERNET_DESTINATION, world_hardware());
+    }
     return ethernet_same(frame + ETHERNET_DESTINATION, world_hardware()) &&
            (!shares_hardware() || is_for_world(frame, bytes));
 }
@@ -258,11 +294,26 @@ static bool refused(const uint8_t *frame, size_t bytes)
     return true;
 }
 
+/* False: it was dealt with here. */
+static bool passes_ipv6(const uint8_t *frame, size_t bytes)
+{
+    enum world_ipv6_fate fate = world_ipv6_sort(&ipv6, frame, bytes);
+    uint8_t *answer = fate == WORLD_IPV6_ASKS && events->majority(events->context) ? card_place() : NULL;
+    if (answer != NULL) {
+        world_ipv6_answer(&ipv6, frame, world_hardware(), answer);
+        card_commit(WORLD_IPV6_FRAME_BYTES);
+    }
+    return fate == WORLD_IPV6_PASSES;
+}
+
 void world_port_receive(uint8_t *frame, size_t bytes)
 {
     /* What the world's stack would throw away must not cost an epoch. */
-    if (!held || bytes > ABI_FRAME_BYTES_MAX || !is_for_world(frame, bytes) ||
-        refused(frame, bytes)) {
+    if (!held || bytes > ABI_FRAME_BYTES_MAX) {
+        return;
+    }
+    bool six = ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV6;
+    if (six ? !passes_ipv6(frame, bytes) : !is_for_world(frame, bytes) || refused(frame, bytes)) {
         return;
     }
     if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_ARP && ethernet_read16(frame + ARP_OPERATION) == ARP_OPERATION_REQUEST) {

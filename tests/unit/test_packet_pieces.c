@@ -89,12 +89,36 @@ static void test_packet_that_must_not_or_cannot_be_cut_is_left(void **state)
     assert_false(packet_may_be_cut(frame, sizeof frame));
 }
 
+static void test_packet_pieces_of_ipv6_get_a_header_or_keep_theirs(void **state)
+{
+    (void)state;
+    static const uint8_t head[] = {[12] = 0x86, 0xdd, 0x60, 0, 0, 0, 5, 0xb4, 17};
+    uint8_t first[FRAME_BYTES], second[FRAME_BYTES], again[FRAME_BYTES];
+    size_t done = 0;
+    make_frame(0);
+    memcpy(frame, head, sizeof head);
+    assert_true(packet_may_be_cut(frame, sizeof frame));
+    assert_int_equal(packet_next_piece6(frame, 1450, 0x07070707, &done, first), 62 + 1400);
+    assert_int_equal(packet_next_piece6(frame, 1450, 0x07070707, &done, second), 62 + 60);
+    assert_int_equal(packet_next_piece6(frame, 1450, 0x07070707, &done, again), 0);
+    assert_memory_equal(first + 18, "\5\x80\x2c", 3);
+    assert_memory_equal(first + 54, "\21\0\0\1\7\7\7\7", 8);
+    assert_memory_equal(second + 54, "\21\0\5\x78\7\7\7\7", 8);
+    assert_memory_equal(first + 62, frame + 54, 1400);
+    assert_memory_equal(second + 62, frame + 54 + 1400, 60);
+    done = 1232;
+    assert_int_equal(packet_next_piece6(first, 1280, 9, &done, again), 62 + 168);
+    assert_memory_equal(again + 54, "\21\0\4\xd1\7\7\7\7", 8);
+    assert_memory_equal(again + 62, frame + 54 + 1232, 168);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_packet_pieces_fit_the_wire_and_make_the_packet_again),
         cmocka_unit_test(test_packet_pieces_of_a_piece_keep_its_place),
         cmocka_unit_test(test_packet_that_must_not_or_cannot_be_cut_is_left),
+        cmocka_unit_test(test_packet_pieces_of_ipv6_get_a_header_or_keep_theirs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

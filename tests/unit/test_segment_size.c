@@ -110,12 +110,22 @@ static void test_segment_size_of_any_header_reads_nothing_outside_of_the_frame(v
     }
 }
 
+static void test_segment_size_of_ipv6_leaves_room_for_its_longer_header(void **state)
+{
+    (void)state;
+    uint8_t frame[78] = {[12] = 0x86, 0xdd,     0x60, [19] = 24, 6,   [66] = 6 << 4,
+                         2,           [74] = 2, 4,    5,         0xa0};
+    segment_size_limit(frame, sizeof frame, PACKET_BYTES_MAX);
+    assert_int_equal(ethernet_read16(frame + 76), 1340);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_segment_size_is_lowered_to_the_wire_s),
         cmocka_unit_test(test_segment_size_of_other_frames_is_left_alone),
         cmocka_unit_test(test_segment_size_of_any_header_reads_nothing_outside_of_the_frame),
+        cmocka_unit_test(test_segment_size_of_ipv6_leaves_room_for_its_longer_header),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -39,7 +39,7 @@ static int64_t slirp_clock_ns(void *opaque)
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
-/* Timers serve IPv6 router advertisements only, which are off; one place is still given, and never fires. */
+/* Timers serve IPv6 router advertisements only, which nobody needs unasked; one place is still given, and never fires. */
 static void *slirp_timer_new(SlirpTimerId id, void *callback_opaque, void *opaque)
 {
     (void)id;
@@ -87,14 +87,20 @@ bool gateway_init(struct gateway *gateway)
 {
     static const uint8_t network[4] = {10, 77, 0, 0};
     static const uint8_t name_server[4] = {10, 77, 0, 3};
+    bool is_isolated = access("isolated", F_OK) == 0; /* cluster.h */
     const SlirpConfig config = {
         .version = 4,
-        .restricted = access("isolated", F_OK) == 0, /* cluster.h */
+        .restricted = is_isolated,
         .in_enabled = true,
         .vnetwork = make_address(network),
         .vnetmask = make_address(private_netmask),
         .vhost = make_address(private_gateway_address),
         .vnameserver = make_address(name_server),
+        .in6_enabled = !is_isolated,
+        .vprefix_addr6.s6_addr = {0xfd, 0x77},
+        .vprefix_len = 64,
+        .vhost6.s6_addr = {0xfd, 0x77, [15] = 2},
+        .vnameserver6.s6_addr = {0xfd, 0x77, [15] = 3},
         .disable_dhcp = true,
     };
     gateway->slirp = slirp_new(&config, &callbacks, gateway);
@@ -102,10 +108,10 @@ bool gateway_init(struct gateway *gateway)
 }
 
 /* libslirp takes every frame for its own, also those that the switch sends to all ports as nobody has their address: it would answer in a
- * dead node's name. Its own addresses are 52:55 and the IPv4 address. */
+ * dead node's name. Its own addresses are 52:55 and the IPv4 address, and 52:56 and the end of one of IPv6. */
 static bool is_for_gateway(const uint8_t *frame)
 {
-    return (frame[0] & 1) != 0 || (frame[0] == 0x52 && frame[1] == 0x55);
+    return (frame[0] & 1) != 0 || (frame[0] == 0x52 && (frame[1] == 0x55 || frame[1] == 0x56));
 }
 
 void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes)
