@@ -115,6 +115,9 @@
 #define LOOKUPS_MAX 8                  /* names of hosts that are asked for at once */
 #define MAILBOX_DATAGRAM_COSTS 512u    /* of a program's room for them, besides its bytes: about what Linux counts */
 #define MAILBOX_DATAGRAM_BYTES_MAX 65507 /* what IPv4 and UDP leave: 45 frames */
+#define MAILBOX_DATAGRAM6_BYTES_MAX 65487 /* of IPv6, whose head is longer: lwIP counts a packet in 16 bits */
+#define MAILBOX_COMPLAINTS_MAX 64      /* that were not taken yet; later ones are lost */
+#define IPV6_GRACE_S 10                /* for which routers are asked before something ends by its lifetime: three questions */
 #define NETWORK_ANSWER_WAIT_MS 40      /* for an answer that takes the acknowledgement of a lone segment along, as on Linux: who sends a
                                        * request in two pieces may wait for it */
 #define NETWORK_RECOVERY_MS 120000     /* after a takeover: by then peers have sent again what was lost with the old host */

@@ -19,7 +19,9 @@ $(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/
 	| $(sodium_world_include)/sodium/version.h
 linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhashes.a libkem.a libbearssl.a libsodium.a)
 own_flags_linux += -isystem $(sodium_world_include) -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include
-$(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(sort $(wildcard $(addsuffix /*.c,objects/core objects/network))) $(linux_session_sources))))
+linux_library_sources := $(filter-out objects/network/ipv4_only.c, \
+	$(sort $(wildcard $(addsuffix /*.c,objects/core objects/network objects/network/ipv6))))
+$(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(linux_library_sources) $(linux_session_sources))))
 
 # Functions that tell programs the time without a call, as a library that each finds in its memory.
 $(build)/linux/vdso.so: objects/linux/memory/vdso.S objects/linux/memory/vdso.ld

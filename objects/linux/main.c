@@ -116,7 +116,6 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     look_at_processor();
     budget_init(&world_hooks);
     network_init();
-    (void)network_add_loopback(network_second_loopback);
     tree_init();
     devices_init();
     world_tell_places();

@@ -10,17 +10,24 @@
 #include "objects/core/threads.h"
 #include "objects/network/endpoint.h"
 
+_Static_assert((int)ENDPOINT_IP6 == IPADDR_TYPE_V6 && (int)ENDPOINT_BOTH == IPADDR_TYPE_ANY,
+               "versions are lwIP's types");
+
 static inline ip_addr_t endpoint_address(const struct endpoint *endpoint)
 {
     ip_addr_t address;
-    memcpy(&address.addr, endpoint->address, sizeof endpoint->address);
+    memset(&address, 0, sizeof address);
+    IP_SET_TYPE_VAL(address, endpoint->version);
+    memcpy(&address, endpoint->address6,
+           IP_IS_V6_VAL(address) ? sizeof endpoint->address6 : sizeof endpoint->address);
     return address;
 }
 
 static inline struct endpoint endpoint_of(const ip_addr_t *address, u16_t port)
 {
-    struct endpoint endpoint = {.port = port};
-    memcpy(endpoint.address, &address->addr, sizeof endpoint.address);
+    struct endpoint endpoint = {.port = port, .version = IP_GET_TYPE(address)};
+    memcpy(endpoint.address6, address,
+           IP_IS_V6_VAL(*address) ? sizeof endpoint.address6 : sizeof endpoint.address);
     return endpoint;
 }
 

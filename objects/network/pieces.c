@@ -6,24 +6,22 @@
 #include <lwip/prot/ethernet.h>
 #include <lwip/prot/ip.h>
 #include <lwip/prot/ip4.h>
+#include <lwip/prot/ip6.h>
 #include <lwip/prot/udp.h>
 
 #include "include/abi.h"
+#include "objects/network/heads.h"
 
 #define PACKET_BYTES_MAX 0xffffu
 #define PIECE_BYTES_MAX ((ABI_FRAME_BYTES_MAX - SIZEOF_ETH_HDR - IP_HLEN) / 8 * 8)
-
-static unsigned read16(const uint8_t *at)
-{
-    return at[0] * 256u + at[1];
-}
+#define PIECE6_BYTES_MIN (IP6_MIN_MTU_LENGTH - IP6_HLEN - IP6_FRAG_HLEN) /* on the narrowest path */
 
 bool pieces_refuse(const struct abi_frame_slot *slot)
 {
     const uint8_t *packet = slot->frame + SIZEOF_ETH_HDR;
-    if (slot->bytes < SIZEOF_ETH_HDR + IP_HLEN || read16(slot->frame + 12) != ETHTYPE_IP)
+    if (slot->bytes < SIZEOF_ETH_HDR + IP_HLEN || heads_read16(slot->frame + 12) != ETHTYPE_IP)
         return false;
-    unsigned place = read16(packet + 6), bytes = read16(packet + 2);
+    unsigned place = heads_read16(packet + 6), bytes = heads_read16(packet + 2);
     if ((place & (IP_MF | IP_OFFMASK)) == 0)
         return false; /* it is whole */
     /* lwIP relies on pieces that have some bytes, and on their sum. */
@@ -31,7 +29,8 @@ bool pieces_refuse(const struct abi_frame_slot *slot)
            (place & IP_OFFMASK) * 8 + bytes > PACKET_BYTES_MAX;
 }
 
-unsigned pieces_of(size_t bytes)
+unsigned pieces_of(size_t bytes, bool six)
 {
-    return (unsigned)((bytes + UDP_HLEN + PIECE_BYTES_MAX - 1) / PIECE_BYTES_MAX);
+    size_t most = six ? PIECE6_BYTES_MIN : PIECE_BYTES_MAX;
+    return (unsigned)((bytes + UDP_HLEN + most - 1) / most);
 }

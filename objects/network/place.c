@@ -11,15 +11,17 @@
 #include <lwip/priv/tcp_priv.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/network/ipv6.h"
 #include "objects/network/resolver.h"
 
 static uint8_t resolver_told[4]; /* by the kernel; a program may have named another one since */
 
 /* Both ends are in this world. */
-static bool stays_within(const struct tcp_pcb *pcb, const struct netif *interface)
+static bool stays_within(const struct tcp_pcb *pcb, struct netif *interface)
 {
-    const ip4_addr_t *remote = ip_2_ip4(&pcb->remote_ip);
-    return ip4_addr_isloopback(remote) || ip4_addr_eq(remote, netif_ip4_addr(interface));
+    const ip_addr_t *remote = &pcb->remote_ip;
+    return ip_addr_isloopback(remote) || ip_addr_eq(remote, netif_ip_addr4(interface)) ||
+           ipv6_is_own(interface, remote);
 }
 
 static void forget_connection(struct tcp_pcb *pcb)
@@ -34,12 +36,11 @@ static void forget_connection(struct tcp_pcb *pcb)
 
 /* Those with others, and where `all` is set those within the world that go by its address. What an
  * owner does then may end more of them, so each search begins anew. */
-static void forget_connections(const struct netif *interface, bool all)
+static void forget_connections(struct netif *interface, bool all)
 {
     struct tcp_pcb *pcb = tcp_active_pcbs;
     while (pcb != NULL) {
-        bool kept =
-            all ? ip4_addr_isloopback(ip_2_ip4(&pcb->remote_ip)) : stays_within(pcb, interface);
+        bool kept = all ? ip_addr_isloopback(&pcb->remote_ip) : stays_within(pcb, interface);
         if (!kept)
             forget_connection(pcb);
         pcb = kept ? pcb->next : tcp_active_pcbs;
@@ -52,6 +53,7 @@ void place_leave_others(struct netif *interface)
 {
     forget_connections(interface, false);
     etharp_cleanup_netif(interface);
+    ipv6_leave_others(interface);
     for (unsigned tick = 0; tick <= IP_REASS_MAXAGE; tick++)
         ip_reass_tmr(); /* what it wants to say of that leaves no more than anything else */
 }
@@ -101,8 +103,10 @@ void place_notice(struct netif *interface)
         interface->hwaddr[i] = info->mac[i];
     if (same && !anew)
         return;
-    if (!same_address)
+    if (!same_address) {
         forget_connections(interface, true);
+        ipv6_leave_others(interface);
+    }
     etharp_cleanup_netif(interface);
     netif_set_addr(interface, &address, &netmask, &gateway);
     set_resolver();

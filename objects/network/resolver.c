@@ -51,7 +51,7 @@ static void on_answer(const char *name, const ip_addr_t *address, void *argument
     lookup->state = given_up || failed ? LOOKUP_SILENT : LOOKUP_UNKNOWN;
     if (address != NULL) {
         lookup->state = LOOKUP_FOUND;
-        memcpy(lookup->address, &address->addr, sizeof lookup->address);
+        memcpy(lookup->address, ip_2_ip4(address), sizeof lookup->address);
     }
     network_event(lookup);
 }
@@ -92,7 +92,7 @@ struct lookup *lookup_begin(const char *name)
                     : error == ERR_INPROGRESS ? LOOKUP_OPEN
                                               : LOOKUP_UNKNOWN;
     if (error == ERR_OK)
-        memcpy(lookup->address, &address.addr, sizeof lookup->address);
+        memcpy(lookup->address, ip_2_ip4(&address), sizeof lookup->address);
     if (error == ERR_INPROGRESS)
         open_count++;
     return lookup;
@@ -125,7 +125,7 @@ void resolver_set(const uint8_t address[4])
 
 void resolver_get(uint8_t address[4])
 {
-    memcpy(address, &dns_getserver(0)->addr, 4);
+    memcpy(address, ip_2_ip4(dns_getserver(0)), 4);
 }
 
 void resolver_hear(const uint8_t *packet, size_t bytes)

@@ -93,7 +93,7 @@ static void test_packet_pieces_of_ipv6_get_a_header_or_keep_theirs(void **state)
 {
     (void)state;
     static const uint8_t head[] = {[12] = 0x86, 0xdd, 0x60, 0, 0, 0, 5, 0xb4, 17};
-    uint8_t first[FRAME_BYTES], second[FRAME_BYTES], again[FRAME_BYTES];
+    uint8_t first[FRAME_BYTES] = {0}, second[FRAME_BYTES], again[FRAME_BYTES];
     size_t done = 0;
     make_frame(0);
     memcpy(frame, head, sizeof head);

@@ -1,4 +1,5 @@
 /* The world's frame rings, bridged to libslirp and to a neighbour at a Unix socket. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <slirp/libslirp.h>
@@ -231,12 +232,15 @@ void bridge_start(void)
         .unregister_poll_fd = fd_ignored,
         .notify = notified,
     };
-    SlirpConfig config = {.version = 1, .in_enabled = true};
+    SlirpConfig config = {.version = 1, .in_enabled = true, .in6_enabled = true, .vprefix_len = 64};
     inet_aton("10.0.2.0", &config.vnetwork);
     inet_aton("255.255.255.0", &config.vnetmask);
     inet_aton("10.0.2.2", &config.vhost);
     inet_aton("10.0.2.100", &config.vdhcp_start);
     inet_aton("10.0.2.3", &config.vnameserver);
+    inet_pton(AF_INET6, "fd00:2::", &config.vprefix_addr6);
+    inet_pton(AF_INET6, "fd00:2::2", &config.vhost6);
+    inet_pton(AF_INET6, "fd00:2::3", &config.vnameserver6);
     slirp = slirp_new(&config, &callbacks, NULL);
     if (slirp == NULL) {
         fail("slirp");

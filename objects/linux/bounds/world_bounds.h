@@ -7,6 +7,12 @@
 #define NETWORK_CONNECTIONS_MAX 4688
 /* When there are no more, who comes has to wait, as on Linux. */
 #define NETWORK_IDLE_GIVES_WAY false
+#define NETWORK_HAS_IPV6 1
+/* What routers advertise beyond these is left aside. */
+#define IPV6_ADDRESSES_MAX 4 /* of the link; a global and a local one, and one that ends */
+#define IPV6_PREFIXES_MAX 5
+#define IPV6_ROUTERS_MAX 3
+#define IPV6_NEIGHBOURS_MAX 32 /* one that was not heard of lately gives way, and is asked again */
 #define NETWORK_LISTENERS_MAX 1026 /* 1,024 of programs, and ports 7000 and 22 */
 #define NETWORK_MAILBOXES_MAX 1032 /* 1,024 of programs, and one for each lookup */
 #define MAILBOX_DATAGRAMS_MAX 256  /* not taken yet: some 200 fill a socket's buffer on Linux */

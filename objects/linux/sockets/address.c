@@ -3,9 +3,8 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
-#include "objects/core/abi_calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/network/network.h"
+#include "objects/network/ipv6/routes.h"
 
 struct ip_address {
     uint16_t family;
@@ -14,11 +13,11 @@ struct ip_address {
 
 struct ip6_address {
     uint16_t family;
-    uint8_t port[2], flow[4], address[16], scope[4];
+    uint8_t port[2], flow[4], address[16];
+    uint32_t scope;
 };
 
-static const uint8_t loopback[4] = {127, 0, 0, 1}, any[4], any6[16];
-static const uint8_t loopback6[16] = {[15] = 1};
+static const uint8_t any[16], loopback6[16] = {[15] = 1};
 static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff}; /* before an address of IPv4 */
 
 int64_t address_take(struct address *address, uint64_t told, uint32_t bytes)
@@ -65,13 +64,15 @@ int64_t address_endpoint(const struct address *address, int family, struct endpo
         return -EINVAL;
     if (address->family != FAMILY_IP6)
         return -EAFNOSUPPORT;
-    if (memcmp(six->address, loopback6, sizeof loopback6) == 0)
-        endpoint_set_loopback(endpoint, FAMILY_IP6);
-    else if (memcmp(six->address, mapped, sizeof mapped) == 0)
+    if (memcmp(six->address, mapped, sizeof mapped) == 0) {
         memcpy(endpoint->address, six->address + sizeof mapped, sizeof endpoint->address);
-    else if (memcmp(six->address, any6, sizeof any6) != 0)
-        return -ENETUNREACH;
-    return 0;
+        return 0;
+    }
+    endpoint->version = ENDPOINT_IP6;
+    memcpy(endpoint->address6, six->address, sizeof six->address);
+    bool names_link = address->bytes >= sizeof *six && six->scope != 0;
+    return endpoint_is_of_link(endpoint) && names_link && six->scope != LINK_WIRE ? -ENETUNREACH
+                                                                                  : 0;
 }
 
 void address_of_endpoint(const struct endpoint *endpoint, int family, struct address *address)
@@ -88,35 +89,41 @@ void address_of_endpoint(const struct endpoint *endpoint, int family, struct add
     struct ip6_address *six = (void *)address->data;
     address->bytes = sizeof *six;
     memcpy(six->port, port, sizeof port);
-    if (endpoint_is_loopback6(endpoint)) {
-        memcpy(six->address, loopback6, sizeof loopback6);
-    } else if (!endpoint_is_any(endpoint)) {
+    if (endpoint->version == ENDPOINT_IP4) {
         memcpy(six->address, mapped, sizeof mapped);
         memcpy(six->address + sizeof mapped, endpoint->address, sizeof endpoint->address);
+    } else {
+        memcpy(six->address, endpoint->address6, sizeof six->address);
+        six->scope = endpoint_is_of_link(endpoint) ? LINK_WIRE : 0;
     }
+}
+
+size_t endpoint_bytes(const struct endpoint *endpoint)
+{
+    return endpoint->version == ENDPOINT_IP4 ? sizeof endpoint->address : sizeof endpoint->address6;
 }
 
 bool endpoint_is_any(const struct endpoint *endpoint)
 {
-    return memcmp(endpoint->address, any, sizeof any) == 0;
+    return memcmp(endpoint->address6, any, endpoint_bytes(endpoint)) == 0;
 }
 
-bool endpoint_is_loopback6(const struct endpoint *endpoint)
+bool endpoint_is_loopback(const struct endpoint *endpoint)
 {
-    return memcmp(endpoint->address, network_second_loopback, sizeof any) == 0;
+    return endpoint->version == ENDPOINT_IP4
+               ? endpoint->address[0] == 127
+               : memcmp(endpoint->address6, loopback6, sizeof loopback6) == 0;
 }
 
-void endpoint_set_loopback(struct endpoint *endpoint, int family)
+bool endpoint_is_group(const struct endpoint *endpoint)
 {
-    memcpy(endpoint->address, family == FAMILY_IP6 ? network_second_loopback : loopback,
-           sizeof endpoint->address);
+    return endpoint->version == ENDPOINT_IP4 ? endpoint->address[0] >> 4 == 14
+                                             : endpoint->address6[0] == 0xff;
 }
 
-bool endpoint_is_own(const struct endpoint *endpoint)
+bool endpoint_is_of_link(const struct endpoint *endpoint)
 {
-    uint8_t own[4];
-    for (unsigned i = 0; i < sizeof own; i++)
-        own[i] = abi_info()->address[i];
-    return endpoint_is_any(endpoint) || endpoint->address[0] == loopback[0] ||
-           memcmp(endpoint->address, own, sizeof own) == 0;
+    const uint8_t *at = endpoint->address6;
+    return endpoint->version == ENDPOINT_IP6 &&
+           ((at[0] == 0xfe && at[1] >> 6 == 2) || (at[0] == 0xff && (at[1] & 15) == 2));
 }

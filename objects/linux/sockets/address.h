@@ -1,18 +1,18 @@
 /* Addresses of sockets, as programs have them: a family, and what the family says.
  *
- * The world's network speaks IPv4 only. A socket of IPv6 stands on it all the same: its addresses
- * are those of IPv4 written in the longer way (::ffff:10.0.0.1), and ::1 is an address of the
- * world's loopback that no socket of IPv4 names. */
+ * A socket of IPv6 has those of IPv4 written in the longer way (::ffff:10.0.0.1); as endpoints they are
+ * of IPv4. */
 #ifndef OBJECTS_LINUX_SOCKETS_ADDRESS_H
 #define OBJECTS_LINUX_SOCKETS_ADDRESS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "objects/linux/sockets/limits.h"
 #include "objects/network/endpoint.h"
 
-enum { FAMILY_NONE = 0, FAMILY_UNIX = 1, FAMILY_IP = 2, FAMILY_IP6 = 10 };
+enum { FAMILY_NONE = 0, FAMILY_UNIX = 1, FAMILY_IP = 2, FAMILY_IP6 = 10, FAMILY_NETLINK = 16 };
 
 struct address {
     uint32_t bytes; /* 0: there is none */
@@ -29,15 +29,16 @@ int64_t address_give(const struct address *address, uint64_t told, uint32_t room
 /* Likewise; the room stands at `room_at`, and the address's whole length stands there then. */
 int64_t address_tell(const struct address *address, uint64_t told, uint64_t room_at);
 
-/* -EINVAL: it is too short; -EAFNOSUPPORT: of another family; -ENETUNREACH: of IPv6 only. */
+/* -EINVAL: it is too short; -EAFNOSUPPORT: of another family; -ENETUNREACH: of another link. */
 int64_t address_endpoint(const struct address *address, int family, struct endpoint *endpoint);
 void address_of_endpoint(const struct endpoint *endpoint, int family, struct address *address);
 
 bool endpoint_is_any(const struct endpoint *endpoint);
-/* Whether the endpoint is ::1, as IPv6 has it. */
-bool endpoint_is_loopback6(const struct endpoint *endpoint);
-void endpoint_set_loopback(struct endpoint *endpoint, int family);
-/* Whether a socket may have this address here. */
-bool endpoint_is_own(const struct endpoint *endpoint);
+bool endpoint_is_loopback(const struct endpoint *endpoint);
+bool endpoint_is_group(const struct endpoint *endpoint);
+/* Of IPv6: it means something on one link only. */
+bool endpoint_is_of_link(const struct endpoint *endpoint);
+/* Of its address. */
+size_t endpoint_bytes(const struct endpoint *endpoint);
 
 #endif

@@ -1,32 +1,72 @@
-/* What programs ask a socket of the machine's interfaces: the loopback, and the world's own. */
+#include "objects/linux/sockets/interfaces.h"
+
 #include <asm-generic/errno.h>
+#include <linux/sockios.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/sockets/address.h"
 #include "objects/linux/sockets/calls.h"
 
-enum {
-    NAME = 0x8910,
-    LIST = 0x8912,
-    FLAGS = 0x8913,
-    ADDRESS = 0x8915,
-    NETMASK = 0x891b,
-    MTU = 0x8921,
-    HARDWARE = 0x8927,
-    INDEX = 0x8933
-};
-enum { UP = 1, BROADCAST = 2, LOOPBACK = 8, RUNNING = 64, MULTICAST = 4096 };
-enum { LOCAL, OUTSIDE, INTERFACES };
+enum { UP = 1, BROADCAST = 2, LOOPBACK = 8, RUNNING = 64, MULTICAST = 4096, CARRIER = 65536 };
 enum { KIND_ETHERNET = 1, KIND_LOOPBACK = 772 };
 
+struct interface interface_of(unsigned link)
+{
+    const struct network_counts *counts = network_counts();
+    if (link == LINK_LOOP)
+        return (struct interface){.name = "lo",
+                                  .flags = UP | RUNNING | CARRIER | LOOPBACK,
+                                  .packet_bytes_max = 65536,
+                                  .kind = KIND_LOOPBACK,
+                                  .came = counts->within,
+                                  .left = counts->within};
+    struct interface wire = {.name = "eth0",
+                             .flags = UP | RUNNING | CARRIER | BROADCAST | MULTICAST,
+                             .packet_bytes_max = 1500,
+                             .kind = KIND_ETHERNET,
+                             .came = counts->came,
+                             .left = counts->left};
+    for (unsigned i = 0; i < sizeof wire.hardware; i++)
+        wire.hardware[i] = abi_info()->mac[i];
+    memset(wire.broadcast, 0xff, sizeof wire.broadcast);
+    return wire;
+}
+
+unsigned interface_named(const char *name, size_t bytes)
+{
+    const char *end = memchr(name, 0, bytes);
+    size_t length = end == NULL ? bytes : (size_t)(end - name);
+    for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
+        const struct interface interface = interface_of(link);
+        if (length == strlen(interface.name) && memcmp(name, interface.name, length) == 0)
+            return link;
+    }
+    return 0;
+}
+
+uint32_t netmask_of(unsigned prefix_bits)
+{
+    return __builtin_bswap32((uint32_t)(0xffffffff00000000ull >> prefix_bits));
+}
+
+uint32_t broadcast_of(const struct own_address *own)
+{
+    uint32_t address;
+    memcpy(&address, own->address.address, sizeof address);
+    return own->link == LINK_LOOP ? 0 : address | ~netmask_of(own->prefix_bits);
+}
+
+/* --- By ioctl --------------------------------------------------------------------------------- */
+
 /* struct ifreq */
-struct interface {
-    char name[16];
+struct question {
+    char name[INTERFACE_NAME_BYTES];
     union {
         struct {
             uint16_t family, port;
-            uint8_t address[4];
+            uint32_t address;
         } ip;
         int32_t number;
         int16_t flags;
@@ -40,18 +80,55 @@ struct list {
     uint64_t at; /* 0: only how many there would be */
 };
 
-static const char names[INTERFACES][16] = {"lo", "eth0"};
-
-static void set_address(struct interface *told, int which, bool mask)
+static void set_address(struct question *told, unsigned link, uint32_t request)
 {
-    static const uint8_t loopback[4] = {127, 0, 0, 1}, loopback_mask[4] = {255};
-    const volatile struct abi_info *info = abi_info();
+    struct own_address all[ROUTES_ADDRESSES_MAX];
+    (void)routes_addresses(all);
+    const struct own_address *own = &all[link - LINK_LOOP];
+    told->ip.family = FAMILY_IP;
+    memcpy(&told->ip.address, own->address.address, sizeof told->ip.address);
+    if (request == SIOCGIFNETMASK || request == SIOCGIFBRDADDR)
+        told->ip.address =
+            request == SIOCGIFNETMASK ? netmask_of(own->prefix_bits) : broadcast_of(own);
+}
+
+static int64_t answer(uint32_t request, unsigned link, struct question *told)
+{
+    const struct interface interface = interface_of(link);
+    memcpy(told->name, interface.name, sizeof told->name);
     memset(told->bytes, 0, sizeof told->bytes);
-    told->ip.family = 2;
-    for (unsigned i = 0; i < 4; i++)
-        told->ip.address[i] = which == LOCAL ? (mask ? loopback_mask[i] : loopback[i])
-                              : mask         ? info->netmask[i]
-                                             : info->address[i];
+    switch (request) {
+    case SIOCGIFNAME:
+    case SIOCGIFINDEX:
+        told->number = (int32_t)link;
+        return 0;
+    case SIOCGIFFLAGS:
+        told->flags = (int16_t)interface.flags;
+        return 0;
+    case SIOCGIFADDR:
+    case SIOCGIFDSTADDR:
+    case SIOCGIFBRDADDR:
+    case SIOCGIFNETMASK:
+        set_address(told, link, request);
+        return 0;
+    case SIOCGIFMTU:
+        told->number = (int32_t)interface.packet_bytes_max;
+        return 0;
+    case SIOCGIFTXQLEN:
+        told->number = INTERFACE_QUEUE_PACKETS;
+        return 0;
+    case SIOCGIFHWADDR:
+        told->ip.family = interface.kind;
+        memcpy(told->bytes + sizeof told->ip.family, interface.hardware, sizeof interface.hardware);
+        return 0;
+    case SIOCGIFMETRIC:
+    case SIOCGIFMAP:
+        return 0;
+    case SIOCETHTOOL:
+        return -EOPNOTSUPP;
+    default:
+        return -EPERM; /* all others would change something */
+    }
 }
 
 static int64_t tell_list(uint64_t argument)
@@ -59,72 +136,32 @@ static int64_t tell_list(uint64_t argument)
     struct list list;
     if (!program_take(&list, argument, sizeof list))
         return -EFAULT;
-    int32_t fit = list.at == 0 ? 0 : list.bytes / (int32_t)sizeof(struct interface), told = 0;
-    for (; told < fit && told < INTERFACES; told++) {
-        struct interface interface = {.bytes = {0}};
-        memcpy(interface.name, names[told], sizeof interface.name);
-        set_address(&interface, told, false);
-        uint64_t to = list.at + (uint64_t)told * sizeof interface;
-        if (!program_give(to, &interface, sizeof interface))
+    int32_t fit = list.at == 0 ? 0 : list.bytes / (int32_t)sizeof(struct question), told = 0;
+    for (; told < fit && told < LINK_WIRE; told++) {
+        struct question question;
+        (void)answer(SIOCGIFADDR, LINK_LOOP + (unsigned)told, &question);
+        if (!program_give(list.at + (uint64_t)told * sizeof question, &question, sizeof question))
             return -EFAULT;
     }
-    list.bytes = (list.at == 0 ? INTERFACES : told) * (int32_t)sizeof(struct interface);
+    list.bytes = (list.at == 0 ? LINK_WIRE : told) * (int32_t)sizeof(struct question);
     return program_give(argument, &list, sizeof list) ? 0 : -EFAULT;
 }
 
-static int find(uint64_t request, const struct interface *asked)
+int64_t interfaces_control(uint64_t whole_request, uint64_t argument)
 {
-    if ((uint32_t)request == NAME)
-        return asked->number > 0 && asked->number <= INTERFACES ? asked->number - 1 : -1;
-    for (int which = 0; which < INTERFACES; which++) {
-        if (strncmp(asked->name, names[which], sizeof asked->name) == 0)
-            return which;
-    }
-    return -1;
-}
-
-static int64_t answer(uint64_t request, int which, struct interface *told)
-{
-    switch ((uint32_t)request) {
-    case NAME:
-        memcpy(told->name, names[which], sizeof told->name);
-        return 0;
-    case INDEX:
-        told->number = which + 1;
-        return 0;
-    case FLAGS:
-        told->flags =
-            which == LOCAL ? UP | RUNNING | LOOPBACK : UP | RUNNING | BROADCAST | MULTICAST;
-        return 0;
-    case ADDRESS:
-    case NETMASK:
-        set_address(told, which, (uint32_t)request == NETMASK);
-        return 0;
-    case MTU:
-        told->number = which == LOCAL ? 65536 : 1500;
-        return 0;
-    case HARDWARE:
-        memset(told->bytes, 0, sizeof told->bytes);
-        told->ip.family = which == LOCAL ? KIND_LOOPBACK : KIND_ETHERNET;
-        for (unsigned i = 0; i < 6 && which == OUTSIDE; i++)
-            told->bytes[2 + i] = abi_info()->mac[i];
-        return 0;
-    default:
-        return -EINVAL;
-    }
-}
-
-int64_t interfaces_control(uint64_t request, uint64_t argument)
-{
-    struct interface told;
-    if ((uint32_t)request == LIST)
+    uint32_t request = (uint32_t)whole_request;
+    struct question told;
+    if (request == SIOCGIFCONF)
         return tell_list(argument);
-    if ((uint32_t)request < NAME || (uint32_t)request > INDEX)
+    if (request == SIOCADDRT || request == SIOCDELRT)
+        return -EPERM;
+    if ((request < SIOCGIFNAME || request > SIOCETHTOOL) && request != SIOCGIFMAP)
         return -ENOTTY;
     if (!program_take(&told, argument, sizeof told))
         return -EFAULT;
-    int which = find(request, &told);
-    int64_t error = which < 0 ? -ENODEV : answer(request, which, &told);
+    unsigned link = request == SIOCGIFNAME ? (unsigned)told.number
+                                           : interface_named(told.name, sizeof told.name);
+    int64_t error = link != LINK_LOOP && link != LINK_WIRE ? -ENODEV : answer(request, link, &told);
     if (error != 0)
         return error;
     return program_give(argument, &told, sizeof told) ? 0 : -EFAULT;

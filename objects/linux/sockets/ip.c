@@ -27,7 +27,8 @@ int64_t error_of(enum network_status status)
                                  [NETWORK_CONNECTED] = -EISCONN,
                                  [NETWORK_CONNECTING] = -EALREADY,
                                  [NETWORK_TOO_LONG] = -EMSGSIZE,
-                                 [NETWORK_INVALID] = -EINVAL};
+                                 [NETWORK_INVALID] = -EINVAL,
+                                 [NETWORK_NO_HOST] = -EHOSTUNREACH};
     return errors[status];
 }
 
@@ -53,19 +54,96 @@ void ip_opened(struct socket *socket, struct file *file)
 
 /* --- Addresses -------------------------------------------------------------------------------- */
 
-/* A socket of IPv6 that has an address of one kind reaches only that kind. */
-static int64_t check_way(const struct ip_socket *ip, const struct endpoint *remote)
+enum { FREE_BIND = 15, FREE_BIND6 = 78 }; /* options */
+
+static bool is_only6(const struct socket *socket)
 {
-    bool six = endpoint_is_loopback6(&ip->bound);
-    if (ip->socket.family != FAMILY_IP6 || !ip->is_bound || endpoint_is_any(&ip->bound) ||
-        six == endpoint_is_loopback6(remote))
-        return 0;
-    return six ? -ENETUNREACH : -EAFNOSUPPORT;
+    return socket->family == FAMILY_IP6 && option_value(socket, LEVEL_IP6, ONLY_IP6) != 0;
 }
 
 static bool is_known(const struct endpoint *endpoint)
 {
-    return endpoint->address[0] != 127 || network_add_loopback(endpoint->address);
+    return endpoint->version != ENDPOINT_IP4 || !endpoint_is_loopback(endpoint) ||
+           network_add_loopback(endpoint->address);
+}
+
+static struct endpoint local_of(const struct socket *socket)
+{
+    const struct ip_socket *ip = ip_of(socket);
+    struct endpoint local;
+    if (ip->stream != NULL)
+        stream_local(ip->stream, &local);
+    else
+        mailbox_local(ip->mailbox, &local);
+    return local;
+}
+
+bool ip_has_port(const struct socket *socket)
+{
+    return local_of(socket).port != 0;
+}
+
+bool ip_remote(const struct socket *socket, struct endpoint *remote)
+{
+    const struct ip_socket *ip = ip_of(socket);
+    return ip->stream != NULL ? stream_remote(ip->stream, remote)
+                              : mailbox_remote(ip->mailbox, remote);
+}
+
+struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local)
+{
+    if (local.version == ENDPOINT_IP6 && endpoint_is_any(&local) && !is_only6(socket))
+        local.version = ENDPOINT_BOTH;
+    return local;
+}
+
+static int64_t bind_to(struct socket *socket, struct endpoint told)
+{
+    struct ip_socket *ip = ip_of(socket);
+    struct endpoint local = ip_as_bound(socket, told);
+    return error_of(ip->stream != NULL ? stream_bind(ip->stream, &local)
+                                       : mailbox_bind(ip->mailbox, &local));
+}
+
+int64_t ip_take_port(struct socket *socket)
+{
+    struct endpoint local = ip_of(socket)->bound;
+    local.port = 0;
+    return ip_has_port(socket) ? 0 : bind_to(socket, local);
+}
+
+/* Only programs of one user share a port. */
+static bool is_another_users(const struct socket *socket, const struct endpoint *local)
+{
+    if (local->port == 0 || option_value(socket, LEVEL_SOCKET, SHARE_PORT) == 0)
+        return false;
+    for (const struct socket *other = sockets_next(NULL); other != NULL;
+         other = sockets_next(other)) {
+        if (other->kind != socket->kind || other->user == socket->user ||
+            (other->kind == KIND_TCP && !other->listens))
+            continue;
+        struct endpoint its = local_of(other);
+        if (its.port == local->port && memcmp(&its, local, sizeof its.address6) == 0 &&
+            (its.version == ENDPOINT_IP4) == (local->version == ENDPOINT_IP4) &&
+            (other->kind == KIND_TCP || option_value(other, LEVEL_SOCKET, REUSE_ADDRESS) == 0))
+            return true;
+    }
+    return false;
+}
+
+static int64_t may_bind(const struct socket *socket, const struct endpoint *local)
+{
+    bool is_free = option_value(socket, LEVEL_IP, FREE_BIND) != 0 ||
+                   option_value(socket, LEVEL_IP6, FREE_BIND6) != 0;
+    if (ip_of(socket)->is_bound || ip_has_port(socket) || /* who has sent something has one, too */
+        (local->version == ENDPOINT_IP4 && is_only6(socket)))
+        return -EINVAL;
+    if ((!endpoint_is_any(local) && !routes_is_own(local) && !is_free) || !is_known(local))
+        return -EADDRNOTAVAIL;
+    if (local->port != 0 && local->port < PORT_OF_ALL_MIN &&
+        !identity_can(identity_current(), CAN_BIND_LOW_PORTS))
+        return -EACCES;
+    return is_another_users(socket, local) ? -EADDRINUSE : 0;
 }
 
 int64_t ip_bind(struct socket *socket, const struct address *told)
@@ -80,19 +158,9 @@ int64_t ip_bind(struct socket *socket, const struct address *told)
         return -EAFNOSUPPORT;
     if (error != 0)
         return error == -ENETUNREACH ? -EADDRNOTAVAIL : error;
-    struct endpoint now = {.port = 0};
-    if (ip->mailbox != NULL)
-        mailbox_local(ip->mailbox, &now);
-    if (ip->is_bound || now.port != 0) /* who has sent something is bound, too */
-        return -EINVAL;
-    if (!endpoint_is_own(&local) || !is_known(&local))
-        return -EADDRNOTAVAIL;
-    struct endpoint taken = local;
-    bool only6 = socket->family == FAMILY_IP6 && option_value(socket, LEVEL_IP6, ONLY_IP6) != 0;
-    if (only6 && endpoint_is_any(&local))
-        endpoint_set_loopback(&taken, FAMILY_IP6); /* there is no other IPv6 here */
-    error = error_of(ip->stream != NULL ? stream_bind(ip->stream, &taken)
-                                        : mailbox_bind(ip->mailbox, &taken));
+    error = may_bind(socket, &local);
+    if (error == 0)
+        error = bind_to(socket, local);
     if (error == 0) {
         ip->bound = local;
         ip->is_bound = true;
@@ -100,43 +168,83 @@ int64_t ip_bind(struct socket *socket, const struct address *told)
     return error;
 }
 
+/* A socket of IPv6 that has an address of one kind reaches only that kind. */
 int64_t remote_of(const struct socket *socket, const struct address *address,
                   struct endpoint *remote)
 {
+    const struct endpoint *bound = &ip_of(socket)->bound;
     bool datagrams = socket->type == TYPE_DATAGRAM;
     int family = datagrams && address->bytes >= 16 && address->family == FAMILY_IP ? FAMILY_IP
                                                                                    : socket->family;
     int64_t error = address_endpoint(address, family, remote);
-    if (error == 0 && endpoint_is_any(remote))
-        endpoint_set_loopback(remote, family);
-    if (error == 0 && !is_known(remote))
+    if (error != 0)
+        return error;
+    bool is_any = endpoint_is_any(remote);
+    if (is_any && (remote->version == ENDPOINT_IP4 || bound->version == ENDPOINT_IP4))
+        *remote = (struct endpoint){.address = {127, 0, 0, 1}, .port = remote->port};
+    else if (is_any)
+        remote->address6[sizeof remote->address6 - 1] = 1;
+    if (remote->version == ENDPOINT_IP6)
+        return bound->version == ENDPOINT_IP4 ? -EAFNOSUPPORT : 0;
+    bool has_six = bound->version == ENDPOINT_IP6 && (!endpoint_is_any(bound) || is_only6(socket));
+    return has_six || !is_known(remote) ? -ENETUNREACH : 0;
+}
+
+int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
+                    const struct endpoint *source, struct route *route)
+{
+    if (!routes_find(remote, route))
         return -ENETUNREACH;
-    return error != 0 ? error : check_way(ip_of(socket), remote);
+    if (source == NULL || endpoint_is_any(source))
+        source = &ip_of(socket)->bound;
+    if (endpoint_is_any(source))
+        return 0;
+    bool loops = endpoint_is_loopback(source);
+    if (source->version != remote->version || !routes_is_own(source) || !is_known(source) ||
+        (loops && route->link != LINK_LOOP))
+        return source->version == ENDPOINT_IP4 ? -EINVAL : -ENETUNREACH;
+    if (source->version == ENDPOINT_IP6 && loops != endpoint_is_loopback(remote))
+        return -ENETUNREACH; /* lwIP keeps ::1 apart from all other addresses */
+    route->source = *source;
+    route->source.port = 0;
+    return 0;
 }
 
 int64_t ip_name(const struct socket *socket, bool peer, struct address *address)
 {
-    const struct ip_socket *ip = ip_of(socket);
-    struct endpoint local, remote;
-    bool connected = ip->stream != NULL ? stream_remote(ip->stream, &remote)
-                                        : mailbox_remote(ip->mailbox, &remote);
+    struct endpoint local = local_of(socket), remote;
+    bool connected = ip_remote(socket, &remote);
     if (peer && (!connected || remote.port == 0))
         return -ENOTCONN;
-    if (ip->stream != NULL)
-        stream_local(ip->stream, &local);
-    else
-        mailbox_local(ip->mailbox, &local);
-    if (!connected && ip->is_bound)
-        local = (struct endpoint){.address = {ip->bound.address[0], ip->bound.address[1],
-                                              ip->bound.address[2], ip->bound.address[3]},
-                                  .port = local.port};
-    else if (connected && endpoint_is_any(&local) && remote.address[0] == 127)
-        endpoint_set_loopback(&local, endpoint_is_loopback6(&remote) ? FAMILY_IP6 : FAMILY_IP);
+    if (!peer && endpoint_is_any(&local)) {
+        uint16_t port = local.port;
+        local = ip_of(socket)->bound;
+        local.port = port;
+    }
     address_of_endpoint(peer ? &remote : &local, socket->family, address);
     return 0;
 }
 
+int64_t ip_packet_bytes_max(const struct socket *socket)
+{
+    struct endpoint remote;
+    struct route route;
+    bool has_route = ip_remote(socket, &remote) && routes_find(&remote, &route);
+    return has_route ? (int64_t)route.packet_bytes_max : -ENOTCONN;
+}
+
+size_t ip_under_way(const struct socket *socket)
+{
+    return socket->kind == KIND_TCP ? stream_under_way(ip_of(socket)->stream) : 0;
+}
+
 /* --- Births ----------------------------------------------------------------------------------- */
+
+static void ip_init(struct ip_socket *ip, uint32_t kind, int family, int type, int protocol)
+{
+    socket_init(&ip->socket, kind, family, type, protocol);
+    ip->bound.version = family == FAMILY_IP6 ? ENDPOINT_IP6 : ENDPOINT_IP4;
+}
 
 struct socket *ip_socket_of_stream(struct stream *stream, int family)
 {
@@ -145,9 +253,9 @@ struct socket *ip_socket_of_stream(struct stream *stream, int family)
         stream_close(stream);
         return NULL;
     }
-    socket_init(&ip->socket, KIND_TCP, family, TYPE_STREAM, TCP);
+    ip_init(ip, KIND_TCP, family, TYPE_STREAM, TCP);
     ip->stream = stream;
-    (void)stream_set_option(stream, STREAM_REFUSE_LATE, 1);
+    (void)stream_set_option(stream, STREAM_AS_LINUX, 1);
     return &ip->socket;
 }
 
@@ -179,7 +287,8 @@ struct socket *ip_socket_new(int family, int type, int protocol)
         free(ip);
         return NULL;
     }
-    socket_init(&ip->socket, KIND_UDP, family, type, protocol);
+    ip_init(ip, KIND_UDP, family, type, protocol);
     ip->mailbox = mailbox;
+    mailbox_listen(mailbox, MAILBOX_HEARS_PEER);
     return &ip->socket;
 }

@@ -4,7 +4,7 @@
 #define OBJECTS_LINUX_SOCKETS_IP_H
 
 #include "objects/linux/sockets/socket.h"
-#include "objects/network/endpoint.h"
+#include "objects/network/ipv6/routes.h"
 
 struct mailbox;
 struct stream;
@@ -13,13 +13,13 @@ struct ip_socket {
     struct socket socket;
     struct stream *stream;   /* of TCP; NULL: it is of UDP */
     struct mailbox *mailbox; /* likewise */
-    struct endpoint bound;   /* as the program said it */
+    struct endpoint bound;   /* as the program said it; else any of its family */
     bool is_bound;
     bool was_refused; /* then it reads as if it had ended */
     bool connecting;  /* nobody was told yet how that ended */
+    bool tells_left;  /* with what is read: how much more there is */
     uint64_t last_ns; /* by the wall clock: the last datagram that was read had come */
-    int failure;      /* of a datagram that nobody took; nobody was told yet */
-    int reserved;
+    uint64_t reserved;
 };
 
 /* NULL: there is no memory, or no port. */
@@ -28,6 +28,16 @@ struct socket *ip_socket_new(int family, int type, int protocol);
 struct socket *ip_socket_of_stream(struct stream *stream, int family);
 /* When the datagram came that was read last. 0: none was. */
 uint64_t udp_last_ns(const struct socket *socket);
+/* -EMSGSIZE; of IPv6 it stands in the queue of errors, too. */
+int64_t udp_refuse_length(struct socket *socket, const struct letter *letter);
+/* The oldest of that queue: how much of its data came to the program. -EAGAIN, -EFAULT. */
+int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct letter *letter);
+/* Of any socket: what was sent and has not arrived; of one that listens, who waits for it. */
+size_t ip_under_way(const struct socket *socket);
+/* The longest packet to its peer. -ENOTCONN. */
+int64_t ip_packet_bytes_max(const struct socket *socket);
+/* Whether it has a port. */
+bool ip_has_port(const struct socket *socket);
 
 /* -- for tcp.c and udp.c -- */
 
@@ -37,10 +47,20 @@ unsigned events_of(unsigned ready); /* of the network, as poll has them */
 void ip_opened(struct socket *socket, struct file *file);
 int64_t ip_bind(struct socket *socket, const struct address *told);
 int64_t ip_name(const struct socket *socket, bool peer, struct address *address);
+/* Any address of IPv6 is any of IPv4, too, unless the program says no. */
+struct endpoint ip_as_bound(const struct socket *socket, struct endpoint local);
+/* Bind it to any free port, unless it has one. */
+int64_t ip_take_port(struct socket *socket);
+/* False: it has no peer. */
+bool ip_remote(const struct socket *socket, struct endpoint *remote);
 /* Where a program wants to send. An address that is none means this machine. */
 int64_t remote_of(const struct socket *socket, const struct address *address,
                   struct endpoint *remote);
+/* How it gets there: from `source`, unless that is any or NULL, else from the socket's address if it has
+ * one. The route's source has no port. -ENETUNREACH, -EINVAL. */
+int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
+                    const struct endpoint *source, struct route *route);
 
-enum { ONLY_IP6 = 26, SHARE_PORT = 15 };
+enum { REUSE_ADDRESS = 2, SHARE_PORT = 15, ONLY_IP6 = 26 }; /* options */
 
 #endif

@@ -8,15 +8,25 @@
 #define CONTROL_BYTES_MAX 20480u    /* beside a message that is sent */
 #define PASSED_MAX 253              /* files in one message */
 #define BACKLOG_MAX 4096u           /* somaxconn */
+#define QUOTED_BYTES_MAX 520        /* of a datagram that nobody took, as ICMP has room for */
+#define PORT_OF_ALL_MIN 1024        /* ip_unprivileged_port_start */
 #define ADDRESS_BYTES_MAX 128       /* of any family, */
 #define ADDRESS_UNIX_BYTES_MAX 110  /* ... and of sockets of the world */
 #define SEND_BUFFER_BYTES 212992    /* wmem_default, and rmem_default */
 #define BUFFER_BYTES_MAX (4u << 20) /* wmem_max: what a program can ask for */
 
+/* A connection whose program asks for a larger send buffer gets so much of it whole, and of all a part:
+ * 319 KiB at most with its usual room, which the queue of its segments holds. */
+#define SEND_MORE_BYTES_SURE (128u << 10)
+#define SEND_MORE_PARTS 32u
 #define SEND_PIECE_BYTES 65536u /* of a stream's data, taken at once: what a connection takes */
-#define OPTIONS_MAX 64          /* that are kept of each socket: 50 are known */
+#define OPTIONS_MAX 96          /* that are kept of each socket: some 75 are known */
 #define OPTION_WORDS_MAX 58     /* of the longest one, TCP's facts */
-#define NOTES_MAX 8             /* beside a datagram: there are 7 kinds */
+#define NOTES_MAX 8             /* beside a datagram: so many kinds can come together */
+#define NOTE_BYTES_MAX 44       /* an error, with who told of it */
+
+#define NETLINK_MESSAGE_BYTES_MAX 1024  /* of an answer: a link's has some 450 */
+#define NETLINK_QUEUED_BYTES_MAX 65536u /* in a socket: all that there is to tell, ten times */
 
 /* Between sockets of the world. */
 #define PACKET_COSTS 256u       /* besides its bytes, of a buffer */

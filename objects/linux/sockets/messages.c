@@ -87,6 +87,13 @@ static void take_head(const struct control *control, const uint8_t *data, size_t
     if ((control->level == LEVEL_IP && control->type == 2) ||
         (control->level == LEVEL_IP6 && control->type == 52))
         letter->hops = value;
+    if (control->level == LEVEL_IP && control->type == 8 && bytes >= 12) /* struct in_pktinfo */
+        memcpy(letter->source.address, data + 4, sizeof letter->source.address);
+    if (control->level == LEVEL_IP6 && control->type == 50 && bytes >= 20) { /* in6_pktinfo */
+        struct address source = {.bytes = 28, .family = FAMILY_IP6};
+        memcpy(source.data + 8, data, sizeof letter->source.address6);
+        (void)address_endpoint(&source, FAMILY_IP6, &letter->source);
+    }
 }
 
 static int64_t take_one(const struct socket *socket, const struct control *control,

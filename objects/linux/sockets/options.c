@@ -6,9 +6,15 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/sockets/calls.h"
-#include "objects/linux/sockets/socket.h"
+#include "objects/linux/sockets/ip.h"
 
-enum { SOCKET = LEVEL_SOCKET, IP = LEVEL_IP, IP6 = LEVEL_IP6, CONTROL = TCP };
+enum {
+    SOCKET = LEVEL_SOCKET,
+    IP = LEVEL_IP,
+    IP6 = LEVEL_IP6,
+    CONTROL = TCP,
+    NETLINK = LEVEL_NETLINK
+};
 enum { ANY, SWITCH, BUFFER }; /* a switch is 0 or 1 */
 
 enum {
@@ -18,6 +24,7 @@ enum {
     RECEIVE_BUFFER = 8,
     LINGER = 13,
     PEER = 17,
+    SEND_LOW_MARK = 19,
     RECEIVE_PATIENCE = 20,
     SEND_PATIENCE = 21,
     ATTACH_FILTER = 26,
@@ -32,6 +39,7 @@ enum {
 };
 
 enum { FIN_PATIENCE = 8, DEFER_ACCEPT = 9, WINDOW_MAX = 10, FACTS = 11, CONGESTION = 13 };
+enum { HEAD_OPTIONS = 4, PATH_BYTES = 14, PATH6_BYTES = 24, JOIN6 = 20, LEAVE6 = 21 };
 
 static const struct option {
     int level, number, kind, initial, least, most;
@@ -86,16 +94,44 @@ static const struct option {
     {CONTROL, 12, SWITCH, 1, 0, 0},
     {CONTROL, 18, ANY, 0, 0, INT32_MAX},
     {CONTROL, 36, SWITCH, 0, 0, 0}, /* tell how much is left to read */
+    {SOCKET, 35, SWITCH, 0, 0, 0},  /* time stamps in nanoseconds */
+    {IP, 15, SWITCH, 0, 0, 0},      /* bind to an address that is not there yet */
+    {IP6, 78, SWITCH, 0, 0, 0},
+    {IP6, 62, SWITCH, 0, 0, 0}, /* no pieces */
+    /* Hints, which Linux need not follow either. */
+    {SOCKET, 46, ANY, 0, 0, INT32_MAX},          /* how long to poll */
+    {SOCKET, 47, ANY, -1, INT32_MIN, INT32_MAX}, /* pace */
+    {SOCKET, 49, ANY, -1, INT32_MIN, INT32_MAX}, /* processor */
+    {IP, 24, SWITCH, 0, 0, 0},                   /* choose the port late */
+    {IP6, 70, SWITCH, 1, 0, 0},                  /* labels of flows */
+    {CONTROL, 16, SWITCH, 0, 0, 0},              /* thin streams */
+    {CONTROL, 23, ANY, 0, 0, INT32_MAX},         /* data with the first segment, taken */
+    {CONTROL, 30, SWITCH, 0, 0, 0},              /* ... and sent */
+    {CONTROL, 25, ANY, 0, INT32_MIN, INT32_MAX}, /* how much may wait unsent */
+    /* Of groups: they have one interface, and nothing comes from them. */
+    {IP, 32, ANY, 0, INT32_MIN, INT32_MAX},
+    {IP, 49, SWITCH, 1, 0, 0},
+    {IP6, 17, ANY, 0, 0, LINK_WIRE},
+    {IP6, 29, SWITCH, 1, 0, 0},
+    {NETLINK, 1, ANY, 0, 1, 64},
+    {NETLINK, 2, ANY, 0, 1, 64},
+    {NETLINK, 3, SWITCH, 0, 0, 0},
+    {NETLINK, 11, SWITCH, 0, 0, 0}, /* errors may come with a text */
 };
 
 _Static_assert(sizeof options / sizeof *options <= OPTIONS_MAX, "each has a place");
 
+static bool has_level(const struct socket *socket, int level)
+{
+    return level == SOCKET || (level == IP && socket_is_ip(socket)) ||
+           (level == IP6 && socket->family == FAMILY_IP6) ||
+           (level == CONTROL && socket->kind == KIND_TCP) ||
+           (level == NETLINK && socket->kind == KIND_NETLINK);
+}
+
 static int place_of(const struct socket *socket, int level, int number)
 {
-    bool known =
-        level == SOCKET || (socket->family != FAMILY_UNIX &&
-                            (level == IP || (level == IP6 && socket->family == FAMILY_IP6) ||
-                             (level == CONTROL && socket->type == TYPE_STREAM)));
+    bool known = has_level(socket, level);
     for (unsigned i = 0; known && i < sizeof options / sizeof *options; i++) {
         if (options[i].level == level && options[i].number == number)
             return (int)i;
@@ -117,10 +153,7 @@ int option_value(const struct socket *socket, int level, int option)
 
 static int64_t unknown(const struct socket *socket, int level)
 {
-    bool has_level = level == SOCKET || (socket->family != FAMILY_UNIX && level == IP) ||
-                     (socket->family == FAMILY_IP6 && level == IP6) ||
-                     (socket->type == TYPE_STREAM && socket->family != FAMILY_UNIX && level == TCP);
-    return has_level || socket->family != FAMILY_UNIX ? -ENOPROTOOPT : -EOPNOTSUPP;
+    return level == SOCKET || socket->family != FAMILY_UNIX ? -ENOPROTOOPT : -EOPNOTSUPP;
 }
 
 /* --- Setting ---------------------------------------------------------------------------------- */
@@ -222,6 +255,8 @@ static int64_t set_known(struct socket *socket, int place, bool forced, const in
     else if (wanted < known->least || wanted > known->most)
         return -EINVAL;
     int64_t error = known->level == CONTROL ? bound_of_tcp(socket, known->number, &wanted) : 0;
+    if (known->level == IP6 && known->number == ONLY_IP6 && ip_has_port(socket))
+        error = -EINVAL;
     if (error != 0)
         return error;
     socket->values[place] = wanted;
@@ -269,11 +304,15 @@ int64_t linux_setsockopt(int number, int level, int option, uint64_t told, uint3
         return -EFAULT;
     if (level == SOCKET)
         return set_of_socket(socket, option, value, bytes);
-    if (level == TCP && option == CONGESTION && socket->type == TYPE_STREAM)
+    if (level == TCP && option == CONGESTION && socket->kind == KIND_TCP)
         return set_congestion(socket, (const char *)value,
                               bytes < sizeof value ? bytes : sizeof value);
     if (level == IP && (option == 35 || option == 36)) /* groups of machines: there are none */
         return bytes < 8 || (*value & 0xf0) != 0xe0 ? -EINVAL : -ENODEV;
+    if (level == IP6 && (option == JOIN6 || option == LEAVE6) && has_level(socket, level))
+        return bytes < 20 || (*value & 0xff) != 0xff ? -EINVAL : -ENODEV;
+    if (level == IP && option == HEAD_OPTIONS && bytes == 0 && has_level(socket, level))
+        return 0; /* none, as always */
     int place = place_of(socket, level, option);
     return place < 0 ? unknown(socket, level) : set_known(socket, place, false, value, bytes);
 }
@@ -311,6 +350,9 @@ static int64_t tell_of_socket(struct socket *socket, int option, void *value, ui
         return tell(socket->linger, sizeof socket->linger, value, bytes);
     case PEER:
         return tell(&socket->peer, sizeof socket->peer, value, bytes);
+    case SEND_LOW_MARK:
+        told = 1;
+        break;
     case TYPE:
         told = socket->type;
         break;
@@ -359,10 +401,17 @@ static int64_t tell_any(struct socket *socket, int level, int option, void *valu
     }
     if (place >= 0)
         return tell(&socket->values[place], sizeof socket->values[place], value, bytes);
-    if (level == TCP && option == CONGESTION && socket->type == TYPE_STREAM)
+    if (level == TCP && option == CONGESTION && socket->kind == KIND_TCP)
         return tell(congestion[socket->congestion], sizeof congestion[0], value, bytes);
-    if (level == TCP && option == FACTS && socket->type == TYPE_STREAM)
+    if (level == TCP && option == FACTS && socket->kind == KIND_TCP)
         return tell_facts(socket, value, bytes);
+    if (level == IP && option == HEAD_OPTIONS && has_level(socket, level))
+        return tell("", 0, value, bytes);
+    if (option == (level == IP ? PATH_BYTES : PATH6_BYTES) && (level == IP || level == IP6) &&
+        has_level(socket, level)) {
+        const int32_t told = (int32_t)ip_packet_bytes_max(socket);
+        return told < 0 ? told : tell(&told, sizeof told, value, bytes);
+    }
     return level == SOCKET ? tell_of_socket(socket, option, value, bytes) : unknown(socket, level);
 }
 

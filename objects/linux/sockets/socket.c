@@ -14,15 +14,23 @@
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/ip.h"
+#include "objects/linux/sockets/netlink.h"
 #include "objects/linux/sockets/unix.h"
 
 #define SIGPIPE_NUMBER 13
 
 const struct socket_kind *kind_of(const struct socket *socket)
 {
-    static const struct socket_kind *const kinds[KINDS] = {
-        [KIND_TCP] = &tcp_kind, [KIND_UDP] = &udp_kind, [KIND_UNIX] = &unix_kind};
+    static const struct socket_kind *const kinds[KINDS] = {[KIND_TCP] = &tcp_kind,
+                                                           [KIND_UDP] = &udp_kind,
+                                                           [KIND_UNIX] = &unix_kind,
+                                                           [KIND_NETLINK] = &netlink_kind};
     return kinds[socket->kind];
+}
+
+bool socket_is_ip(const struct socket *socket)
+{
+    return socket->kind == KIND_TCP || socket->kind == KIND_UDP;
 }
 
 /* --- As files --------------------------------------------------------------------------------- */
@@ -74,7 +82,11 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
             return -EINVAL;
         told = (int32_t)kind_of(socket)->unread(socket);
         return give(argument, &told, sizeof told);
-    case 0x5411: /* TIOCOUTQ: what was sent is with the other one */
+    case 0x5411: /* TIOCOUTQ */
+        if (socket->kind == KIND_TCP && socket->listens)
+            return -EINVAL;
+        told = (int32_t)ip_under_way(socket);
+        return give(argument, &told, sizeof told);
     case 0x8905: /* SIOCATMARK */
         return give(argument, &told, sizeof told);
     case 0x8906: { /* SIOCGSTAMP */
@@ -192,7 +204,8 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
             return -EPROTONOSUPPORT;
         *socket = ip_socket_new(family, kind, wanted);
     } else {
-        return -EAFNOSUPPORT;
+        return family == FAMILY_NETLINK ? netlink_socket_new(kind, protocol, socket)
+                                        : -EAFNOSUPPORT;
     }
     return *socket == NULL ? -ENOBUFS : 0;
 }
@@ -207,7 +220,7 @@ int64_t linux_socket(int family, uint32_t type, int protocol)
 int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbers)
 {
     struct socket *one, *other;
-    if (family == FAMILY_IP || family == FAMILY_IP6)
+    if (family == FAMILY_IP || family == FAMILY_IP6 || family == FAMILY_NETLINK)
         return (type & TYPE_MASK) == 0 ? -ESOCKTNOSUPPORT : -EOPNOTSUPP;
     int64_t error = make_socket(family, type, protocol, &one);
     if (error != 0)
@@ -376,7 +389,7 @@ static int64_t send_once(struct socket *socket, struct cursor *cursor, struct le
     if (is_stream && bytes > SEND_PIECE_BYTES)
         bytes = SEND_PIECE_BYTES;
     if (!is_stream && bytes > kind->message_max(socket))
-        return -EMSGSIZE;
+        return socket->kind == KIND_UDP ? udp_refuse_length(socket, letter) : -EMSGSIZE;
     int64_t error = cursor_read(cursor, bytes, &data);
     if (error != 0)
         return error;
@@ -413,7 +426,7 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
 {
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->write_patience_ns);
-    if ((flags & OUT_OF_BAND) != 0 && socket->family == FAMILY_UNIX)
+    if ((flags & (socket->kind == KIND_TCP ? FAST_OPEN : OUT_OF_BAND)) != 0)
         return -EOPNOTSUPP;
     int64_t done = pass_done(cursor);
     if (done > 0 && cursor->bytes == 0)
@@ -476,7 +489,7 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
     if ((flags & OUT_OF_BAND) != 0)
         return socket->family == FAMILY_UNIX ? -EOPNOTSUPP : -EINVAL;
     if ((flags & FROM_ERRORS) != 0)
-        return -EAGAIN;
+        return socket->kind == KIND_UDP ? udp_receive_error(socket, cursor, letter) : -EAGAIN;
     int64_t done = pass_done(cursor);
     if (done > 0 && cursor->bytes == 0)
         return done;

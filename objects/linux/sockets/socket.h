@@ -1,4 +1,5 @@
-/* Sockets: what those of the network (ip.h) and those within the world (unix.h) have in common.
+/* Sockets: what those of the network (ip.h), those within the world (unix.h) and netlink.h's have in
+ * common.
  *
  * socket.c has the calls, messages.c those with control messages, options.c what is set; cursor.h is
  * their way through a program's buffers. */
@@ -14,7 +15,8 @@
 enum { TYPE_STREAM = 1, TYPE_DATAGRAM = 2, TYPE_PACKETS = 5, TYPE_MASK = 15 };
 enum { TCP = 6, UDP = 17 };
 enum { PHASE_OPEN = 1, PHASE_CLOSED = 7 };
-enum { LEVEL_SOCKET = 1, LEVEL_IP = 0, LEVEL_IP6 = 41 };
+enum { LEVEL_SOCKET = 1, LEVEL_IP = 0, LEVEL_IP6 = 41, LEVEL_NETLINK = 270 };
+enum { PASS_CREDENTIALS = 16 }; /* an option */
 enum { SHUT_READING = 1, SHUT_WRITING = 2 };
 
 /* Flags of a message. */
@@ -29,6 +31,7 @@ enum {
     NO_SIGNAL = 0x4000,
     WAIT_FOR_ONE = 0x10000,
     LATER_ONE = 0x1000000, /* own: the call has dealt with another message before */
+    FAST_OPEN = 0x20000000,
     CLOSES_AT_EXEC = 0x40000000
 };
 
@@ -46,7 +49,7 @@ struct credentials {
 struct note {
     int32_t level, type;
     uint32_t bytes;
-    uint8_t data[32];
+    uint8_t data[NOTE_BYTES_MAX];
 };
 
 /* What goes with the bytes of a message. */
@@ -54,8 +57,9 @@ struct letter {
     struct address address; /* to whom it goes, or from whom it came */
     bool has_sender;
     struct credentials sender;
-    int flags;         /* of what came: CUT, ... */
-    int service, hops; /* for its head; 0: as the socket has them */
+    int flags;              /* of what came: CUT, ... */
+    int service, hops;      /* for its head; 0: as the socket has them */
+    struct endpoint source; /* likewise, if it is any */
     unsigned note_count;
     struct note notes[NOTES_MAX];
     unsigned file_count;
@@ -92,8 +96,8 @@ struct socket_kind {
 };
 
 /* Numbers, as code that takes over has the kinds elsewhere. None is used twice. */
-enum { KIND_TCP = 1, KIND_UDP = 2, KIND_UNIX = 3, KINDS };
-extern const struct socket_kind tcp_kind, udp_kind, unix_kind;
+enum { KIND_TCP = 1, KIND_UDP = 2, KIND_UNIX = 3, KIND_NETLINK = 4, KINDS };
+extern const struct socket_kind tcp_kind, udp_kind, unix_kind, netlink_kind;
 
 /* The first part of each socket. */
 struct socket {
@@ -111,6 +115,8 @@ struct socket {
 };
 
 const struct socket_kind *kind_of(const struct socket *socket);
+/* Of TCP or UDP. */
+bool socket_is_ip(const struct socket *socket);
 /* NULL: the file is no socket. */
 struct socket *socket_of_file(const struct file *file);
 /* Of a program's number. NULL: *error says why there is none. */

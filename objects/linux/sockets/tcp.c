@@ -8,14 +8,14 @@
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
 
-enum { CORK = 3, DEFER = 9, QUICK_ACK = 12, TELL_LEFT = 36 }; /* options */
+enum { SEND_BUFFER = 7, CORK = 3, DEFER = 9, QUICK_ACK = 12, TELL_LEFT = 36 }; /* options */
 
 /* Those that change what a stream does. */
 static const struct {
     int level, option;
     enum stream_option known;
     bool inherited; /* by what is accepted, beyond what its stream has from the listener's */
-} known[] = {{LEVEL_SOCKET, 2, STREAM_REUSE_ADDRESS, false},
+} known[] = {{LEVEL_SOCKET, REUSE_ADDRESS, STREAM_REUSE_ADDRESS, false},
              {LEVEL_SOCKET, 9, STREAM_KEEP_ALIVE, true},
              {LEVEL_SOCKET, 13, STREAM_RESET_AT_CLOSE, false},
              {LEVEL_SOCKET, SHARE_PORT, STREAM_SHARE_PORT, false},
@@ -27,10 +27,21 @@ static const struct {
              {TCP, DEFER, STREAM_DEFER_S, false},
              {TCP, QUICK_ACK, STREAM_QUICK_ACK, false}};
 
+/* The option is twice what was asked for. */
+static void set_room(struct stream *stream, int buffer_bytes)
+{
+    unsigned asked = buffer_bytes > SEND_BUFFER_BYTES ? (unsigned)buffer_bytes / 2 : 0;
+    unsigned whole = asked < SEND_MORE_BYTES_SURE ? asked : SEND_MORE_BYTES_SURE;
+    (void)stream_set_option(stream, STREAM_MORE_ROOM, whole + asked / SEND_MORE_PARTS);
+}
+
 static int64_t tcp_listen(struct socket *socket, int backlog)
 {
     struct stream *stream = ip_of(socket)->stream;
     unsigned waiting = (unsigned)backlog < BACKLOG_MAX ? (unsigned)backlog : BACKLOG_MAX;
+    int64_t error = ip_take_port(socket);
+    if (error != 0)
+        return error;
     enum network_status status = stream_listen(stream, waiting);
     if (status == NETWORK_OK)
         stream_limit_backlog(stream, waiting + 1);
@@ -57,7 +68,15 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
                : status == NETWORK_NOT_CONNECTED ? -ECONNABORTED
                                                  : error_of(status);
     }
-    status = stream_connect(ip->stream, &remote);
+    struct route route;
+    error = ip_route_to(socket, &remote, NULL, &route);
+    if (error != 0 || endpoint_is_group(&remote) || routes_is_broadcast(&remote))
+        return stream_phase(ip->stream) != STREAM_CLOSED ? -EISCONN
+               : error != 0                              ? error
+                                                         : -ENETUNREACH;
+    status = stream_connect_from(ip->stream, &remote, &route.source);
+    if (status == NETWORK_IN_USE) /* there is one between these two ends */
+        return -EADDRNOTAVAIL;
     network_deliver();
     ip->connecting = status == NETWORK_OK;
     ip->was_refused = ip->connecting;
@@ -84,10 +103,14 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
         if (value != 0)
             (void)stream_set_option(stream, known[i].known, (unsigned)value);
     }
+    set_room(stream, option_value(socket, LEVEL_SOCKET, SEND_BUFFER));
     (void)stream_set_option(stream, STREAM_RESET_AT_CLOSE,
                             socket->linger[0] != 0 && socket->linger[1] == 0);
     *accepted = ip_socket_of_stream(stream, socket->family);
-    return *accepted == NULL ? -ENOMEM : 0;
+    if (*accepted == NULL)
+        return -ENOMEM;
+    ip_of(*accepted)->tells_left = ip_of(socket)->tells_left;
+    return 0;
 }
 
 static uint64_t tcp_due_ns(const struct socket *socket)
@@ -135,7 +158,7 @@ static int64_t tcp_receive(struct socket *socket, void *buffer, size_t bytes, in
         (status == NETWORK_NOT_CONNECTED && ip_of(socket)->was_refused))
         return 0;
     const int32_t left = (int32_t)stream_unread(stream);
-    if (status == NETWORK_OK && letter != NULL && option_value(socket, TCP, TELL_LEFT) != 0)
+    if (status == NETWORK_OK && letter != NULL && ip_of(socket)->tells_left)
         letter_add_note(letter, TCP, TELL_LEFT, &left, sizeof left);
     return status == NETWORK_OK ? (int64_t)got : error_of(status);
 }
@@ -189,6 +212,10 @@ static size_t tcp_unread(const struct socket *socket)
 
 static int64_t tcp_set(struct socket *socket, int level, int option, int value)
 {
+    if (level == LEVEL_SOCKET && option == SEND_BUFFER)
+        set_room(ip_of(socket)->stream, value);
+    if (level == TCP && option == TELL_LEFT)
+        ip_of(socket)->tells_left = value != 0;
     for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
         if (known[i].level == level && known[i].option == option)
             (void)stream_set_option(ip_of(socket)->stream, known[i].known, (unsigned)value);

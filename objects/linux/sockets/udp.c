@@ -7,43 +7,87 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/mailbox.h"
 #include "objects/network/network.h"
+
+/* Options, and kinds of notes: of any socket, of IPv4, of IPv6. */
+enum { BROADCAST = 6, RECEIVE_BUFFER = 8, STAMP = 29, STAMP_NS = 35 };
+enum { SERVICE = 1, HOPS = 2, PLACE = 8, DISCOVERY = 10, ERRORS = 11, TELL_HOPS = 12 };
+enum { TELL_SERVICE = 13, TARGET = 20 };
+enum { HOPS6 = 16, DISCOVERY6 = 23, ERRORS6 = 25, TELL_PLACE6 = 49, PLACE6 = 50, TELL_HOPS6 = 51 };
+enum { NOTE_HOPS6 = 52, NO_PIECES6 = 62, TELL_SERVICE6 = 66, SERVICE6 = 67, TARGET6 = 74 };
+
+enum { NO_PIECES = 2, PROBE = 3 };                  /* of DISCOVERY */
+enum { HEAD_BYTES = 20 + 8, HEAD6_BYTES = 40 + 8 }; /* of a datagram */
+enum { BY_OWN = 1, BY_ICMP = 2, BY_ICMP6 = 3 };     /* where an error comes from */
+
+static int64_t route_to(const struct socket *socket, const struct endpoint *remote,
+                        const struct endpoint *source, struct route *route)
+{
+    int64_t error = ip_route_to(socket, remote, source, route);
+    bool is_refused = routes_is_broadcast(remote) && !option_value(socket, LEVEL_SOCKET, BROADCAST);
+    return error == 0 && is_refused ? -EACCES : error;
+}
 
 static int64_t udp_connect(struct socket *socket, const struct address *address)
 {
     struct ip_socket *ip = ip_of(socket);
     struct endpoint remote;
+    struct route route;
     if (address->bytes >= sizeof address->family && address->family == FAMILY_NONE) {
         mailbox_disconnect(ip->mailbox, !ip->is_bound || ip->bound.port == 0);
+        const struct endpoint local = ip_as_bound(socket, ip->bound);
+        mailbox_set_address(ip->mailbox, &local);
         return 0;
     }
     int64_t error = remote_of(socket, address, &remote);
     if (error == 0)
-        error = error_of(mailbox_connect(ip->mailbox, &remote));
-    return error;
-}
-
-static bool is_same(const struct endpoint *one, const struct endpoint *other)
-{
-    return one->port == other->port &&
-           memcmp(one->address, other->address, sizeof one->address) == 0;
+        error = route_to(socket, &remote, NULL, &route);
+    if (error == 0)
+        error = ip_take_port(socket);
+    if (error == 0)
+        mailbox_set_address(ip->mailbox, &route.source);
+    return error != 0 ? error : error_of(mailbox_connect(ip->mailbox, &remote));
 }
 
 static int udp_take_failure(struct socket *socket)
 {
-    struct ip_socket *ip = ip_of(socket);
-    int failure = ip->failure;
-    ip->failure = 0;
-    return failure;
+    return (int)-error_of(mailbox_take_failure(ip_of(socket)->mailbox));
 }
 
-enum { RECEIVE_BUFFER = 8, SERVICE = 1, HOPS = 2, SERVICE6 = 67, HOPS6 = 16 };
+/* --- Sending ---------------------------------------------------------------------------------- */
 
-static void set_head(const struct socket *socket, const struct letter *letter)
+static int64_t target_of(const struct socket *socket, const struct letter *letter,
+                         struct endpoint *remote)
 {
-    bool six = socket->family == FAMILY_IP6;
+    if (letter == NULL || letter->address.bytes == 0)
+        return ip_remote(socket, remote) ? 0 : -EDESTADDRREQ;
+    int64_t error = remote_of(socket, &letter->address, remote);
+    return error == 0 && remote->port == 0 ? -EINVAL : error;
+}
+
+int64_t udp_refuse_length(struct socket *socket, const struct letter *letter)
+{
+    struct complaint complaint = {.why = NETWORK_TOO_LONG};
+    if (target_of(socket, letter, &complaint.to) == 0 && complaint.to.version == ENDPOINT_IP6)
+        mailbox_keep_complaint(ip_of(socket)->mailbox, &complaint, "", 0);
+    return -EMSGSIZE;
+}
+
+static bool is_too_long(const struct socket *socket, const struct route *route, size_t bytes)
+{
+    bool six = route->target.version == ENDPOINT_IP6;
+    if (bytes + (six ? HEAD6_BYTES : HEAD_BYTES) <= route->packet_bytes_max)
+        return false;
+    int discovery = option_value(socket, six ? LEVEL_IP6 : LEVEL_IP, six ? DISCOVERY6 : DISCOVERY);
+    return discovery == NO_PIECES || discovery == PROBE || route->link == LINK_LOOP ||
+           (six && option_value(socket, LEVEL_IP6, NO_PIECES6) != 0);
+}
+
+static void set_head(const struct socket *socket, const struct letter *letter, bool six)
+{
     int service = option_value(socket, six ? LEVEL_IP6 : LEVEL_IP, six ? SERVICE6 : SERVICE);
     int hops = option_value(socket, six ? LEVEL_IP6 : LEVEL_IP, six ? HOPS6 : HOPS);
     service = letter != NULL && letter->service != 0 ? letter->service : service;
@@ -51,70 +95,136 @@ static void set_head(const struct socket *socket, const struct letter *letter)
     mailbox_set_head(ip_of(socket)->mailbox, (uint8_t)service, (uint8_t)hops);
 }
 
+/* This machine says at once that nobody takes it, in ICMP's numbers. */
+static void complain_if_unheard(const struct socket *socket, struct endpoint from,
+                                const struct endpoint *to, const void *data, size_t bytes)
+{
+    struct endpoint local;
+    mailbox_local(ip_of(socket)->mailbox, &local);
+    from.port = local.port;
+    if (mailbox_is_heard(to, &from))
+        return;
+    bool six = to->version == ENDPOINT_IP6;
+    struct complaint complaint = {*to, *to, NETWORK_REFUSED, six ? 1 : 3, six ? 4 : 3};
+    complaint.by.port = 0;
+    mailboxes_note_complaint(&from, &complaint, data,
+                             bytes < QUOTED_BYTES_MAX ? bytes : QUOTED_BYTES_MAX);
+}
+
 static int64_t udp_send(struct socket *socket, const void *data, size_t bytes,
                         struct letter *letter)
 {
-    struct ip_socket *ip = ip_of(socket);
-    struct endpoint remote;
+    struct endpoint remote, source;
+    struct route route;
     if ((socket->shut & SHUT_WRITING) != 0)
         return -EPIPE;
-    int failure = udp_take_failure(socket);
-    if (failure != 0)
-        return -failure;
-    bool has_address = letter != NULL && letter->address.bytes > 0;
-    int64_t error = has_address ? remote_of(socket, &letter->address, &remote) : 0;
+    mailbox_local(ip_of(socket)->mailbox, &source);
+    if (letter != NULL && !endpoint_is_any(&letter->source))
+        source = letter->source;
+    int64_t error = -udp_take_failure(socket);
+    if (error == 0)
+        error = ip_take_port(socket);
+    if (error == 0)
+        error = target_of(socket, letter, &remote);
+    if (error == 0)
+        error = route_to(socket, &remote, &source, &route);
     if (error != 0)
         return error;
-    if (has_address && remote.port == 0)
-        return -EINVAL;
-    set_head(socket, letter);
-    enum network_status status =
-        mailbox_send(ip->mailbox, data, bytes, has_address ? &remote : NULL);
+    if (is_too_long(socket, &route, bytes))
+        return udp_refuse_length(socket, letter);
+    set_head(socket, letter, remote.version == ENDPOINT_IP6);
+    error =
+        error_of(mailbox_send_from(ip_of(socket)->mailbox, data, bytes, &remote, &route.source));
     network_deliver();
-    struct endpoint peer;
-    /* This machine would say that nobody took it. */
-    if (status == NETWORK_OK && mailbox_remote(ip->mailbox, &peer) &&
-        (!has_address || is_same(&peer, &remote)) && !mailbox_is_heard(&peer)) {
-        ip->failure = ECONNREFUSED;
-        task_event(ip->mailbox);
+    if (error == 0 && route.link == LINK_LOOP)
+        complain_if_unheard(socket, route.source, &remote, data, bytes);
+    return error != 0 ? error : (int64_t)bytes;
+}
+
+/* --- Receiving -------------------------------------------------------------------------------- */
+
+static void add_stamp(const struct socket *socket, uint64_t wall_ns, struct letter *letter)
+{
+    int64_t time[2] = {(int64_t)(wall_ns / 1000000000u), (int64_t)(wall_ns % 1000000000u)};
+    if (option_value(socket, LEVEL_SOCKET, STAMP_NS) != 0) {
+        letter_add_note(letter, LEVEL_SOCKET, STAMP_NS, time, sizeof time);
+    } else if (option_value(socket, LEVEL_SOCKET, STAMP) != 0) {
+        time[1] /= 1000;
+        letter_add_note(letter, LEVEL_SOCKET, STAMP, time, sizeof time);
     }
-    return status == NETWORK_OK              ? (int64_t)bytes
-           : status == NETWORK_NOT_CONNECTED ? -EDESTADDRREQ
-                                             : error_of(status);
+}
+
+static void note_if(const struct socket *socket, int level, int option, struct letter *letter,
+                    int type, const void *data, uint32_t bytes)
+{
+    if (option_value(socket, level, option) != 0)
+        letter_add_note(letter, level, type, data, bytes);
 }
 
 /* What the program has asked to be told of each datagram. */
 static void add_notes(const struct socket *socket, const struct datagram_facts *facts,
                       struct letter *letter)
 {
-    bool six = socket->family == FAMILY_IP6, came6 = endpoint_is_loopback6(&facts->to);
     const int32_t service = facts->service, hops = facts->hops;
+    const uint32_t link = endpoint_is_loopback(&facts->to) ? LINK_LOOP : LINK_WIRE;
+    uint32_t place[3] = {link}, place6[5] = {0, 0, 0, 0, link};
     struct address to;
+    add_stamp(socket, facts->wall_ns, letter);
     address_of_endpoint(&facts->to, FAMILY_IP6, &to);
-    if (option_value(socket, LEVEL_SOCKET, 29) != 0) {
-        const int64_t time[2] = {(int64_t)(facts->wall_ns / 1000000000u),
-                                 (int64_t)(facts->wall_ns % 1000000000u / 1000)};
-        letter_add_note(letter, LEVEL_SOCKET, 29, time, sizeof time);
+    memcpy(place6, to.data + 8, sizeof facts->to.address6);
+    note_if(socket, LEVEL_IP6, TELL_PLACE6, letter, PLACE6, place6, sizeof place6);
+    if (facts->to.version == ENDPOINT_IP6) {
+        note_if(socket, LEVEL_IP6, TELL_HOPS6, letter, NOTE_HOPS6, &hops, sizeof hops);
+        note_if(socket, LEVEL_IP6, TELL_SERVICE6, letter, SERVICE6, &service, sizeof service);
+        note_if(socket, LEVEL_IP6, TARGET6, letter, TARGET6, to.data, to.bytes);
+        return;
     }
-    if (option_value(socket, LEVEL_IP, 8) != 0 && !came6) {
-        uint32_t told[3] = {facts->to.address[0] == 127 ? 1 : 2};
-        memcpy(&told[1], facts->to.address, 4);
-        memcpy(&told[2], facts->to.address, 4);
-        letter_add_note(letter, LEVEL_IP, 8, told, sizeof told);
-    }
-    if (option_value(socket, LEVEL_IP, 12) != 0 && !came6)
-        letter_add_note(letter, LEVEL_IP, HOPS, &hops, sizeof hops);
-    if (option_value(socket, LEVEL_IP, 13) != 0 && !came6)
-        letter_add_note(letter, LEVEL_IP, SERVICE, &facts->service, 1);
-    if (six && option_value(socket, LEVEL_IP6, 49) != 0) {
-        uint32_t told[5] = {0, 0, 0, 0, facts->to.address[0] == 127 ? 1 : 2};
-        memcpy(told, to.data + 8, 16);
-        letter_add_note(letter, LEVEL_IP6, 50, told, sizeof told);
-    }
-    if (came6 && option_value(socket, LEVEL_IP6, 51) != 0)
-        letter_add_note(letter, LEVEL_IP6, 52, &hops, sizeof hops);
-    if (came6 && option_value(socket, LEVEL_IP6, 66) != 0)
-        letter_add_note(letter, LEVEL_IP6, SERVICE6, &service, sizeof service);
+    place[1] = place[2] = place6[3];
+    address_of_endpoint(&facts->to, FAMILY_IP, &to);
+    note_if(socket, LEVEL_IP, PLACE, letter, PLACE, place, sizeof place);
+    note_if(socket, LEVEL_IP, TELL_HOPS, letter, HOPS, &hops, sizeof hops);
+    note_if(socket, LEVEL_IP, TELL_SERVICE, letter, SERVICE, &facts->service, 1);
+    note_if(socket, LEVEL_IP, TARGET, letter, TARGET, to.data, to.bytes);
+}
+
+int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct letter *letter)
+{
+    struct complaint complaint;
+    size_t bytes = cursor->bytes < UINT16_MAX ? cursor->bytes : UINT16_MAX, whole;
+    void *room;
+    int64_t error = cursor_room(cursor, bytes, &room);
+    if (error == 0)
+        error = error_of(
+            mailbox_take_complaint(ip_of(socket)->mailbox, &complaint, room, bytes, &whole));
+    if (error != 0)
+        return error;
+    letter->flags |= FROM_ERRORS | (whole > bytes ? CUT : 0);
+    bytes = whole < bytes ? whole : bytes;
+    cursor_give(cursor, room, bytes);
+    address_of_endpoint(&complaint.to, socket->family, &letter->address);
+
+    bool is_own = complaint.why == NETWORK_TOO_LONG, six = socket->family == FAMILY_IP6;
+    struct route route;
+    struct address by;
+    struct { /* struct sock_extended_err, and who told */
+        uint32_t error;
+        uint8_t origin, type, code, padding;
+        uint32_t packet_bytes_max, data;
+        uint8_t by[28];
+    } told = {.error = (uint32_t)-error_of(complaint.why),
+              .origin = is_own                                 ? BY_OWN
+                        : complaint.by.version == ENDPOINT_IP6 ? BY_ICMP6
+                                                               : BY_ICMP,
+              .type = complaint.type,
+              .code = complaint.code};
+    address_of_endpoint(&complaint.by, socket->family, &by);
+    if (!is_own)
+        memcpy(told.by, by.data, by.bytes);
+    else if (routes_find(&complaint.to, &route))
+        told.packet_bytes_max = route.packet_bytes_max;
+    letter_add_note(letter, six ? LEVEL_IP6 : LEVEL_IP, six ? ERRORS6 : ERRORS, &told,
+                    (uint32_t)(sizeof told - sizeof told.by) + by.bytes);
+    return (int64_t)bytes;
 }
 
 static int64_t udp_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
@@ -134,7 +244,7 @@ static int64_t udp_receive(struct socket *socket, void *buffer, size_t bytes, in
     }
     if ((flags & TAKE_NOTHING) == 0)
         mailbox_drop(mailbox);
-    if (option_value(socket, LEVEL_SOCKET, 29) == 0) /* else it is told with the datagram */
+    if (option_value(socket, LEVEL_SOCKET, STAMP) == 0) /* else it is told with the datagram */
         ip_of(socket)->last_ns = facts.wall_ns;
     if (letter != NULL) {
         address_of_endpoint(&from, socket->family, &letter->address);
@@ -143,6 +253,8 @@ static int64_t udp_receive(struct socket *socket, void *buffer, size_t bytes, in
     }
     return (int64_t)whole;
 }
+
+/* --- The rest --------------------------------------------------------------------------------- */
 
 static int64_t udp_shutdown(struct socket *socket, int directions)
 {
@@ -156,7 +268,6 @@ static int64_t udp_shutdown(struct socket *socket, int directions)
 static unsigned udp_ready(const struct socket *socket)
 {
     return events_of(mailbox_ready(ip_of(socket)->mailbox)) |
-           (ip_of(socket)->failure != 0 ? POLLERR : 0) |
            ((socket->shut & SHUT_READING) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
            (socket->shut == (SHUT_READING | SHUT_WRITING) ? POLLHUP : 0);
 }
@@ -185,8 +296,14 @@ static size_t udp_message_max(const struct socket *socket)
 
 static int64_t udp_set(struct socket *socket, int level, int option, int value)
 {
-    if (level == LEVEL_SOCKET && option == SHARE_PORT)
-        mailbox_share_port(ip_of(socket)->mailbox, value != 0);
+    if (level == LEVEL_SOCKET && (option == SHARE_PORT || option == REUSE_ADDRESS))
+        mailbox_share_port(ip_of(socket)->mailbox, option_value(socket, level, REUSE_ADDRESS) != 0,
+                           option_value(socket, level, SHARE_PORT) != 0);
+    if (option == (level == LEVEL_IP ? ERRORS : ERRORS6))
+        mailbox_listen(ip_of(socket)->mailbox,
+                       MAILBOX_HEARS_PEER |
+                           (option_value(socket, LEVEL_IP, ERRORS) != 0 ? MAILBOX_KEEPS_IP4 : 0) |
+                           (option_value(socket, LEVEL_IP6, ERRORS6) != 0 ? MAILBOX_KEEPS_IP6 : 0));
     if (level == LEVEL_SOCKET && option == RECEIVE_BUFFER)
         mailbox_set_room(ip_of(socket)->mailbox, (size_t)value);
     return 0;

@@ -1,9 +1,11 @@
-/* /proc/net: sockets and interfaces. */
+/* /proc/net: sockets, interfaces and routes. */
 #include <linux/stat.h>
+#include <string.h>
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/sockets/socket.h"
+#include "objects/linux/sockets/interfaces.h"
+#include "objects/linux/sockets/ip.h"
 #include "objects/linux/system/proc.h"
 #include "objects/linux/system/text.h"
 
@@ -57,8 +59,6 @@ static void add_end(struct text *text, int family, const struct address *address
     text_add(text, ":%02X%02X ", data[2], data[3]);
 }
 
-enum { TCP_CONNECTED = 1, TCP_CLOSED = 7, TCP_LISTENS = 10 };
-
 static void add_ip(struct text *text, const struct socket *socket, unsigned line)
 {
     struct address local, remote;
@@ -67,24 +67,22 @@ static void add_ip(struct text *text, const struct socket *socket, unsigned line
     text_add(text, "%4u: ", line);
     add_end(text, socket->family, &local);
     add_end(text, socket->family, connected ? &remote : NULL);
-    text_add(
-        text,
-        "%02X 00000000:%08X 00:00000000 00000000 %5u        0 %lu 1 0000000000000000 100 0 0 10 "
-        "0\n",
-        socket->listens ? TCP_LISTENS
-        : connected     ? TCP_CONNECTED
-                        : TCP_CLOSED,
-        (unsigned)(socket->listens ? 0 : kind_of(socket)->unread(socket)), socket->user,
-        inode_of(socket));
+    text_add(text,
+             "%02X %08X:%08X 00:00000000 00000000 %5u        0 %lu 1 0000000000000000 100 0 0 10 "
+             "0\n",
+             socket->kind == KIND_TCP ? kind_of(socket)->phase(socket)
+             : connected              ? PHASE_OPEN
+                                      : PHASE_CLOSED,
+             (unsigned)(socket->listens ? 0 : ip_under_way(socket)),
+             (unsigned)(socket->listens ? ip_under_way(socket) : kind_of(socket)->unread(socket)),
+             socket->user, inode_of(socket));
 }
 
-/* Those without an address are not there yet. */
+/* Those without a port are not there yet, nor are those of TCP that neither listen nor connect. */
 static bool is_told(const struct socket *socket)
 {
-    struct address local, remote;
-    (void)kind_of(socket)->name(socket, false, &local);
-    return socket->listens || local.data[2] != 0 || local.data[3] != 0 ||
-           kind_of(socket)->name(socket, true, &remote) == 0;
+    return socket->kind == KIND_TCP ? kind_of(socket)->phase(socket) != PHASE_CLOSED
+                                    : ip_has_port(socket);
 }
 
 #define TCP_HEAD_BYTES 149 /* as Linux pads its lines there */
@@ -134,23 +132,124 @@ static int64_t fill_udp6(struct text *text, const struct node *node)
 
 static int64_t fill_interfaces(struct text *text, const struct node *node)
 {
-    static const char *const names[] = {"lo", "eth0"};
     (void)node;
     text_add(text, "Inter-|   Receive                                                |  Transmit\n"
                    " face |bytes    packets errs drop fifo frame compressed multicast|bytes    "
                    "packets errs drop fifo colls carrier compressed\n");
-    for (unsigned i = 0; i < sizeof names / sizeof *names; i++)
+    for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
+        const struct interface told = interface_of(link);
         text_add(text,
-                 "%6s:       0       0    0    0    0     0          0         0        0       "
-                 "0    0    0    0     0       0          0\n",
-                 names[i]);
+                 "%6s: %7lu %7lu    0    0    0     0          0         0 %8lu %7lu    0    0    0"
+                 "     0       0          0\n",
+                 told.name, told.came.bytes, told.came.packets, told.left.bytes, told.left.packets);
+    }
+    return 0;
+}
+
+/* Raw sockets: there are none. */
+static int64_t fill_raw(struct text *text, const struct node *node)
+{
+    (void)node;
+    return fill_ip(text, FAMILY_IP, 0);
+}
+
+static void add_address6(struct text *text, const struct endpoint *endpoint)
+{
+    for (unsigned i = 0; i < sizeof endpoint->address6; i++)
+        text_add(text, "%02x", endpoint->address6[i]);
+    text_add(text, " ");
+}
+
+static uint32_t word_of(const struct endpoint *endpoint)
+{
+    uint32_t word;
+    memcpy(&word, endpoint->address, sizeof word);
+    return word;
+}
+
+enum {
+    SCOPE_HOST = 0x10,
+    SCOPE_LINK = 0x20,
+    DEPRECATED = 0x20,
+    PERMANENT = 0x80
+}; /* of addresses */
+enum { ROUTE_UP = 1, ROUTE_BY_GATEWAY = 2 };
+
+static int64_t fill_addresses6(struct text *text, const struct node *node)
+{
+    struct own_address all[ROUTES_ADDRESSES_MAX];
+    (void)node;
+    for (unsigned i = 0, count = routes_addresses(all); i < count; i++) {
+        const struct own_address *own = &all[i];
+        const struct interface interface = interface_of(own->link);
+        if (own->address.version != ENDPOINT_IP6)
+            continue;
+        add_address6(text, &own->address);
+        text_add(text, "%02x %02x %02x %02x %8s\n", own->link, own->prefix_bits,
+                 own->link == LINK_LOOP               ? SCOPE_HOST
+                 : endpoint_is_of_link(&own->address) ? SCOPE_LINK
+                                                      : 0,
+                 !own->is_advertised     ? PERMANENT
+                 : own->preferred_s == 0 ? DEPRECATED
+                                         : 0,
+                 interface.name);
+    }
+    return 0;
+}
+
+static void add_routes(struct text *text, enum endpoint_version version)
+{
+    struct route all[ROUTES_MAX];
+    for (unsigned i = 0, count = routes_list(all); i < count; i++) {
+        const struct route *route = &all[i];
+        const struct interface interface = interface_of(route->link);
+        bool is_near = endpoint_is_any(&route->gateway);
+        unsigned flags = ROUTE_UP | (is_near ? 0 : ROUTE_BY_GATEWAY);
+        if (route->target.version != version)
+            continue;
+        if (version == ENDPOINT_IP4) {
+            text_add(text, "%s\t%08X\t%08X\t%04X\t0\t0\t0\t%08X\t0\t0\t0\n", interface.name,
+                     word_of(&route->target), word_of(&route->gateway), flags,
+                     netmask_of(route->prefix_bits));
+            continue;
+        }
+        add_address6(text, &route->target);
+        text_add(text, "%02x %032x 00 ", route->prefix_bits, 0);
+        add_address6(text, &route->gateway);
+        text_add(text, "%08x 00000001 00000000 %08x %8s\n", is_near ? METRIC_NEAR : METRIC_ROUTER,
+                 flags, interface.name);
+    }
+}
+
+static int64_t fill_routes(struct text *text, const struct node *node)
+{
+    (void)node;
+    text_add(
+        text,
+        "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n");
+    add_routes(text, ENDPOINT_IP4);
+    return 0;
+}
+
+static int64_t fill_routes6(struct text *text, const struct node *node)
+{
+    (void)node;
+    add_routes(text, ENDPOINT_IP6);
     return 0;
 }
 
 const struct proc_file proc_network_files[] = {
-    {"dev", S_IFREG | 0444, .fill = fill_interfaces}, {"tcp", S_IFREG | 0444, .fill = fill_tcp},
-    {"tcp6", S_IFREG | 0444, .fill = fill_tcp6},      {"udp", S_IFREG | 0444, .fill = fill_udp},
-    {"udp6", S_IFREG | 0444, .fill = fill_udp6},      {"unix", S_IFREG | 0444, .fill = fill_unix}};
+    {"dev", S_IFREG | 0444, .fill = fill_interfaces},
+    {"tcp", S_IFREG | 0444, .fill = fill_tcp},
+    {"tcp6", S_IFREG | 0444, .fill = fill_tcp6},
+    {"udp", S_IFREG | 0444, .fill = fill_udp},
+    {"udp6", S_IFREG | 0444, .fill = fill_udp6},
+    {"unix", S_IFREG | 0444, .fill = fill_unix},
+    {"raw", S_IFREG | 0444, .fill = fill_raw},
+    {"raw6", S_IFREG | 0444, .fill = fill_raw},
+    {"if_inet6", S_IFREG | 0444, .fill = fill_addresses6},
+    {"route", S_IFREG | 0444, .fill = fill_routes},
+    {"ipv6_route", S_IFREG | 0444, .fill = fill_routes6}};
 
 void proc_list_network(struct node *folder)
 {

@@ -6,9 +6,10 @@
 #define NETWORK_CONNECTIONS_MAX \
     112 /* VIEWERS_MAX, or 64 clients of a program at once and some that just ended */
 #define NETWORK_IDLE_GIVES_WAY true /* when there are no more, the one that was idle longest ends */
-#define NETWORK_LISTENERS_MAX 34    /* 32 of programs, and ports 7000 and 22 */
-#define NETWORK_MAILBOXES_MAX 40    /* 32 of programs, and one for each lookup */
-#define MAILBOX_DATAGRAMS_MAX 32    /* not taken yet */
+#define NETWORK_HAS_IPV6 0
+#define NETWORK_LISTENERS_MAX 34 /* 32 of programs, and ports 7000 and 22 */
+#define NETWORK_MAILBOXES_MAX 40 /* 32 of programs, and one for each lookup */
+#define MAILBOX_DATAGRAMS_MAX 32 /* not taken yet */
 /* Of lwIP. */
 #define NETWORK_BUFFERS_MAX 1024 /* frames that came */
 #define NETWORK_HEAP_BYTES (4 * 1024 * 1024)

@@ -1,0 +1,232 @@
+/* What netlink tells of links, addresses, routes and neighbours (rtnetlink(7)). */
+#include <asm-generic/errno.h>
+#include <linux/rtnetlink.h>
+#include <string.h>
+
+#include "objects/linux/sockets/interfaces.h"
+#include "objects/linux/sockets/netlink.h"
+
+enum { STATE_UNKNOWN = 0, STATE_UP = 6 };                 /* of a link (RFC 2863) */
+enum { VERBS = 4, VERB_GET = RTM_GETLINK - RTM_NEWLINK }; /* of each subject */
+
+static uint8_t family_of(const struct endpoint *endpoint)
+{
+    return endpoint->version == ENDPOINT_IP6 ? FAMILY_IP6 : FAMILY_IP;
+}
+
+/* The body of each request begins with a family; one that has no addresses here means all. */
+static bool is_asked_for(const struct netlink_request *request, const struct endpoint *endpoint)
+{
+    uint8_t family = request->body[0];
+    return (family != FAMILY_IP && family != FAMILY_IP6) || family == family_of(endpoint);
+}
+
+static void add_number(struct netlink_answer *answer, unsigned type, uint32_t number)
+{
+    netlink_add_attribute(answer, type, &number, sizeof number);
+}
+
+static void add_text(struct netlink_answer *answer, unsigned type, const char *text)
+{
+    netlink_add_attribute(answer, type, text, strlen(text) + 1);
+}
+
+static void add_address(struct netlink_answer *answer, unsigned type, const struct endpoint *which)
+{
+    if (!endpoint_is_any(which))
+        netlink_add_attribute(answer, type, which->address6, endpoint_bytes(which));
+}
+
+/* --- Links ------------------------------------------------------------------------------------ */
+
+static void tell_link(const struct netlink_request *request, unsigned link)
+{
+    const struct interface interface = interface_of(link);
+    const struct ifinfomsg head = {
+        .ifi_type = interface.kind, .ifi_index = (int)link, .ifi_flags = interface.flags};
+    const struct rtnl_link_stats64 counts = {.rx_packets = interface.came.packets,
+                                             .tx_packets = interface.left.packets,
+                                             .rx_bytes = interface.came.bytes,
+                                             .tx_bytes = interface.left.bytes};
+    const struct rtnl_link_stats short_counts = {.rx_packets = (uint32_t)counts.rx_packets,
+                                                 .tx_packets = (uint32_t)counts.tx_packets,
+                                                 .rx_bytes = (uint32_t)counts.rx_bytes,
+                                                 .tx_bytes = (uint32_t)counts.tx_bytes};
+    const uint8_t state = link == LINK_LOOP ? STATE_UNKNOWN : STATE_UP, mode = 0, carrier = 1;
+    struct netlink_answer answer = {.bytes = 0};
+    netlink_add(&answer, &head, sizeof head);
+    add_text(&answer, IFLA_IFNAME, interface.name);
+    add_number(&answer, IFLA_TXQLEN, INTERFACE_QUEUE_PACKETS);
+    netlink_add_attribute(&answer, IFLA_OPERSTATE, &state, sizeof state);
+    netlink_add_attribute(&answer, IFLA_LINKMODE, &mode, sizeof mode);
+    add_number(&answer, IFLA_MTU, interface.packet_bytes_max);
+    add_number(&answer, IFLA_GROUP, 0);
+    netlink_add_attribute(&answer, IFLA_CARRIER, &carrier, sizeof carrier);
+    add_text(&answer, IFLA_QDISC, "noqueue");
+    netlink_add_attribute(&answer, IFLA_ADDRESS, interface.hardware, sizeof interface.hardware);
+    netlink_add_attribute(&answer, IFLA_BROADCAST, interface.broadcast, sizeof interface.broadcast);
+    netlink_add_attribute(&answer, IFLA_STATS64, &counts, sizeof counts);
+    netlink_add_attribute(&answer, IFLA_STATS, &short_counts, sizeof short_counts);
+    netlink_tell(request, RTM_NEWLINK, &answer);
+}
+
+static int tell_one_link(const struct netlink_request *request)
+{
+    struct ifinfomsg head;
+    size_t bytes;
+    if (request->bytes < sizeof head)
+        return -EINVAL;
+    memcpy(&head, request->body, sizeof head);
+    const uint8_t *name = netlink_attribute(request, sizeof head, IFLA_IFNAME, &bytes);
+    if (head.ifi_index <= 0 && name == NULL)
+        return -EINVAL;
+    unsigned link =
+        head.ifi_index > 0 ? (unsigned)head.ifi_index : interface_named((const char *)name, bytes);
+    if (link != LINK_LOOP && link != LINK_WIRE)
+        return -ENODEV;
+    tell_link(request, link);
+    return 0;
+}
+
+/* --- Addresses -------------------------------------------------------------------------------- */
+
+static void tell_address(const struct netlink_request *request, const struct own_address *own)
+{
+    const struct ifaddrmsg head = {.ifa_family = family_of(&own->address),
+                                   .ifa_prefixlen = own->prefix_bits,
+                                   .ifa_flags = !own->is_advertised     ? IFA_F_PERMANENT
+                                                : own->preferred_s == 0 ? IFA_F_DEPRECATED
+                                                                        : 0,
+                                   .ifa_scope = own->link == LINK_LOOP ? RT_SCOPE_HOST
+                                                : endpoint_is_of_link(&own->address)
+                                                    ? RT_SCOPE_LINK
+                                                    : RT_SCOPE_UNIVERSE,
+                                   .ifa_index = own->link};
+    const struct ifa_cacheinfo lifetimes = {own->preferred_s, own->valid_s, 0, 0};
+    struct netlink_answer answer = {.bytes = 0};
+    netlink_add(&answer, &head, sizeof head);
+    add_address(&answer, IFA_ADDRESS, &own->address);
+    if (head.ifa_family == FAMILY_IP) {
+        const struct interface interface = interface_of(own->link);
+        add_address(&answer, IFA_LOCAL, &own->address);
+        if (own->link == LINK_WIRE)
+            add_number(&answer, IFA_BROADCAST, broadcast_of(own));
+        add_text(&answer, IFA_LABEL, interface.name);
+    }
+    netlink_add_attribute(&answer, IFA_CACHEINFO, &lifetimes, sizeof lifetimes);
+    add_number(&answer, IFA_FLAGS, head.ifa_flags);
+    netlink_tell(request, RTM_NEWADDR, &answer);
+}
+
+static void tell_addresses(const struct netlink_request *request)
+{
+    struct own_address all[ROUTES_ADDRESSES_MAX];
+    for (unsigned i = 0, count = routes_addresses(all); i < count; i++) {
+        if (is_asked_for(request, &all[i].address))
+            tell_address(request, &all[i]);
+    }
+}
+
+/* --- Routes ----------------------------------------------------------------------------------- */
+
+static void tell_route(const struct netlink_request *request, const struct route *route)
+{
+    bool six = route->target.version == ENDPOINT_IP6, is_near = endpoint_is_any(&route->gateway);
+    struct rtmsg head = {.rtm_family = family_of(&route->target),
+                         .rtm_dst_len = route->prefix_bits,
+                         .rtm_table = RT_TABLE_MAIN,
+                         .rtm_type = RTN_UNICAST};
+    if (request->wants_all) {
+        head.rtm_protocol = route->is_advertised ? RTPROT_RA
+                            : is_near            ? RTPROT_KERNEL
+                                                 : RTPROT_BOOT;
+        head.rtm_scope = is_near && !six ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
+    } else if (route->link == LINK_LOOP) {
+        head.rtm_type = RTN_LOCAL;
+    }
+    struct netlink_answer answer = {.bytes = 0};
+    netlink_add(&answer, &head, sizeof head);
+    add_number(&answer, RTA_TABLE, RT_TABLE_MAIN);
+    add_address(&answer, RTA_DST, &route->target);
+    add_address(&answer, RTA_PREFSRC, &route->source);
+    add_address(&answer, RTA_GATEWAY, &route->gateway);
+    add_number(&answer, RTA_OIF, route->link);
+    if (six)
+        add_number(&answer, RTA_PRIORITY, is_near ? METRIC_NEAR : METRIC_ROUTER);
+    netlink_tell(request, RTM_NEWROUTE, &answer);
+}
+
+static void tell_routes(const struct netlink_request *request)
+{
+    struct route all[ROUTES_MAX];
+    for (unsigned i = 0, count = routes_list(all); i < count; i++) {
+        if (is_asked_for(request, &all[i].target))
+            tell_route(request, &all[i]);
+    }
+}
+
+static int tell_one_route(const struct netlink_request *request)
+{
+    struct endpoint target = {.version =
+                                  request->body[0] == FAMILY_IP6 ? ENDPOINT_IP6 : ENDPOINT_IP4};
+    struct route route;
+    size_t bytes;
+    const uint8_t *address = netlink_attribute(request, sizeof(struct rtmsg), RTA_DST, &bytes);
+    if (address == NULL || bytes != endpoint_bytes(&target))
+        return -EINVAL;
+    memcpy(target.address6, address, bytes);
+    if (!routes_find(&target, &route))
+        return -ENETUNREACH;
+    tell_route(request, &route);
+    return 0;
+}
+
+static void tell_neighbours(const struct netlink_request *request)
+{
+    struct neighbour all[ROUTES_NEIGHBOURS_MAX];
+    for (unsigned i = 0, count = routes_neighbours(all); i < count; i++) {
+        const struct ndmsg head = {.ndm_family = family_of(&all[i].address),
+                                   .ndm_ifindex = LINK_WIRE,
+                                   .ndm_state = all[i].is_stale ? NUD_STALE : NUD_REACHABLE,
+                                   .ndm_flags = all[i].is_router ? NTF_ROUTER : 0,
+                                   .ndm_type = RTN_UNICAST};
+        struct netlink_answer answer = {.bytes = 0};
+        netlink_add(&answer, &head, sizeof head);
+        add_address(&answer, NDA_DST, &all[i].address);
+        netlink_add_attribute(&answer, NDA_LLADDR, all[i].hardware, sizeof all[i].hardware);
+        if (is_asked_for(request, &all[i].address))
+            netlink_tell(request, RTM_NEWNEIGH, &answer);
+    }
+}
+
+int netlink_answer_routes(const struct netlink_request *request)
+{
+    unsigned type = request->head.nlmsg_type;
+    if (type > RTM_MAX)
+        return -EOPNOTSUPP;
+    if (type % VERBS != VERB_GET)
+        return -EPERM;
+    if (request->bytes == 0)
+        return -EINVAL;
+    if (!request->wants_all)
+        return type == RTM_GETLINK    ? tell_one_link(request)
+               : type == RTM_GETROUTE ? tell_one_route(request)
+                                      : -EOPNOTSUPP;
+    switch (type) {
+    case RTM_GETLINK:
+        tell_link(request, LINK_LOOP);
+        tell_link(request, LINK_WIRE);
+        return 0;
+    case RTM_GETADDR:
+        tell_addresses(request);
+        return 0;
+    case RTM_GETROUTE:
+        tell_routes(request);
+        return 0;
+    case RTM_GETNEIGH:
+        tell_neighbours(request);
+        return 0;
+    default:
+        return -EOPNOTSUPP;
+    }
+}

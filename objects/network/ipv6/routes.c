@@ -1,0 +1,183 @@
+#include "objects/network/ipv6/routes.h"
+
+#include <lwip/etharp.h>
+#include <lwip/ip6.h>
+#include <lwip/nd6.h>
+#include <lwip/netif.h>
+#include <lwip/priv/nd6_priv.h>
+
+#include "objects/network/endpoint_lwip.h"
+#include "objects/network/ipv6.h"
+#include "objects/network/ipv6/link.h"
+
+#define PREFIX_BITS 64 /* of all that lwIP takes from routers */
+
+_Static_assert(ROUTES_NEIGHBOURS_MAX - ARP_TABLE_SIZE >= LWIP_ND6_NUM_NEIGHBORS, "all have room");
+
+static const struct endpoint loopback = {.address = {127, 0, 0, 1}},
+                             loopback6 = {.address6 = {[15] = 1}, .version = ENDPOINT_IP6},
+                             any6 = {.version = ENDPOINT_IP6};
+
+static struct endpoint of_four(u32_t address)
+{
+    ip_addr_t whole = IPADDR4_INIT(address);
+    return endpoint_of(&whole, 0);
+}
+
+static struct endpoint of_six(const ip6_addr_t *address, unsigned bits)
+{
+    struct endpoint endpoint = any6;
+    memcpy(endpoint.address6, address, bits / 8);
+    return endpoint;
+}
+
+static uint8_t netmask_bits(void)
+{
+    uint8_t bits = 0;
+    for (u32_t mask = netif_ip4_netmask(netif_default)->addr; mask != 0; mask &= mask - 1)
+        bits++;
+    return bits;
+}
+
+unsigned routes_addresses(struct own_address all[ROUTES_ADDRESSES_MAX])
+{
+    const struct netif *wire = netif_default;
+    const uint32_t ever = ROUTES_FOR_EVER;
+    unsigned count = 0;
+    all[count++] = (struct own_address){loopback, LINK_LOOP, 8, false, ever, ever};
+    all[count++] = (struct own_address){
+        of_four(netif_ip4_addr(wire)->addr), LINK_WIRE, netmask_bits(), false, ever, ever};
+    all[count++] = (struct own_address){loopback6, LINK_LOOP, 128, false, ever, ever};
+    for (unsigned i = LWIP_IPV6_NUM_ADDRESSES; i-- > 0;) {
+        bool is_advertised = i > 0;
+        if (ip6_addr_isvalid(netif_ip6_addr_state(wire, i)))
+            all[count++] = (struct own_address){
+                of_six(netif_ip6_addr(wire, i), 128),
+                LINK_WIRE,
+                PREFIX_BITS,
+                is_advertised,
+                is_advertised ? link_seconds_left(wire->ip6_addr_pref_life[i]) : ever,
+                is_advertised ? link_seconds_left(wire->ip6_addr_valid_life[i]) : ever};
+    }
+    return count;
+}
+
+/* Each kind ends with those that lead everywhere. */
+unsigned routes_list(struct route all[ROUTES_MAX])
+{
+    const struct netif *wire = netif_default;
+    u32_t own = netif_ip4_addr(wire)->addr, gateway = netif_ip4_gw(wire)->addr;
+    const struct route six = {any6, any6, any6, .link = LINK_WIRE};
+    unsigned count = 0;
+    all[count++] = (struct route){.target = of_four(own & netif_ip4_netmask(wire)->addr),
+                                  .source = of_four(own),
+                                  .link = LINK_WIRE,
+                                  .prefix_bits = netmask_bits()};
+    if (gateway != 0)
+        all[count++] = (struct route){.gateway = of_four(gateway), .link = LINK_WIRE};
+    all[count++] = (struct route){loopback6, any6, any6, .link = LINK_LOOP, .prefix_bits = 128};
+    for (unsigned i = 0; i <= LWIP_ND6_NUM_PREFIXES; i++) {
+        bool is_advertised = i < LWIP_ND6_NUM_PREFIXES;
+        if (is_advertised && (prefix_list[i].netif == NULL || !prefix_list[i].invalidation_timer))
+            continue;
+        all[count] = six;
+        all[count].target =
+            of_six(is_advertised ? &prefix_list[i].prefix : netif_ip6_addr(wire, 0), PREFIX_BITS);
+        all[count].prefix_bits = PREFIX_BITS;
+        all[count++].is_advertised = is_advertised;
+    }
+    for (unsigned i = 0; i < LWIP_ND6_NUM_ROUTERS; i++) {
+        if (default_router_list[i].neighbor_entry == NULL)
+            continue;
+        all[count] = six;
+        all[count].gateway = of_six(&default_router_list[i].neighbor_entry->next_hop_address, 128);
+        all[count++].is_advertised = true;
+    }
+    return count;
+}
+
+unsigned routes_neighbours(struct neighbour all[ROUTES_NEIGHBOURS_MAX])
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < ARP_TABLE_SIZE; i++) {
+        ip4_addr_t *address;
+        struct netif *netif;
+        struct eth_addr *hardware;
+        if (etharp_get_entry(i, &address, &netif, &hardware) == 0)
+            continue;
+        all[count] = (struct neighbour){.address = of_four(address->addr)};
+        memcpy(all[count++].hardware, hardware, sizeof *hardware);
+    }
+    for (unsigned i = 0; i < LWIP_ND6_NUM_NEIGHBORS; i++) {
+        const struct nd6_neighbor_cache_entry *known = &neighbor_cache[i];
+        if (known->state == ND6_NO_ENTRY || known->state == ND6_INCOMPLETE)
+            continue;
+        all[count] = (struct neighbour){.address = of_six(&known->next_hop_address, 128),
+                                        .is_router = known->isrouter != 0,
+                                        .is_stale = known->state != ND6_REACHABLE};
+        memcpy(all[count++].hardware, known->lladdr, sizeof known->lladdr);
+    }
+    return count;
+}
+
+bool routes_is_own(const struct endpoint *address)
+{
+    ip_addr_t asked = endpoint_address(address);
+    return ip_addr_isloopback(&asked) || ip_addr_eq(&asked, netif_ip_addr4(netif_default)) ||
+           ipv6_is_own(netif_default, &asked);
+}
+
+bool routes_is_broadcast(const struct endpoint *address)
+{
+    ip_addr_t asked = endpoint_address(address);
+    return ip_addr_isbroadcast(&asked, netif_default);
+}
+
+static bool leads_to(const struct route *route, const struct endpoint *target)
+{
+    unsigned whole = route->prefix_bits / 8u, mask = 0xff00u >> route->prefix_bits % 8u & 0xffu;
+    const uint8_t *one = route->target.address6, *other = target->address6;
+    return route->target.version == target->version && memcmp(one, other, whole) == 0 &&
+           (mask == 0 || ((one[whole] ^ other[whole]) & mask) == 0);
+}
+
+static bool choose_source6(const ip6_addr_t *target, struct route *found)
+{
+    const ip_addr_t *source = ip6_select_source_address(netif_default, target);
+    bool is_near = ip6_addr_islinklocal(target) || ip6_addr_ismulticast_linklocal(target);
+    /* lwIP takes all of ::/64 for the loopback. */
+    if (source == NULL || (ip6_addr_islinklocal(ip_2_ip6(source)) && !is_near) ||
+        (target->addr[0] | target->addr[1]) == 0)
+        return false;
+    found->source = endpoint_of(source, 0);
+    found->packet_bytes_max = nd6_get_destination_mtu(target, netif_default);
+    return true;
+}
+
+bool routes_find(const struct endpoint *target, struct route *found)
+{
+    ip_addr_t address = endpoint_address(target);
+    bool six = target->version == ENDPOINT_IP6;
+    *found = (struct route){.target = endpoint_of(&address, 0),
+                            .gateway = {.version = target->version},
+                            .link = LINK_LOOP,
+                            .prefix_bits = six ? 128 : 32,
+                            .packet_bytes_max = UINT16_MAX + six /* as Linux has it */};
+    if (routes_is_own(target)) {
+        found->source = !six && ip_addr_isloopback(&address) ? loopback : found->target;
+        return true;
+    }
+    if (!ip_addr_ismulticast(&address) && !routes_is_broadcast(target)) {
+        struct route all[ROUTES_MAX];
+        unsigned count = routes_list(all), i = 0;
+        while (i < count && !leads_to(&all[i], target))
+            i++;
+        if (i == count)
+            return false;
+        found->gateway = all[i].gateway;
+    }
+    found->link = LINK_WIRE;
+    found->source = endpoint_of(netif_ip_addr4(netif_default), 0);
+    found->packet_bytes_max = netif_default->mtu;
+    return !six || choose_source6(ip_2_ip6(&address), found);
+}

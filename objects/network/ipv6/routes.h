@@ -1,0 +1,54 @@
+/* The addresses, routes and neighbours of a world that has both IPv4 and IPv6, as they are now: for
+ * programs that ask, and for the choice of the address from which something leaves. Nothing here
+ * changes anything. Ports of endpoints are 0. */
+#ifndef OBJECTS_NETWORK_IPV6_ROUTES_H
+#define OBJECTS_NETWORK_IPV6_ROUTES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "objects/core/limits.h"
+#include "objects/network/endpoint.h"
+
+enum { LINK_LOOP = 1, LINK_WIRE = 2 };
+
+#define ROUTES_FOR_EVER UINT32_MAX
+#define ROUTES_ADDRESSES_MAX (3 + IPV6_ADDRESSES_MAX)
+#define ROUTES_MAX (4 + IPV6_PREFIXES_MAX + IPV6_ROUTERS_MAX)
+#define ROUTES_NEIGHBOURS_MAX (10 + IPV6_NEIGHBOURS_MAX)
+
+struct own_address {
+    struct endpoint address;
+    uint8_t link, prefix_bits;
+    bool is_advertised;
+    uint32_t preferred_s, valid_s; /* that are left */
+};
+
+struct route {
+    struct endpoint target, gateway, source; /* gateway, source: any where it has none */
+    uint8_t link, prefix_bits;
+    bool is_advertised;
+    unsigned packet_bytes_max; /* told by routes_find only */
+};
+
+struct neighbour {
+    struct endpoint address;
+    uint8_t hardware[6];
+    bool is_router, is_stale;
+};
+
+/* Each returns how many there are; those of IPv4 come first, and of addresses one for each link. */
+unsigned routes_addresses(struct own_address all[ROUTES_ADDRESSES_MAX]);
+unsigned routes_list(struct route all[ROUTES_MAX]);
+unsigned routes_neighbours(struct neighbour all[ROUTES_NEIGHBOURS_MAX]);
+
+/* Whether what is sent there stays in the world. */
+bool routes_is_own(const struct endpoint *address);
+
+/* Whether it goes to all on the wire, by IPv4. */
+bool routes_is_broadcast(const struct endpoint *address);
+
+/* The way to one address. False: there is none, or no address to send from. */
+bool routes_find(const struct endpoint *target, struct route *found);
+
+#endif

@@ -1,0 +1,41 @@
+#include "objects/network/ports.h"
+
+#include <lwip/priv/tcp_priv.h>
+#include <lwip/udp.h>
+
+_Static_assert((SOF_SHARES & (SOF_REUSEADDR | SOF_KEEPALIVE | SOF_BROADCAST)) == 0, "it is free");
+
+bool ports_overlap(const ip_addr_t *one, const ip_addr_t *other)
+{
+    if (IP_IS_ANY_TYPE_VAL(*one) || IP_IS_ANY_TYPE_VAL(*other))
+        return true;
+    if (IP_IS_V6(one) ? !IP_IS_V6(other) : IP_IS_V6(other))
+        return false;
+    return ip_addr_isany_val(*one) || ip_addr_isany_val(*other) || ip_addr_eq(one, other);
+}
+
+bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16_t port)
+{
+    for (unsigned list = 0; list < NUM_TCP_PCB_LISTS; list++) {
+        for (const struct tcp_pcb *other = *tcp_pcb_lists[list]; other != NULL;
+             other = other->next) {
+            if (other == own || other->local_port != port || other->state == SYN_RCVD ||
+                !ports_overlap(address, &other->local_ip))
+                continue;
+            unsigned both = own->so_options & other->so_options;
+            if ((both & SOF_SHARES) == 0 && ((both & SOF_REUSEADDR) == 0 || other->state == LISTEN))
+                return true;
+        }
+    }
+    return false;
+}
+
+bool ports_udp_is_taken(const struct udp_pcb *own, const ip_addr_t *address, u16_t port)
+{
+    for (const struct udp_pcb *other = udp_pcbs; other != NULL; other = other->next) {
+        if (other != own && other->local_port == port && ports_overlap(address, &other->local_ip) &&
+            (own->so_options & other->so_options & (SOF_SHARES | SOF_REUSEADDR)) == 0)
+            return true;
+    }
+    return false;
+}

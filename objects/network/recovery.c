@@ -1,0 +1,86 @@
+#include "objects/network/recovery.h"
+
+#include <lwip/priv/tcp_priv.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/core/limits.h"
+#include "objects/network/heads.h"
+
+#define NS_PER_MS 1000000ull
+/* The same empty ACK so often makes a peer retransmit at once (three duplicates of it). */
+#define DUPLICATE_ACKS 4
+
+/* Up to a window of what a peer had sent is lost with the old host, and a peer that retransmits one
+ * segment at a time for three duplicate ACKs waits for its timer, a second or more, before each other
+ * one. So until all that it can have had under way has come, each segment that comes is acknowledged
+ * often enough to make it send the next one. The end of that stretch is kept with the connection. */
+#define RECOVERING (1ull << 32)
+
+static u8_t recovery_id;
+static uint64_t recovery_ends_ns; /* until then connections may recover */
+
+void recovery_init(void)
+{
+    recovery_id = tcp_ext_arg_alloc_id();
+}
+
+static uint64_t recovery_of(const struct tcp_pcb *pcb)
+{
+    return (uint64_t)(uintptr_t)tcp_ext_arg_get(pcb, recovery_id);
+}
+
+static void set_recovery(struct tcp_pcb *pcb, uint64_t recovery)
+{
+    tcp_ext_arg_set(pcb, recovery_id, (void *)(uintptr_t)recovery);
+}
+
+/* The same empty ACK, several times. */
+static void ask_for_more(struct tcp_pcb *pcb)
+{
+    for (unsigned i = 0; i < DUPLICATE_ACKS; i++)
+        (void)tcp_send_empty_ack(pcb);
+}
+
+void recovery_begin(void)
+{
+    struct tcp_pcb *next;
+    recovery_ends_ns = abi_clock() + NETWORK_RECOVERY_MS * NS_PER_MS;
+    for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = next) {
+        next = pcb->next;
+        if (pcb->state >= ESTABLISHED) {
+            set_recovery(pcb, RECOVERING | (u32_t)(pcb->rcv_nxt + TCP_WND));
+            ask_for_more(pcb);
+        }
+        if (pcb->unacked != NULL)
+            tcp_rexmit_rto(pcb);
+        else
+            (void)tcp_output(pcb);
+    }
+}
+
+struct tcp_pcb *recovery_connection(const struct heads *heads)
+{
+    struct tcp_hdr segment;
+    struct tcp_pcb *pcb =
+        abi_clock() < recovery_ends_ns ? heads_connection(heads, tcp_active_pcbs, &segment) : NULL;
+    return pcb != NULL && (recovery_of(pcb) & RECOVERING) != 0 ? pcb : NULL;
+}
+
+static bool is_active(const struct tcp_pcb *wanted)
+{
+    for (const struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
+        if (pcb == wanted)
+            return true;
+    }
+    return false;
+}
+
+void recovery_continue(struct tcp_pcb *pcb, uint32_t before)
+{
+    if (!is_active(pcb) || pcb->rcv_nxt == before)
+        return;
+    if (TCP_SEQ_GEQ(pcb->rcv_nxt, (u32_t)recovery_of(pcb)))
+        set_recovery(pcb, 0);
+    else
+        ask_for_more(pcb);
+}
