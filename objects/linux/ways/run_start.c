@@ -266,6 +266,9 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
             (void)snprintf(reason, reason_bytes, "%.200s cannot be run: %s\n", name,
                            sentence_of(error));
     }
+    /* Some are constants: their addresses must not stay in memory that is used again. */
+    for (const char *volatile *at = wish.environment; at != NULL && *at != NULL; at++)
+        *at = NULL;
     free(wish.arguments);
     free(wish.of_system);
     return process;
