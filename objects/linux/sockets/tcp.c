@@ -57,7 +57,7 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return error;
     if (socket->listens)
         return -EISCONN;
-    if (remote.port == WORLD_PORT && endpoint_is_own(&remote) &&
+    if (remote.port == WORLD_PORT && routes_is_own(&remote) &&
         !identity_can(identity_current(), CAN_ADMINISTER))
         return -EACCES; /* whoever comes there is root */
     enum network_status status;
