@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "objects/linux/files/calls.h"
+#include "objects/linux/ipc/calls.h"
 #include "objects/linux/memory/calls.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/calls.h"

@@ -14,6 +14,7 @@
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/process/capabilities.h"
 #include "objects/linux/process/identity.h"
 
 static bool begins_with(const char *name, const char *word)
@@ -83,6 +84,9 @@ static int64_t set(struct node *node, const char *name, const void *value, size_
                     (before == NULL ? 0 : strlen(name) + 1 + before->bytes);
     if (others + strlen(name) + 1 + bytes > ATTRIBUTES_BYTES_MAX)
         return -ENOSPC;
+    if (strcmp(name, ATTRIBUTE_CAPABILITY) == 0 && bytes > 0 &&
+        !capabilities_fit_file(value, bytes))
+        return -EINVAL;
     if (acl_is_name(name))
         return set_list(node, name, value, bytes);
     if (before != NULL ? (flags & XATTR_CREATE) != 0 : (flags & XATTR_REPLACE) != 0)

@@ -11,6 +11,16 @@ int64_t linux_splice(int from, uint64_t from_at, int to, uint64_t to_at, size_t 
 int64_t linux_tee(int from, int to, size_t bytes, unsigned flags);
 int64_t linux_vmsplice(int number, uint64_t pieces, uint64_t count, unsigned flags);
 
+/* aio.c */
+int64_t linux_io_setup(uint32_t results, uint64_t told);
+int64_t linux_io_destroy(uint64_t context);
+int64_t linux_io_submit(uint64_t context, int64_t count, uint64_t orders);
+int64_t linux_io_cancel(uint64_t context, uint64_t at);
+int64_t linux_io_getevents(uint64_t context, int64_t least, int64_t most, uint64_t to,
+                           uint64_t timeout);
+int64_t linux_io_pgetevents(uint64_t context, int64_t least, int64_t most, uint64_t to,
+                            uint64_t timeout, uint64_t mask_and_bytes);
+
 /* locks.c */
 int64_t linux_flock(int number, int operation);
 
@@ -44,6 +54,7 @@ int64_t linux_preadv2(int number, uint64_t pieces, int count, int64_t position, 
 int64_t linux_pwritev2(int number, uint64_t pieces, int count, int64_t position, uint64_t high,
                        int flags);
 int64_t linux_fadvise64(int number, int64_t offset, int64_t bytes, int advice);
+int64_t linux_readahead(int number, int64_t offset, int64_t bytes);
 int64_t linux_sync_file_range(int number, int64_t offset, int64_t bytes, unsigned flags);
 int64_t linux_lseek(int number, int64_t offset, int from);
 int64_t linux_truncate(uint64_t path, uint64_t bytes);

@@ -420,6 +420,15 @@ int64_t linux_fadvise64(int number, int64_t offset, int64_t bytes, int advice)
     return bytes < 0 || advice < 0 || advice > 5 ? -EINVAL : 0;
 }
 
+int64_t linux_readahead(int number, int64_t offset, int64_t bytes)
+{
+    (void)offset;
+    const struct file *file = file_of(number);
+    if (file == NULL || (file->flags & O_ACCMODE) == O_WRONLY)
+        return -EBADF;
+    return file->kind != &file_regular || bytes < 0 ? -EINVAL : 0;
+}
+
 int64_t linux_sync_file_range(int number, int64_t offset, int64_t bytes, unsigned flags)
 {
     const struct file *file = file_of(number);

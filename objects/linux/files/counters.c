@@ -66,6 +66,16 @@ static const struct file_kind counter_kind = {.name = "[eventfd]",
                                               .ready = counter_ready,
                                               .close = free_state};
 
+int64_t counter_add(int number, uint64_t more)
+{
+    struct file *file = file_of(number);
+    if (file == NULL || file->kind != &counter_kind)
+        return file == NULL ? -EBADF : -EINVAL;
+    if (more > 0)
+        (void)counter_write(file, &more, sizeof more);
+    return 0;
+}
+
 int64_t linux_eventfd2(unsigned value, int flags)
 {
     uint32_t wanted = (uint32_t)flags;

@@ -95,6 +95,8 @@ static void close_number(struct process *process, int number)
     struct file *file = number_take(process, number);
     if (file->node != NULL)
         locks_drop(file->node, process);
+    if (file->kind->leave != NULL)
+        file->kind->leave(file, process);
     file_release(file);
 }
 

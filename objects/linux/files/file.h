@@ -28,6 +28,8 @@ struct file_kind {
     /* ioctl, with its argument as the program gave it; NULL: there are none */
     int64_t (*control)(struct file *file, uint64_t request, uint64_t argument);
     void (*close)(struct file *file);
+    void (*leave)(struct file *file, const struct process *process); /* it closes a number of it */
+    void (*end)(struct node *node); /* a node with this kind is freed */
 };
 
 struct file {
@@ -99,6 +101,9 @@ int64_t file_control_seals(const struct file *file, bool adds, uint32_t seals);
 /* A number for it, whatever its rights; the second for one that no path has led to. */
 int64_t spot_open(struct spot spot, uint32_t flags);
 int64_t node_open(struct node *node, uint32_t flags);
+
+/* To the eventfd with this number, if it has room. 0, -EBADF, or -EINVAL: it is none. */
+int64_t counter_add(int number, uint64_t more);
 
 /* Devices, into the tree. */
 void devices_init(void);

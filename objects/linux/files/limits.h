@@ -23,6 +23,7 @@
 #define PIPE_BYTES_MAX 1048576u     /* ... and so much for who has no special right */
 #define PIPE_WHOLE_BYTES 4096u      /* what others write never stands within so much */
 #define EPOLLS_NESTED_MAX 4         /* below an epoll, one in another, as on Linux */
+#define AIO_RESULTS_MAX 65536u      /* that all contexts of io_setup have room for, likewise */
 
 /* Of a system's archive. */
 #define TAR_TEXT_BYTES_MAX (1u << 20) /* records of one member; a file's map may stand there, too */

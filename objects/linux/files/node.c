@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/files/attributes.h"
+#include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/frames.h"
@@ -55,6 +56,8 @@ void node_release(struct node *node)
     while (node != NULL && node->links == 0 && node->opened == 0) {
         struct node *folder = node->lost_name == NULL ? NULL : node->lost_name->folder;
         watches_end(node);
+        if (node->device != NULL && node->device->end != NULL)
+            node->device->end(node);
         drop_pages(node, 0, PAGES_NONE);
         volume_leave(node);
         attributes_free(&node->attributes);

@@ -28,10 +28,4 @@ int64_t linux_munlock(uint64_t at, uint64_t bytes);
 int64_t linux_mlockall(unsigned flags);
 int64_t linux_munlockall(void);
 
-/* shared.c */
-int64_t linux_shmget(int32_t key, uint64_t bytes, int flags);
-int64_t linux_shmat(int number, uint64_t at, int flags);
-int64_t linux_shmdt(uint64_t at);
-int64_t linux_shmctl(int number, int command, uint64_t told);
-
 #endif

@@ -16,8 +16,6 @@
 #define SCRIPTS_MAX 5                   /* that name each other as their programs, as on Linux */
 #define SCRIPT_LINE_BYTES_MAX 255       /* the first one, as on Linux */
 
-#define SEGMENTS_MAX 256 /* shared by numbers: databases have one or two each */
-
 static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits its height");
 
 /* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */

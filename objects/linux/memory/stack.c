@@ -108,7 +108,7 @@ int64_t stack_make(struct process *process, const struct start *start)
     uint64_t texts = put(&writer, start->texts.text, start->texts.bytes);
     uint64_t chance = put(&writer, random, sizeof random);
     uint64_t platform = put(&writer, PLATFORM, sizeof PLATFORM);
-    bool secure = identity->users[REAL] != identity->users[EFFECTIVE] ||
+    bool secure = identity->has_gained || identity->users[REAL] != identity->users[EFFECTIVE] ||
                   identity->groups[REAL] != identity->groups[EFFECTIVE];
     const uint64_t facts[][2] = {
         {AT_SYSINFO_EHDR, vdso},

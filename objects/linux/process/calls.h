@@ -22,6 +22,8 @@ int64_t linux_getegid(void);
 int64_t linux_getresuid(uint64_t real, uint64_t effective, uint64_t saved);
 int64_t linux_getresgid(uint64_t real, uint64_t effective, uint64_t saved);
 int64_t linux_getgroups(int room, uint64_t groups);
+
+/* capabilities.c */
 int64_t linux_capget(uint64_t from, uint64_t told);
 int64_t linux_capset(uint64_t from, uint64_t wanted);
 
@@ -37,7 +39,8 @@ int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage);
 int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t usage);
 
 /* control.c */
-int64_t linux_prctl(int what, uint64_t value);
+int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, uint64_t fourth);
+int64_t linux_personality(uint32_t wanted);
 int64_t linux_arch_prctl(int what, uint64_t value);
 /* The error for who wants a new one: as of a Linux that was built without them. */
 int64_t name_spaces_refuse(void);
@@ -125,15 +128,16 @@ int64_t pidfd_process(int number);
 int64_t linux_pidfd_open(int id, uint32_t flags);
 int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags);
 
+/* others.c */
+int64_t linux_process_vm_readv(int id, uint64_t own, uint64_t own_count, uint64_t other,
+                               uint64_t other_count, uint64_t flags);
+int64_t linux_process_vm_writev(int id, uint64_t own, uint64_t own_count, uint64_t other,
+                                uint64_t other_count, uint64_t flags);
+int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t other_number);
+
 /* trace.c */
 /* The current task stops for its tracer, who may take the signal away: 0, or the one that comes. */
 int trace_signal(struct registers *registers, int number);
 int64_t linux_ptrace(uint64_t request, int id, uint64_t at, uint64_t data);
-
-/* semaphores.c */
-int64_t linux_semget(int32_t key, int count, int flags);
-int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeout);
-int64_t linux_semop(int number, uint64_t operations, size_t count);
-int64_t linux_semctl(int number, int which, int command, uint64_t argument);
 
 #endif

@@ -5,18 +5,22 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/capabilities.h"
+
+#define SLACK_USUAL_NS 50000
 
 enum {
     SET_ORPHAN_SIGNAL = 1,
     ORPHAN_SIGNAL = 2,
     DUMPS = 3,
     SET_DUMPS = 4,
-    KEEPS_CAPABILITIES = 7,
-    SET_KEEPS_CAPABILITIES = 8,
     SET_NAME = 15,
     GET_NAME = 16,
-    HAS_CAPABILITY = 23,
-    DROP_CAPABILITY = 24,
+    SET_SLACK = 29,
+    SLACK = 30,
+    CLEARED_AT_END = 40,
+    SET_SMALL_PAGES = 41,
+    SMALL_PAGES = 42,
     SET_GAINS_NOTHING = 38,
     GAINS_NOTHING = 39,
     SET_ADOPTS = 36,
@@ -39,6 +43,16 @@ static int64_t control_process(struct process *process, int what, uint64_t value
         return 0;
     case ORPHAN_SIGNAL:
         return tell_number(value, process->orphan_signal);
+    case SET_SLACK:
+        process->slack_ns = value;
+        return 0;
+    case SLACK:
+        return process->slack_ns == 0 ? SLACK_USUAL_NS : (int64_t)process->slack_ns;
+    case SET_SMALL_PAGES:
+        process->wants_small_pages = value != 0;
+        return 0;
+    case SMALL_PAGES:
+        return process->wants_small_pages;
     case SET_ADOPTS:
         process->adopts = value != 0;
         return 0;
@@ -56,23 +70,9 @@ static int64_t control_identity(struct identity *identity, int what, uint64_t va
         if (value > 1)
             return -EINVAL;
         identity->hides = value == 0;
-        return 0;
+        return identity_changed();
     case DUMPS:
         return !identity->hides;
-    case KEEPS_CAPABILITIES:
-        return identity->keeps_capabilities;
-    case SET_KEEPS_CAPABILITIES:
-        if (value > 1)
-            return -EINVAL;
-        identity->keeps_capabilities = value != 0;
-        return 0;
-    case HAS_CAPABILITY:
-        return value > CAPABILITY_LAST ? -EINVAL : (int64_t)(identity->bounding >> value & 1);
-    case DROP_CAPABILITY:
-        if (value > CAPABILITY_LAST || !identity_can(identity, CAN_SET_CAPABILITIES))
-            return value > CAPABILITY_LAST ? -EINVAL : -EPERM;
-        identity->bounding &= ~(1ull << value);
-        return 0;
     case SET_GAINS_NOTHING:
         identity->gains_nothing = identity->gains_nothing || value == 1;
         return value == 1 ? 0 : -EINVAL;
@@ -83,8 +83,14 @@ static int64_t control_identity(struct identity *identity, int what, uint64_t va
     }
 }
 
-int64_t linux_prctl(int what, uint64_t value)
+int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, uint64_t fourth)
 {
+    int64_t result = capabilities_control(what, (const uint64_t[]){value, second, third, fourth});
+    if (result != -ENOSYS)
+        return result;
+    bool takes_one = what == SET_GAINS_NOTHING || what == GAINS_NOTHING || what == SET_SMALL_PAGES;
+    if (takes_one && (second | third | fourth) != 0)
+        return -EINVAL;
     struct task *task = task_current();
     char name[sizeof task->name] = {0};
     switch (what) {
@@ -95,6 +101,12 @@ int64_t linux_prctl(int what, uint64_t value)
         return 0;
     case GET_NAME:
         return program_give(value, task->name, sizeof task->name) ? 0 : -EFAULT;
+    case CLEARED_AT_END:
+        return program_give(value, &task->cleared_at_end, sizeof value) ? 0 : -EFAULT;
+    case SET_SLACK:
+    case SLACK:
+    case SET_SMALL_PAGES:
+    case SMALL_PAGES:
     case SET_ORPHAN_SIGNAL:
     case ORPHAN_SIGNAL:
     case SET_ADOPTS:
@@ -103,6 +115,15 @@ int64_t linux_prctl(int what, uint64_t value)
     default:
         return control_identity(&task->identity, what, value);
     }
+}
+
+/* Nothing goes by it: addresses are never random here, which is what programs ask for. */
+int64_t linux_personality(uint32_t wanted)
+{
+    uint32_t before = process_current()->personality;
+    if (wanted != UINT32_MAX)
+        process_current()->personality = wanted;
+    return before;
 }
 
 enum { SET_GS = 0x1001, SET_FS = 0x1002, GET_FS = 0x1003, GET_GS = 0x1004 };

@@ -8,9 +8,10 @@
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/capabilities.h"
 
-#define NOBODY UINT32_MAX /* leaves an id as it is */
-#define FILE_CAPABILITIES 0x1f
+#define NOBODY UINT32_MAX                /* leaves an id as it is */
+#define FILE_CAPABILITIES 0x10800021full /* that go and come with the user for files */
 
 const struct identity identity_root = {
     .effective = ALL_CAPABILITIES, .permitted = ALL_CAPABILITIES, .bounding = ALL_CAPABILITIES};
@@ -58,6 +59,16 @@ bool identity_owns(const struct node *node)
     return node->user == identity->users[FOR_FILES] || identity_can(identity, CAN_AS_OWNER);
 }
 
+bool identity_may_look_into(const struct identity *other, unsigned by)
+{
+    const struct identity *own = identity_current();
+    bool is_same = !other->hides && (other->permitted & ~own->permitted) == 0;
+    for (unsigned id = REAL; id <= SAVED; id++)
+        is_same =
+            is_same && other->users[id] == own->users[by] && other->groups[id] == own->groups[by];
+    return is_same || identity_can(own, CAN_TRACE);
+}
+
 /* --- Changes ---------------------------------------------------------------------------------- */
 
 /* Who stops being root loses what only root can. */
@@ -70,8 +81,13 @@ static void set_users(struct identity *identity, uint32_t real, uint32_t effecti
     identity->users[REAL] = real;
     identity->users[EFFECTIVE] = identity->users[FOR_FILES] = effective;
     identity->users[SAVED] = saved;
-    if (was_root && real != 0 && effective != 0 && saved != 0 && !identity->keeps_capabilities)
-        identity->permitted = identity->effective = 0;
+    if ((identity->secure_bits & KEEPS_ALL_WITH_USERS) != 0)
+        return;
+    if (was_root && real != 0 && effective != 0 && saved != 0) {
+        identity->ambient = 0;
+        if ((identity->secure_bits & KEEPS_PERMITTED) == 0)
+            identity->permitted = identity->effective = 0;
+    }
     if (counted && effective != 0)
         identity->effective = 0;
     if (!counted && effective == 0)
@@ -93,23 +109,19 @@ void identity_become(struct identity *identity, uint32_t user, uint32_t group)
 
 void identity_begin(struct identity *identity, const struct node *program, bool lends)
 {
-    lends = lends && !identity->gains_nothing;
+    bool sets_ids = lends && !identity->gains_nothing;
     uint32_t user = identity->users[EFFECTIVE], group = identity->groups[EFFECTIVE];
-    if ((program->mode & S_ISUID) != 0 && lends)
+    if ((program->mode & S_ISUID) != 0 && sets_ids)
         user = program->user;
-    if ((program->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP) && lends)
+    if ((program->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP) && sets_ids)
         group = program->group;
     identity->hides = user != identity->users[REAL] || group != identity->groups[REAL];
     set_groups(identity, identity->groups[REAL], group, group);
     identity->users[EFFECTIVE] = identity->users[SAVED] = identity->users[FOR_FILES] = user;
-    bool is_root = user == 0 || identity->users[REAL] == 0;
-    identity->permitted = is_root ? identity->bounding | identity->inheritable : 0;
-    identity->effective = user == 0 ? identity->permitted : 0;
-    identity->keeps_capabilities = false;
+    capabilities_begin(identity, lends ? program : NULL);
 }
 
-/* The leader's identity is the process's, as others see it. */
-static int64_t changed(void)
+int64_t identity_changed(void)
 {
     struct task *task = task_current();
     if (task->id == task->process->id)
@@ -138,7 +150,7 @@ int64_t linux_setresuid(uint32_t real, uint32_t effective, uint32_t saved)
         return -EPERM;
     set_users(identity, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
               NEW_OR(saved, now[SAVED]));
-    return changed();
+    return identity_changed();
 }
 
 int64_t linux_setreuid(uint32_t real, uint32_t effective)
@@ -150,7 +162,7 @@ int64_t linux_setreuid(uint32_t real, uint32_t effective)
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
     set_users(identity, NEW_OR(real, now[REAL]), counts, saves ? counts : now[SAVED]);
-    return changed();
+    return identity_changed();
 }
 
 int64_t linux_setuid(uint32_t user)
@@ -165,7 +177,7 @@ int64_t linux_setuid(uint32_t user)
         set_users(identity, now[REAL], user, now[SAVED]);
     else
         return -EPERM;
-    return changed();
+    return identity_changed();
 }
 
 int64_t linux_setresgid(uint32_t real, uint32_t effective, uint32_t saved)
@@ -176,7 +188,7 @@ int64_t linux_setresgid(uint32_t real, uint32_t effective, uint32_t saved)
         return -EPERM;
     set_groups(identity, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
                NEW_OR(saved, now[SAVED]));
-    return changed();
+    return identity_changed();
 }
 
 int64_t linux_setregid(uint32_t real, uint32_t effective)
@@ -188,7 +200,7 @@ int64_t linux_setregid(uint32_t real, uint32_t effective)
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
     set_groups(identity, NEW_OR(real, now[REAL]), counts, saves ? counts : now[SAVED]);
-    return changed();
+    return identity_changed();
 }
 
 int64_t linux_setgid(uint32_t group)
@@ -203,7 +215,7 @@ int64_t linux_setgid(uint32_t group)
         set_groups(identity, now[REAL], group, now[SAVED]);
     else
         return -EPERM;
-    return changed();
+    return identity_changed();
 }
 
 int64_t linux_setfsuid(uint32_t user)
@@ -214,6 +226,8 @@ int64_t linux_setfsuid(uint32_t user)
         (!identity_can(identity, CAN_SET_USER) && !are_own(identity->users, &user, 1)))
         return before;
     identity->users[FOR_FILES] = user;
+    if ((identity->secure_bits & KEEPS_ALL_WITH_USERS) != 0)
+        return before;
     if (before == 0 && user != 0)
         identity->effective &= ~(uint64_t)FILE_CAPABILITIES;
     if (before != 0 && user == 0)
@@ -243,7 +257,7 @@ int64_t linux_setgroups(uint32_t count, uint64_t groups)
         return -EFAULT;
     memcpy(identity->more, wanted, count * sizeof *wanted);
     identity->more_count = count;
-    return changed();
+    return identity_changed();
 }
 
 /* --- What it is ------------------------------------------------------------------------------- */
@@ -297,77 +311,4 @@ int64_t linux_getgroups(int room, uint64_t groups)
     if (room != 0 && !program_give(groups, identity->more, count * sizeof *identity->more))
         return -EFAULT;
     return count;
-}
-
-/* --- Capabilities ----------------------------------------------------------------------------- */
-
-#define VERSION_1 0x19980330
-#define VERSION_2 0x20071026
-#define VERSION_3 0x20080522
-
-struct capabilities {
-    uint32_t effective, permitted, inheritable;
-};
-
-struct capability_header {
-    uint32_t version;
-    int32_t id; /* of a task; 0: the current one */
-};
-
-/* How many words of 32 capabilities the program has room for, or an error. */
-static int64_t take_header(uint64_t from, struct capability_header *header)
-{
-    const uint32_t newest = VERSION_3;
-    if (!program_take(header, from, sizeof *header))
-        return -EFAULT;
-    if (header->version == VERSION_1)
-        return 1;
-    if (header->version == VERSION_2 || header->version == VERSION_3)
-        return 2;
-    return program_give(from, &newest, sizeof newest) ? -EINVAL : -EFAULT;
-}
-
-int64_t linux_capget(uint64_t from, uint64_t told)
-{
-    struct capability_header header;
-    struct capabilities words[2];
-    int64_t count = take_header(from, &header);
-    if (count < 0)
-        return told == 0 && count == -EINVAL ? 0 : count;
-    if (header.id < 0)
-        return -EINVAL;
-    const struct task *task = header.id == 0 ? task_current() : task_of(header.id);
-    if (task == NULL)
-        return -ESRCH;
-    const struct identity *identity = &task->identity;
-    for (int64_t i = 0; i < 2; i++)
-        words[i] =
-            (struct capabilities){.effective = (uint32_t)(identity->effective >> (32 * i)),
-                                  .permitted = (uint32_t)(identity->permitted >> (32 * i)),
-                                  .inheritable = (uint32_t)(identity->inheritable >> (32 * i))};
-    return told == 0 || program_give(told, words, (size_t)count * sizeof *words) ? 0 : -EFAULT;
-}
-
-int64_t linux_capset(uint64_t from, uint64_t wanted)
-{
-    struct identity *identity = &task_current()->identity;
-    struct capability_header header;
-    struct capabilities words[2] = {{0}};
-    int64_t count = take_header(from, &header);
-    if (count < 0)
-        return count;
-    if (header.id != 0 && header.id != task_current()->id)
-        return -EPERM;
-    if (!program_take(words, wanted, (size_t)count * sizeof *words))
-        return -EFAULT;
-    uint64_t effective = words[0].effective | (uint64_t)words[1].effective << 32;
-    uint64_t permitted = words[0].permitted | (uint64_t)words[1].permitted << 32;
-    uint64_t inheritable = words[0].inheritable | (uint64_t)words[1].inheritable << 32;
-    if ((permitted & ~identity->permitted) != 0 || (effective & ~permitted) != 0 ||
-        (inheritable & ~(identity->inheritable | identity->permitted)) != 0)
-        return -EPERM;
-    identity->effective = effective;
-    identity->permitted = permitted;
-    identity->inheritable = inheritable & ALL_CAPABILITIES;
-    return changed();
 }

@@ -23,7 +23,9 @@ enum {
     CAN_SET_CAPABILITIES = 8,
     CAN_BIND_LOW_PORTS = 10,
     CAN_ADMINISTER_NETWORK = 12,
+    CAN_DO_ALL_WITH_IPC = 15,
     CAN_CHANGE_ROOT = 18,
+    CAN_TRACE = 19,
     CAN_ADMINISTER = 21,
     CAN_NICE = 23,
     CAN_RESOURCE = 24,
@@ -39,9 +41,11 @@ enum { REAL, EFFECTIVE, SAVED, FOR_FILES, IDS };
 struct identity {
     uint32_t users[IDS], groups[IDS];
     uint32_t more[GROUPS_MAX], more_count;
-    uint64_t effective, permitted, inheritable, bounding; /* capabilities */
-    bool hides;                             /* its memory from others of the same user */
-    bool keeps_capabilities, gains_nothing; /* as prctl sets them */
+    uint64_t effective, permitted, inheritable, bounding, ambient; /* capabilities */
+    bool hides;          /* its memory from others of the same user */
+    bool gains_nothing;  /* as prctl sets it */
+    bool has_gained;     /* capabilities by its program's file */
+    uint8_t secure_bits; /* capabilities.h */
 };
 
 struct node;
@@ -55,6 +59,10 @@ bool identity_has_group(const struct identity *identity, uint32_t group);
 /* 0 or -EACCES. */
 int64_t identity_may(const struct identity *identity, const struct node *node, unsigned wanted);
 bool identity_owns(const struct node *node);
+/* Whether the current task may see another's memory and files, by its own ids REAL or FOR_FILES. */
+bool identity_may_look_into(const struct identity *other, unsigned by);
+/* The current task has changed its own: that of a process's first is what others see. Returns 0. */
+int64_t identity_changed(void);
 /* A program of this file begins: it may bring another user, if its mount `lends` rights. */
 void identity_begin(struct identity *identity, const struct node *program, bool lends);
 void identity_become(struct identity *identity, uint32_t user, uint32_t group);

@@ -16,10 +16,7 @@
     4096                      /* of a process, or of a task, that nobody took yet: 150 bytes each */
 #define GROUPS_MAX 32         /* of a task, besides its own: they are copied with each fork */
 #define ROBUST_LOCKS_MAX 2048 /* that an ended thread held: Linux looks at so many, too */
-#define SEMAPHORE_SETS_MAX 128       /* PostgreSQL takes one for 16 clients */
-#define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
-#define SEMAPHORE_OPERATIONS_MAX 500 /* in a call, likewise */
-#define TURN_NS 10000000ull          /* for which a task computes while others want to */
+#define TURN_NS 10000000ull   /* for which a task computes while others want to */
 
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");
 

@@ -110,6 +110,7 @@ static void set_limits(struct process *process)
     process->limits[LIMIT_PRIORITY][0] = process->limits[LIMIT_PRIORITY][1] = 0;
     process->limits[LIMIT_SIGNALS][0] = process->limits[LIMIT_SIGNALS][1] = SIGNALS_QUEUED_MAX;
     process->limits[LIMIT_LOCKED_BYTES][0] = process->limits[LIMIT_LOCKED_BYTES][1] = 8u << 20;
+    process->limits[LIMIT_QUEUE_BYTES][0] = process->limits[LIMIT_QUEUE_BYTES][1] = 819200;
 }
 
 static struct process *free_place(unsigned kept)
@@ -308,6 +309,7 @@ void process_finish(struct process *process)
     files_close_all(process);
     if (process->id == process->session)
         terminals_end_session(process->session);
+    semaphores_end(process);
     alarms_end(process);
     timers_end(process);
     signals_drop(&process->pending);

@@ -12,7 +12,6 @@
 #include "objects/linux/system/proc.h"
 
 enum { STOP = 19, KILL = 9, LAST_SIGNAL = 64 };
-enum { CAN_TRACE = 19 };
 
 /* As tracers read them. */
 struct told_registers {

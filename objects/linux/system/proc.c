@@ -59,8 +59,6 @@ struct task *proc_task(const struct node *node)
 
 /* --- Text that is made when it is read -------------------------------------------------------- */
 
-enum { CAN_TRACE = 19 };
-
 /* What stands in a process's memory is nothing for other users. */
 static bool may_look_into(const struct process *process)
 {

@@ -136,7 +136,7 @@ static void add_identity(struct text *text, const struct identity *identity)
              "\nCapInh:\t%016lx\nCapPrm:\t%016lx\nCapEff:\t%016lx\nCapBnd:\t%016lx\n"
              "CapAmb:\t%016lx\nNoNewPrivs:\t%d\n",
              identity->inheritable, identity->permitted, identity->effective, identity->bounding,
-             0ul, identity->gains_nothing);
+             identity->ambient, identity->gains_nothing);
 }
 
 static void add_memory(struct text *text, const struct process *process)

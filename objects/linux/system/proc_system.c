@@ -217,11 +217,11 @@ enum {
     DEVICES,
     SYSTEMS,
     VERSION,
-    SHARED,
     FIXED_END,
     HOST = FIXED_END + 7,
     RANDOM = HOST + 2,
-    END = RANDOM + 2
+    KEYED = RANDOM + 2,
+    END = KEYED + 3
 };
 
 const struct proc_file proc_system_files[] = {
@@ -229,7 +229,6 @@ const struct proc_file proc_system_files[] = {
     [DEVICES] = {"devices", S_IFREG | 0444, .fill = fill_fixed},
     [SYSTEMS] = {"filesystems", S_IFREG | 0444, .fill = fill_fixed},
     [VERSION] = {"version", S_IFREG | 0444, .fill = fill_fixed},
-    [SHARED] = {"shm", S_IFREG | 0444, .fill = fill_fixed},
     [FIXED_END] = {"meminfo", S_IFREG | 0444, .fill = fill_memory},
     {"stat", S_IFREG | 0444, .fill = fill_times},
     {"uptime", S_IFREG | 0444, .fill = fill_uptime},
@@ -240,7 +239,10 @@ const struct proc_file proc_system_files[] = {
     [HOST] = {"hostname", S_IFREG | 0644, .fill = fill_host},
     {"domainname", S_IFREG | 0644, .fill = fill_domain},
     [RANDOM] = {"uuid", S_IFREG | 0444, .fill = fill_uuid},
-    {"boot_id", S_IFREG | 0444, .fill = fill_birth}};
+    {"boot_id", S_IFREG | 0444, .fill = fill_birth},
+    [KEYED] = {"shm", S_IFREG | 0444, .fill = proc_fill_segments},
+    {"sem", S_IFREG | 0444, .fill = proc_fill_semaphores},
+    {"msg", S_IFREG | 0444, .fill = proc_fill_queues}};
 
 _Static_assert(sizeof proc_system_files / sizeof *proc_system_files == END, "each has its place");
 
@@ -251,8 +253,7 @@ static int64_t fill_fixed(struct text *text, const struct node *node)
         [DEVICES] = "Character devices:\n  1 mem\n  5 /dev/tty\n136 pts\n\nBlock devices:\n",
         [SYSTEMS] = "nodev\tproc\nnodev\ttmpfs\nnodev\tsysfs\nnodev\tdevtmpfs\n"
                     "nodev\tdevpts\nnodev\tmqueue\n",
-        [VERSION] = "Linux version 6.1.0 (eidolon) #1 Eidolon\n",
-        [SHARED] = ""};
+        [VERSION] = "Linux version 6.1.0 (eidolon) #1 Eidolon\n"};
     text_add(text, "%s", texts[node->made & 255]);
     return 0;
 }
@@ -261,18 +262,31 @@ static int64_t fill_fixed(struct text *text, const struct node *node)
 static void add_settings(void)
 {
     static const char *const texts[][2] = {
+        {"/proc/sys/fs/aio-max-nr", "65536\n"},
         {"/proc/sys/fs/file-max", "1048576\n"},
+        {"/proc/sys/fs/inotify/max_queued_events", "16384\n"},
+        {"/proc/sys/fs/inotify/max_user_instances", "128\n"},
+        {"/proc/sys/fs/inotify/max_user_watches", "524288\n"},
+        {"/proc/sys/fs/mqueue/msg_default", "10\n"},
+        {"/proc/sys/fs/mqueue/msg_max", "10\n"},
+        {"/proc/sys/fs/mqueue/msgsize_default", "8192\n"},
+        {"/proc/sys/fs/mqueue/msgsize_max", "8192\n"},
+        {"/proc/sys/fs/mqueue/queues_max", "256\n"},
         {"/proc/sys/fs/nr_open", "1048576\n"},
         {"/proc/sys/fs/pipe-max-size", "1048576\n"},
         {"/proc/sys/kernel/cap_last_cap", "40\n"},
         {"/proc/sys/kernel/keys/maxkeys", "200\n"},
+        {"/proc/sys/kernel/msgmax", "8192\n"},
+        {"/proc/sys/kernel/msgmnb", "16384\n"},
+        {"/proc/sys/kernel/msgmni", "4096\n"},
+        {"/proc/sys/kernel/ngroups_max", "32\n"},
         {"/proc/sys/kernel/osrelease", "6.1.0\n"},
         {"/proc/sys/kernel/ostype", "Linux\n"},
         {"/proc/sys/kernel/overflowgid", "65534\n"},
         {"/proc/sys/kernel/overflowuid", "65534\n"},
         {"/proc/sys/kernel/pid_max", "4194304\n"},
         {"/proc/sys/kernel/randomize_va_space", "2\n"},
-        {"/proc/sys/kernel/sem", "32000\t1024000000\t500\t32000\n"},
+        {"/proc/sys/kernel/sem", "32000\t262144\t500\t4096\n"},
         {"/proc/sys/kernel/shmall", "18446744073692774399\n"},
         {"/proc/sys/kernel/shmmax", "18446744073692774399\n"},
         {"/proc/sys/kernel/shmmni", "4096\n"},
@@ -302,12 +316,11 @@ static void add_to(const char *path, unsigned first, unsigned end)
 
 void proc_add_system(struct node *folder)
 {
-    proc_add_files(folder, PROC_SYSTEM, COMMAND, SHARED, 0, 0);
-    proc_add_files(folder, PROC_SYSTEM, FIXED_END, HOST, 0, 0);
+    proc_add_files(folder, PROC_SYSTEM, COMMAND, HOST, 0, 0);
     add_settings();
-    add_to("/proc/sysvipc", SHARED, SHARED + 1);
+    add_to("/proc/sysvipc", KEYED, END);
     add_to("/proc/sys/kernel", HOST, RANDOM);
-    add_to("/proc/sys/kernel/random", RANDOM, END);
+    add_to("/proc/sys/kernel/random", RANDOM, KEYED);
     (void)tree_make("/proc/mounts", S_IFLNK | 0777, "self/mounts", strlen("self/mounts"));
     (void)tree_make("/proc/net", S_IFLNK | 0777, "self/net", strlen("self/net"));
 }

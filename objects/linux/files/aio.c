@@ -1,0 +1,290 @@
+/* Reading and writing whose results are fetched later: io_setup and its like.
+ *
+ * Files are memory, so all is done when io_submit returns, as on Linux with a tmpfs. A context is a
+ * ring of results in Linux's form, mapped at the address that names it: libraries look into it.
+ * The ring is a file without a name, and ends with its mapping. */
+#include <asm-generic/errno.h>
+#include <linux/aio_abi.h>
+#include <linux/fcntl.h>
+#include <linux/stat.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/core/gates.h"
+#include "objects/linux/entry/calls.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/poll.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/memory/space.h"
+
+#define RING_MAGIC 0xa10a10a1
+#define ONE_TIME_FLAGS 0x1f /* RWF_... */
+
+/* The program may write here: none of it is trusted. Results follow, each of the same size. */
+struct ring_head {
+    uint32_t id, places, first, end;
+    uint32_t magic, features, needed_features, head_bytes;
+};
+
+_Static_assert(sizeof(struct ring_head) == sizeof(struct io_event), "it takes one place");
+
+static uint32_t results_wanted; /* by all contexts; each has its part in node->item */
+
+static void ring_end(struct node *ring)
+{
+    results_wanted -= (uint32_t)ring->item;
+}
+
+KEPT(182)
+static const struct file_kind ring_kind = {.mode = S_IFREG, .end = ring_end};
+
+/* --- Rings ------------------------------------------------------------------------------------ */
+
+/* NULL: there is none. */
+static struct node *ring_of(uint64_t context)
+{
+    const struct region *region = space_region(process_current()->space, context);
+    bool is_one = region != NULL && region->first == context && region->offset == 0 &&
+                  region->node != NULL && region->node->device == &ring_kind;
+    return is_one ? region->node : NULL;
+}
+
+static uint32_t places_of(const struct node *ring)
+{
+    return (uint32_t)(ring->bytes / sizeof(struct io_event) - 1);
+}
+
+static struct ring_head head_of(const struct node *ring)
+{
+    struct ring_head head;
+    (void)node_read(ring, 0, &head, sizeof head);
+    head.first %= places_of(ring);
+    head.end %= places_of(ring);
+    return head;
+}
+
+static uint32_t results_of(const struct node *ring)
+{
+    const struct ring_head head = head_of(ring);
+    return (head.end + places_of(ring) - head.first) % places_of(ring);
+}
+
+/* With all its pages. NULL: there is no memory. */
+static struct node *ring_new(uint32_t results)
+{
+    struct node *ring = node_new(S_IFREG);
+    if (ring == NULL)
+        return NULL;
+    ring->bytes = PAGE_UP((results + 2) * sizeof(struct io_event));
+    for (uint64_t i = 0; i < ring->bytes / PAGE_BYTES; i++) {
+        if (node_page(ring, i, true) == 0) {
+            node_release(ring);
+            return NULL;
+        }
+    }
+    const struct ring_head head = {
+        .places = places_of(ring), .magic = RING_MAGIC, .features = 1, .head_bytes = sizeof head};
+    (void)node_write(ring, 0, &head, sizeof head);
+    ring->device = &ring_kind;
+    ring->item = (int)results;
+    results_wanted += results;
+    return ring;
+}
+
+int64_t linux_io_setup(uint32_t results, uint64_t told)
+{
+    uint64_t context;
+    if (!program_take(&context, told, sizeof context))
+        return -EFAULT;
+    if (context != 0 || results == 0 || results > INT32_MAX)
+        return -EINVAL;
+    if (results > AIO_RESULTS_MAX - results_wanted)
+        return -EAGAIN;
+    const struct region what = {.node = ring_new(results),
+                                .shared = true,
+                                .rights = MAY_READ | MAY_WRITE,
+                                .at_fork = FORK_LEAVES_OUT};
+    if (what.node == NULL)
+        return -ENOMEM;
+    int64_t at = space_map(process_current()->space, 0, what.node->bytes, false, &what);
+    if (at < 0) {
+        node_release(what.node);
+        return at;
+    }
+    if (program_give(told, &at, sizeof at))
+        return 0;
+    (void)linux_io_destroy((uint64_t)at);
+    return -EFAULT;
+}
+
+int64_t linux_io_destroy(uint64_t context)
+{
+    const struct node *ring = ring_of(context);
+    if (ring == NULL)
+        return -EINVAL;
+    task_event(ring);
+    return space_unmap(process_current()->space, context, ring->bytes);
+}
+
+/* --- Orders ----------------------------------------------------------------------------------- */
+
+static bool is_writing(const struct iocb *order)
+{
+    return order->aio_lio_opcode == IOCB_CMD_PWRITE || order->aio_lio_opcode == IOCB_CMD_PWRITEV;
+}
+
+static bool has_pieces(const struct iocb *order)
+{
+    return order->aio_lio_opcode == IOCB_CMD_PREADV || order->aio_lio_opcode == IOCB_CMD_PWRITEV;
+}
+
+static bool is_flush(const struct iocb *order)
+{
+    return order->aio_lio_opcode == IOCB_CMD_FSYNC || order->aio_lio_opcode == IOCB_CMD_FDSYNC;
+}
+
+/* What Linux refuses at once; other errors are results. */
+static int64_t check_order(const struct iocb *order, const struct file *file)
+{
+    struct piece *pieces;
+    if (is_flush(order))
+        return order->aio_buf != 0 || order->aio_offset != 0 || order->aio_nbytes != 0 ||
+                       order->aio_rw_flags != 0 || !file->kind->seeks
+                   ? -EINVAL
+                   : 0;
+    if (order->aio_lio_opcode != IOCB_CMD_PREAD && !is_writing(order) && !has_pieces(order))
+        return -EINVAL;
+    if ((order->aio_rw_flags & ~ONE_TIME_FLAGS) != 0)
+        return -EOPNOTSUPP;
+    if ((file->flags & O_ACCMODE) == (is_writing(order) ? O_RDONLY : O_WRONLY))
+        return -EBADF;
+    if (file->kind == &file_folder || order->aio_offset < 0)
+        return -EINVAL;
+    if (has_pieces(order))
+        return pieces_take(order->aio_buf, (int64_t)order->aio_nbytes, &pieces);
+    return program_could_have(order->aio_buf, order->aio_nbytes) ? 0 : -EFAULT;
+}
+
+/* Of what has no positions it may wait. */
+static int64_t carry_out(const struct iocb *order, const struct file *file)
+{
+    int number = (int)order->aio_fildes, flags = (int)order->aio_rw_flags;
+    uint64_t at = order->aio_buf, bytes = order->aio_nbytes;
+    int64_t position = file->kind->seeks ? order->aio_offset : -1;
+    if (is_flush(order))
+        return linux_fsync(number);
+    if (has_pieces(order))
+        return (is_writing(order) ? linux_pwritev2 : linux_preadv2)(number, at, (int)bytes,
+                                                                    position, 0, flags);
+    if (position < 0)
+        return (is_writing(order) ? linux_write : linux_read)(number, at, bytes);
+    if (is_writing(order) && (flags & RWF_APPEND) != 0)
+        position = (int64_t)file->node->bytes;
+    return (is_writing(order) ? linux_pwrite64 : linux_pread64)(number, at, bytes,
+                                                                (uint64_t)position);
+}
+
+static void put_result(struct node *ring, const struct io_event *result)
+{
+    uint32_t end = head_of(ring).end, next = (end + 1) % places_of(ring);
+    (void)node_write(ring, (end + 1) * sizeof *result, result, sizeof *result);
+    (void)node_write(ring, offsetof(struct ring_head, end), &next, sizeof next);
+    task_event(ring);
+}
+
+/* Only the first order of a call may wait: a call that is taken back has done nothing then. */
+static int64_t submit(uint64_t context, uint64_t at, bool is_first)
+{
+    struct iocb order;
+    if (!program_take(&order, at, sizeof order))
+        return -EFAULT;
+    if (order.aio_reserved2 != 0 || (int64_t)order.aio_nbytes < 0)
+        return -EINVAL;
+    struct node *ring = ring_of(context);
+    if (ring == NULL || results_of(ring) + 1 == places_of(ring))
+        return -EAGAIN;
+    const struct file *file = file_of((int)order.aio_fildes);
+    bool counts = (order.aio_flags & IOCB_FLAG_RESFD) != 0;
+    int64_t error = file == NULL ? -EBADF : counts ? counter_add((int)order.aio_resfd, 0) : 0;
+    if (error == 0)
+        error = check_order(&order, file);
+    if (error != 0 || (!file->kind->seeks && !is_first))
+        return error != 0 ? error : -EAGAIN;
+    int64_t done = carry_out(&order, file);
+    if (done < 0 && task_current()->record.taken_back)
+        return done;
+    const struct io_event result = {
+        .data = order.aio_data, .obj = at, .res = done == -ERESTARTSYS ? -EINTR : done};
+    ring = ring_of(context);
+    if (ring != NULL)
+        put_result(ring, &result);
+    if (counts)
+        (void)counter_add((int)order.aio_resfd, 1);
+    return 0;
+}
+
+int64_t linux_io_submit(uint64_t context, int64_t count, uint64_t orders)
+{
+    if (count < 0 || ring_of(context) == NULL)
+        return -EINVAL;
+    for (int64_t i = 0; i < count; i++) {
+        uint64_t at;
+        int64_t error = program_take(&at, orders + (uint64_t)i * sizeof at, sizeof at)
+                            ? submit(context, at, i == 0)
+                            : -EFAULT;
+        task_drop_scratch(task_current());
+        if (error != 0)
+            return i > 0 ? i : error;
+    }
+    return count;
+}
+
+/* None is under way any more. */
+int64_t linux_io_cancel(uint64_t context, uint64_t at)
+{
+    uint32_t key;
+    (void)context;
+    return program_take(&key, at + offsetof(struct iocb, aio_key), sizeof key) ? -EINVAL : -EFAULT;
+}
+
+/* --- Results ---------------------------------------------------------------------------------- */
+
+static int64_t give_results(struct node *ring, int64_t most, uint64_t to)
+{
+    int64_t given = 0;
+    for (struct io_event result; given < most && results_of(ring) > 0; given++) {
+        uint32_t first = head_of(ring).first, next = (first + 1) % places_of(ring);
+        (void)node_read(ring, (first + 1) * sizeof result, &result, sizeof result);
+        if (!program_give(to + (uint64_t)given * sizeof result, &result, sizeof result))
+            return given > 0 ? given : -EFAULT;
+        (void)node_write(ring, offsetof(struct ring_head, first), &next, sizeof next);
+    }
+    return given;
+}
+
+int64_t linux_io_getevents(uint64_t context, int64_t least, int64_t most, uint64_t to,
+                           uint64_t timeout)
+{
+    uint64_t deadline_ns;
+    int64_t error = poll_deadline(timeout, &deadline_ns);
+    if (error != 0 || least < 0 || least > most)
+        return error != 0 ? error : -EINVAL;
+    struct node *ring;
+    while ((ring = ring_of(context)) != NULL && error == 0 && results_of(ring) < least &&
+           results_of(ring) + 1 < places_of(ring) && abi_clock() < deadline_ns)
+        error = task_wait(ring, deadline_ns);
+    if (ring == NULL || (error != 0 && task_current()->record.taken_back))
+        return ring == NULL ? -EINVAL : error;
+    int64_t given = give_results(ring, most, to);
+    return given != 0 ? given : error;
+}
+
+int64_t linux_io_pgetevents(uint64_t context, int64_t least, int64_t most, uint64_t to,
+                            uint64_t timeout, uint64_t mask_and_bytes)
+{
+    uint64_t mask[2] = {0};
+    if (mask_and_bytes != 0 && !program_take(mask, mask_and_bytes, sizeof mask))
+        return -EFAULT;
+    int64_t error = poll_block(mask[0], mask[1]);
+    return error != 0 ? error : linux_io_getevents(context, least, most, to, timeout);
+}

@@ -1,0 +1,59 @@
+#include "objects/linux/ipc/letters.h"
+
+#include <asm-generic/errno.h>
+#include <stdlib.h>
+
+#include "objects/linux/ipc/limits.h"
+#include "objects/linux/memory/program_memory.h"
+
+static size_t letters_bytes;
+
+int64_t letter_new(uint64_t from, size_t bytes, int64_t mark, struct letter **letter)
+{
+    size_t all = sizeof **letter + bytes;
+    struct letter *made = letters_bytes + all > MESSAGES_ALL_BYTES_MAX ? NULL : malloc(all);
+    if (made == NULL)
+        return -ENOMEM;
+    *made = (struct letter){.mark = mark, .bytes = bytes};
+    if (!program_take(made->data, from, bytes)) {
+        free(made);
+        return -EFAULT;
+    }
+    letters_bytes += all;
+    *letter = made;
+    return 0;
+}
+
+void letter_free(struct letter *letter)
+{
+    letters_bytes -= sizeof *letter + letter->bytes;
+    free(letter);
+}
+
+void letters_put(struct letters *letters, struct letter *before, struct letter *letter)
+{
+    struct letter **link = before == NULL ? &letters->first : &before->next;
+    letter->next = *link;
+    *link = letter;
+    if (letter->next == NULL)
+        letters->last = letter;
+    letters->count++;
+    letters->bytes += letter->bytes;
+}
+
+struct letter *letters_take(struct letters *letters, struct letter *before)
+{
+    struct letter **link = before == NULL ? &letters->first : &before->next, *letter = *link;
+    *link = letter->next;
+    if (letter->next == NULL)
+        letters->last = before;
+    letters->count--;
+    letters->bytes -= letter->bytes;
+    return letter;
+}
+
+void letters_clear(struct letters *letters)
+{
+    while (letters->first != NULL)
+        letter_free(letters_take(letters, NULL));
+}

@@ -1,0 +1,22 @@
+/* Bounds of what processes share by keys and names, with their reasons. All of it but segments
+ * stands in the personality's own memory, which others need, too. */
+#ifndef OBJECTS_LINUX_IPC_LIMITS_H
+#define OBJECTS_LINUX_IPC_LIMITS_H
+
+#define KEYED_MAX 4096 /* of each kind: as many as Linux has segments */
+
+#define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
+#define SEMAPHORES_ALL_MAX 262144    /* 4 MiB; PostgreSQL takes one for each client */
+#define SEMAPHORE_OPERATIONS_MAX 500 /* in a call, as on Linux */
+#define SEMAPHORE_VALUE_MAX 32767    /* likewise */
+
+#define MESSAGE_BYTES_MAX 8192              /* of either kind of queue, as on Linux */
+#define MESSAGES_BYTES_USUAL 16384          /* that a queue with a key holds; root may raise it */
+#define MESSAGES_ALL_BYTES_MAX (8u << 20)   /* in all queues: 512 full ones */
+#define QUEUES_MAX 256                      /* with a name, as on Linux; root may have more */
+#define QUEUE_MESSAGES_USUAL 10             /* likewise, and the most for others than root */
+#define QUEUE_MESSAGES_MAX 65536            /* for root, as on Linux */
+#define QUEUE_MESSAGE_BYTES_MAX (16u << 20) /* likewise */
+#define QUEUE_PRIORITIES 32768              /* likewise */
+
+#endif

@@ -1,0 +1,341 @@
+/* POSIX's queues of messages: mq_open and its like. Each is a node of the volume at /dev/mqueue. */
+#include <asm-generic/errno.h>
+#include <linux/fcntl.h>
+#include <linux/mqueue.h>
+#include <linux/poll.h>
+#include <linux/stat.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/core/gates.h"
+#include "objects/linux/entry/calls.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/paths.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/ipc/letters.h"
+#include "objects/linux/ipc/limits.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/mounts/volume.h"
+
+#define STATE_BYTES 80    /* of the line that is read there */
+#define FROM_A_QUEUE (-3) /* a signal's code */
+enum { BY_SIGNAL = 0, NOT_AT_ALL = 1 };
+
+/* struct sigevent */
+struct notice {
+    uint64_t value;
+    int32_t signal, how;
+};
+
+struct named_queue {
+    struct letters letters;
+    uint64_t count_max, letter_bytes_max;
+    unsigned receivers; /* that wait */
+    int noticed;        /* the process that is told of a message in the empty queue; 0: none */
+    struct notice notice;
+    uint64_t reserved[2];
+};
+
+/* --- As a file -------------------------------------------------------------------------------- */
+
+static int64_t queue_open(struct file *file)
+{
+    file->awaited = file->state = file->node->bound;
+    return 0;
+}
+
+static int64_t queue_read(struct file *file, void *buffer, size_t bytes)
+{
+    const struct named_queue *queue = file->state;
+    const struct notice notice = queue->noticed != 0 ? queue->notice : (struct notice){0};
+    char line[STATE_BYTES];
+    size_t all =
+        (size_t)snprintf(line, sizeof line, "QSIZE:%-10lu NOTIFY:%-5d SIGNO:%-5d NOTIFY_PID:%-6d\n",
+                         queue->letters.bytes, notice.how,
+                         notice.how == BY_SIGNAL ? notice.signal : 0, queue->noticed);
+    if (file->position >= all)
+        return 0;
+    bytes = bytes < all - file->position ? bytes : all - file->position;
+    memcpy(buffer, line + file->position, bytes);
+    file->position += bytes;
+    return (int64_t)bytes;
+}
+
+static unsigned queue_ready(struct file *file)
+{
+    const struct named_queue *queue = file->state;
+    return (queue->letters.count > 0 ? POLLIN : 0u) |
+           (queue->letters.count < queue->count_max ? POLLOUT : 0u);
+}
+
+static void queue_leave(struct file *file, const struct process *process)
+{
+    struct named_queue *queue = file->state;
+    if (queue->noticed == process->id)
+        queue->noticed = 0;
+}
+
+static void queue_end(struct node *node)
+{
+    struct named_queue *queue = node->bound;
+    letters_clear(&queue->letters);
+    free(queue);
+}
+
+KEPT(180)
+static const struct file_kind queue_kind = {.seeks = true,
+                                            .mode = S_IFREG,
+                                            .open = queue_open,
+                                            .read = queue_read,
+                                            .ready = queue_ready,
+                                            .leave = queue_leave,
+                                            .end = queue_end};
+
+/* --- Names ------------------------------------------------------------------------------------ */
+
+static int64_t look_for(uint64_t name, struct place *place)
+{
+    char text[PATH_BYTES_MAX];
+    int64_t bytes = program_take_text(text, name, sizeof text);
+    if (bytes <= 0)
+        return bytes == 0 ? -ENOENT : bytes;
+    if (strchr(text, '/') != NULL || strcmp(text, ".") == 0 || strcmp(text, "..") == 0)
+        return -EACCES;
+    if (bytes > NAME_BYTES_MAX)
+        return -ENAMETOOLONG;
+    struct node *folder = volume_of_type(VOLUME_QUEUES)->root;
+    const struct entry *entry = folder_entry(folder, text);
+    *place = (struct place){.folder = folder, .node = entry == NULL ? NULL : entry->node};
+    strcpy(place->name, text);
+    return 0;
+}
+
+static int64_t check_sizes(const struct mq_attr *sizes)
+{
+    bool is_free = identity_can(identity_current(), CAN_RESOURCE);
+    if (!is_free && volume_of_type(VOLUME_QUEUES)->nodes > QUEUES_MAX)
+        return -ENOSPC;
+    if (sizes->mq_maxmsg <= 0 || sizes->mq_msgsize <= 0 ||
+        sizes->mq_maxmsg > (is_free ? QUEUE_MESSAGES_MAX : QUEUE_MESSAGES_USUAL) ||
+        sizes->mq_msgsize > (is_free ? QUEUE_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX))
+        return -EINVAL;
+    uint64_t bytes = (uint64_t)(sizes->mq_maxmsg * sizes->mq_msgsize);
+    return bytes > process_limit(process_current(), LIMIT_QUEUE_BYTES) ? -EMFILE : 0;
+}
+
+static int64_t make_queue(struct place *place, uint32_t mode, const struct mq_attr *sizes)
+{
+    int64_t error = check_sizes(sizes);
+    if (error != 0)
+        return error;
+    struct named_queue *queue = malloc(sizeof *queue);
+    mode = folder_mode_for_new(place->folder, S_IFREG | (mode & 07777));
+    place->node = queue == NULL ? NULL : tree_add(place, mode);
+    if (place->node == NULL) {
+        free(queue);
+        return -ENOMEM;
+    }
+    *queue = (struct named_queue){.count_max = (uint64_t)sizes->mq_maxmsg,
+                                  .letter_bytes_max = (uint64_t)sizes->mq_msgsize};
+    place->node->device = &queue_kind;
+    place->node->bound = queue;
+    place->node->bytes = STATE_BYTES;
+    return 0;
+}
+
+int64_t linux_mq_open(uint64_t name, uint32_t flags, uint32_t mode, uint64_t sizes)
+{
+    static const unsigned rights[3] = {TO_READ, TO_WRITE, TO_READ | TO_WRITE};
+    struct mq_attr wanted = {.mq_maxmsg = QUEUE_MESSAGES_USUAL, .mq_msgsize = MESSAGE_BYTES_MAX};
+    struct place place;
+    if (sizes != 0 && !program_take(&wanted, sizes, sizeof wanted))
+        return -EFAULT;
+    int64_t error = look_for(name, &place);
+    if (error != 0)
+        return error;
+    if (place.node == NULL)
+        error = (flags & O_CREAT) == 0 ? -ENOENT : make_queue(&place, mode, &wanted);
+    else if ((flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL))
+        error = -EEXIST;
+    else if ((flags & O_ACCMODE) == O_ACCMODE)
+        error = -EINVAL;
+    else
+        error = identity_may(identity_current(), place.node, rights[flags & O_ACCMODE]);
+    return error != 0 ? error
+                      : node_open(place.node, (flags & (O_ACCMODE | O_NONBLOCK)) | O_CLOEXEC);
+}
+
+int64_t linux_mq_unlink(uint64_t name)
+{
+    struct place place;
+    int64_t error = look_for(name, &place);
+    if (error == 0)
+        error = place.node == NULL ? -ENOENT : place_may_remove(&place);
+    if (error == 0 && place_is_covered(&place))
+        error = -EBUSY;
+    if (error == 0)
+        tree_unlink(&place);
+    return error;
+}
+
+/* --- Messages --------------------------------------------------------------------------------- */
+
+/* NULL: it is no queue, or was opened so. */
+static struct file *queue_file(int number, uint32_t unfit)
+{
+    struct file *file = file_of(number);
+    return file != NULL && file->kind == &queue_kind && (file->flags & O_ACCMODE) != unfit ? file
+                                                                                           : NULL;
+}
+
+static int64_t take_deadline(uint64_t until, uint64_t *deadline_ns)
+{
+    struct linux_time time;
+    *deadline_ns = ABI_NEVER;
+    if (until == 0)
+        return 0;
+    if (!program_take(&time, until, sizeof time))
+        return -EFAULT;
+    if (!time_is_valid(&time))
+        return -EINVAL;
+    *deadline_ns = deadline_at(&time, true);
+    return 0;
+}
+
+static int64_t await_ready(struct file *file, unsigned wanted, uint64_t deadline_ns)
+{
+    int64_t error = 0;
+    while (error == 0 && (queue_ready(file) & wanted) == 0) {
+        error = (file->flags & O_NONBLOCK) != 0 ? -EAGAIN
+                : abi_clock() >= deadline_ns    ? -ETIMEDOUT
+                                                : file_wait(file, file->state, deadline_ns);
+    }
+    return error;
+}
+
+static void give_notice(struct named_queue *queue)
+{
+    const struct signal_info info = {
+        .number = queue->notice.signal,
+        .code = FROM_A_QUEUE,
+        .words = {(uint32_t)process_current()->id | (uint64_t)identity_current()->users[REAL] << 32,
+                  queue->notice.value}};
+    struct process *process = process_of(queue->noticed);
+    queue->noticed = 0;
+    if (process != NULL && queue->notice.how == BY_SIGNAL && info.number != 0)
+        (void)signal_send_info(process, NULL, &info);
+}
+
+/* Behind all of the same or a higher priority. */
+static void put_in_order(struct letters *letters, struct letter *letter)
+{
+    struct letter *before = letters->last;
+    if (before != NULL && before->mark < letter->mark) {
+        before = NULL;
+        for (struct letter *next = letters->first; next->mark >= letter->mark; next = next->next)
+            before = next;
+    }
+    letters_put(letters, before, letter);
+}
+
+int64_t linux_mq_timedsend(int number, uint64_t from, size_t bytes, uint32_t priority,
+                           uint64_t until)
+{
+    uint64_t deadline_ns;
+    struct letter *letter;
+    int64_t error = take_deadline(until, &deadline_ns);
+    if (error != 0 || priority >= QUEUE_PRIORITIES)
+        return error != 0 ? error : -EINVAL;
+    struct file *file = queue_file(number, O_RDONLY);
+    if (file == NULL)
+        return -EBADF;
+    struct named_queue *queue = file->state;
+    error =
+        bytes > queue->letter_bytes_max ? -EMSGSIZE : letter_new(from, bytes, priority, &letter);
+    if (error != 0)
+        return error;
+    error = await_ready(file, POLLOUT, deadline_ns);
+    if (error != 0) {
+        letter_free(letter);
+        return error;
+    }
+    put_in_order(&queue->letters, letter);
+    if (queue->noticed != 0 && queue->letters.count == queue->receivers + 1)
+        give_notice(queue);
+    node_touch(file->node);
+    task_event(queue);
+    return 0;
+}
+
+int64_t linux_mq_timedreceive(int number, uint64_t to, size_t room, uint64_t priority,
+                              uint64_t until)
+{
+    uint64_t deadline_ns;
+    int64_t error = take_deadline(until, &deadline_ns);
+    struct file *file = queue_file(number, O_WRONLY);
+    if (error != 0 || file == NULL)
+        return error != 0 ? error : -EBADF;
+    struct named_queue *queue = file->state;
+    if (room < queue->letter_bytes_max)
+        return -EMSGSIZE;
+    queue->receivers++;
+    error = await_ready(file, POLLIN, deadline_ns);
+    queue->receivers--;
+    if (error != 0)
+        return error;
+    struct letter *letter = letters_take(&queue->letters, NULL);
+    uint32_t mark = (uint32_t)letter->mark;
+    bool is_given = (priority == 0 || program_give(priority, &mark, sizeof mark)) &&
+                    program_give(to, letter->data, letter->bytes);
+    int64_t bytes = (int64_t)letter->bytes;
+    letter_free(letter);
+    node_touch(file->node);
+    task_event(queue);
+    return is_given ? bytes : -EFAULT;
+}
+
+/* --- Control ---------------------------------------------------------------------------------- */
+
+int64_t linux_mq_notify(int number, uint64_t event)
+{
+    struct notice notice = {0};
+    if (event != 0 && !program_take(&notice, event, sizeof notice))
+        return -EFAULT;
+    if (notice.how != NOT_AT_ALL && (notice.how != BY_SIGNAL || (unsigned)notice.signal >= SIGNALS))
+        return -EINVAL;
+    struct file *file = queue_file(number, O_ACCMODE);
+    if (file == NULL)
+        return -EBADF;
+    struct named_queue *queue = file->state;
+    if (event == 0) {
+        queue_leave(file, process_current());
+        return 0;
+    }
+    if (queue->noticed != 0)
+        return -EBUSY;
+    queue->noticed = process_current()->id;
+    queue->notice = notice;
+    return 0;
+}
+
+int64_t linux_mq_getsetattr(int number, uint64_t new, uint64_t old)
+{
+    struct mq_attr wanted = {0};
+    if (new != 0 && !program_take(&wanted, new, sizeof wanted))
+        return -EFAULT;
+    if ((wanted.mq_flags & ~O_NONBLOCK) != 0)
+        return -EINVAL;
+    struct file *file = queue_file(number, O_ACCMODE);
+    if (file == NULL)
+        return -EBADF;
+    const struct named_queue *queue = file->state;
+    const struct mq_attr told = {.mq_flags = file->flags & O_NONBLOCK,
+                                 .mq_maxmsg = (long)queue->count_max,
+                                 .mq_msgsize = (long)queue->letter_bytes_max,
+                                 .mq_curmsgs = (long)queue->letters.count};
+    if (new != 0)
+        file->flags = (file->flags & ~(uint32_t)O_NONBLOCK) | (uint32_t)wanted.mq_flags;
+    return old == 0 || program_give(old, &told, sizeof told) ? 0 : -EFAULT;
+}

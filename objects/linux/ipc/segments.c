@@ -1,0 +1,228 @@
+/* Memory that processes share by numbers, as databases do: shmget and its like. A segment is a file
+ * without a name, which ends when it is removed and nobody has it mapped. */
+#include <asm-generic/errno.h>
+#include <asm/shmbuf.h>
+#include <linux/ipc.h>
+#include <linux/stat.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/gates.h"
+#include "objects/linux/entry/common.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/ipc/calls.h"
+#include "objects/linux/ipc/keys.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/memory/space.h"
+#include "objects/linux/system/text.h"
+
+/* As linux/shm.h has them, which wants more of a C library than there is. */
+enum { READ_ONLY = 010000, ROUNDS_DOWN = 020000, REPLACES = 040000, EXECUTES = 0100000 };
+enum { LOCK = 11, UNLOCK = 12, BY_PLACE = 13, TELL_USE = 14, BY_PLACE_ANY = 15 };
+enum { IS_REMOVED = 01000, IS_LOCKED = 02000, HUGE_PAGES = 04000 };
+#define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* as Linux tells it */
+
+struct segment {
+    struct keyed keyed;
+    struct node *node; /* of which it has a use until it is removed */
+    uint64_t bytes;
+    int32_t maker_process, last_process;
+    uint64_t attached_s, detached_s;
+    uint64_t reserved[2];
+};
+
+static struct keyed_table segments;
+
+static void segment_end(struct node *node)
+{
+    keyed_remove(&segments, node->bound);
+    free(node->bound);
+}
+
+KEPT(181)
+static const struct file_kind segment_kind = {.mode = S_IFREG, .end = segment_end};
+
+static int64_t make_segment(int32_t key, uint64_t bytes, int flags)
+{
+    char name[16];
+    (void)snprintf(name, sizeof name, "SYSV%08x", (uint32_t)key);
+    struct segment *segment = (flags & HUGE_PAGES) != 0 ? NULL : malloc(sizeof *segment);
+    struct node *node = segment == NULL ? NULL : node_new(S_IFREG);
+    if (node == NULL || !node_set_text(node, name, strlen(name))) {
+        node_release(node);
+        free(segment);
+        return -ENOMEM;
+    }
+    node->bytes = PAGE_UP(bytes);
+    node->opened = 1;
+    node->device = &segment_kind;
+    node->bound = segment;
+    *segment =
+        (struct segment){.node = node, .bytes = bytes, .maker_process = process_current()->id};
+    return keyed_add(&segments, &segment->keyed, key, flags);
+}
+
+int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
+{
+    struct keyed *found;
+    int64_t error = keyed_find(&segments, key, flags, &found);
+    if (error != 0)
+        return error;
+    if (found != NULL)
+        return bytes > ((struct segment *)found)->bytes ? -EINVAL : found->number;
+    return bytes == 0 || bytes > INT64_MAX - PAGE_BYTES ? -EINVAL : make_segment(key, bytes, flags);
+}
+
+int64_t linux_shmat(int number, uint64_t at, int flags)
+{
+    struct segment *segment = keyed_of(&segments, number);
+    struct space *space = process_current()->space;
+    if (segment == NULL)
+        return -EINVAL;
+    if ((flags & ROUNDS_DOWN) != 0)
+        at &= ~(PAGE_BYTES - 1);
+    uint64_t bytes = segment->node->bytes;
+    bool replaces = (flags & REPLACES) != 0;
+    if (at % PAGE_BYTES != 0 || (at == 0 && replaces) ||
+        (at != 0 && !replaces && !space_is_free(space, at, bytes)))
+        return -EINVAL;
+    bool writes = (flags & READ_ONLY) == 0, executes = (flags & EXECUTES) != 0;
+    int64_t error = keyed_may(&segment->keyed,
+                              TO_READ | (writes ? TO_WRITE : 0u) | (executes ? TO_EXECUTE : 0u));
+    if (error != 0)
+        return error;
+    const struct region what = {.node = segment->node,
+                                .shared = true,
+                                .refused = writes ? 0 : MAY_WRITE,
+                                .rights = MAY_READ | (writes ? MAY_WRITE : 0u) |
+                                          (executes ? MAY_EXECUTE : 0u)};
+    int64_t mapped = space_map(space, at, bytes, replaces, &what);
+    if (mapped > 0) {
+        segment->attached_s = keyed_now_s();
+        segment->last_process = process_current()->id;
+    }
+    return mapped;
+}
+
+/* All that is left of what was mapped at once: the program may have changed rights of parts. */
+int64_t linux_shmdt(uint64_t at)
+{
+    struct space *space = process_current()->space;
+    const struct region *region = space_region(space, at);
+    if (at % PAGE_BYTES != 0 || region == NULL || region->first != at || !region->shared ||
+        region->offset != 0 || region->node->device != &segment_kind)
+        return -EINVAL;
+    const struct node *node = region->node;
+    uint64_t end = at;
+    for (; region != NULL && region->first == end && region->node == node &&
+           region->offset == end - at;
+         region = region->next)
+        end = region->end;
+    struct segment *segment = node->bound;
+    segment->detached_s = keyed_now_s();
+    segment->last_process = process_current()->id;
+    return space_unmap(space, at, end - at);
+}
+
+/* --- Control ---------------------------------------------------------------------------------- */
+
+static uint64_t mappings_of(const struct segment *segment)
+{
+    return segment->node->opened - ((segment->keyed.mode & IS_REMOVED) == 0);
+}
+
+static int64_t tell_segment(const struct segment *segment, uint64_t to)
+{
+    struct shmid64_ds told = {.shm_segsz = segment->bytes,
+                              .shm_atime = (int64_t)segment->attached_s,
+                              .shm_dtime = (int64_t)segment->detached_s,
+                              .shm_ctime = (int64_t)segment->keyed.changed_s,
+                              .shm_cpid = segment->maker_process,
+                              .shm_lpid = segment->last_process,
+                              .shm_nattch = mappings_of(segment)};
+    keyed_tell(&segment->keyed, &told.shm_perm);
+    return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
+}
+
+static int64_t tell_of_segments(bool now, uint64_t to)
+{
+    const struct shminfo64 bounds = {.shmmax = SEGMENT_BYTES_MAX,
+                                     .shmmin = 1,
+                                     .shmmni = KEYED_MAX,
+                                     .shmseg = KEYED_MAX,
+                                     .shmall = SEGMENT_BYTES_MAX};
+    struct {
+        uint64_t count, pages, used_pages, of_swapping[3];
+    } use = {.count = segments.count};
+    for (int i = 0; i < (int)segments.end; i++) {
+        const struct segment *segment = keyed_at(&segments, i);
+        use.pages += segment == NULL ? 0 : segment->node->bytes / PAGE_BYTES;
+        use.used_pages += segment == NULL ? 0 : segment->node->pages.count;
+    }
+    bool is_told =
+        now ? program_give(to, &use, sizeof use) : program_give(to, &bounds, sizeof bounds);
+    return is_told ? keyed_last_place(&segments) : -EFAULT;
+}
+
+static int64_t change_segment(struct segment *segment, int command)
+{
+    struct keyed *keyed = &segment->keyed;
+    int64_t error = keyed_may_change(keyed);
+    if (error == 0 && command != IPC_RMID) {
+        keyed->mode = (keyed->mode & ~(uint32_t)IS_LOCKED) | (command == LOCK ? IS_LOCKED : 0u);
+    } else if (error == 0 && (keyed->mode & IS_REMOVED) == 0) {
+        keyed->mode |= IS_REMOVED;
+        keyed->key = IPC_PRIVATE;
+        segment->node->opened--;
+        node_release(segment->node);
+    }
+    return error;
+}
+
+int64_t linux_shmctl(int number, int command, uint64_t told)
+{
+    struct shmid64_ds wanted;
+    bool by_place = command == BY_PLACE || command == BY_PLACE_ANY;
+    struct segment *segment = (by_place ? keyed_at : keyed_of)(&segments, number);
+    if (number >= 0 && (command == IPC_INFO || command == TELL_USE))
+        return tell_of_segments(command == TELL_USE, told);
+    if (number >= 0 && command == IPC_SET && !program_take(&wanted, told, sizeof wanted))
+        return -EFAULT;
+    if (segment == NULL || number < 0)
+        return -EINVAL;
+    if (command == IPC_SET)
+        return keyed_set(&segment->keyed, &wanted.shm_perm);
+    if (command == IPC_RMID || command == LOCK || command == UNLOCK)
+        return change_segment(segment, command);
+    if (command != IPC_STAT && !by_place)
+        return -EINVAL;
+    int64_t error = command == BY_PLACE_ANY ? 0 : keyed_may(&segment->keyed, TO_READ);
+    if (error == 0)
+        error = tell_segment(segment, told);
+    return error == 0 && by_place ? segment->keyed.number : error;
+}
+
+int64_t proc_fill_segments(struct text *text, const struct node *node)
+{
+    (void)node;
+    text_add(text,
+             "       key      shmid perms                  size  cpid  lpid nattch   uid   gid"
+             "  cuid  cgid      atime      dtime      ctime                   rss"
+             "                  swap\n");
+    for (int i = 0; i < (int)segments.end; i++) {
+        const struct segment *segment = keyed_at(&segments, i);
+        if (segment == NULL)
+            continue;
+        const struct keyed *keyed = &segment->keyed;
+        text_add(
+            text,
+            "%10d %10d  %4o %21lu %5d %5d  %5lu %5u %5u %5u %5u %10lu %10lu %10lu %21lu %21d\n",
+            keyed->key, keyed->number, keyed->mode, segment->bytes, segment->maker_process,
+            segment->last_process, mappings_of(segment), keyed->user, keyed->group, keyed->maker,
+            keyed->maker_group, segment->attached_s, segment->detached_s, keyed->changed_s,
+            (uint64_t)(segment->node->pages.count * PAGE_BYTES), 0);
+    }
+    return 0;
+}

@@ -1,0 +1,365 @@
+/* Sets of semaphores that processes share by numbers: semget and its like. */
+#include <asm-generic/errno.h>
+#include <linux/sem.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/linux/entry/calls.h"
+#include "objects/linux/ipc/keys.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/system/text.h"
+
+struct semaphore {
+    uint16_t value;
+    int process; /* that changed it last */
+    unsigned wait_for_more, wait_for_zero;
+};
+
+/* What is added to each semaphore of a set when the process ends. */
+struct undoing {
+    struct undoing *next;
+    int process;
+    int16_t amounts[];
+};
+
+struct set {
+    struct keyed keyed;
+    unsigned count;
+    uint64_t operated_s;
+    struct undoing *undoings;
+    uint64_t reserved[2];
+    struct semaphore semaphores[];
+};
+
+static struct keyed_table sets;
+static unsigned semaphore_count;
+
+static struct set *set_of(int number)
+{
+    return keyed_of(&sets, number);
+}
+
+int64_t linux_semget(int32_t key, int count, int flags)
+{
+    struct keyed *found;
+    if (count < 0 || count > SEMAPHORES_MAX)
+        return -EINVAL;
+    int64_t error = keyed_find(&sets, key, flags, &found);
+    if (error != 0)
+        return error;
+    if (found != NULL)
+        return (unsigned)count > ((struct set *)found)->count ? -EINVAL : found->number;
+    if (count == 0 || semaphore_count + (unsigned)count > SEMAPHORES_ALL_MAX)
+        return count == 0 ? -EINVAL : -ENOSPC;
+    struct set *set = calloc(1, sizeof *set + (size_t)count * sizeof *set->semaphores);
+    if (set == NULL)
+        return -ENOMEM;
+    set->count = (unsigned)count;
+    semaphore_count += set->count;
+    return keyed_add(&sets, &set->keyed, key, flags);
+}
+
+/* --- What is undone ----------------------------------------------------------------------------- */
+
+static struct undoing **find_undoing(struct set *set, int process)
+{
+    struct undoing **link = &set->undoings;
+    while (*link != NULL && (*link)->process != process)
+        link = &(*link)->next;
+    return link;
+}
+
+/* NULL: there is no memory. */
+static struct undoing *own_undoing(struct set *set)
+{
+    struct undoing **link = find_undoing(set, process_current()->id);
+    if (*link == NULL && (*link = calloc(1, sizeof **link + set->count * sizeof(int16_t))) != NULL)
+        (*link)->process = process_current()->id;
+    return *link;
+}
+
+void semaphores_end(const struct process *process)
+{
+    for (int place = 0; place < (int)sets.end; place++) {
+        struct set *set = keyed_at(&sets, place);
+        struct undoing **link = set == NULL ? NULL : find_undoing(set, process->id);
+        if (link == NULL || *link == NULL)
+            continue;
+        struct undoing *undoing = *link;
+        for (unsigned i = 0; i < set->count; i++) {
+            struct semaphore *semaphore = &set->semaphores[i];
+            int value = semaphore->value + undoing->amounts[i];
+            value = value > SEMAPHORE_VALUE_MAX ? SEMAPHORE_VALUE_MAX : value;
+            semaphore->value = (uint16_t)(value < 0 ? 0 : value);
+            semaphore->process = undoing->amounts[i] != 0 ? process->id : semaphore->process;
+        }
+        *link = undoing->next;
+        free(undoing);
+        task_event(set);
+    }
+}
+
+/* Nothing that came before is undone any more. */
+static void set_value(struct set *set, unsigned which, uint16_t value)
+{
+    set->semaphores[which].value = value;
+    set->semaphores[which].process = process_current()->id;
+    for (struct undoing *undoing = set->undoings; undoing != NULL; undoing = undoing->next)
+        undoing->amounts[which] = 0;
+}
+
+/* --- Operations ------------------------------------------------------------------------------- */
+
+/* `sign` -1 takes it back. */
+static void apply(struct set *set, struct undoing *undoing, const struct sembuf *operation,
+                  int sign)
+{
+    uint16_t *value = &set->semaphores[operation->sem_num].value;
+    *value = (uint16_t)(*value + sign * operation->sem_op);
+    if ((operation->sem_flg & SEM_UNDO) != 0)
+        undoing->amounts[operation->sem_num] =
+            (int16_t)(undoing->amounts[operation->sem_num] - sign * operation->sem_op);
+}
+
+/* All of them, or none: returns the one that has to wait or fails, or `count`. */
+static size_t try(struct set *set, const struct sembuf *operations, size_t count, int64_t *error)
+{
+    struct undoing *undoing = NULL;
+    size_t done = 0;
+    *error = 0;
+    for (; done < count; done++) {
+        const struct sembuf *operation = &operations[done];
+        bool undoes = (operation->sem_flg & SEM_UNDO) != 0;
+        int value = set->semaphores[operation->sem_num].value + operation->sem_op;
+        if (operation->sem_op == 0 ? value != 0 : value < 0)
+            break;
+        if (undoes && undoing == NULL && (undoing = own_undoing(set)) == NULL) {
+            *error = -ENOMEM;
+            break;
+        }
+        int amount = undoes ? undoing->amounts[operation->sem_num] - operation->sem_op : 0;
+        if (value > SEMAPHORE_VALUE_MAX || amount != (int16_t)amount) {
+            *error = -ERANGE;
+            break;
+        }
+        apply(set, undoing, operation, 1);
+    }
+    for (size_t i = done; i > 0 && done < count; i--)
+        apply(set, undoing, &operations[i - 1], -1);
+    return done;
+}
+
+/* All of them, now or when it is possible. A set that is removed meanwhile is another one then. */
+static int64_t operate(int number, const struct sembuf *operations, size_t count,
+                       uint64_t deadline_ns)
+{
+    struct set *set = set_of(number);
+    int64_t error;
+    for (size_t stuck; (stuck = try(set, operations, count, &error)) < count;) {
+        const struct sembuf *operation = &operations[stuck];
+        if (error != 0 || (operation->sem_flg & IPC_NOWAIT) != 0)
+            return error != 0 ? error : -EAGAIN;
+        if (deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns)
+            return -EAGAIN;
+        struct semaphore *semaphore = &set->semaphores[operation->sem_num];
+        unsigned *waiting =
+            operation->sem_op == 0 ? &semaphore->wait_for_zero : &semaphore->wait_for_more;
+        ++*waiting;
+        error = task_wait(set, deadline_ns);
+        if (set_of(number) != set)
+            return -EIDRM;
+        --*waiting;
+        if (error != 0)
+            return error;
+    }
+    for (size_t i = 0; i < count; i++)
+        set->semaphores[operations[i].sem_num].process = process_current()->id;
+    set->operated_s = keyed_now_s();
+    return 0;
+}
+
+int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeout)
+{
+    const struct set *set = set_of(number);
+    struct sembuf operations[SEMAPHORE_OPERATIONS_MAX];
+    struct linux_time time;
+    if (timeout != 0 && !program_take(&time, timeout, sizeof time))
+        return -EFAULT;
+    if (count == 0 || (timeout != 0 && !time_is_valid(&time)))
+        return -EINVAL;
+    if (count > SEMAPHORE_OPERATIONS_MAX)
+        return -E2BIG;
+    if (!program_take(operations, told, count * sizeof *operations))
+        return -EFAULT;
+    if (set == NULL)
+        return -EINVAL;
+    bool changes = false;
+    for (size_t i = 0; i < count; i++) {
+        if (operations[i].sem_num >= set->count)
+            return -EFBIG;
+        changes = changes || operations[i].sem_op != 0;
+    }
+    int64_t error = keyed_may(&set->keyed, changes ? TO_WRITE : TO_READ);
+    if (error == 0)
+        error =
+            operate(number, operations, count, timeout == 0 ? ABI_NEVER : deadline_after(&time));
+    if (error == 0 && changes)
+        task_event(set);
+    return error;
+}
+
+int64_t linux_semop(int number, uint64_t operations, size_t count)
+{
+    return linux_semtimedop(number, operations, count, 0);
+}
+
+/* --- Control ---------------------------------------------------------------------------------- */
+
+static int64_t tell_state(const struct set *set, uint64_t at)
+{
+    struct semid64_ds told = {.sem_otime = (long)set->operated_s,
+                              .sem_ctime = (long)set->keyed.changed_s,
+                              .sem_nsems = set->count};
+    keyed_tell(&set->keyed, &told.sem_perm);
+    return program_give(at, &told, sizeof told) ? 0 : -EFAULT;
+}
+
+static int64_t tell_limits(bool now, uint64_t at)
+{
+    const struct seminfo told = {.semmap = SEMMAP,
+                                 .semmni = KEYED_MAX,
+                                 .semmns = SEMAPHORES_ALL_MAX,
+                                 .semmnu = SEMMNU,
+                                 .semmsl = SEMAPHORES_MAX,
+                                 .semopm = SEMAPHORE_OPERATIONS_MAX,
+                                 .semume = SEMAPHORE_OPERATIONS_MAX,
+                                 .semusz = now ? (int)sets.count : SEMUSZ,
+                                 .semvmx = SEMAPHORE_VALUE_MAX,
+                                 .semaem = now ? (int)semaphore_count : SEMAPHORE_VALUE_MAX};
+    return program_give(at, &told, sizeof told) ? keyed_last_place(&sets) : -EFAULT;
+}
+
+static int64_t remove_set(struct set *set)
+{
+    int64_t error = keyed_may_change(&set->keyed);
+    if (error != 0)
+        return error;
+    for (struct undoing *undoing = set->undoings, *next; undoing != NULL; undoing = next) {
+        next = undoing->next;
+        free(undoing);
+    }
+    semaphore_count -= set->count;
+    keyed_remove(&sets, &set->keyed);
+    task_event(set);
+    free(set);
+    return 0;
+}
+
+static int64_t tell_all(const struct set *set, uint64_t to)
+{
+    for (unsigned i = 0; i < set->count; i++) {
+        if (!program_give(to + i * sizeof(uint16_t), &set->semaphores[i].value, sizeof(uint16_t)))
+            return -EFAULT;
+    }
+    return 0;
+}
+
+static int64_t set_all(struct set *set, uint64_t from)
+{
+    size_t bytes = set->count * sizeof(uint16_t);
+    uint16_t *values = malloc(bytes);
+    int64_t error = values == NULL ? -ENOMEM : program_take(values, from, bytes) ? 0 : -EFAULT;
+    for (unsigned i = 0; i < set->count && error == 0; i++)
+        error = values[i] > SEMAPHORE_VALUE_MAX ? -ERANGE : 0;
+    for (unsigned i = 0; i < set->count && error == 0; i++)
+        set_value(set, i, values[i]);
+    free(values);
+    if (error != 0)
+        return error;
+    set->keyed.changed_s = keyed_now_s();
+    task_event(set);
+    return 0;
+}
+
+static int64_t control_one(struct set *set, int which, int command, uint64_t argument)
+{
+    if (which < 0 || (unsigned)which >= set->count)
+        return -EINVAL;
+    struct semaphore *semaphore = &set->semaphores[which];
+    switch (command) {
+    case GETVAL:
+        return semaphore->value;
+    case GETPID:
+        return semaphore->process;
+    case GETNCNT:
+        return semaphore->wait_for_more;
+    case GETZCNT:
+        return semaphore->wait_for_zero;
+    default: /* SETVAL */
+        if ((int)argument < 0 || (int)argument > SEMAPHORE_VALUE_MAX)
+            return -ERANGE;
+        set_value(set, (unsigned)which, (uint16_t)argument);
+        set->keyed.changed_s = keyed_now_s();
+        task_event(set);
+        return 0;
+    }
+}
+
+int64_t linux_semctl(int number, int which, int command, uint64_t argument)
+{
+    struct semid64_ds wanted;
+    if (number >= 0 && (command == IPC_INFO || command == SEM_INFO))
+        return tell_limits(command == SEM_INFO, argument);
+    bool by_place = command == SEM_STAT || command == SEM_STAT_ANY;
+    struct set *set = by_place ? keyed_at(&sets, number) : set_of(number);
+    if (set == NULL)
+        return -EINVAL;
+    if (command == IPC_RMID)
+        return remove_set(set);
+    if (command == IPC_SET)
+        return program_take(&wanted, argument, sizeof wanted)
+                   ? keyed_set(&set->keyed, &wanted.sem_perm)
+                   : -EFAULT;
+    bool changes = command == SETVAL || command == SETALL;
+    int64_t error =
+        command == SEM_STAT_ANY ? 0 : keyed_may(&set->keyed, changes ? TO_WRITE : TO_READ);
+    if (error != 0)
+        return error;
+    switch (command) {
+    case IPC_STAT:
+    case SEM_STAT:
+    case SEM_STAT_ANY:
+        error = tell_state(set, argument);
+        return error != 0 || !by_place ? error : set->keyed.number;
+    case GETALL:
+        return tell_all(set, argument);
+    case SETALL:
+        return set_all(set, argument);
+    case GETVAL:
+    case GETPID:
+    case GETNCNT:
+    case GETZCNT:
+    case SETVAL:
+        return control_one(set, which, command, argument);
+    default:
+        return -EINVAL;
+    }
+}
+
+int64_t proc_fill_semaphores(struct text *text, const struct node *node)
+{
+    (void)node;
+    text_add(text, "       key      semid perms      nsems   uid   gid  cuid  cgid      otime"
+                   "      ctime\n");
+    for (int i = 0; i < (int)sets.end; i++) {
+        const struct set *set = keyed_at(&sets, i);
+        if (set == NULL)
+            continue;
+        const struct keyed *keyed = &set->keyed;
+        text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", keyed->key,
+                 keyed->number, keyed->mode, set->count, keyed->user, keyed->group, keyed->maker,
+                 keyed->maker_group, set->operated_s, keyed->changed_s);
+    }
+    return 0;
+}

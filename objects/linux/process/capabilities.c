@@ -1,0 +1,211 @@
+#include "objects/linux/process/capabilities.h"
+
+#include <asm-generic/errno.h>
+#include <linux/prctl.h>
+#include <string.h>
+
+#include "objects/linux/entry/calls.h"
+#include "objects/linux/files/attributes.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/memory/program_memory.h"
+
+#define LOCK_BITS 0xaa
+
+/* --- Of programs' files ------------------------------------------------------------------------- */
+
+#define AT_ONCE 1u /* they are effective without the program's asking */
+
+struct of_file {
+    uint32_t form;
+    struct {
+        uint32_t permitted, inheritable;
+    } words[2];
+    uint32_t root; /* in the third form: the user for whose name space they count */
+};
+
+bool capabilities_fit_file(const void *value, size_t bytes)
+{
+    uint32_t form = 0;
+    if (bytes >= sizeof form)
+        memcpy(&form, value, sizeof form);
+    form &= ~AT_ONCE;
+    return (form == 2u << 24 && bytes == offsetof(struct of_file, root)) ||
+           (form == 3u << 24 && bytes == sizeof(struct of_file));
+}
+
+static bool take_of_file(const struct node *program, struct of_file *told)
+{
+    const struct attribute *attribute =
+        program == NULL ? NULL : attributes_find(program->attributes, ATTRIBUTE_CAPABILITY);
+    if (attribute == NULL || !capabilities_fit_file(attribute->value, attribute->bytes))
+        return false;
+    memcpy(told, attribute->value, attribute->bytes);
+    return told->root == 0;
+}
+
+void capabilities_begin(struct identity *identity, const struct node *program)
+{
+    struct of_file file = {0};
+    bool has_own = take_of_file(program, &file), at_once = has_own && (file.form & AT_ONCE) != 0;
+    const uint32_t *users = identity->users;
+    uint64_t permitted = 0;
+    for (unsigned i = 0; has_own && i < 2; i++)
+        permitted |= ((uint64_t)file.words[i].permitted << 32 * i & identity->bounding) |
+                     ((uint64_t)file.words[i].inheritable << 32 * i & identity->inheritable);
+    if ((identity->secure_bits & ROOT_IS_PLAIN) == 0 &&
+        (users[REAL] == 0 || (users[EFFECTIVE] == 0 && !has_own))) {
+        permitted = identity->bounding | identity->inheritable;
+        at_once = at_once || users[EFFECTIVE] == 0;
+    }
+    if (identity->gains_nothing)
+        permitted &= identity->permitted;
+    if (has_own || users[EFFECTIVE] != users[REAL] ||
+        identity->groups[EFFECTIVE] != identity->groups[REAL])
+        identity->ambient = 0;
+    identity->has_gained = users[REAL] != 0 && (at_once || permitted != 0);
+    identity->hides = identity->hides || identity->has_gained;
+    identity->permitted = permitted | identity->ambient;
+    identity->effective = at_once ? identity->permitted : identity->ambient;
+    identity->secure_bits &= (uint8_t)~KEEPS_PERMITTED;
+}
+
+/* --- prctl -------------------------------------------------------------------------------------- */
+
+static int64_t control_ambient(struct identity *identity, const uint64_t values[4])
+{
+    bool clears = values[0] == PR_CAP_AMBIENT_CLEAR_ALL;
+    if (values[1] > (clears ? 0 : CAPABILITY_LAST) || values[2] != 0 || values[3] != 0)
+        return -EINVAL;
+    uint64_t bit = 1ull << values[1];
+    if (values[0] == PR_CAP_AMBIENT_IS_SET)
+        return (identity->ambient & bit) != 0;
+    if (clears || values[0] == PR_CAP_AMBIENT_LOWER)
+        identity->ambient &= clears ? 0 : ~bit;
+    else if (values[0] != PR_CAP_AMBIENT_RAISE)
+        return -EINVAL;
+    else if ((identity->permitted & identity->inheritable & bit) == 0 ||
+             (identity->secure_bits & NO_MORE_AMBIENT) != 0)
+        return -EPERM;
+    else
+        identity->ambient |= bit;
+    return identity_changed();
+}
+
+static int64_t set_secure_bits(struct identity *identity, uint64_t bits)
+{
+    unsigned locks = identity->secure_bits & LOCK_BITS;
+    if (bits > UINT8_MAX || ((bits ^ identity->secure_bits) & (locks | locks >> 1)) != 0)
+        return -EPERM;
+    identity->secure_bits = (uint8_t)bits;
+    return identity_changed();
+}
+
+int64_t capabilities_control(int what, const uint64_t values[4])
+{
+    struct identity *identity = &task_current()->identity;
+    uint64_t value = values[0];
+    bool may_set = identity_can(identity, CAN_SET_CAPABILITIES);
+    switch (what) {
+    case PR_GET_KEEPCAPS:
+        return (identity->secure_bits & KEEPS_PERMITTED) != 0;
+    case PR_SET_KEEPCAPS:
+        if (value > 1 || (identity->secure_bits & KEEPS_PERMITTED << 1) != 0)
+            return value > 1 ? -EINVAL : -EPERM;
+        return set_secure_bits(identity, (identity->secure_bits & ~(unsigned)KEEPS_PERMITTED) |
+                                             value * KEEPS_PERMITTED);
+    case PR_GET_SECUREBITS:
+        return identity->secure_bits;
+    case PR_SET_SECUREBITS:
+        return may_set ? set_secure_bits(identity, value) : -EPERM;
+    case PR_CAPBSET_READ:
+        return value > CAPABILITY_LAST ? -EINVAL : (int64_t)(identity->bounding >> value & 1);
+    case PR_CAPBSET_DROP:
+        if (!may_set || value > CAPABILITY_LAST)
+            return may_set ? -EINVAL : -EPERM;
+        identity->bounding &= ~(1ull << value);
+        return identity_changed();
+    case PR_CAP_AMBIENT:
+        return control_ambient(identity, values);
+    default:
+        return -ENOSYS;
+    }
+}
+
+/* --- capget and capset -------------------------------------------------------------------------- */
+
+#define VERSION_1 0x19980330
+#define VERSION_2 0x20071026
+#define VERSION_3 0x20080522
+
+struct capabilities {
+    uint32_t effective, permitted, inheritable;
+};
+
+struct capability_header {
+    uint32_t version;
+    int32_t id; /* of a task; 0: the current one */
+};
+
+/* How many words of 32 capabilities the program has room for, or an error. */
+static int64_t take_header(uint64_t from, struct capability_header *header)
+{
+    const uint32_t newest = VERSION_3;
+    if (!program_take(header, from, sizeof *header))
+        return -EFAULT;
+    if (header->version == VERSION_1)
+        return 1;
+    if (header->version == VERSION_2 || header->version == VERSION_3)
+        return 2;
+    return program_give(from, &newest, sizeof newest) ? -EINVAL : -EFAULT;
+}
+
+int64_t linux_capget(uint64_t from, uint64_t told)
+{
+    struct capability_header header;
+    struct capabilities words[2];
+    int64_t count = take_header(from, &header);
+    if (count < 0)
+        return told == 0 && count == -EINVAL ? 0 : count;
+    if (header.id < 0)
+        return -EINVAL;
+    const struct task *task = header.id == 0 ? task_current() : task_of(header.id);
+    if (task == NULL)
+        return -ESRCH;
+    const struct identity *identity = &task->identity;
+    for (int64_t i = 0; i < 2; i++)
+        words[i] =
+            (struct capabilities){.effective = (uint32_t)(identity->effective >> (32 * i)),
+                                  .permitted = (uint32_t)(identity->permitted >> (32 * i)),
+                                  .inheritable = (uint32_t)(identity->inheritable >> (32 * i))};
+    return told == 0 || program_give(told, words, (size_t)count * sizeof *words) ? 0 : -EFAULT;
+}
+
+int64_t linux_capset(uint64_t from, uint64_t wanted)
+{
+    struct identity *identity = &task_current()->identity;
+    struct capability_header header;
+    struct capabilities words[2] = {{0}};
+    int64_t count = take_header(from, &header);
+    if (count < 0)
+        return count;
+    if (header.id != 0 && header.id != task_current()->id)
+        return -EPERM;
+    if (!program_take(words, wanted, (size_t)count * sizeof *words))
+        return -EFAULT;
+    uint64_t effective = words[0].effective | (uint64_t)words[1].effective << 32;
+    uint64_t permitted = words[0].permitted | (uint64_t)words[1].permitted << 32;
+    uint64_t inheritable = words[0].inheritable | (uint64_t)words[1].inheritable << 32;
+    effective &= ALL_CAPABILITIES;
+    permitted &= ALL_CAPABILITIES;
+    inheritable &= ALL_CAPABILITIES;
+    uint64_t can_pass =
+        identity_can(identity, CAN_SET_CAPABILITIES) ? UINT64_MAX : identity->permitted;
+    if ((permitted & ~identity->permitted) != 0 || (effective & ~permitted) != 0 ||
+        (inheritable & ~(identity->inheritable | (can_pass & identity->bounding))) != 0)
+        return -EPERM;
+    identity->effective = effective;
+    identity->permitted = permitted;
+    identity->inheritable = inheritable;
+    identity->ambient &= permitted & inheritable;
+    return identity_changed();
+}

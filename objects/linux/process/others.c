@@ -1,0 +1,102 @@
+/* What a process may learn of others: their memory, and what they share. */
+#include <asm-generic/errno.h>
+#include <linux/kcmp.h>
+
+#include "objects/linux/entry/calls.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/limits.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/memory/space.h"
+#include "objects/linux/system/proc.h"
+
+static int64_t find_other(int id, const struct process **process)
+{
+    const struct task *task = task_of(id);
+    if (task == NULL)
+        return -ESRCH;
+    *process = task->process;
+    return *process == process_current() || identity_may_look_into(&task->identity, REAL) ? 0
+                                                                                          : -EPERM;
+}
+
+/* --- Memory ----------------------------------------------------------------------------------- */
+
+/* No more than a page of each. False: nothing was copied. */
+static bool copy_part(const struct process *other, uint64_t theirs, uint64_t own, size_t bytes,
+                      bool writes)
+{
+    char part[PAGE_BYTES];
+    if (writes)
+        return program_take(part, own, bytes) && process_copy(other, theirs, part, bytes, true) > 0;
+    return process_copy(other, theirs, part, bytes, false) > 0 && program_give(own, part, bytes);
+}
+
+static uint64_t within_page(const struct piece *piece, uint64_t most)
+{
+    uint64_t left = PAGE_BYTES - piece->at % PAGE_BYTES;
+    most = most < left ? most : left;
+    return piece->bytes < most ? piece->bytes : most;
+}
+
+static int64_t copy_pieces(int id, uint64_t own_at, uint64_t own_count, uint64_t other_at,
+                           uint64_t other_count, bool writes)
+{
+    struct piece *own, *theirs = NULL;
+    const struct process *other;
+    int64_t done = 0, error = pieces_take(own_at, (int64_t)own_count, &own);
+    if (error != 0 || own_count == 0 || other_count == 0)
+        return error;
+    error = pieces_take(other_at, (int64_t)other_count, &theirs);
+    if (error == 0)
+        error = find_other(id, &other);
+    if (error != 0)
+        return error;
+    for (uint64_t i = 0, j = 0; i < own_count && j < other_count;) {
+        uint64_t bytes = within_page(&own[i], within_page(&theirs[j], PAGE_BYTES));
+        if (bytes > 0 && !copy_part(other, theirs[j].at, own[i].at, bytes, writes))
+            return done > 0 ? done : -EFAULT;
+        done += (int64_t)bytes;
+        own[i] = (struct piece){own[i].at + bytes, own[i].bytes - bytes};
+        theirs[j] = (struct piece){theirs[j].at + bytes, theirs[j].bytes - bytes};
+        i += own[i].bytes == 0;
+        j += theirs[j].bytes == 0;
+    }
+    return done;
+}
+
+int64_t linux_process_vm_readv(int id, uint64_t own, uint64_t own_count, uint64_t other,
+                               uint64_t other_count, uint64_t flags)
+{
+    return flags != 0 ? -EINVAL : copy_pieces(id, own, own_count, other, other_count, false);
+}
+
+int64_t linux_process_vm_writev(int id, uint64_t own, uint64_t own_count, uint64_t other,
+                                uint64_t other_count, uint64_t flags)
+{
+    return flags != 0 ? -EINVAL : copy_pieces(id, own, own_count, other, other_count, true);
+}
+
+/* --- What they share ---------------------------------------------------------------------------- */
+
+static int64_t order_of(const void *one, const void *other)
+{
+    return one == other ? 0 : (uintptr_t)one < (uintptr_t)other ? 1 : 2;
+}
+
+int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t other_number)
+{
+    const struct process *one, *other;
+    int64_t error = task_of(other_id) == NULL ? -ESRCH : find_other(id, &one);
+    if (error == 0)
+        error = find_other(other_id, &other);
+    if (error != 0)
+        return error;
+    if (what == KCMP_FILE) {
+        const struct file *first = number_file(one, (int)number);
+        const struct file *second = number_file(other, (int)other_number);
+        return first == NULL || second == NULL ? -EBADF : order_of(first, second);
+    }
+    if (what == KCMP_VM)
+        return order_of(one->space, other->space);
+    return what < 0 || what >= KCMP_EPOLL_TFD ? -EINVAL : order_of(one, other);
+}
