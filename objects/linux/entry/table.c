@@ -275,7 +275,7 @@ const struct call calls[CALLS] = {
     CALL(timer_getoverrun),
     CALL(capset),
     CALL(sync_file_range),
-    ANSWER(syncfs, linux_fsync),
+    CALL(syncfs),
     CALL(mincore),
     CALL(setfsuid),
     CALL(setfsgid),

@@ -42,6 +42,7 @@ int64_t linux_dup2(int from, int to);
 int64_t linux_dup3(int from, int to, uint32_t flags);
 int64_t linux_fcntl(int number, int command, uint64_t argument);
 int64_t linux_fsync(int number);
+int64_t linux_syncfs(int number);
 int64_t linux_ioctl(int number, uint64_t request, uint64_t argument);
 
 /* content.c */

@@ -16,6 +16,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/system/proc.h"
 
 #define SIGXFSZ_NUMBER 25
 #define NO_WRITING (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)
@@ -78,9 +79,21 @@ static int64_t regular_write(struct file *file, const void *data, size_t bytes)
     return (int64_t)done;
 }
 
+enum { BLOCK_BYTES_TOLD = 2, BYTES_LEFT = 0x541b }; /* FIGETBSZ, FIONREAD */
+
+static int64_t regular_control(struct file *file, uint64_t request, uint64_t argument)
+{
+    if ((uint32_t)request == BYTES_LEFT)
+        return control_tell(argument, (int32_t)(file->node->bytes - file->position));
+    return (uint32_t)request == BLOCK_BYTES_TOLD ? control_tell(argument, PAGE_BYTES) : -ENOTTY;
+}
+
 KEPT(130)
-const struct file_kind file_regular = {
-    .seeks = true, .mode = S_IFREG | 0644, .read = regular_read, .write = regular_write};
+const struct file_kind file_regular = {.seeks = true,
+                                       .mode = S_IFREG | 0644,
+                                       .read = regular_read,
+                                       .write = regular_write,
+                                       .control = regular_control};
 
 static int64_t folder_read(struct file *file, void *buffer, size_t bytes)
 {
@@ -254,7 +267,9 @@ int64_t linux_lseek(int number, int64_t offset, int from)
     }
     int64_t end = file->node == NULL ? 0 : (int64_t)file->node->bytes;
     int64_t base = from == FROM_START ? 0 : from == FROM_HERE ? (int64_t)file->position : end;
-    if (from < 0 || from > FROM_END || __builtin_add_overflow(base, offset, &base) || base < 0)
+    bool has_end = file->kind != &file_memory;
+    if (from < 0 || from > (has_end ? FROM_END : FROM_HERE) ||
+        __builtin_add_overflow(base, offset, &base) || base < 0)
         return -EINVAL;
     file->position = (uint64_t)base;
     return base;
@@ -288,6 +303,12 @@ int64_t linux_truncate(uint64_t path, uint64_t bytes)
         error = mount_may_write(place.mount);
     if (error == 0)
         error = identity_may(identity_current(), place.node, TO_WRITE);
+    if (error == 0 && place.node->runners > 0)
+        error = -ETXTBSY;
+    if (error == 0 && place.node->made != 0)
+        return 0;
+    if (error == 0 && place.node->device != NULL)
+        error = -EINVAL;
     return error != 0 ? error : file_set_bytes(place.node, bytes);
 }
 

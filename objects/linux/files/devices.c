@@ -105,6 +105,12 @@ const struct file_kind *device_of(uint32_t number)
     return number >> 8 == 1 && (number & 255) < 10 ? memory[number & 255] : NULL;
 }
 
+static bool exists(const char *path)
+{
+    struct place place;
+    return tree_find(tree_root(), path, false, &place) == 0 && place.node != NULL;
+}
+
 static void add_text(const char *path, const char *text)
 {
     struct place place;
@@ -146,5 +152,20 @@ void devices_init(void)
     add_text("/etc/passwd", "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n");
     add_text("/etc/group", "root:x:0:\nnogroup:x:65534:\n");
     add_text("/etc/nsswitch.conf", "hosts: files dns\n");
-    add_text("/sys/devices/system/cpu/online", "0\n");
+    static const char *const of_processor[] = {"online",
+                                               "possible",
+                                               "present",
+                                               "kernel_max",
+                                               "cpu0/topology/core_id",
+                                               "cpu0/topology/physical_package_id",
+                                               "cpu0/topology/thread_siblings_list",
+                                               "cpu0/topology/core_siblings_list"};
+    for (unsigned i = 0; i < sizeof of_processor / sizeof *of_processor; i++) {
+        (void)snprintf(text, sizeof text, "/sys/devices/system/cpu/%s", of_processor[i]);
+        add_text(text, "0\n");
+    }
+    add_text("/sys/devices/system/cpu/cpu0/topology/thread_siblings", "1\n");
+    add_text("/sys/devices/system/cpu/cpu0/topology/core_siblings", "1\n");
+    if (!exists("/etc/mtab"))
+        (void)tree_make("/etc/mtab", S_IFLNK | 0777, "/proc/self/mounts", 17);
 }

@@ -39,6 +39,7 @@ void file_release(struct file *file)
     epolls_forget(file);
     listener_forget(file);
     if (file->node != NULL) {
+        file->node->writers -= file_is_writer(file);
         locks_drop(file->node, file);
         if (!file_is_path(file))
             watches_tell(file->node,
@@ -204,7 +205,12 @@ int64_t linux_fcntl(int number, int command, uint64_t argument)
     if (file_is_path(file))
         return -EBADF;
     switch (command) {
+    case F_GETLEASE: /* as on a Linux where leases are switched off */
+        return F_UNLCK;
     case F_SETFL:
+        if ((argument & ~file->flags & O_NOATIME) != 0 && file->node != NULL &&
+            !identity_owns(file->node))
+            return -EPERM;
         file->flags = (file->flags & ~(uint32_t)(CHANGEABLE | FASYNC)) |
                       ((uint32_t)argument & (CHANGEABLE | FASYNC));
         return listener_switch(file, number, (argument & FASYNC) != 0);
@@ -513,7 +519,16 @@ int64_t linux_writev(int number, uint64_t pieces, int count)
 
 int64_t linux_fsync(int number)
 {
-    return file_of(number) == NULL ? -EBADF : 0; /* what a world has said is committed, all of it */
+    const struct file *file = file_of(number);
+    if (file == NULL)
+        return -EBADF;
+    bool is_kept = file->kind == &file_regular || file->kind == &file_folder;
+    return is_kept ? 0 : -EINVAL; /* what a world has said is committed, all of it */
+}
+
+int64_t linux_syncfs(int number)
+{
+    return file_of(number) == NULL ? -EBADF : 0;
 }
 
 /* --- ioctl ------------------------------------------------------------------------------------ */

@@ -66,6 +66,8 @@ void file_release(struct file *file);
 struct file *file_of(int number);
 struct file *file_or_path_of(int number);
 bool file_is_path(const struct file *file);
+/* It counts among its node's `writers`. */
+bool file_is_writer(const struct file *file);
 /* Its node; one without a name gets one. NULL: there is no memory. */
 struct node *file_node(struct file *file);
 /* Likewise, with its mount. 0, -ENOMEM, or -EBADF: `file` is NULL. */

@@ -35,6 +35,12 @@ bool file_is_path(const struct file *file)
     return file->kind == &path_kind;
 }
 
+bool file_is_writer(const struct file *file)
+{
+    return file->kind == &file_regular && file->mount != NULL &&
+           (file->flags & O_ACCMODE) != O_RDONLY;
+}
+
 static unsigned rights_for(uint32_t flags)
 {
     static const unsigned rights[4] = {TO_READ, TO_WRITE, TO_READ | TO_WRITE, TO_READ | TO_WRITE};
@@ -112,6 +118,7 @@ int64_t spot_open(struct spot spot, uint32_t flags)
     file->node = node;
     file->mount = spot.mount;
     spot_hold(spot);
+    node->writers += file_is_writer(file);
     int64_t error = begin(file);
     if (error != 0) {
         file->kind = file->state == NULL ? &path_kind : file->kind;
@@ -187,6 +194,8 @@ static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mod
     }
     if (error == 0 && !is_new && !is_path)
         error = identity_may(identity_current(), node, rights_for(flags));
+    if (error == 0 && node->runners > 0 && !is_path && (rights_for(flags) & TO_WRITE) != 0)
+        error = -ETXTBSY;
     if (error == 0 && (flags & O_NOATIME) != 0 && !identity_owns(node))
         error = -EPERM;
     if (error == 0 && (flags & O_TRUNC) != 0 && kind_of(node) == &file_regular && !is_new)

@@ -50,7 +50,8 @@ struct node {
     struct volume *volume; /* NULL: the first one */
     struct mount *mounts;  /* that stand on it */
     uint64_t born_ns;
-    uint16_t seals; /* F_SEAL_...; only a memfd gets any */
+    uint32_t writers, runners; /* files open for that, processes whose program it is: never both */
+    uint16_t seals;            /* F_SEAL_...; only a memfd gets any */
     bool takes_seals;
     uint64_t reserved[3];
 };

@@ -1,8 +1,5 @@
 #include "objects/linux/files/uses.h"
 
-#include <linux/fcntl.h>
-#include <linux/stat.h>
-
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
@@ -13,9 +10,8 @@ bool uses_write(const struct volume *volume, const struct mount *mount)
          process = processes_next(process)) {
         for (int i = number_next(process, 0); i >= 0; i = number_next(process, i + 1)) {
             const struct file *file = number_file(process, i);
-            if (file->mount != NULL && file->mount->volume == volume &&
-                (mount == NULL || file->mount == mount) && S_ISREG(file->node->mode) &&
-                (file->flags & O_ACCMODE) != O_RDONLY)
+            if (file_is_writer(file) && file->mount->volume == volume &&
+                (mount == NULL || file->mount == mount))
                 return true;
         }
     }

@@ -28,8 +28,7 @@
 struct loading {
     struct start start;
     struct node *node, *loader;
-    bool lends;                   /* its mount lets the program have its owner's rights */
-    char found[PATH_BYTES_MAX];   /* its path without links; empty: it has none */
+    struct spot image;            /* `node` with its mount, which stays while the call waits */
     char path[PATH_BYTES_MAX];    /* as it was named */
     char program[PATH_BYTES_MAX]; /* that runs: of a script, what its first line names */
 };
@@ -38,15 +37,14 @@ static int64_t may_run(const struct place *place)
 {
     if (!S_ISREG(place->node->mode) || mount_has(place->mount, MOUNT_NO_PROGRAMS))
         return S_ISLNK(place->node->mode) ? -ELOOP : -EACCES;
-    return identity_may(identity_current(), place->node, TO_EXECUTE);
+    int64_t error = identity_may(identity_current(), place->node, TO_EXECUTE);
+    return error == 0 && place->node->writers > 0 ? -ETXTBSY : error;
 }
 
-static void set_program(struct loading *loading, const struct process *process, struct spot spot)
+static void set_program(struct loading *loading, struct spot spot)
 {
     loading->node = spot.node;
-    loading->lends = !mount_has(spot.mount, MOUNT_NO_SET_ID);
-    if (spot_path(process->root, spot, loading->found, sizeof process->program) == 0)
-        *loading->found = 0;
+    spot_set(&loading->image, spot);
 }
 
 /* The program itself, or its loader. */
@@ -60,7 +58,7 @@ static int64_t find_program(const struct process *process, const char *path, boo
     if (error == 0 && is_loader)
         loading->loader = place.node;
     else if (error == 0)
-        set_program(loading, process, place_spot(&place));
+        set_program(loading, place_spot(&place));
     return error;
 }
 
@@ -129,8 +127,8 @@ static int64_t find_all(const struct process *process, struct loading *loading)
 
 static void name_process(struct process *process, const struct loading *loading)
 {
-    (void)snprintf(process->program, sizeof process->program, "%.255s",
-                   *loading->found != 0 ? loading->found : loading->program);
+    if (node_path(loading->node, process->program, sizeof process->program) == 0)
+        (void)snprintf(process->program, sizeof process->program, "%.255s", loading->program);
     const char *name = strrchr(loading->program, '/');
     memset(process->name, 0, sizeof process->name);
     (void)snprintf(process->name, sizeof process->name, "%.15s",
@@ -160,7 +158,9 @@ static int64_t fill_space(struct process *process, struct loading *loading,
 static int64_t begin(struct process *process, struct loading *loading, struct space *space,
                      struct registers *registers)
 {
-    identity_begin(&process->identity, loading->node, loading->lends);
+    identity_begin(&process->identity, loading->node,
+                   !mount_has(loading->image.mount, MOUNT_NO_SET_ID));
+    process_set_image(process, loading->image);
     process_set_space(process, space);
     space_enter(space);
     int64_t error = fill_space(process, loading, registers);
@@ -193,16 +193,15 @@ static int64_t replace(struct process *process, struct loading *loading,
     return error;
 }
 
-static struct loading *loading_new(const struct process *process, const char *path,
-                                   struct spot spot)
+static struct loading *loading_new(const char *path, struct spot spot)
 {
     struct loading *loading = strlen(path) < PATH_BYTES_MAX ? malloc(sizeof *loading) : NULL;
     if (loading == NULL)
         return NULL;
     loading->start = (struct start){.path = loading->path};
-    loading->node = loading->loader = NULL;
-    if (spot.node != NULL)
-        set_program(loading, process, spot);
+    loading->loader = NULL;
+    loading->image = (struct spot){0};
+    set_program(loading, spot);
     strcpy(loading->path, path);
     strcpy(loading->program, path);
     return loading;
@@ -211,6 +210,7 @@ static struct loading *loading_new(const struct process *process, const char *pa
 static void loading_free(struct loading *loading)
 {
     texts_free(&loading->start.texts);
+    spot_set(&loading->image, (struct spot){0});
     free(loading);
 }
 
@@ -218,7 +218,7 @@ int64_t exec_load(struct process *process, struct node *node, const char *path,
                   const char *const *arguments, const char *const *environment,
                   struct registers *registers)
 {
-    struct loading *loading = loading_new(process, path, (struct spot){NULL, node});
+    struct loading *loading = loading_new(path, (struct spot){NULL, node});
     if (loading == NULL)
         return -ENOMEM;
     struct start *start = &loading->start;
@@ -295,7 +295,7 @@ static int64_t find_file(int from, uint64_t told, int flags, struct loading **lo
     const char *named = name_of(from, path, name);
     if (named == name && is_script(place.node) && number_closes(process_current(), from))
         return -ENOENT; /* the script could not be read any more */
-    *loading = loading_new(process_current(), named, place_spot(&place));
+    *loading = loading_new(named, place_spot(&place));
     return *loading == NULL ? -ENOMEM : 0;
 }
 

@@ -9,6 +9,7 @@ struct node;
 struct text;
 
 /* mount_calls.c */
+extern uint32_t mounts_changes; /* how many programs have made; an event */
 int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t flags,
                     uint64_t options);
 int64_t linux_umount2(uint64_t target, int flags);

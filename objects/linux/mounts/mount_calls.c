@@ -25,6 +25,17 @@ struct mounting {
     struct spot target;
 };
 
+uint32_t mounts_changes;
+
+static int64_t note_change(int64_t error)
+{
+    if (error == 0) {
+        mounts_changes++;
+        task_event(&mounts_changes);
+    }
+    return error;
+}
+
 static uint32_t flags_of(uint64_t told)
 {
     uint32_t flags =
@@ -222,11 +233,11 @@ int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t fl
         return -EPERM;
     mounting->flags = flags;
     mounting->target = place_spot(&place);
-    return (flags & MS_REMOUNT) != 0 ? change(mounting)
-           : (flags & MS_BIND) != 0  ? bind(mounting)
-           : (flags & SHARINGS) != 0 ? set_sharing(mounting)
-           : (flags & MS_MOVE) != 0  ? move(mounting)
-                                     : add(mounting);
+    return note_change((flags & MS_REMOUNT) != 0 ? change(mounting)
+                       : (flags & MS_BIND) != 0  ? bind(mounting)
+                       : (flags & SHARINGS) != 0 ? set_sharing(mounting)
+                       : (flags & MS_MOVE) != 0  ? move(mounting)
+                                                 : add(mounting));
 }
 
 static bool is_busy(const struct mount *top)
@@ -254,7 +265,7 @@ int64_t linux_umount2(uint64_t target, int flags)
     if (spot.mount == mount_first() || ((flags & LAZILY) == 0 && is_busy(spot.mount)))
         return -EBUSY;
     mounts_take_off(spot.mount);
-    return 0;
+    return note_change(0);
 }
 
 /* --- What a world begins with ------------------------------------------------------------------- */

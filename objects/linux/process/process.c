@@ -79,8 +79,19 @@ void process_set_folder(struct process *process, struct node *folder)
     spot_set(&process->folder, (struct spot){mount_of(folder), folder});
 }
 
+void process_set_image(struct process *process, struct spot image)
+{
+    if (process->image.node != NULL)
+        process->image.node->runners--;
+    if (image.node != NULL)
+        image.node->runners++;
+    spot_set(&process->image, image);
+    process->programs++;
+}
+
 static void leave_tree(struct process *process)
 {
+    process_set_image(process, (struct spot){0});
     spot_set(&process->folder, (struct spot){0});
     spot_set(&process->root, (struct spot){0});
 }
@@ -147,6 +158,8 @@ static bool inherit(struct process *process, const struct process *from)
     process->traced = NULL;
     spot_hold(process->folder);
     spot_hold(process->root);
+    process->image = (struct spot){0};
+    process_set_image(process, from->image);
     return true;
 }
 

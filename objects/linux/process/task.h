@@ -114,6 +114,8 @@ struct process {
     struct task *traced; /* that stopped for it */
     struct space *space;
     struct spot folder, root;
+    struct spot image; /* the file of its program */
+    uint32_t programs; /* how many it has begun */
     struct signals pending;
     struct numbers numbers; /* its open files */
     uint64_t cpu_ns;        /* of tasks that have ended */
@@ -215,6 +217,8 @@ void process_end(struct process *process, int status);
 void process_set_space(struct process *process, struct space *space);
 /* By the oldest mount that leads there. */
 void process_set_folder(struct process *process, struct node *folder);
+/* It runs that file from now on; zeros: none. */
+void process_set_image(struct process *process, struct spot image);
 uint64_t process_limit(const struct process *process, unsigned which);
 /* It stops, or goes on; its parent is told. */
 void process_stop(struct process *process, int number);

@@ -13,6 +13,7 @@
 #define RANDOM_BYTES_MAX 0x7ffff000u /* of one call, as Linux has it */
 
 char system_names[2][SYSTEM_NAME_BYTES] = {"world", "(none)"};
+uint32_t system_name_changes[2];
 
 int64_t linux_uname(uint64_t told)
 {
@@ -22,7 +23,15 @@ int64_t linux_uname(uint64_t told)
     return program_give(told, names, sizeof names) ? 0 : -EFAULT;
 }
 
-static int64_t set_name(char name[SYSTEM_NAME_BYTES], uint64_t told, int bytes)
+void system_set_name(unsigned which, const char *name, size_t bytes)
+{
+    memset(system_names[which], 0, SYSTEM_NAME_BYTES);
+    memcpy(system_names[which], name, bytes < SYSTEM_NAME_BYTES ? bytes : SYSTEM_NAME_BYTES - 1);
+    system_name_changes[which]++;
+    task_event(&system_name_changes[which]);
+}
+
+static int64_t set_name(unsigned which, uint64_t told, int bytes)
 {
     char wanted[SYSTEM_NAME_BYTES] = {0};
     if (!identity_can(identity_current(), CAN_ADMINISTER))
@@ -31,18 +40,18 @@ static int64_t set_name(char name[SYSTEM_NAME_BYTES], uint64_t told, int bytes)
         return -EINVAL;
     if (!program_take(wanted, told, (size_t)bytes))
         return -EFAULT;
-    memcpy(name, wanted, sizeof wanted);
+    system_set_name(which, wanted, (size_t)bytes);
     return 0;
 }
 
 int64_t linux_sethostname(uint64_t name, int bytes)
 {
-    return set_name(system_names[0], name, bytes);
+    return set_name(0, name, bytes);
 }
 
 int64_t linux_setdomainname(uint64_t name, int bytes)
 {
-    return set_name(system_names[1], name, bytes);
+    return set_name(1, name, bytes);
 }
 
 /* The kernel gives 256 bytes at a time. */

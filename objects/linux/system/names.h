@@ -10,6 +10,10 @@
 /* Of the host, and of its domain. */
 extern char system_names[2][SYSTEM_NAME_BYTES];
 
+extern uint32_t system_name_changes[2]; /* how often each was set; events */
+/* Of the host (0) or its domain; a longer one is cut. */
+void system_set_name(unsigned which, const char *name, size_t bytes);
+
 int64_t linux_uname(uint64_t told);
 int64_t linux_sethostname(uint64_t name, int bytes);
 int64_t linux_setdomainname(uint64_t name, int bytes);

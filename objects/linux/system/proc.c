@@ -1,6 +1,7 @@
 #include "objects/linux/system/proc.h"
 
 #include <asm-generic/errno.h>
+#include <linux/poll.h>
 #include <linux/stat.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,13 +60,16 @@ struct task *proc_task(const struct node *node)
 
 /* --- Text that is made when it is read -------------------------------------------------------- */
 
-/* What stands in a process's memory is nothing for other users. */
-static bool may_look_into(const struct process *process)
+struct filled {
+    struct text text; /* first: `state` is both */
+    uint32_t changes; /* of which it has told */
+};
+
+bool proc_may_look_into(const struct node *node)
 {
-    const struct identity *own = identity_current();
-    return process == NULL || identity_can(own, CAN_TRACE) ||
-           (own->users[FOR_FILES] == process->identity.users[REAL] &&
-            own->users[FOR_FILES] == process->identity.users[SAVED]);
+    const struct process *process = proc_process(node);
+    return process == NULL || process == process_current() ||
+           identity_may_look_into(&process->identity, FOR_FILES);
 }
 
 /* Anew at the beginning; then it stays, so that a program reads one state in several pieces. */
@@ -90,9 +94,9 @@ static int64_t filled_read(struct file *file, void *buffer, size_t bytes)
 
 static int64_t filled_open(struct file *file)
 {
-    if (proc_file_of(file->node)->secret && !may_look_into(proc_process(file->node)))
+    if (proc_file_of(file->node)->secret && !proc_may_look_into(file->node))
         return -EACCES;
-    file->state = calloc(1, sizeof(struct text));
+    file->state = calloc(1, sizeof(struct filled));
     return file->state == NULL ? -ENOMEM : 0;
 }
 
@@ -115,6 +119,34 @@ const struct file_kind file_filled = {.seeks = true,
                                       .read = filled_read,
                                       .write = filled_write,
                                       .close = filled_close};
+
+static int64_t changing_open(struct file *file)
+{
+    const uint32_t *changes = proc_file_of(file->node)->changes;
+    int64_t error = filled_open(file);
+    if (error == 0)
+        ((struct filled *)file->state)->changes = *changes;
+    file_await(file, changes, NULL);
+    return error;
+}
+
+/* Who asks is told once, as on Linux. */
+static unsigned changing_ready(struct file *file)
+{
+    struct filled *filled = file->state;
+    uint32_t before = filled->changes;
+    filled->changes = *proc_file_of(file->node)->changes;
+    return POLLIN | (filled->changes != before ? POLLERR | POLLPRI : 0u);
+}
+
+KEPT(183)
+const struct file_kind file_changing = {.seeks = true,
+                                        .mode = S_IFREG | 0444,
+                                        .open = changing_open,
+                                        .read = filled_read,
+                                        .write = filled_write,
+                                        .ready = changing_ready,
+                                        .close = filled_close};
 
 int64_t proc_read_link(const struct node *link, char *told, size_t bytes_max)
 {

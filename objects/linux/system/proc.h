@@ -28,7 +28,8 @@ struct proc_file {
     struct spot (*target)(const struct node *link); /* of a link that leads to no path */
     void (*list)(struct node *folder);              /* makes the entries as they are now */
     const struct file_kind *kind;                   /* of one that is no text; NULL: it is */
-    bool secret; /* whatever its rights: only who may look into the process opens it */
+    const uint32_t *changes; /* counts them, and is an event: who polls such a file is told */
+    bool secret;             /* whatever its rights: only who may look into the process opens it */
 };
 
 /* What makes this node; all zeros for one that stands by itself. Never NULL. */
@@ -37,6 +38,9 @@ const struct proc_file *proc_file_of(const struct node *node);
 /* The number of the process whose folder this is. 0: it is no such folder, or NULL. */
 int proc_folder_process(const struct node *node);
 
+/* The current task may look into the process that the node tells of. */
+bool proc_may_look_into(const struct node *node);
+
 /* The text behind a link. Its bytes, or a negative error number. */
 int64_t proc_read_link(const struct node *link, char *text, size_t bytes_max);
 
@@ -44,6 +48,7 @@ int64_t proc_read_link(const struct node *link, char *text, size_t bytes_max);
 
 enum proc_table { PROC_NONE, PROC_FOLDERS, PROC_PROCESS, PROC_SYSTEM, PROC_NETWORK, PROC_TABLES };
 
+extern const struct file_kind file_changing; /* of those with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
 
 /* Of PROC_FOLDERS: what stands for a number there. */
@@ -69,10 +74,10 @@ void proc_list_task(struct node *folder);
 int64_t proc_fill_file(struct text *text, const struct node *link);
 int64_t proc_fill_file_state(struct text *text, const struct node *node);
 int64_t proc_fill_folder(struct text *text, const struct node *link);
-int64_t proc_fill_program(struct text *text, const struct node *link);
 int64_t proc_fill_name_space(struct text *text, const struct node *link);
 struct spot proc_target_file(const struct node *link);
 struct spot proc_target_folder(const struct node *link);
+struct spot proc_target_program(const struct node *link);
 struct spot proc_target_root(const struct node *link);
 struct spot proc_target_name_space(const struct node *link);
 void proc_list_files(struct node *folder);

@@ -98,18 +98,17 @@ int64_t proc_fill_folder(struct text *text, const struct node *link)
 {
     struct spot folder = proc_file_of(link)->target(link);
     if (folder.node == NULL)
-        return -ENOENT;
+        return proc_process(link) == NULL && proc_file_of(link)->target == proc_target_program
+                   ? -ESRCH
+                   : -ENOENT;
     (void)add_path(text, folder);
     return 0;
 }
 
-int64_t proc_fill_program(struct text *text, const struct node *link)
+struct spot proc_target_program(const struct node *link)
 {
     const struct process *process = proc_process(link);
-    if (process == NULL || process->ended)
-        return process == NULL ? -ESRCH : -ENOENT;
-    text_add(text, "%s", process->program);
-    return 0;
+    return process == NULL ? (struct spot){0} : process->image;
 }
 
 struct spot proc_target_root(const struct node *link)

@@ -43,10 +43,20 @@ int64_t process_copy(const struct process *process, uint64_t at, void *buffer, s
     return done == 0 && bytes > 0 ? -EIO : (int64_t)done;
 }
 
+/* It is the memory of the program that runs now, not of a later one. */
+static int64_t memory_open(struct file *file)
+{
+    const struct process *process = proc_process(file->node);
+    if (process == NULL || !proc_may_look_into(file->node))
+        return process == NULL ? -ESRCH : -EACCES;
+    file->state = (void *)(uintptr_t)process->programs;
+    return 0;
+}
+
 static int64_t memory_move(struct file *file, void *buffer, size_t bytes, bool writes)
 {
     const struct process *process = proc_process(file->node);
-    if (process == NULL || process->space == NULL)
+    if (process == NULL || process->space == NULL || process->programs != (uintptr_t)file->state)
         return 0;
     int64_t moved = process_copy(process, file->position, buffer, bytes, writes);
     file->position += moved > 0 ? (uint64_t)moved : 0;
@@ -64,8 +74,11 @@ static int64_t memory_write(struct file *file, const void *data, size_t bytes)
 }
 
 KEPT(071)
-const struct file_kind file_memory = {
-    .seeks = true, .mode = S_IFREG | 0600, .read = memory_read, .write = memory_write};
+const struct file_kind file_memory = {.seeks = true,
+                                      .mode = S_IFREG | 0600,
+                                      .open = memory_open,
+                                      .read = memory_read,
+                                      .write = memory_write};
 
 static const char *place_name(const struct region *region, char path[PATH_BYTES_MAX],
                               const struct process *process)

@@ -180,6 +180,14 @@ static int64_t fill_domain(struct text *text, const struct node *node)
     return 0;
 }
 
+static int64_t store_system_name(const struct node *node, const char *text, size_t bytes)
+{
+    const char *end = memchr(text, '\n', bytes);
+    system_set_name(proc_file_of(node)->fill == fill_domain, text,
+                    end == NULL ? bytes : (size_t)(end - text));
+    return (int64_t)bytes;
+}
+
 static void add_uuid(struct text *text, const uint16_t parts[8])
 {
     text_add(text, "%04x%04x-%04x-4%03x-a%03x-%04x%04x%04x\n", parts[0], parts[1], parts[2],
@@ -236,8 +244,10 @@ const struct proc_file proc_system_files[] = {
     {"cpuinfo", S_IFREG | 0444, .fill = fill_processor},
     {"vmstat", S_IFREG | 0444, .fill = fill_pages},
     {"swaps", S_IFREG | 0444, .fill = fill_swaps},
-    [HOST] = {"hostname", S_IFREG | 0644, .fill = fill_host},
-    {"domainname", S_IFREG | 0644, .fill = fill_domain},
+    [HOST] = {"hostname", S_IFREG | 0644, .fill = fill_host, .store = store_system_name,
+              .kind = &file_changing, .changes = &system_name_changes[0]},
+    {"domainname", S_IFREG | 0644, .fill = fill_domain, .store = store_system_name,
+     .kind = &file_changing, .changes = &system_name_changes[1]},
     [RANDOM] = {"uuid", S_IFREG | 0444, .fill = fill_uuid},
     {"boot_id", S_IFREG | 0444, .fill = fill_birth},
     [KEYED] = {"shm", S_IFREG | 0444, .fill = proc_fill_segments},

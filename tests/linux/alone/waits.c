@@ -2,6 +2,9 @@
  * then WRONG and what, or at last how many kinds went on to the end. */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <linux/aio_abi.h>
+#include <mqueue.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
@@ -14,7 +17,9 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/msg.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -275,6 +280,49 @@ static void ask(struct kind *kind)
     pause_us(40000); /* ports rest for a while */
 }
 
+/* --- Queues: a number goes through one of each kind, and comes back as a result of io_submit ------- */
+
+static aio_context_t context;
+
+static void *pass_on(void *argument)
+{
+    struct kind *kind = argument;
+    long message[2];
+    while (msgrcv(kind->ends[0], message, sizeof *message, 0, 0) == sizeof *message)
+        expect("mq_send", mq_send(kind->ends[1], (char *)&message[1], sizeof *message, 0), 0);
+    wrong("msgrcv", -1);
+    return NULL;
+}
+
+static void *submit(void *argument)
+{
+    struct kind *kind = argument;
+    struct iocb order = {.aio_lio_opcode = IOCB_CMD_FSYNC, .aio_fildes = (uint32_t)open("/", 0)};
+    while (mq_receive(kind->ends[1], (char *)&order.aio_data, sizeof(long), NULL) == sizeof(long))
+        expect("io_submit", syscall(SYS_io_submit, context, 1, &(struct iocb *){&order}), 1);
+    wrong("mq_receive", -1);
+    return NULL;
+}
+
+static void use_queues(struct kind *kind)
+{
+    struct mq_attr sizes = {.mq_maxmsg = 1, .mq_msgsize = sizeof(long)};
+    struct io_event result;
+    pthread_t thread;
+    if (kind->at++ == 0) {
+        kind->ends[0] = msgget(IPC_PRIVATE, 0600);
+        kind->ends[1] = mq_open("/waits", O_CREAT | O_RDWR, 0600, &sizes);
+        expect("io_setup", syscall(SYS_io_setup, 1, &context), 0);
+        expect("thread", pthread_create(&thread, NULL, pass_on, kind), 0);
+        expect("thread", pthread_create(&thread, NULL, submit, kind), 0);
+    }
+    const long message[2] = {1, (long)kind->at};
+    expect("msgsnd", msgsnd(kind->ends[0], message, sizeof *message, 0), 0);
+    expect("io_getevents", syscall(SYS_io_getevents, context, 1, 1, &result, NULL), 1);
+    expect("the number", (long)result.data, message[1]);
+    pause_us(2000);
+}
+
 /* --- All ------------------------------------------------------------------------------------------ */
 
 static void *go_on(void *argument)
@@ -294,6 +342,7 @@ int main(void)
         {.name = "lock", .round = share_lock},     {.name = "child", .round = await_child},
         {.name = "signal", .round = await_signal}, {.name = "sleep", .round = sleep_long_enough},
         {.name = "events", .round = await_events}, {.name = "connection", .round = ask},
+        {.name = "queues", .round = use_queues},
     };
     const unsigned count = sizeof kinds / sizeof *kinds;
     const struct sigaction action = {.sa_handler = on_signal};
@@ -309,7 +358,7 @@ int main(void)
     printf("begun\n");
     fflush(stdout);
     while (read(0, &byte, 1) == 1) { /* each byte asks whether all still go on */
-        int before[8];
+        int before[sizeof kinds / sizeof *kinds];
         for (unsigned i = 0; i < count; i++)
             before[i] = kinds[i].rounds;
         for (unsigned i = 0; i < count; i++) {

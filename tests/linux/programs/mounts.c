@@ -1,5 +1,6 @@
 /* Mounts: tmpfs with its bounds, binds, flags, what is busy, chroot, and what /proc tells. */
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -227,6 +228,7 @@ static void set_id(void)
     for (ssize_t got;
          (got = read(from, text, sizeof text)) > 0 && write(to, text, (size_t)got) > 0;)
         continue;
+    SAY(execl("a/self", "self", "user", NULL));
     close(from), close(to);
     SAY(mount("a", "b", NULL, MS_BIND, NULL));
     in_child(run_as_user);
@@ -271,14 +273,23 @@ int main(int count, char **words)
         return SAY(geteuid()) < 0;
     if (count > 1) {
         tell_path("program", readlink("/proc/self/exe", text, sizeof text - 1));
+        SAY(open("/self", O_WRONLY));
+        SAY(truncate("/self", 0));
+        SAY(unlink("/self") + access("/proc/self/exe", X_OK));
+        tell_path("program", readlink("/proc/self/exe", text, sizeof text - 1));
         return 0;
     }
     top = enter_memory();
     closefrom(3);
     SAY(mkdir("a", 0755) + mkdir("b", 0755));
     make("file");
+    struct pollfd changes = {open("/proc/self/mountinfo", O_RDONLY), POLLPRI, 0};
     refusals();
+    SAY(poll(&changes, 1, 0));
     bounds();
+    SAY(poll(&changes, 1, 0));
+    SAY(poll(&changes, 1, 0));
+    close(changes.fd);
     crossing();
     binds();
     flags();
