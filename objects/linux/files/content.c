@@ -259,6 +259,8 @@ int64_t linux_lseek(int number, int64_t offset, int from)
     struct file *file = file_of(number);
     if (file == NULL || !file->kind->seeks)
         return file == NULL ? -EBADF : (file->kind->mode & S_IFMT) == 0 ? 0 : -ESPIPE;
+    if (S_ISCHR(file->kind->mode)) /* /dev/null and its like stay where they are */
+        return from < 0 || from > HOLE ? -EINVAL : 0;
     if (from == DATA || from == HOLE) {
         offset = find_change(file, (uint64_t)offset, from == DATA);
         if (offset < 0)

@@ -267,6 +267,17 @@ static int64_t add(struct epoll *epoll, struct file *file, int number, struct wa
     return 0;
 }
 
+/* All who wait are woken all the same, which Linux allows. */
+static bool fits_exclusive(int operation, uint32_t events, const struct file *file,
+                           const struct watched *watched)
+{
+    const uint32_t allowed = EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLWAKEUP | EPOLLET;
+    if (operation == EPOLL_CTL_MOD)
+        return ((events | (watched == NULL ? 0 : watched->event.events)) & EPOLLEXCLUSIVE) == 0;
+    return (events & EPOLLEXCLUSIVE) == 0 ||
+           (file->kind != &epoll_kind && (events & ~(allowed | EPOLLEXCLUSIVE)) == 0);
+}
+
 int64_t linux_epoll_ctl(int number, int operation, int watched_number, uint64_t event_at)
 {
     struct epoll_event event = {0};
@@ -282,6 +293,8 @@ int64_t linux_epoll_ctl(int number, int operation, int watched_number, uint64_t 
         return -EINVAL;
     struct epoll *epoll = file->state;
     struct watched *watched = find(epoll, other, watched_number);
+    if (!fits_exclusive(operation, event.events, other, watched))
+        return -EINVAL;
     if ((watched != NULL) != (operation != EPOLL_CTL_ADD))
         return watched != NULL ? -EEXIST : -ENOENT;
     if (operation == EPOLL_CTL_DEL) {

@@ -98,5 +98,7 @@ int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t oth
     }
     if (what == KCMP_VM)
         return order_of(one->space, other->space);
+    if (what == KCMP_IO || what == KCMP_SYSVSEM) /* no process has such a thing of its own */
+        return 0;
     return what < 0 || what >= KCMP_EPOLL_TFD ? -EINVAL : order_of(one, other);
 }

@@ -126,10 +126,10 @@ struct process {
     int io_priority;
     struct scheduling scheduling;             /* of its last task, once that has ended */
     int16_t shortage_bias, shortage_bias_min; /* memory/shortage.h; the least without a right */
-    uint64_t slack_ns;      /* by which its timers may be late, as it has said; */
-    bool wants_small_pages; /* ... which all are; */
-    uint32_t personality;   /* ... and so on: they are but told again */
-    bool uses_barriers[2];  /* as it has said to membarrier */
+    uint64_t slack_ns;                        /* by which its timers may be late, as it has said; */
+    bool wants_small_pages;                   /* ... which all are; */
+    uint32_t personality;                     /* ... and so on: they are but told again */
+    bool uses_barriers[2];                    /* as it has said to membarrier */
     uint64_t reserved[8];
     struct identity identity;   /* of its first task */
     uint64_t limits[LIMITS][2]; /* what holds, and how far the program may raise it */
