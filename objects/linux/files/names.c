@@ -92,8 +92,6 @@ static int64_t exchange(const struct place *old, const struct place *new)
         return -ENOENT;
     if (node_is_within(old->folder, new->node))
         return -EINVAL;
-    if (old->node == new->node)
-        return 0;
     int64_t error = new->slash && !S_ISDIR(new->node->mode) ? -ENOTDIR : place_may_remove(new);
     if (error != 0)
         return error;
@@ -140,6 +138,8 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
         error = path_look_name(to, new_path, &new);
     if (error == 0)
         error = check_move(&old, &new, flags);
+    if (error == 0 && old.node == new.node)
+        return 0;
     if (error == 0)
         error = place_may_remove(&old);
     if (error == 0)
@@ -148,8 +148,6 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
         error = -EBUSY;
     if (error != 0 || (flags & RENAME_EXCHANGE) != 0)
         return error != 0 ? error : exchange(&old, &new);
-    if (old.node == new.node)
-        return 0;
     if (new.node != NULL)
         error = may_replace(&old, &new);
     if (error == 0)

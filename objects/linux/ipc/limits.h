@@ -3,7 +3,8 @@
 #ifndef OBJECTS_LINUX_IPC_LIMITS_H
 #define OBJECTS_LINUX_IPC_LIMITS_H
 
-#define KEYED_MAX 4096 /* of each kind: as many as Linux has segments */
+#define KEYED_MAX 32000   /* of each kind, as on Linux; places that were never used cost nothing */
+#define SEGMENTS_MAX 4096 /* likewise */
 
 #define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
 #define SEMAPHORES_ALL_MAX 262144    /* 4 MiB; PostgreSQL takes one for each client */

@@ -72,6 +72,8 @@ int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
         return error;
     if (found != NULL)
         return bytes > ((struct segment *)found)->bytes ? -EINVAL : found->number;
+    if (segments.count == SEGMENTS_MAX)
+        return -ENOSPC;
     return bytes == 0 || bytes > INT64_MAX - PAGE_BYTES ? -EINVAL : make_segment(key, bytes, flags);
 }
 
@@ -150,8 +152,8 @@ static int64_t tell_of_segments(bool now, uint64_t to)
 {
     const struct shminfo64 bounds = {.shmmax = SEGMENT_BYTES_MAX,
                                      .shmmin = 1,
-                                     .shmmni = KEYED_MAX,
-                                     .shmseg = KEYED_MAX,
+                                     .shmmni = SEGMENTS_MAX,
+                                     .shmseg = SEGMENTS_MAX,
                                      .shmall = SEGMENT_BYTES_MAX};
     struct {
         uint64_t count, pages, used_pages, of_swapping[3];

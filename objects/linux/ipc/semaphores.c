@@ -51,7 +51,7 @@ int64_t linux_semget(int32_t key, int count, int flags)
     if (found != NULL)
         return (unsigned)count > ((struct set *)found)->count ? -EINVAL : found->number;
     if (count == 0 || semaphore_count + (unsigned)count > SEMAPHORES_ALL_MAX)
-        return count == 0 ? -EINVAL : -ENOSPC;
+        return count == 0 ? -EINVAL : -ENOMEM;
     struct set *set = calloc(1, sizeof *set + (size_t)count * sizeof *set->semaphores);
     if (set == NULL)
         return -ENOMEM;
@@ -229,7 +229,7 @@ static int64_t tell_limits(bool now, uint64_t at)
 {
     const struct seminfo told = {.semmap = SEMMAP,
                                  .semmni = KEYED_MAX,
-                                 .semmns = SEMAPHORES_ALL_MAX,
+                                 .semmns = KEYED_MAX * SEMAPHORES_MAX,
                                  .semmnu = SEMMNU,
                                  .semmsl = SEMAPHORES_MAX,
                                  .semopm = SEMAPHORE_OPERATIONS_MAX,
