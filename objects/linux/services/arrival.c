@@ -73,6 +73,8 @@ static void install_program(void)
         offer_link("/usr/local/bin/systemctl"); /* stands before systemd's own in PATH */
     offer_link("/usr/bin/systemctl");
     offer_link("/usr/bin/journalctl");
+    if (own_node("/usr/sbin/invoke-rc.d", true) != NULL)
+        offer_link("/sbin/init"); /* without one it starts and stops nothing for packages */
     own_remove(SERVICES_STATE);
     own_text_write(SERVICES_STARTING, "", 0);
     (void)tree_make("/run/systemd/system", S_IFDIR | 0755, NULL, 0);

@@ -166,7 +166,7 @@ void log_note(const char *name, const char *sentence)
     struct tm parts;
     time_t now = time(NULL);
     (void)strftime(when, sizeof when, "%F %T", localtime_r(&now, &parts));
-    const char *line = text_of("-- %s %s %s\n", when, name, sentence);
+    const char *line = text_of("-- %s %s: %s\n", when, name, sentence);
     log_add(name, line, strlen(line));
 }
 
