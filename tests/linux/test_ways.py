@@ -147,7 +147,7 @@ class Others(unittest.TestCase):
     def test_clients_of_other_worlds_are_told(self):
         for line in ("session main\n", "terminal main 80x24\n", "exec main 3\n1+1", "anything\n"):
             client = self.world.connect(first=line.encode())
-            self.assertIn(b"runs Linux programs", client.read_to_end(), line)
+            self.assertIn(b"eidolon shell DIR", client.read_to_end(), line)
             client.close()
 
 
