@@ -170,9 +170,12 @@ class System(unittest.TestCase):
         self.assertRegex(said, r"^p 1\nh 0\nx \d+\n$")
 
     def test_it_comes_once(self):
-        self.assertRegex(self.ask(b"system 0\n"), r"\Ap 1\nh 0\nm 0 0 \d+ \d+ 0\n\Z")
+        before = self.ask(b"system 0\n")
+        self.assertRegex(before, r"\Ap 1\nh 0\nm \d+ 0 \d+ \d+ 0\n\Z")
         self.bring()
-        self.assertRegex(self.ask(b"system 0\n"), r"\Ap 1\nh 1\nm [1-9]\d* \d+ \d+ \d+ 0\n\Z")
+        behind = self.ask(b"system 0\n")
+        self.assertRegex(behind, r"\Ap 1\nh 1\nm \d+ \d+ \d+ \d+ 0\n\Z")
+        self.assertGreater(int(behind.split()[5]), int(before.split()[5]))  # bytes of files
         self.assertEqual(self.ask(b"system 5\n"), "p 1\nh 1\n")
         self.assertEqual(Run(self.world, "/bin/sh", "-c", "echo here").end()[0], "here\n")
 
@@ -239,4 +242,4 @@ class Ssh(unittest.TestCase):
         self.world.renew()
         client.stdin.write(b" 0\n")
         client.stdin.flush()
-        self.assertEqual(client.stdout.read(), b"p 1\nh 1\n")
+        self.assertRegex(client.stdout.read(), rb"\Ap 1\nh 1\nm ")
