@@ -1,8 +1,10 @@
 """Debian's own tools for mounts, holes, attributes and IPC tell in a world what is so."""
 
+import io
 import os
 import struct
 import subprocess
+import tarfile
 import tempfile
 import unittest
 
@@ -69,6 +71,13 @@ class Tools(unittest.TestCase):
             tar --xattrs -cf- again/copy | grep -ao 'user.colour=red'""", archive)
         self.assertEqual(said, [f"{1 << 26} 8"] * 3 + ["-rw-rw----+"] * 3
                          + ["-rwxr-xr-x", "user.colour=red"])
+
+    def test_an_archive_leaves_dev_shm_open_to_all(self):
+        made, folder = io.BytesIO(), tarfile.TarInfo("dev/shm")
+        folder.type, folder.mode = tarfile.DIRTYPE, 0o755
+        with tarfile.open(fileobj=made, mode="w") as tar:
+            tar.addfile(folder)
+        self.assertEqual(self.run_script("stat -c %a /dev/shm", made.getvalue()), ["1777"])
 
     def test_ipcs_finds_what_ipcmk_made(self):
         said = self.run_script("{ ipcmk -Q; ipcmk -S 3; ipcmk -M 5000; } >/dev/null\n"

@@ -10,6 +10,7 @@
 #include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/system/proc.h"
 
 enum outcome { MADE, NO_MEMORY, ABOVE_ROOT, NO_PLACE, OWN, FULL_FOLDER, NO_TARGET, UNKNOWN };
@@ -91,7 +92,9 @@ static bool is_folder_there(struct tar_member *member, const char *path)
     if (member->kind != TAR_FOLDER || tree_find(tree_root(), path, true, &place) != 0 ||
         place.node == NULL || !S_ISDIR(place.node->mode))
         return false;
-    if (proc_file_of(place.node)->list == NULL)
+    /* Of a mount point it tells what the mount covers: there /dev/shm is for root alone. */
+    bool is_mounted = place.node->volume != NULL && place.node == place.node->volume->root;
+    if (proc_file_of(place.node)->list == NULL && !is_mounted)
         set_facts(place.node, member);
     return true;
 }

@@ -385,7 +385,9 @@ struct terminal *terminal_new(void)
     terminals = terminal;
     char name[16];
     (void)snprintf(name, sizeof name, "%d", terminal->number);
-    terminal->node = folder_add(volume_of_type(VOLUME_TERMINALS)->root, name, S_IFCHR | 0620);
+    struct node *folder = volume_of_type(VOLUME_TERMINALS)->root;
+    folder_remove(folder, name); /* an archive may have brought one */
+    terminal->node = folder_add(folder, name, S_IFCHR | 0620);
     terminal->node->device = &program_kind;
     terminal->node->device_number = 0x8800u | (uint32_t)terminal->number;
     terminal->node->bound = terminal;
