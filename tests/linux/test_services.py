@@ -110,6 +110,14 @@ class Services(System):
         self.assertEqual(said.split("\n"), [
             "0", "<a><b><a b2><in a file><'as it is><$ONE><x-y><x/y>", "65534", "/run/t"])
 
+    def test_a_user_may_keep_the_right_to_low_ports(self):
+        lines = "Type=oneshot", "User=nobody", "ExecStart=grep CapEff /proc/self/status"
+        self.begin(*unit("web", *lines, "AmbientCapabilities=CAP_NET_RAW CAP_NET_BIND_SERVICE"),
+                   *unit("plain", *lines))
+        for name, bits in ("web", 1 << 10), ("plain", 0):
+            said = self.sh(f"systemctl start {name} && journalctl -u {name} | grep -v ^--")
+            self.assertEqual(said, f"CapEff:\t{bits:016x}")
+
     def test_a_start_that_fails_says_why(self):
         self.begin(*unit("check", "ExecStartPre=sh -c 'echo bad line; exit 3'", "ExecStart=true"),
                    *unit("needs", "Requires=check.service", "ExecStart=sleep 1000"),

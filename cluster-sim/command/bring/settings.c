@@ -224,6 +224,7 @@ static const char *write_unit(FILE *unit, const json_t *config, const json_t *wo
         write_word(unit, json_string_value(json_array_get(words, at)));
     }
     fprintf(unit, "\nKillMode=mixed\nTimeoutStopSec=10\n%s", serves ? "Restart=always\n" : "");
+    fputs("AmbientCapabilities=CAP_NET_BIND_SERVICE\n", unit); /* any port, as in a container */
     const char *wrong = write_value(unit, "User", "", user, (size_t)(group - user));
     group += *group == ':';
     wrong = wrong != NULL ? wrong : write_value(unit, "Group", "", group, strlen(group));

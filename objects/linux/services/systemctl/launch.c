@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -80,6 +81,26 @@ static _Noreturn void give_up(const char *what, const char *which)
     _exit(LAUNCH_FAILED);
 }
 
+/* Of all capabilities the one that servers ask for; the others have nothing to act on here. */
+static bool wants_low_ports(const struct unit *unit)
+{
+    struct list names = unit_words(unit, "AmbientCapabilities");
+    bool wants = false;
+    for (size_t i = 0; i < names.count; i++)
+        wants = wants || strcasecmp(names.items[i], "CAP_NET_BIND_SERVICE") == 0;
+    return wants;
+}
+
+static void keep_low_ports(void)
+{
+    /* As capset(2) has them; this C library has no header of them. */
+    enum { VERSION = 0x20080522, BIND_SERVICE = 10, BIT = 1 << BIND_SERVICE };
+    uint32_t head[2] = {VERSION, 0}, sets[2][3] = {{BIT, BIT, BIT}};
+    if (syscall(SYS_capset, head, sets) != 0 ||
+        prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, BIND_SERVICE, 0, 0) != 0)
+        give_up("keep the capability", "CAP_NET_BIND_SERVICE");
+}
+
 static void become(const struct unit *unit, const struct user *user)
 {
     gid_t groups[GROUPS_MAX] = {user->group};
@@ -89,8 +110,12 @@ static void become(const struct unit *unit, const struct user *user)
     struct list more = unit_words(unit, "SupplementaryGroups");
     for (size_t i = 0; i < more.count && count < GROUPS_MAX; i++)
         count += find_group(more.items[i], &groups[count]);
-    if (setgroups((size_t)count, groups) != 0 || setgid(user->group) != 0 || setuid(user->id) != 0)
+    bool keeps = user->id != 0 && wants_low_ports(unit);
+    if (prctl(PR_SET_KEEPCAPS, (long)keeps, 0, 0, 0) != 0 ||
+        setgroups((size_t)count, groups) != 0 || setgid(user->group) != 0 || setuid(user->id) != 0)
         give_up("become the user", unit_value(unit, "User", "root"));
+    if (keeps)
+        keep_low_ports();
 }
 
 void launch_make_folders(const struct unit *unit, int output)
