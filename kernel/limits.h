@@ -44,11 +44,10 @@ enum {
      * now and then, and another one costs some faults (kernel/space.h). PostgreSQL has one for each
      * client, a hundred by default, and all take turns. */
     SPACES_MAX = 256,
-    /* Their page tables: twice the last tables that all memory of the world needs (a page may stand at
-     * several places), with what each space begins with and programs that are spread thinly.
-     * Besides, what memory a node has left, but for what the lists beside the tables take. */
-    SPACE_SPARE_BYTES = 1024 * 1024,
-    SPACE_TABLES_MIN = 256,
+    /* Their page tables take what memory a node has left, but for the lists beside them. The smallest
+     * nodes have room for hardly more than the least; a process of PostgreSQL needs some fifty. */
+    SPACE_SPARE_BYTES = 192 * 1024,
+    SPACE_TABLES_MIN = 64,
     SPACE_TABLES_MAX = 8192,
     /* Places at which pages of the open epoch can be written to; when all are in use it ends. As many
      * as an epoch can have pages; each costs the freeze some 10 ns. */

@@ -78,14 +78,12 @@ static void list_tables(struct spaces *spaces)
     spaces->free_tables = spaces->table_count - 1;
 }
 
-/* At least the last tables that all pages of the world need twice, and as many as spaces begin with.
- * Many processes that share memory need more. */
+/* As many as fit: with fewer, programs fault more often. */
 static uint32_t wanted_tables(const struct spaces_config *config)
 {
-    size_t least = 2 * (config->pages / ENTRIES) + SPACE_TABLES_MIN;
     size_t others = config->pages * (sizeof(uint32_t) + 1) + SPACE_SPARE_BYTES;
     size_t fit = config->spare_bytes > others ? (config->spare_bytes - others) / PAGE_BYTES : 0;
-    size_t wanted = fit > least ? fit : least;
+    size_t wanted = fit > SPACE_TABLES_MIN ? fit : SPACE_TABLES_MIN;
     return (uint32_t)(wanted < SPACE_TABLES_MAX ? wanted : SPACE_TABLES_MAX);
 }
 

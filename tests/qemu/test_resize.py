@@ -1,12 +1,21 @@
 """`eidolon resize`, and what `status` tells of a world's memory."""
 
+import re
 import signal
 import subprocess
 
-from lab import EIDOLON, FAILED, NO_QUORUM, USAGE, TestCase
+from lab import EIDOLON, FAILED, NO_QUORUM, USAGE, TestCase, wait_until
 
 FILL = "head -c 40000000 /dev/zero | tr '\\0' x >/large"  # more than a world of 64 MiB has left
 PARTS = ("files", "programs", "own", "free")
+
+
+def memory_of(cluster):
+    """`status` does not wait for a world that is busy: it tells less then."""
+    def told():
+        world = cluster.status()["worlds"][0]
+        return world["memory_free"] is not None and world
+    return wait_until(told, "the world tells of its memory")
 
 
 class Resize(TestCase):
@@ -21,7 +30,7 @@ class Resize(TestCase):
             echo.stdin.write(b"on\n")
             self.assertEqual(echo.stdout.readline(), b"on\n")
         goes_on()
-        world = cluster.status()["worlds"][0]
+        world = memory_of(cluster)
         self.assertLess(world["memory_free"], 40_000_000)
         self.assertIn("cat", [process["name"] for process in world["processes"]])
 
@@ -34,11 +43,13 @@ class Resize(TestCase):
         cluster.command("shell", "--", "sh", "-c", FILL)
         cluster.kill_all()
         cluster.start()
+        cluster.wait_ok()
         goes_on()
-        grown = cluster.status()["worlds"][0]
+        grown = memory_of(cluster)
         self.assertEqual(sum(grown[f"memory_{part}"] for part in PARTS), 200 << 20)
         self.assertAlmostEqual(grown["memory_files"] - world["memory_files"], 40e6, delta=4096)
-        self.assertRegex(cluster.command("status"), r"(?s)memory: files 4\d MiB, .* MiB  cat \(")
+        wait_until(lambda: re.search(r"(?s)memory: files 4\d MiB, .* MiB  cat \(",
+                                     cluster.try_command("status").stdout), "people are told, too")
         cluster.wait_equal_digests()
 
     def test_what_cannot_be_is_said_and_changes_nothing(self):
