@@ -6,13 +6,15 @@
 #define CALL_RENEW 17
 #define TAKES_OVER 1 /* r12 behind the exchange: whose turn it is */
 #define GIVES_BACK 2
+#define STATE_DIGEST_AT 8 /* in struct code_facts */
 
     .section .gates.000, "ax"
 exchange:
     syscall
     jmp exchanged /* the instruction of the code that has come */
 
-    .section .text.renewal_exchange, "ax"
+    /* First of all code: the kernel takes what stands behind the older code's end for a program. */
+    .section .text.first, "ax"
     .globl renewal_exchange
 renewal_exchange:
     pushq %rbx
@@ -31,12 +33,16 @@ exchanged:
     jnz back /* nothing has changed: this is the code that asked */
     cmpl $GIVES_BACK, %r12d
     je back
+    movq STATE_DIGEST_AT(%rbx), %rax /* where state has another form, no variable of ours is there */
+    cmpq renewal_code + STATE_DIGEST_AT, %rax
+    jne gives_back
     movq %rsp, %r13
     andq $-16, %rsp
     xorl %ebp, %ebp
     movq %rbx, %rdi
     call renewal_take_over
     movq %r13, %rsp /* it has refused */
+gives_back:
     movl $GIVES_BACK, %r12d
     movq %rbx, %rdi
     movl $CALL_RENEW, %eax

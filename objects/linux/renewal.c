@@ -18,6 +18,7 @@
 
 #define ELF_PROGRAMS_MAX 16
 #define REASON_BYTES 120
+#define OTHER_FORM "its state has another form"
 #define CODE_MAGIC 0x58554e494c444945ull /* "EIDLINUX" */
 
 int64_t renewal_exchange(uint64_t buffer);
@@ -105,7 +106,8 @@ static bool read_image(uint8_t *image, uint8_t *scratch)
 static void end_with(enum renewal_result result, const char *why)
 {
     last_result = result;
-    (void)snprintf(reason, sizeof reason, "%s", why);
+    if (why != reason)
+        (void)snprintf(reason, sizeof reason, "%s", why);
     if (result == RENEWAL_REFUSED) {
         char line[REASON_BYTES + 80];
         (void)snprintf(line, sizeof line, "newer code was not taken, the older one goes on: %s",
@@ -120,12 +122,21 @@ static const char *try_exchange(uint8_t *image)
     const char *why = "a thread did not leave the older code";
     if (threads_take_back()) {
         network_leave();
+        (void)snprintf(reason, sizeof reason, OTHER_FORM); /* exchange.S */
         int64_t error = renewal_exchange((uint64_t)image);
         network_take_over();
         why = error != 0 ? "the kernel could not exchange them" : reason;
     }
     threads_let_go_on();
     return why;
+}
+
+/* Only a later release can know another form than its own. Earlier code is not even asked: the first
+ * one wrote its refusal into the state, wherever that has its variables. */
+static bool may_know_state(const struct code_facts *other)
+{
+    return other->state_digest == renewal_code.state_digest ||
+           other->release > renewal_code.release;
 }
 
 void renewal_poll(void)
@@ -144,6 +155,8 @@ void renewal_poll(void)
         end_with(RENEWAL_REFUSED, "the host's release has no code for a world of Linux programs");
     else if (memcmp(image, (const void *)ABI_IMAGE_BASE, ABI_CODE_BYTES) == 0)
         end_with(RENEWAL_SAME, "");
+    else if (!may_know_state((const struct code_facts *)image))
+        end_with(RENEWAL_REFUSED, OTHER_FORM);
     else
         end_with(RENEWAL_REFUSED, try_exchange(image));
     frames_release(frames, pages);
@@ -157,8 +170,6 @@ static const char *look_at_state(uint64_t old_code)
     const struct code_facts *old = (const struct code_facts *)old_code;
     if (old->release > renewal_code.release)
         return "the world's code is of a later release";
-    if (old->state_digest != renewal_code.state_digest)
-        return "its state has another form";
     for (const struct thread *thread = threads_next(NULL); thread != NULL;
          thread = threads_next(thread)) {
         if (thread->state != THREAD_RESTS)

@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import tempfile
 import unittest
 
 import world
@@ -87,6 +88,20 @@ class Renewal(Renewing, unittest.TestCase):
         program = self.world.start("/tests/waits")
         program.expect("begun\n")
         self.assert_state_points_to_no_code()
+
+    def test_code_for_state_of_another_form_is_refused_and_all_goes_on(self):
+        program = self.world.start("/tests/waits")
+        program.expect("begun\n")
+        with open(MOVED, "rb") as file:
+            code = bytearray(file.read())
+        digest = code.index(b"EIDLINUX") + 8  # of its state; then its release
+        for changed in digest, digest + 15:  # one that is not asked; a later one, which refuses
+            code[changed] ^= 1
+            with tempfile.NamedTemporaryFile(buffering=0) as other:
+                other.write(code)
+                self.assertIn("its state has another form", self.renew(other.name))
+            program.send("x")
+            program.expect("all go on\n")
 
     def test_code_that_is_the_same_changes_nothing(self):
         self.assertEqual(self.renew(SAME), "p 1\nx 1\n")

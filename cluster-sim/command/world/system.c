@@ -46,6 +46,10 @@ static enum outcome read_end(struct remote *remote, char line[REMOTE_LINE_BYTES_
     if (outcome != OUTCOME_OK || strncmp(line, "x ", 2) == 0) {
         return outcome;
     }
+    if (strcmp(line, "r 0") == 0) { /* so the first code of such worlds refuses newer one */
+        text_copy(sentence, SENTENCE_BYTES, "its state has another form");
+        return OUTCOME_OK;
+    }
     if (strncmp(line, "r ", 2) != 0 || !parse_number(line + 2, 1, SENTENCE_BYTES - 1, &bytes)) {
         return outcome_fail(OUTCOME_FAILED, "the world said something that is no answer");
     }
