@@ -5,7 +5,7 @@ import tarfile
 import unittest
 
 import world
-from images import link, member, tar
+from container_images import link, member, tar
 from linux_world import LinuxWorld
 from way_client import Run
 

@@ -18,7 +18,7 @@ import urllib.request
 import zipfile
 
 import system_files
-from images import member, tar
+from container_images import member, tar
 from lab import OK, ROOT, Cluster, TestCase, eidolon, wait_until
 
 THIS_MACHINE = "10.77.0.2"

@@ -9,7 +9,7 @@ import subprocess
 import tarfile
 import urllib.request
 
-from images import docker, link, member, oci, other_name, tar
+from container_images import docker, link, member, oci, other_name, tar
 from lab import FAILED, NOT_FOUND, OK, ROOT, USAGE, Cluster, TestCase, eidolon, wait_until
 
 # With a kernel that is named no world is born while `create` runs, and these tests need none.
