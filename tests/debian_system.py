@@ -30,7 +30,7 @@ FILES = {
                  "./usr/share/postgresql/*", "./var/lib/postgresql/*", "*/zoneinfo/Etc/*"),
     "redis": ("*/bin/redis-check-rdb",),
     "etcd": ("*/bin/etcd",),
-    "nginx": ("*/sbin/nginx",),
+    "nginx": ("*/sbin/nginx", "*/nginx/modules*/*"),
     "node": ("*/bin/node", "./usr/share/nodejs/*"),
     "java": ("*/bin/java", "*/lib/modules", "*/server/libjvm.so", "*/lib/tzdb.dat",
              *(f"*/jvm/*/lib{name}.so" for name in ("java", "jli", "jimage", "net", "nio", "zip"))),
