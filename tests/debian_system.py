@@ -33,7 +33,8 @@ FILES = {
     "nginx": ("*/sbin/nginx", "*/nginx/modules*/*"),
     "node": ("*/bin/node", "./usr/share/nodejs/*"),
     "java": ("*/bin/java", "*/lib/modules", "*/server/libjvm.so", "*/lib/tzdb.dat",
-             *(f"*/jvm/*/lib{name}.so" for name in ("java", "jli", "jimage", "net", "nio", "zip"))),
+             *(f"*/jvm/*/lib{name}.so"
+               for name in ("java", "jli", "jimage", "net", "extnet", "nio", "zip"))),
     "gcc": ("*/bin/make", "*-gcc-12", "*-gnu-as", "*-gnu-ld.bfd", "*/cc1", "*/collect2",
             "*/*crt*.o", "*/liblto_plugin.so", "*/lto-wrapper", "*/libgcc*", "*/libc.so",
             "*/libc_nonshared.a", "*/include/std*.h", "*/include/string*.h",
