@@ -110,6 +110,27 @@ enum {
     NODE_PROBE_NUMBER_BYTES = 8,
     NODE_PROBE_BODY_BYTES_MAX = MACHINE_REQUEST_BYTES_MAX,
     NODE_PROBE_REQUESTS = DISK_PROBE_BULK_REQUESTS,
+
+    /* Moments: their list is one block, and one answer of the management port. The schedule keeps up to 47. */
+    MOMENTS_MAX = 60,
+    /* ... of them with a name: the others still reach back a day. */
+    MOMENTS_NAMED_MAX = 24,
+    /* One keeps itself so often; the first one so long after a start, or after all were dropped. */
+    MOMENTS_EVERY_MS = 10 * 60 * 1000,
+    /* What the management port may put in its place, for tests: no less than a checkpoint takes. */
+    MOMENTS_EVERY_MS_MIN = 100,
+    /* They take one part in so many of the page store. */
+    MOMENTS_STORE_SHARE = 4,
+    /* Blocks of a moment that are read and verified in one step: about 3 ms under software emulation. */
+    MOMENTS_STEP_BLOCKS = 16,
+    /* Slots whose flags one step of a survey looks at: as long. */
+    MOMENTS_STEP_SLOTS = 65536,
+    /* How often a disk that takes its time, or a store that does something else, is asked again. */
+    MOMENTS_RETRY_US = 1000,
+    /* A node that lacks an image asks the next peer after so long: one that gives it has begun by then. */
+    MOMENTS_ASK_MS = 1000,
+    /* A request that nobody has repeated for so long is forgotten, unless it is in the log. */
+    MOMENTS_REQUEST_MS = 10000,
 };
 
 /* What a step that paces itself took; a machine that was held up in the middle of it did not work all that time. */

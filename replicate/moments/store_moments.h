@@ -1,0 +1,83 @@
+/* The moments on a node's disk: the part of the page store (replicate/store.h) that keeps them.
+ *
+ * Owns the *table*: the list of moments as of the checkpoint, and for each one where its image
+ * stands, if this disk has it. An image is the map of a former checkpoint, so it shares all that has
+ * not changed since, and keeping it writes nothing but the table.
+ *
+ * Promises: table and checkpoint become durable together, by one superblock. Without moments there is
+ * no table, and the disk is of version 2. A slot is free only when a *survey*, a walk over the maps of
+ * all images in bounded steps, has not met it. An image that does not verify is forgotten and harms
+ * nothing else. No memory is taken for each slot or page.
+ *
+ * To read a moment, as the command does: store_open; store_moments; store_moment_load until it is not
+ * BUSY; store_moment_pin; then store_pinned, store_pinned_hash and store_pinned_page. */
+#ifndef EIDOLON_REPLICATE_STORE_MOMENTS_H
+#define EIDOLON_REPLICATE_STORE_MOMENTS_H
+
+#include "replicate/moments/moment_list.h"
+#include "replicate/store.h"
+
+/* -- the table -- */
+/* The list as of store_checkpoint. Borrowed; it changes with the checkpoint. */
+const struct moment_list *store_moments(const struct store *store);
+/* The same of store_pinned, if that is a checkpoint. */
+const struct moment_list *store_pinned_moments(const struct store *store);
+/* The list of the checkpoints and installs that begin from now on; copied. A moment of it whose epoch
+ * and digest are the checkpoint's gets that for its image. */
+void store_tell_moments(struct store *store, const struct moment_list *list);
+/* Is the whole image of this moment durable here? */
+bool store_moment_held(const struct store *store, uint32_t number);
+/* This disk does without its image from now on; the next survey frees what it took. */
+void store_moment_forget(struct store *store, uint32_t number);
+/* For a checkpoint that finds no room: forget the oldest image, one with a name last. Returns its
+ * moment's number; 0: there is none. */
+uint32_t store_moment_sacrifice(struct store *store);
+/* Nothing is under way, and it is known which slots are free: something may begin. */
+bool store_idle(const struct store *store);
+/* Could the checkpoint under way end with FULL, if one more epoch changed the image now? */
+bool store_copies_short(const struct store *store);
+
+/* -- room -- */
+/* A bounded part of the survey, if one is due, paced as a checkpoint is. One follows each change of
+ * the images; until the first one after store_open has ended, nothing can be written (BUSY). */
+void store_survey_step(struct store *store);
+/* When that could do something, machine time; UINT64_MAX: the survey is over. */
+uint64_t store_survey_deadline_ns(const struct store *store);
+/* Slots that moments take beside the checkpoint, and how many they may: a quarter of all. */
+uint32_t store_moments_slots(const struct store *store);
+uint32_t store_moments_slots_max(const struct store *store);
+/* Those of one, which neither the checkpoint nor a later moment has, as of the last survey. */
+uint32_t store_moment_slots(const struct store *store, uint32_t number);
+
+/* -- using an image --
+ * Its map is loaded in the place of a checkpoint under way: so it is for one user at a time, `who`
+ * (any address), and for a short while. Each use ends by _unload, _pin, _go_back or _install. */
+/* A bounded step. OK: it is loaded. BUSY: not yet, or the store does something else; call again soon.
+ * NOT_FOUND: this disk does not have it. CORRUPT: it does not verify or cannot be read, and is
+ * forgotten. */
+MUST_CHECK enum status store_moment_load(struct store *store, const void *who, uint32_t number);
+/* Nothing if `who` loads none. */
+void store_moment_unload(struct store *store, const void *who);
+/* The loaded moment takes the place of store_pin's checkpoint. It has no members and no index. */
+void store_moment_pin(struct store *store);
+/* A bounded step of reading those pages of the loaded moment that the checkpoint or `image` lack.
+ * OK: all verify. BUSY and CORRUPT: as store_moment_load. */
+MUST_CHECK enum status store_moment_verify(struct store *store, const struct image *image);
+/* Begin a checkpoint that has the loaded moment's pages, as `rewind` says, at the place of the log
+ * and with the members that `place` has; store_checkpoint_step goes on with it. No page is written.
+ * NO_SPACE, IO_ERROR: as store_checkpoint_begin; the moment is unloaded. */
+MUST_CHECK enum status store_moment_go_back(struct store *store, const struct checkpoint *place,
+                                            const struct moment_rewind *rewind);
+
+/* -- taking an image from a peer -- */
+/* As store_install_begin, for the moment `number`; the checkpoint stays as it is. What the nearest
+ * image that is here has already is not missing: that is loaded first, so BUSY also means to call
+ * again soon, or store_moment_unload. STALE: the list has no such moment, or it is held. NO_SPACE:
+ * what would be left is too little for a checkpoint. */
+MUST_CHECK enum status store_moment_install(struct store *store, const void *who, uint32_t number,
+                                            const struct checkpoint *moment, const uint64_t *hashes,
+                                            const uint32_t *checks);
+/* Nothing more is missing: what has come is made durable, for the next install to go on from. */
+void store_moment_install_cut_short(struct store *store);
+
+#endif
