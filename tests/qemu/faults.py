@@ -34,7 +34,9 @@ def lose_power(cluster, _):
     yield
 
 
-KINDS = (kill, cut, lose_disk, lose_power)
+# In their turn. A node with a blank disk pulls the whole world, which takes as long as the other
+# nine together.
+KINDS = (kill, cut, lose_disk, lose_power, kill, cut, kill, lose_power, cut, kill)
 
 
 class Client:

@@ -75,7 +75,7 @@ class Faults(TestCase):
         clients = [self.counter("Python", 8000, b"a\n", b"%d a\n"),
                    self.counter("Redis", 6379, b"INCR n\r\n", b":%d\r\n")]
         crowds = []
-        if FAULTS > len(faults.KINDS):
+        if FAULTS > len(set(faults.KINDS)):
             address = self.servers.forward(6379)
             crowds.append(self.client("redis-benchmark", lambda _: benchmark(address)))
         faults.strike(self.servers, FAULTS, clients, ANSWERS, crowds)
