@@ -23,7 +23,8 @@ struct language {
 
     /* Run a program in the session's names, in the running thread; that may be the session's own,
      * before it converses. `source` is taken. Returns the
-     * exit status, 0: it ended well. What goes wrong is told by exec_write. */
+     * exit status, 0: it ended well. What goes wrong is told by exec_write. A language that leaves the
+     * thread `running` when new code comes is called again without a source. */
     int (*run)(struct session *session, char *source, size_t bytes);
 
     /* Do work that is no program, but uses objects (objects/core/storage.h), in the running thread of the
@@ -52,7 +53,7 @@ struct language {
      * own thread, or while that waits for a line and will not run again. */
     void (*forget)(struct session *session);
 
-    /* Take back what nobody has any more, such as sockets of sessions that ended. */
+    /* Take back what nobody has any more, such as sockets of sessions that ended. May be NULL. */
     void (*collect)(void);
 
     /* --- For programs that run outside of the session's threads. Each may be NULL. Such a language

@@ -58,18 +58,21 @@ size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *thr
     return (size_t)(at - base);
 }
 
-size_t threads_init_few(uint8_t *base, unsigned programs, const struct threads_hooks *threads_hooks)
+size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions,
+                        const struct threads_hooks *threads_hooks)
 {
     CHECK(programs <= THREADS_PROGRAM_MAX);
     uint8_t *at = base;
-    for (unsigned i = 0; i < THREADS_EXEC_MAX + programs; i++) {
-        struct thread *thread = &threads[i < THREADS_EXEC_MAX ? i : THREADS_SESSION_MAX + i];
+    unsigned lacking = has_sessions ? 0 : THREADS_SESSION_MAX;
+    unsigned first = THREADS_SESSION_MAX + THREADS_EXEC_MAX - lacking;
+    for (unsigned i = 0; i < first + programs; i++) {
+        struct thread *thread = &threads[i < first ? i : lacking + i];
         thread->stack = at;
-        thread->stack_bytes = i < THREADS_EXEC_MAX ? THREAD_SESSION_STACK_BYTES : THREAD_PROGRAM_STACK_BYTES;
+        thread->stack_bytes = THREAD_PROGRAM_STACK_BYTES;
         at += thread->stack_bytes;
     }
     /* Places without a stack count as taken. Of the free ones the first is given, so none of them ever is. */
-    kind_count[THREAD_SESSION] = THREADS_SESSION_MAX;
+    kind_count[THREAD_SESSION] = lacking;
     kind_count[THREAD_PROGRAM] = THREADS_PROGRAM_MAX - programs;
     hooks = threads_hooks;
     resumed_seen = abi_info()->resumed;

@@ -81,8 +81,9 @@ struct threads_hooks {
 /* Carve the stacks from [base, base + bytes); returns the bytes used. Called once, at birth. `hooks` is kept. */
 size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *hooks);
 
-/* In its place, for a world that has no room for all stacks: no threads of sessions, and only so many of programs. */
-size_t threads_init_few(uint8_t *base, unsigned programs, const struct threads_hooks *hooks);
+/* In its place, for a world that has no room for all stacks: only so many threads of programs, and
+ * those of sessions if it `has_sessions`. All have the smaller stacks. */
+size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions, const struct threads_hooks *hooks);
 /* Could programs have more threads, with more stacks? One more: THREAD_PROGRAM_STACK_BYTES, for ever. */
 bool threads_lack_stack(void);
 void threads_give_stack(uint8_t *stack);

@@ -14,7 +14,7 @@ $(linux_include)/linux:
 # Sessions, and of ssh all that objects/linux/login/ does not have in another form.
 linux_session_sources := $(sort $(wildcard objects/session/*.c)) \
 	$(addprefix objects/ssh/,authorized_line.c cipher.c kem.c key_exchange.c login.c owner.c port_ssh.c settings.c \
-		signature.c ssh_channels.c ssh_memory.c transport.c way_port.c way_shell.c wire.c)
+		signature.c ssh_channels.c ssh_memory.c transport.c typed_lines.c way_command.c way_port.c way_shell.c wire.c)
 $(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/linux/login/ssh_keys.c): \
 	| $(sodium_world_include)/sodium/version.h
 linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhashes.a libkem.a libbearssl.a libsodium.a)

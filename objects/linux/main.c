@@ -15,11 +15,13 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/python/python.h"
 #include "objects/linux/renewal.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/ways/renew.h"
 #include "objects/linux/ways/run.h"
 #include "objects/network/network.h"
+#include "objects/session/exec.h"
 #include "objects/session/port.h"
 #include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
@@ -46,17 +48,22 @@ _Noreturn void __assert_func(const char *file, int line, const char *function, c
 /* What port 7000 offers; the first one is for who says nothing. */
 extern const struct port_service port_greeting, port_program, port_plain, port_system,
     port_more_files, port_tar, port_session, port_terminal, port_exec, port_calls, port_trace,
-    port_renew, port_sessions, port_new_session, port_system_files;
+    port_renew, port_sessions, port_new_session, port_system_files, port_no_exec;
 const struct port_service *const port_services[] = {
     &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
     &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
     &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
-    &port_ssh,          NULL};
+    &port_ssh,          &port_no_exec, NULL};
 
 static bool poll_is_due(void)
 {
-    return runs_poll_is_due() || viewers_poll_is_due() || port_poll_is_due() ||
+    return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() || port_poll_is_due() ||
            port_ssh_poll_is_due() || network_poll_is_due() || dues_poll_is_due();
+}
+
+static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
+{
+    return one_ns < other_ns ? one_ns : other_ns;
 }
 
 static uint64_t poll(uint64_t now_ns)
@@ -71,14 +78,14 @@ static uint64_t poll(uint64_t now_ns)
     arrival_poll();
     network_poll(now_ns);
     runs_poll();
+    uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();
     port_ssh_poll();
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);
     if (poll_is_due())
         return now_ns;
-    uint64_t due_ns = signals_due_ns < network_due_ns ? signals_due_ns : network_due_ns;
-    return port_due_ns < due_ns ? port_due_ns : due_ns;
+    return earlier(earlier(signals_due_ns, network_due_ns), earlier(port_due_ns, python_due_ns));
 }
 
 KEPT(001)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/gates.h"
 #include "objects/core/language.h"
 #include "objects/core/limits.h"
 #include "objects/core/threads.h"
@@ -41,7 +42,7 @@ static void free_exec(struct exec *exec)
 {
     place_leave(&exec->place);
     if (exec->source != NULL)
-        session_language(exec->session)->free_source(exec->source);
+        session_language(NULL)->free_source(exec->source);
     memset(exec, 0, offsetof(struct exec, output));
 }
 
@@ -89,7 +90,7 @@ static bool flush_waiting(struct exec *exec)
 
 void exec_write(struct exec *exec, enum exec_stream stream, const char *text, size_t bytes)
 {
-    if (exec->own[0] != 0 || exec->doubted)
+    if (exec_is_shown(exec))
         session_print(exec->session, text, bytes);
     while (bytes > 0 && is_there(exec)) {
         size_t room = EXEC_OUTPUT_BYTES - exec->output_bytes;
@@ -106,6 +107,27 @@ void exec_write(struct exec *exec, enum exec_stream stream, const char *text, si
         bytes -= part;
         work_waits = true;
     }
+}
+
+size_t exec_room(struct exec *exec, enum exec_stream stream)
+{
+    bool needs_flush = exec->output_bytes == EXEC_OUTPUT_BYTES || exec->stream != stream;
+    return needs_flush && !flush(exec) ? 0 : EXEC_OUTPUT_BYTES - exec->output_bytes;
+}
+
+bool exec_is_shown(const struct exec *exec)
+{
+    return exec->own[0] != 0 || exec->doubted;
+}
+
+bool exec_offer_last(struct exec *exec, const char *text, size_t bytes)
+{
+    if (!flush(exec) || bytes > EXEC_OUTPUT_BYTES)
+        return false;
+    memcpy(exec->output, text, bytes);
+    exec->stream = EXEC_ERRORS;
+    exec->output_bytes = bytes;
+    return true;
 }
 
 struct exec *exec_of_threads(void)
@@ -201,7 +223,9 @@ static bool end(int status)
 /* Run the program in the running thread. False: it has ended without its client. */
 static bool run(struct exec *exec)
 {
-    struct session *session = exec->session;
+    struct session *session = thread_current()->session;
+    if (thread_current()->running) /* new code has begun the thread again */
+        return end(session_language(session)->run(session, NULL, 0));
     char *source = exec->source;
     exec->source = NULL;
     size_t bytes = exec->source_bytes;
@@ -217,6 +241,8 @@ static void run_beside(void *exec)
     (void)run(exec);
 }
 
+GATE(025, run_beside);
+
 static void run_own(void *exec)
 {
     struct thread *thread = thread_current();
@@ -227,10 +253,12 @@ static void run_own(void *exec)
         session_end(thread->session); /* returns when threads of it go on */
 }
 
+GATE(026, run_own);
+
 /* --- The source ------------------------------------------------------------------------------- */
 
-struct exec *exec_open(struct session *session, size_t bytes, const struct exec_way *way,
-                       void *client, const char **refusal)
+static struct exec *open_in(struct session *session, size_t bytes, const struct exec_way *way,
+                            void *client, const char **refusal)
 {
     *refusal = "the source is too long";
     if (bytes > EXEC_SOURCE_BYTES_MAX)
@@ -242,7 +270,7 @@ struct exec *exec_open(struct session *session, size_t bytes, const struct exec_
             return NULL;
     }
     *refusal = "MemoryError: no memory for the source";
-    char *source = session_language(session)->new_source(bytes + 1);
+    char *source = session_language(NULL)->new_source(bytes + 1);
     if (source == NULL)
         return NULL;
     exec->session = session;
@@ -253,6 +281,14 @@ struct exec *exec_open(struct session *session, size_t bytes, const struct exec_
     return exec;
 }
 
+struct exec *exec_open(struct session *session, size_t bytes, const struct exec_way *way,
+                       void *client, const char **refusal)
+{
+    *refusal = "this session runs a Linux program, and no Python: name another one";
+    return session_language(session)->run == NULL ? NULL
+                                                  : open_in(session, bytes, way, client, refusal);
+}
+
 struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_way *way, void *client,
                            const char **refusal)
 {
@@ -260,7 +296,7 @@ struct exec *exec_open_own(struct word name, size_t bytes, const struct exec_way
     if (!session_name_is_valid(name.text, name.bytes))
         return NULL;
     struct session *waiting = session_find_or_create("main", 4, refusal);
-    struct exec *exec = waiting == NULL ? NULL : exec_open(waiting, bytes, way, client, refusal);
+    struct exec *exec = waiting == NULL ? NULL : open_in(waiting, bytes, way, client, refusal);
     if (exec != NULL)
         memcpy(exec->own, name.text, name.bytes);
     return exec;
@@ -301,14 +337,14 @@ static bool begin_beside(struct place *place)
 {
     struct exec *exec = exec_of(place);
     return threads_left(THREAD_EXEC) > THREADS_FILES_KEPT &&
-           begin(place, thread_create(THREAD_EXEC, run_beside, exec, exec->session));
+           begin(place, thread_create(THREAD_EXEC, gate_run_beside, exec, exec->session));
 }
 
 static bool begin_own(struct place *place)
 {
     struct exec *exec = exec_of(place);
     const char *refusal;
-    struct session *session = session_create_for(exec->own, run_own, exec, &refusal);
+    struct session *session = session_create_for(exec->own, gate_run_own, exec, &refusal);
     if (session == NULL)
         return false;
     exec->session = session;
@@ -337,7 +373,9 @@ static void give_way(struct place *place)
            "to send input, or to take output");
 }
 
+KEPT(050)
 static const struct place_user beside = {THREAD_EXEC, begin_beside, refuse_beside, give_way};
+KEPT(051)
 static const struct place_user own_session = {THREAD_SESSION, begin_own, refuse_own, give_way};
 
 void exec_feed(struct exec *exec, const char *source, size_t bytes)

@@ -71,6 +71,12 @@ void exec_leave(struct exec *exec);
 
 /* `exec` is the running thread's (struct thread); it has none any more when the client goes. */
 void exec_write(struct exec *exec, enum exec_stream stream, const char *text, size_t bytes);
+/* For a language that is never held up: so much exec_write takes now. 0: park for the exec. */
+size_t exec_room(struct exec *exec, enum exec_stream stream);
+/* Does exec_write say it to the session, too? */
+bool exec_is_shown(const struct exec *exec);
+/* Last words about a program that cannot say any itself, from anywhere. False: they find no room. */
+bool exec_offer_last(struct exec *exec, const char *text, size_t bytes);
 /* Take input that is there, at most `bytes`, and return how much it was; `text`: each line ends by a
  * newline alone, however the client ends it. 0: it has *ended, or there is none yet: park for the exec,
  * then look whether the thread still has it. */

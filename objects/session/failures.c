@@ -64,9 +64,8 @@ static struct failure *of_thread(const struct thread *thread)
     return failure < FAILURES_END ? failure : NULL;
 }
 
-void failure_begin(void)
+static void begin(const struct thread *thread)
 {
-    const struct thread *thread = thread_current();
     struct failure *failure = of_thread(thread);
     if (failure == NULL && count(thread->session) == FAILURES_SESSION_MAX)
         failure = find_oldest(thread->session);
@@ -81,9 +80,9 @@ void failure_begin(void)
     failure->bytes = 0;
 }
 
-void failure_write(const char *text, size_t bytes)
+static void add(const struct thread *thread, const char *text, size_t bytes)
 {
-    struct failure *failure = of_thread(thread_current());
+    struct failure *failure = of_thread(thread);
     if (failure == NULL)
         return; /* others took its place while it was told */
     if (bytes > FAILURE_BYTES_MAX) {
@@ -95,6 +94,22 @@ void failure_write(const char *text, size_t bytes)
     memmove(failure->text, failure->text + cut, failure->bytes);
     memcpy(failure->text + failure->bytes, text, bytes);
     failure->bytes += bytes;
+}
+
+void failure_begin(void)
+{
+    begin(thread_current());
+}
+
+void failure_write(const char *text, size_t bytes)
+{
+    add(thread_current(), text, bytes);
+}
+
+void failure_keep(const struct thread *thread, const char *text, size_t bytes)
+{
+    begin(thread);
+    add(thread, text, bytes);
 }
 
 void failures_forget(const struct session *session)

@@ -13,6 +13,7 @@
 #include "objects/core/limits.h"
 
 struct session;
+struct thread;
 
 struct failure {
     const struct session *session; /* NULL: free */
@@ -27,6 +28,8 @@ struct failure {
 void failure_begin(void);
 /* What it tells. */
 void failure_write(const char *text, size_t bytes);
+/* Both at once, for any thread of a session. */
+void failure_keep(const struct thread *thread, const char *text, size_t bytes);
 
 /* The session's failures, the oldest first: the one behind `previous` (NULL: the first); NULL at
  * the end. */

@@ -234,7 +234,7 @@ static const struct port_service *find_service(const char *line, size_t bytes, s
     return NULL;
 }
 
-static void begin_service(struct connection *connection, const struct port_service *service,
+void connection_hand_over(struct connection *connection, const struct port_service *service,
                           struct words words)
 {
     leave_service(connection);
@@ -287,9 +287,9 @@ static void look_for_first_line(struct connection *connection, bool late)
             !connection_write_whole(connection, PORT_LATE_MARK, strlen(PORT_LATE_MARK)))
             connection_close(connection);
         else
-            begin_service(connection, service, words);
+            connection_hand_over(connection, service, words);
     } else if (connection->service == 0) {
-        begin_service(connection, port_services[0], words_of("main", 4));
+        connection_hand_over(connection, port_services[0], words_of("main", 4));
     }
 }
 
@@ -433,7 +433,7 @@ static err_t port_accepted(void *argument, struct tcp_pcb *tcp, err_t error)
     tcp_sent(tcp, gate_port_acknowledged);
     tcp_err(tcp, gate_port_lost);
     if (argument != NULL)
-        begin_service(connection, port_services[(uintptr_t)argument - 1], words_of("", 0));
+        connection_hand_over(connection, port_services[(uintptr_t)argument - 1], words_of("", 0));
     return ERR_OK;
 }
 

@@ -76,6 +76,9 @@ bool port_poll_is_due(void);
 
 /* PORT_STATE_BYTES for what the service keeps of a connection, zero when it begins; and back. */
 void *connection_state(struct connection *connection);
+/* Another service begins in the place of the connection's own, which hears that it has gone. */
+void connection_hand_over(struct connection *connection, const struct port_service *service,
+                          struct words words);
 struct connection *connection_of_state(const void *state);
 
 /* Copy what arrived and was not taken yet, from the `from`th byte on; returns how much of `bytes`

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "objects/core/gates.h"
 #include "objects/core/limits.h"
 #include "objects/session/answer.h"
 #include "objects/session/exec.h"
@@ -102,8 +103,10 @@ static size_t read_input(void *client, char *input, size_t bytes, bool *ended)
     return taken;
 }
 
+KEPT(052)
 static const struct exec_way plain = {
     .named = named, .write = write_output, .ended = ended, .refused = refused};
+KEPT(053)
 static const struct exec_way feeding = {.named = named,
                                         .write = write_output,
                                         .read = read_input,
@@ -239,7 +242,7 @@ static bool matches(struct words words)
 {
     struct word name;
     size_t bytes;
-    return parse(words, &name, &bytes);
+    return session_language(NULL) != NULL && parse(words, &name, &bytes);
 }
 
 static struct exec *open_beside(struct word name, size_t bytes, const struct exec_way *way,

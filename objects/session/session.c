@@ -46,6 +46,11 @@ void sessions_init(const struct language *spoken)
     CHECK(session_find_or_create("main", 4, &refusal) != NULL);
 }
 
+void sessions_speak(const struct language *spoken)
+{
+    language = spoken;
+}
+
 const char session_name_rule[] =
     "a session's name is letters, digits, '_', '-' and '.', at most 32";
 
@@ -151,7 +156,7 @@ static void forget(struct session *session)
     notices_forget(session);
     screen_forget(&session->screen);
     memset(&session->used, 0, sizeof *session - offsetof(struct session, used));
-    collection_is_due = language != NULL;
+    collection_is_due = language != NULL && language->collect != NULL;
 }
 
 void session_end(struct session *session)
@@ -233,7 +238,7 @@ void sessions_poll(void)
 static void converse(void *argument)
 {
     struct session *session = argument;
-    if (session->run != NULL) {
+    if (session->run != NULL && !session->over) {
         session_set_busy(session, true);
         session->run(session->argument);
         session->over = true;
@@ -409,7 +414,7 @@ bool session_interrupt(struct session *session)
 
 void session_interrupt_thread(struct thread *thread)
 {
-    language->interrupt(thread);
+    session_language(thread->session)->interrupt(thread);
 }
 
 void session_enter(struct thread *thread)

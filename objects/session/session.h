@@ -23,6 +23,8 @@ struct viewer;
 /* Sessions that are made for whoever asks speak this language. Makes session `main`. Once, at birth.
  * In a world that does not call it there are only those of session_create_in. */
 void sessions_init(const struct language *language);
+/* In its place, at any time: `main` is made when it is first asked for. */
+void sessions_speak(const struct language *language);
 
 /* What a name is, as a sentence for the user. */
 extern const char session_name_rule[];
@@ -55,6 +57,7 @@ struct session *sessions_next(const struct session *previous);
 const char *session_name(const struct session *session);
 unsigned session_number(
     const struct session *session); /* below SESSIONS_MAX; another session may have it later */
+/* Of NULL: that of sessions_init, or NULL. */
 const struct language *session_language(const struct session *session);
 void *session_language_state(struct session *session);
 

@@ -27,7 +27,7 @@ bool port_ssh_poll_is_due(void);
 
 /* --- For the ways ----------------------------------------------------------------------------- */
 
-extern const struct ssh_service way_shell, way_command, way_files, way_port;
+extern const struct ssh_service way_shell, way_command, way_source, way_files, way_port;
 
 /* A program runs for the channel, or no longer does: meanwhile its connection gives way to no new
  * one. */

@@ -106,6 +106,9 @@ struct ssh_channel *ssh_channel_of_state(const void *state);
 void *ssh_channel_owner(const struct ssh_channel *channel);
 /* The name under which the client has logged in. */
 const char *ssh_channel_login(const struct ssh_channel *channel);
+/* From a service's `begin`, before it has done anything: another one begins in its place. */
+void ssh_channel_hand_over(struct ssh_channel *channel, const struct ssh_service *service,
+                           const char *text, size_t bytes);
 const struct ssh_grant *ssh_channel_grant(const struct ssh_channel *channel);
 /* Of a user: TERM, and what the client sent of LANG, LC_..., COLORTERM and GIT_PROTOCOL; each as
  * NAME=VALUE with a zero behind it. */

@@ -160,7 +160,7 @@ static void start(struct ssh_channel *channel, bool wants_answer, struct wire_te
     channel->service = service;
     service->begin(channel, (const char *)text.at, text.bytes);
     if (channel->service != NULL && (channel->input_bytes > 0 || channel->input_ended))
-        service->arrived(channel);
+        channel->service->arrived(channel);
 }
 
 static bool is_interrupt(struct wire_text signal)
@@ -503,6 +503,13 @@ struct ssh_channel *ssh_channel_of_state(const void *state)
 void *ssh_channel_owner(const struct ssh_channel *channel)
 {
     return channel->ssh->owner;
+}
+
+void ssh_channel_hand_over(struct ssh_channel *channel, const struct ssh_service *service,
+                           const char *text, size_t bytes)
+{
+    channel->service = service;
+    service->begin(channel, text, bytes);
 }
 
 const char *ssh_channel_login(const struct ssh_channel *channel)

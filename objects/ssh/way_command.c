@@ -4,6 +4,7 @@
  * client that goes leaves it running. */
 #include <string.h>
 
+#include "objects/core/gates.h"
 #include "objects/session/exec.h"
 #include "objects/session/session.h"
 #include "objects/session/viewer.h"
@@ -82,6 +83,7 @@ static size_t read_input(void *client, char *input, size_t bytes, bool *ended)
     return taken;
 }
 
+KEPT(045)
 static const struct exec_way way = {
     .write = write_output, .read = read_input, .ended = ended, .refused = refused};
 
@@ -130,8 +132,12 @@ static void gone(struct ssh_channel *channel)
     forget(channel);
 }
 
-const struct ssh_service way_command = {.begin = begin,
-                                        .arrived = arrived,
-                                        .writable = writable,
-                                        .interrupted = interrupted,
-                                        .gone = gone};
+KEPT(046)
+const struct ssh_service way_source = {.begin = begin,
+                                       .arrived = arrived,
+                                       .writable = writable,
+                                       .interrupted = interrupted,
+                                       .gone = gone};
+
+/* A world that has other commands, too, decides for itself. */
+extern const struct ssh_service way_command __attribute__((weak, alias("way_source")));

@@ -12,12 +12,8 @@ class LinuxWorld(world.World):
     def __init__(self, files, ports=(), memory_mib=512, keys=None, carriers=0):
         super().__init__(ports=ports, memory_mib=memory_mib, keys=keys, image="linux.elf",
                          carriers=carriers)
-        if files is None:  # it has no system yet
-            return
-        client = self.connect(first=b"tar\n" + archive(files))
-        client.socket.shutdown(1)
-        client.read_to_end()
-        client.close()
+        if files is not None:  # else it has no system yet
+            self.bring(archive(files))
 
     def renew(self, code=os.path.join(world.BUILD, "tests", "linux_moved.elf")):
         """Give it other code: if none is named the same, with each function elsewhere."""

@@ -23,8 +23,8 @@
 static int64_t look_from(int from, const char *path, bool follow, uint32_t bounds,
                          struct place *place)
 {
-    const struct process *process = process_current();
-    struct search search = {process->root, process->folder, follow, bounds};
+    struct process *process = process_current();
+    struct search search = {process->root, *process_folder(process), follow, bounds};
     if ((*path != '/' || (bounds & RESOLVE_IN_ROOT) != 0) && *path != 0 && from != AT_FDCWD) {
         const struct file *file = file_or_path_of(from);
         if (file == NULL || file->node == NULL || !S_ISDIR(file->node->mode))
@@ -85,7 +85,7 @@ int64_t path_find_flags(int from, uint64_t path, int flags, struct place *place)
         return -EFAULT;
     if (!can_be_empty || first != 0)
         return path_find(from, path, (flags & AT_SYMLINK_NOFOLLOW) == 0, place);
-    struct spot spot = process_current()->folder;
+    struct spot spot = *process_folder(process_current());
     int64_t error = from == AT_FDCWD ? 0 : file_spot(file_or_path_of(from), &spot);
     *place = (struct place){.node = spot.node, .mount = spot.mount};
     return error;
@@ -159,11 +159,12 @@ int64_t linux_getcwd(uint64_t to, size_t bytes)
     static const char outside[] = "(unreachable)";
     char path[PATH_BYTES_MAX];
     const struct process *process = process_current();
-    if (process->folder.node->links == 0)
+    const struct spot folder = *process_folder(process_current());
+    if (folder.node->links == 0)
         return -ENOENT;
-    size_t before = spot_is_within(process->folder, process->root) ? 0 : sizeof outside - 1;
+    size_t before = spot_is_within(folder, process->root) ? 0 : sizeof outside - 1;
     memcpy(path, outside, before);
-    size_t got = spot_path(process->root, process->folder, path + before, sizeof path - before);
+    size_t got = spot_path(process->root, folder, path + before, sizeof path - before);
     if (got == 0)
         return -ENAMETOOLONG;
     got += before + 1;
@@ -181,7 +182,7 @@ static int64_t go_to(struct spot folder)
 {
     int64_t error = may_enter(folder.node);
     if (error == 0)
-        spot_set(&process_current()->folder, folder);
+        spot_set(process_folder(process_current()), folder);
     return error;
 }
 

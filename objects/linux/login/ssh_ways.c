@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
+#include "objects/core/language.h"
 #include "objects/linux/login/file_server.h"
 #include "objects/linux/login/ssh_terminal.h"
+#include "objects/linux/python/python.h"
 #include "objects/linux/ways/limits.h"
 #include "objects/linux/ways/run.h"
 #include "objects/linux/ways/system.h"
@@ -136,6 +138,14 @@ static void add_files(struct wishing *wishing, const struct user *user)
     add(wishing, "a", "sftp");
 }
 
+/* Is the login's name that of a session of Python, which may still have to be made? */
+static bool speaks_python(const struct ssh_channel *channel)
+{
+    const char *name = ssh_channel_login(channel);
+    return python_is_there() && ssh_channel_grant(channel)->user_shell == NULL &&
+           session_language(session_find(name, strlen(name))) == session_language(NULL);
+}
+
 /* From malloc; NULL: there is no memory. */
 static struct wishing write_wish(const struct ssh_channel *channel, const struct user *user,
                                  enum asked asked, const char *command, size_t bytes)
@@ -149,6 +159,8 @@ static struct wishing write_wish(const struct ssh_channel *channel, const struct
         return wishing;
     add(&wishing, "u", user->name);
     add_surroundings(&wishing, channel);
+    if (speaks_python(channel))
+        add(&wishing, "d", "/"); /* `root` */
     if (grant->has_command && asked == ASKED_COMMAND)
         add_part(&wishing, "eSSH_ORIGINAL_COMMAND=", command, bytes);
     if (serves_files)
@@ -171,7 +183,8 @@ static const char *find_user(const struct ssh_channel *channel, struct user *use
     if (ssh_channel_grant(channel)->user_shell != NULL)
         return user_find(name, user) && user_may_log_in(user) ? NULL
                                                               : "this user may not log in any more";
-    return session_find(name, strlen(name)) != NULL && user_find("root", user)
+    return (session_find(name, strlen(name)) != NULL || speaks_python(channel)) &&
+                   user_find("root", user)
                ? NULL
                : "this is the name of no session, and of no user with a login shell; `eidolon "
                  "shell "
@@ -211,7 +224,10 @@ static void begin_shell(struct ssh_channel *channel, const char *text, size_t by
 
 static void begin_command(struct ssh_channel *channel, const char *text, size_t bytes)
 {
-    begin(channel, ASKED_COMMAND, text, bytes);
+    if (speaks_python(channel))
+        ssh_channel_hand_over(channel, &way_source, text, bytes);
+    else
+        begin(channel, ASKED_COMMAND, text, bytes);
 }
 
 static void begin_files(struct ssh_channel *channel, const char *text, size_t bytes)

@@ -18,6 +18,7 @@ void *sbrk(ptrdiff_t more);
 static uint8_t *own_heap, *own_heap_end;
 static uint64_t own_heap_bytes; /* that it may have in all */
 static uint64_t own_heap_owed;  /* ... of them not given yet: it takes frames for these */
+static uint64_t stacks_owed;    /* of threads: it takes frames for them, too */
 static uint64_t own_frames;     /* that it and stacks have taken */
 
 static uint64_t own_heap_of(uint64_t heap_bytes)
@@ -58,15 +59,20 @@ void budget_init(const struct threads_hooks *hooks)
     if (bytes < HEAP_BYTES_MIN)
         world_stop("the world's memory is too small: one of Linux programs needs 64 MiB and its "
                    "system's files");
-    if (bytes >= threads_stack_bytes() + OTHER_BYTES_MIN)
+    own_heap_bytes = own_heap_of(bytes);
+    if (bytes >= threads_stack_bytes() + OTHER_BYTES_MIN) {
         heap += threads_init(heap, bytes, hooks);
-    else
-        heap += threads_init_few(heap, (unsigned)(bytes / FEW_THREAD_BYTES), hooks);
+    } else if (bytes >= SESSIONS_HEAP_BYTES_MIN) {
+        heap += threads_init_few(heap, FEW_THREADS_FIRST, true, hooks);
+        stacks_owed = bytes / FEW_THREAD_BYTES - FEW_THREADS_FIRST;
+        own_heap_owed = own_heap_bytes / 2 & ~(PAGE_BYTES - 1);
+    } else {
+        heap += threads_init_few(heap, (unsigned)(bytes / FEW_THREAD_BYTES), false, hooks);
+    }
     ssh_memory_init(heap, SSH_BYTES);
     screens_init(heap + SSH_BYTES, SCREENS_BYTES);
     own_heap = heap + SSH_BYTES + SCREENS_BYTES;
-    own_heap_bytes = own_heap_of(bytes);
-    own_heap_end = own_heap + own_heap_bytes;
+    own_heap_end = own_heap + own_heap_bytes - own_heap_owed;
     frames_init((uint64_t)own_heap_end, entry_memory_end);
 }
 
@@ -75,17 +81,21 @@ void budget_poll(void)
     uint64_t end = ABI_WORLD_BASE + abi_info()->memory_bytes;
     if (end == entry_memory_end || !frames_grow(end))
         return;
-    uint64_t threads = (end - entry_memory_end) / FEW_THREAD_BYTES;
+    stacks_owed += (end - entry_memory_end) / FEW_THREAD_BYTES;
     uint64_t more = own_heap_of(end - abi_info()->heap_base) - own_heap_bytes;
     entry_memory_end = end;
     own_heap_bytes += more;
     own_heap_owed += more;
-    for (; threads > 0 && threads_lack_stack(); threads--) {
-        uint8_t *stack = take_frames(THREAD_PROGRAM_STACK_BYTES);
-        if (stack == NULL)
-            return;
-        threads_give_stack(stack);
-    }
+}
+
+void budget_add_stack(void)
+{
+    bool may = stacks_owed > 0 && threads_lack_stack();
+    uint8_t *stack = may ? take_frames(THREAD_PROGRAM_STACK_BYTES) : NULL;
+    if (stack == NULL)
+        return;
+    threads_give_stack(stack);
+    stacks_owed--;
 }
 
 /* --- Who has what ----------------------------------------------------------------------------- */

@@ -12,6 +12,8 @@ struct threads_hooks;
 void budget_init(const struct threads_hooks *hooks);
 /* From the scheduler: takes what the world has grown by. */
 void budget_poll(void);
+/* Programs can have one more thread, if the world's size allows it and frames are free. */
+void budget_add_stack(void);
 
 /* For `status`, in bytes. A line `m FILES PROGRAMS OWN FREE PROCESSES`: the first four are all of the
  * world's memory. Then `q ID BYTES NAME` for the BUDGET_PROGRAMS_MAX largest processes, each with the

@@ -11,6 +11,7 @@
 #include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
+#include "objects/linux/python/python.h"
 
 #define LOW_FIRST 0x8000000ull /* for those who want an address of 32 bits */
 #define ALL_RIGHTS (MAY_READ | MAY_WRITE | MAY_EXECUTE)
@@ -53,6 +54,29 @@ static bool has_room(const struct process *process, uint64_t bytes)
 {
     return bytes <= STACK_END && space_bytes(process->space) + PAGE_UP(bytes) <=
                                      process_limit(process, LIMIT_SPACE_BYTES);
+}
+
+/* The interpreter gets no memory that is not there: its objects would be lost when it touches that. */
+static bool is_promised(const struct region *what)
+{
+    return process_current()->is_interpreter && what->node == NULL && !what->shared &&
+           (what->rights & MAY_WRITE) != 0;
+}
+
+static void bring_all(uint64_t at, uint64_t bytes, bool writes)
+{
+    for (uint64_t i = 0; i < bytes && space_reach(process_current()->space, at + i, writes);)
+        i += PAGE_BYTES;
+}
+
+/* Its session is charged less for what it gives back. */
+static int64_t unmap(uint64_t at, uint64_t bytes)
+{
+    uint64_t before = frames_free();
+    int64_t error = space_unmap(process_current()->space, at, bytes);
+    if (process_current()->is_interpreter && frames_free() > before)
+        seats_give_back((frames_free() - before) * PAGE_BYTES);
+    return error;
 }
 
 static uint64_t find_low(const struct space *space, uint64_t bytes)
@@ -108,6 +132,9 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
         error = -EEXIST;
     if (error == 0)
         error = choose_node(&what, file, bytes);
+    bool promised = is_promised(&what) && (flags & (MAP_NORESERVE | MAP_STACK)) == 0;
+    if (error == 0 && promised && !seats_may_take(PAGE_UP(bytes)))
+        error = -ENOMEM;
     if (error != 0)
         return error;
     if ((flags & MAP_32BIT) != 0 && !fixed)
@@ -115,9 +142,8 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     int64_t result = space_map(space, at, bytes, fixed, &what);
     if (result < 0 && what.node != NULL)
         node_release(what.node); /* one of its own has no other user */
-    bool whole = result > 0 && (flags & (MAP_POPULATE | MAP_LOCKED)) != 0;
-    for (uint64_t i = 0; whole && i < bytes; i += PAGE_BYTES)
-        whole = space_reach(space, (uint64_t)result + i, (protection & MAY_WRITE) != 0);
+    if (result > 0 && (promised || (flags & (MAP_POPULATE | MAP_LOCKED)) != 0))
+        bring_all((uint64_t)result, bytes, (protection & MAY_WRITE) != 0);
     return result;
 }
 
@@ -125,7 +151,7 @@ int64_t linux_munmap(uint64_t at, uint64_t bytes)
 {
     if (at % PAGE_BYTES != 0 || bytes == 0 || bytes > PROGRAMS_END || at > PROGRAMS_END - bytes)
         return -EINVAL;
-    return space_unmap(process_current()->space, at, bytes);
+    return unmap(at, bytes);
 }
 
 int64_t linux_mprotect(uint64_t at, uint64_t bytes, unsigned protection)
@@ -208,19 +234,24 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     if (stays && change.bytes > 0 && change.wanted <= change.bytes) {
         error = change.wanted == change.bytes
                     ? 0
-                    : space_unmap(space, at + change.wanted, change.bytes - change.wanted);
+                    : unmap(at + change.wanted, change.bytes - change.wanted);
         return error != 0 ? error : (int64_t)at;
     }
     if (change.bytes > region->end - at)
         return -EFAULT;
     uint64_t more = change.wanted > change.bytes ? change.wanted - change.bytes : 0;
-    if (more > 0 && !has_room(process, more))
+    if (more > 0 && (!has_room(process, more) || (is_promised(&what) && !seats_may_take(more))))
         return -ENOMEM;
+    int64_t result = -ENOMEM;
     if (stays && change.bytes > 0 && space_is_free(space, at + change.bytes, more)) {
         what.offset += change.bytes;
-        return space_map(space, at + change.bytes, more, true, &what) < 0 ? -ENOMEM : (int64_t)at;
+        result = space_map(space, at + change.bytes, more, true, &what) < 0 ? -ENOMEM : (int64_t)at;
+    } else if ((flags & MREMAP_MAYMOVE) != 0) {
+        result = move_region(space, &change, &what);
     }
-    return (flags & MREMAP_MAYMOVE) == 0 ? -ENOMEM : move_region(space, &change, &what);
+    if (result > 0 && is_promised(&what))
+        bring_all((uint64_t)result + change.bytes, more, true);
+    return result;
 }
 
 int64_t linux_brk(uint64_t end)
@@ -233,9 +264,12 @@ int64_t linux_brk(uint64_t end)
         return (int64_t)process->break_end;
     if (after > before && (!has_room(process, after - before) ||
                            !space_is_free(process->space, before, after - before) ||
+                           (is_promised(&what) && !seats_may_take(after - before)) ||
                            space_map(process->space, before, after - before, true, &what) < 0))
         return (int64_t)process->break_end;
-    if (after < before && space_unmap(process->space, after, before - after) != 0)
+    if (after > before && is_promised(&what))
+        bring_all(before, after - before, true);
+    if (after < before && unmap(after, before - after) != 0)
         return (int64_t)process->break_end;
     process->break_end = end;
     return (int64_t)end;

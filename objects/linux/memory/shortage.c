@@ -11,7 +11,7 @@
 static bool can_end(const struct process *process)
 {
     return process->space != NULL && space_pages(process->space) > 0 &&
-           process->shortage_bias > -SHORTAGE_BIAS_MAX;
+           process->shortage_bias > -SHORTAGE_BIAS_MAX && !process->is_interpreter;
 }
 
 static int64_t all_frames(void)

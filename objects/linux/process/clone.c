@@ -7,6 +7,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/python/python.h"
 
 #define CHILD 17 /* the signal */
 #define CLEAR_HANDLERS 0x100000000ull
@@ -108,6 +109,7 @@ static struct task *make_task(struct process *process, const struct birth *birth
     memcpy(child->name, task->name, sizeof child->name);
     if ((birth->flags & CLONE_CHILD_CLEARTID) != 0)
         child->cleared_at_end = birth->child_id;
+    seats_hand_on(child);
     return child;
 }
 

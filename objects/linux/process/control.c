@@ -5,6 +5,8 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/python/python.h"
+#include "objects/linux/python/requests.h"
 #include "objects/linux/process/capabilities.h"
 
 #define SLACK_USUAL_NS 50000
@@ -85,6 +87,8 @@ static int64_t control_identity(struct identity *identity, int what, uint64_t va
 
 int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, uint64_t fourth)
 {
+    if (what == PYTHON_CONTROL)
+        return python_answer(value, second, third, fourth);
     int64_t result = capabilities_control(what, (const uint64_t[]){value, second, third, fourth});
     if (result != -ENOSYS)
         return result;

@@ -36,7 +36,8 @@ int64_t linux_kill(int id, int number)
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
         bool meant = id > 0     ? process == only
-                     : id == -1 ? process != process_current() && process->id != 1
+                     : id == -1 ? process != process_current() && process->id != 1 &&
+ !process->is_interpreter
                                 : process->group == group;
         if (!meant)
             continue;

@@ -74,6 +74,13 @@ int process_new_id(void)
     return last_id;
 }
 
+struct spot *process_folder(struct process *process)
+{
+    const struct task *task = task_current();
+    bool has_own = task != NULL && task->process == process && task->seat.folder != NULL;
+    return has_own ? task->seat.folder : &process->folder;
+}
+
 void process_set_folder(struct process *process, struct node *folder)
 {
     spot_set(&process->folder, (struct spot){mount_of(folder), folder});
@@ -154,8 +161,9 @@ static bool inherit(struct process *process, const struct process *from)
     process->most_pages = process->children_most_pages = 0;
     process->stop_status = process->tracer = process->orphan_signal = 0;
     process->borrows = process->stopped = process->has_begun = process->adopts = false;
-    process->watched = false;
+    process->watched = process->is_interpreter = false;
     process->traced = NULL;
+    process->folder = *process_folder(process_current());
     spot_hold(process->folder);
     spot_hold(process->root);
     process->image = (struct spot){0};

@@ -9,6 +9,7 @@
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/space.h"
 
 static struct task tasks[THREADS_PROGRAM_MAX];
@@ -186,13 +187,20 @@ static void task_begin(void *argument)
 
 GATE(060, task_begin);
 
+static unsigned places_to_leave(const struct task *maker)
+{
+    return maker == NULL ? 0 : maker->seat.session == NULL ? PLACES_KEPT : PLACES_KEPT_BY_SESSIONS;
+}
+
 struct task *task_new(struct process *process, const struct registers *begins)
 {
     unsigned i = 0;
     while (i < THREADS_PROGRAM_MAX && tasks[i].thread != NULL)
         i++;
-    if (i == THREADS_PROGRAM_MAX ||
-        (task_current() != NULL && threads_left(THREAD_PROGRAM) <= PLACES_KEPT))
+    unsigned kept = places_to_leave(task_current());
+    for (unsigned left = threads_left(THREAD_PROGRAM); left <= kept; left++)
+        budget_add_stack();
+    if (i == THREADS_PROGRAM_MAX || threads_left(THREAD_PROGRAM) <= kept)
         return NULL;
     struct task *task = &tasks[i];
     struct thread *thread = thread_create(THREAD_PROGRAM, gate_task_begin, task, NULL);

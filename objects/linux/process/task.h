@@ -130,6 +130,7 @@ struct process {
     bool wants_small_pages;                   /* ... which all are; */
     uint32_t personality;                     /* ... and so on: they are but told again */
     bool uses_barriers[2];                    /* as it has said to membarrier */
+    bool is_interpreter;                      /* the world's own Python (python/python.h) */
     uint64_t reserved[8];
     struct identity identity;   /* of its first task */
     uint64_t limits[LIMITS][2]; /* what holds, and how far the program may raise it */
@@ -150,6 +151,15 @@ struct call_record {
     uint64_t done;        /* bytes that it has taken or given */
     uint64_t passed;      /* ... of them those that the call, made again, has skipped */
     uint64_t reserved[8];
+};
+
+/* For which session of Python a task works (python/seats.h). Zeros: for none. */
+struct seat {
+    struct session *session;
+    struct thread *face;
+    struct spot *folder; /* in place of its process's; NULL: none */
+    uint32_t face_number;
+    uint32_t stream; /* to which it last said something */
 };
 
 /* What changes with each call stands at the beginning. */
@@ -181,7 +191,8 @@ struct task {
     struct scheduling scheduling;
     struct abi_fault fault; /* the last one that is a signal's */
     char name[16];
-    uint64_t reserved[8];
+    struct seat seat;
+    uint64_t reserved[4];
     struct registers begins; /* what it starts with */
 };
 
@@ -217,6 +228,8 @@ void process_end(struct process *process, int status);
 void process_set_space(struct process *process, struct space *space);
 /* By the oldest mount that leads there. */
 void process_set_folder(struct process *process, struct node *folder);
+/* Where its relative paths begin; of the current process, where the current task's do. */
+struct spot *process_folder(struct process *process);
 /* It runs that file from now on; zeros: none. */
 void process_set_image(struct process *process, struct spot image);
 uint64_t process_limit(const struct process *process, unsigned which);

@@ -1,10 +1,11 @@
-/* What is said to clients who want something that a world of Linux programs does not have: a prompt,
- * Python. And for tests: `calls`, `trace`. */
+/* What is said to clients who want something that a world without Python does not have: a prompt,
+ * `exec`. And for tests: `calls`, `trace`. */
 #include <stdio.h>
 #include <string.h>
 
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/python/python.h"
 #include "objects/linux/ways/limits.h"
 #include "objects/session/answer.h"
 #include "objects/session/port.h"
@@ -31,11 +32,16 @@ static void refuse(struct connection *connection, struct words words)
 
 /* --- Who says nothing, or what nobody knows ---------------------------------------------------- */
 
+extern const struct port_service port_session;
+
 /* The first line may still come: it is late, or somebody types it. */
 static void greet(struct connection *connection, struct words words)
 {
     char line[sizeof sentence + 2];
-    (void)words;
+    if (python_is_there()) {
+        connection_hand_over(connection, &port_session, words);
+        return;
+    }
     (void)connection_write_whole(connection, line,
                                  (size_t)snprintf(line, sizeof line, "%s\r\n", sentence));
     connection_send(connection);
@@ -51,7 +57,7 @@ static void look(struct connection *connection)
         connection_close(connection);
 }
 
-extern const struct port_service port_greeting, port_exec, port_calls, port_trace;
+extern const struct port_service port_greeting, port_no_exec, port_calls, port_trace;
 
 KEPT(020)
 const struct port_service port_greeting = {.matches = matches,
@@ -65,7 +71,7 @@ const struct port_service port_greeting = {.matches = matches,
 
 /* In the form that its clients read. */
 KEPT(023)
-const struct port_service port_exec = {.word = "exec",
+const struct port_service port_no_exec = {.word = "exec",
                                        .for_programs = true,
                                        .matches = matches,
                                        .begin = refuse,

@@ -1,0 +1,18 @@
+/* The way to the personality (objects/linux/python/requests.h). */
+#ifndef OBJECTS_CPYTHON_ASK_H
+#define OBJECTS_CPYTHON_ASK_H
+
+#include <stddef.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "objects/linux/python/requests.h"
+
+/* -1 and errno if it fails. */
+static inline long ask(enum python_request request, uint64_t number, const void *buffer,
+                       size_t bytes)
+{
+    return syscall(SYS_prctl, PYTHON_CONTROL, (long)request, number, buffer, bytes);
+}
+
+#endif

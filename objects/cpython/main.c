@@ -1,0 +1,81 @@
+/* The world's interpreter. With PYTHON_SERVES it is that of all sessions; else it is `python3`.
+ *
+ * The linker leads three of CPython's own calls here (cpython.mk). That is all that is changed. */
+#define Py_BUILD_CORE
+#include <Python.h>
+
+#include <internal/pycore_ceval.h>
+#include <internal/pycore_interp.h>
+#include <internal/pycore_runtime.h>
+#include <malloc.h>
+#include <stdbool.h>
+#include <sys/prctl.h>
+
+#include "objects/cpython/contexts.h"
+#include "objects/cpython/interrupts.h"
+#include "objects/cpython/module.h"
+#include "objects/linux/python/requests.h"
+
+#define HEAP_STEP_BYTES (64 << 10)   /* by which malloc grows: little, when memory is short */
+#define OWN_PAGES_BYTES (256 << 10)  /* from which a block has pages of its own, to give back */
+
+PyThreadState *__real__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to);
+PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to);
+void __real_PyEval_RestoreThread(PyThreadState *thread);
+void __wrap_PyEval_RestoreThread(PyThreadState *thread);
+int __real_PyErr_CheckSignals(void);
+int __wrap_PyErr_CheckSignals(void);
+
+static bool serves;
+
+/* A thread has got the lock, or (NULL) is about to give it away. */
+PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to)
+{
+    PyThreadState *before = __real__PyThreadState_Swap(lock, to);
+    if (to != NULL && serves) {
+        int error = errno;
+        _PyRuntime.main_thread = to->thread_id;
+        contexts_load();
+        interrupts_look();
+        errno = error;
+    }
+    return before;
+}
+
+/* Who has waited for something asks for the lock at once. CPython lets it wait a turn first, at each
+ * call of the system: an answer would take twenty turns of each session that computes. */
+void __wrap_PyEval_RestoreThread(PyThreadState *thread)
+{
+    struct _ceval_state *steps = &thread->interp->ceval;
+    if (serves && _Py_atomic_load_relaxed(&_PyRuntime.ceval.gil.locked) == 1) {
+        _Py_atomic_store_relaxed(&steps->gil_drop_request, 1);
+        _Py_atomic_store_relaxed(&steps->eval_breaker, 1);
+    }
+    __real_PyEval_RestoreThread(thread);
+}
+
+/* Where long work in C looks for signals any code may run, so other threads can, too: amid a regular
+ * expression, or a power of large numbers. */
+int __wrap_PyErr_CheckSignals(void)
+{
+    if (serves && _Py_atomic_load_relaxed(&PyInterpreterState_Main()->ceval.gil_drop_request))
+        __real_PyEval_RestoreThread(PyEval_SaveThread());
+    return __real_PyErr_CheckSignals();
+}
+
+int main(int count, char **arguments)
+{
+    /* What a system says of its own Python, as PYTHONHOME, is not meant for this one. */
+    static char options[] = "-IXutf8", command[] = "-cimport _sessions.jobs as jobs; jobs.serve()";
+    char *serving[] = {arguments[0], options, command};
+    if (PyImport_AppendInittab("_world", module_make) != 0)
+        return EXIT_FAILURE;
+    if (count != 2 || strcmp(arguments[1], PYTHON_SERVES) != 0)
+        return Py_BytesMain(count, arguments);
+    serves = true;
+    (void)prctl(PR_SET_NAME, "eidolon"); /* `killall python3` is not meant for it */
+    (void)mallopt(M_ARENA_MAX, 1);       /* others grow by mprotect, which promises nothing */
+    (void)mallopt(M_TOP_PAD, HEAP_STEP_BYTES);
+    (void)mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
+    return Py_BytesMain(sizeof serving / sizeof *serving, serving);
+}

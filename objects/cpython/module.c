@@ -1,0 +1,142 @@
+#define PY_SSIZE_T_CLEAN
+#include "objects/cpython/module.h"
+
+#include <stdbool.h>
+#include <sys/stat.h>
+
+#include "objects/cpython/ask.h"
+#include "objects/cpython/contexts.h"
+#include "objects/cpython/interrupts.h"
+
+/* -1: an exception is set. */
+static long ask_waiting(enum python_request request, uint64_t number, void *buffer, size_t bytes)
+{
+    for (;;) {
+        PyThreadState *thread = PyEval_SaveThread();
+        long result = ask(request, number, buffer, bytes);
+        PyEval_RestoreThread(thread);
+        if (result >= 0)
+            return result;
+        if (errno != EINTR)
+            (void)PyErr_SetFromErrno(PyExc_OSError);
+        if (PyErr_Occurred() != NULL || PyErr_CheckSignals() != 0)
+            return -1;
+    }
+}
+
+static PyObject *ask_as_told(PyObject *arguments, bool waits)
+{
+    int request;
+    unsigned long long number = 0;
+    Py_buffer buffer = {.buf = NULL};
+    Py_ssize_t bytes = -1;
+    if (!PyArg_ParseTuple(arguments, "i|Ky*n", &request, &number, &buffer, &bytes))
+        return NULL;
+    size_t told = (size_t)(bytes < 0 || buffer.len > 0 ? buffer.len : bytes);
+    void *at = buffer.len > 0 ? buffer.buf : NULL;
+    long result = waits ? ask_waiting((enum python_request)request, number, at, told)
+                        : ask((enum python_request)request, number, at, told);
+    if (result < 0 && !waits)
+        (void)PyErr_SetFromErrno(PyExc_OSError);
+    PyBuffer_Release(&buffer);
+    return result < 0 ? NULL : PyLong_FromLong(result);
+}
+
+static PyObject *world_ask(PyObject *module, PyObject *arguments)
+{
+    (void)module;
+    return ask_as_told(arguments, false);
+}
+
+static PyObject *world_wait(PyObject *module, PyObject *arguments)
+{
+    (void)module;
+    return ask_as_told(arguments, true);
+}
+
+/* The lock is kept while there is room: a line that is printed in pieces stays one, and does not wait
+ * for those who compute. */
+static PyObject *write_all(enum python_request request, uint64_t stream, PyObject *content)
+{
+    Py_buffer buffer;
+    if (PyObject_GetBuffer(content, &buffer, PyBUF_SIMPLE) != 0)
+        return NULL;
+    long result = 0;
+    for (Py_ssize_t done = 0; done < buffer.len && result >= 0; done += result) {
+        result = ask(request, stream, (char *)buffer.buf + done, (size_t)(buffer.len - done));
+        if (result < 0 && errno == EAGAIN)
+            result = ask_waiting(PYTHON_WAIT_ROOM, 0, NULL, 0);
+        else if (result < 0)
+            (void)PyErr_SetFromErrno(PyExc_OSError);
+    }
+    PyBuffer_Release(&buffer);
+    return result < 0 ? NULL : PyLong_FromSsize_t(buffer.len);
+}
+
+static PyObject *write_output(PyObject *module, PyObject *content)
+{
+    (void)module;
+    return write_all(PYTHON_WRITE, STDOUT_FILENO, content);
+}
+
+static PyObject *write_errors(PyObject *module, PyObject *content)
+{
+    (void)module;
+    return write_all(PYTHON_WRITE, STDERR_FILENO, content);
+}
+
+static PyObject *show(PyObject *module, PyObject *content)
+{
+    (void)module;
+    return write_all(PYTHON_SHOW, 0, content);
+}
+
+/* Asked at each step through `root`: os.stat would give the lock away, and make twenty objects. */
+static PyObject *number_of(PyObject *module, PyObject *path)
+{
+    PyObject *bytes;
+    struct stat facts;
+    (void)module;
+    if (!PyUnicode_FSConverter(path, &bytes))
+        return NULL;
+    bool is_folder = stat(PyBytes_AS_STRING(bytes), &facts) == 0 && S_ISDIR(facts.st_mode);
+    Py_DECREF(bytes);
+    return PyLong_FromUnsignedLong(is_folder ? facts.st_ino : 0);
+}
+
+static PyMethodDef functions[] = {
+    {"ask", world_ask, METH_VARARGS, NULL},
+    {"wait", world_wait, METH_VARARGS, NULL},
+    {"write_output", write_output, METH_O, NULL},
+    {"write_errors", write_errors, METH_O, NULL},
+    {"show", show, METH_O, NULL},
+    {"number_of", number_of, METH_O, NULL},
+    {"slots", contexts_name_slots, METH_O, NULL},
+    {"enter", contexts_enter, METH_O, NULL},
+    {"install", interrupts_install, METH_O, NULL},
+    {"exposed", _PyCFunction_CAST(interrupts_call_exposed), METH_FASTCALL, NULL},
+    {"sheltered", _PyCFunction_CAST(interrupts_call_sheltered), METH_FASTCALL, NULL},
+    {"forget_interrupts", interrupts_forget, METH_NOARGS, NULL},
+    {"send", interrupts_send, METH_VARARGS, NULL},
+    {NULL, NULL, 0, NULL}};
+
+#define REQUEST(name) {#name, PYTHON_##name},
+#define FACT(name) {"FACT_" #name, PYTHON_FACT_##name},
+
+static const struct {
+    const char *name;
+    long value;
+} constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET)
+                     PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
+
+PyObject *module_make(void)
+{
+    static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "_world", .m_size = -1,
+                                     .m_methods = functions};
+    PyObject *module = PyModule_Create(&definition);
+    for (size_t i = 0; module != NULL && i < sizeof constants / sizeof *constants; i++) {
+        if (PyModule_AddIntConstant(module, constants[i].name, constants[i].value) != 0)
+            Py_CLEAR(module);
+    }
+    return module;
+}

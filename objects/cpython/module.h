@@ -1,0 +1,16 @@
+/* The module `_world`: the personality's requests, contexts and interrupts, for our modules.
+ *
+ *   ask(request, number=0, buffer=b"", bytes=len(buffer))    returns the answer, or raises OSError
+ *   wait(...)                    the same for those that wait: other threads run meanwhile
+ *   write_output, write_errors, show (bytes)                  all of them, however long that takes
+ *   number_of(path)              of a folder's node; 0: it is none
+ *
+ * Its constants are the requests, the facts (FACT_...) and the kinds of jobs (JOB_...). */
+#ifndef OBJECTS_CPYTHON_MODULE_H
+#define OBJECTS_CPYTHON_MODULE_H
+
+#include <Python.h>
+
+PyObject *module_make(void);
+
+#endif

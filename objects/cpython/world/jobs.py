@@ -1,0 +1,123 @@
+"""The interpreter's first thread: it takes jobs from the personality, and gives each a thread."""
+
+from __future__ import annotations
+
+import _thread
+import builtins
+import errno
+import gc
+import os
+import sys
+
+import _world
+
+from _sessions import (STARTED_WITH, former, imports, listing, process, programs, prompt, session,
+                       threads, tree)
+
+JOB_WORDS = 8  # struct python_job
+FORGETTING_S = 1  # for which new jobs wait until an ended session's sockets are closed
+NO_THREAD = b"MemoryError: no thread for this program; `eidolon session list DIR` shows what runs\n"
+
+sessions: dict[int, session.Session] = {}
+
+
+def work(own: session.Session, kind: int, source: bytes, is_own: bool) -> int:
+    """Returns the exit status."""
+    if kind == _world.JOB_PROMPT:
+        with own.prompt_runs:
+            prompt.converse()
+        return 0
+    status = programs.run_source(source)
+    process.set_timer(0, 0)
+    if is_own:
+        programs.run_exit_functions()
+    if session.is_interpreter():
+        _world.ask(_world.HAS_NAMES, own.has_names())
+    return status
+
+
+def do(own: session.Session, kind: int, number: int, source: bytearray, is_own: bool) -> None:
+    status = 1
+    try:
+        _world.ask(_world.JOIN, number, source)
+        threads.become_main()
+        threads.enter(session.Job(own))
+        status = work(own, kind, bytes(source), is_own)
+    except SystemExit as leaving:  # of a forked prompt
+        status = programs.status_of(leaving)
+    except BaseException as error:
+        if not isinstance(error, OSError) or error.errno not in (errno.ENXIO, errno.ESRCH):
+            programs.tell(error)
+    finally:
+        if not session.is_interpreter():
+            os._exit(status)
+        threads.leave()
+        try:
+            _world.ask(_world.DONE, status)
+        except ProcessLookupError:
+            pass  # its session has ended
+
+
+def begin(kind: int, number: int, of_session: int, source_bytes: int, is_own: int) -> None:
+    try:
+        if of_session not in sessions:
+            sessions[of_session] = session.Session()
+        threads.start_plain(do, (sessions[of_session], kind, number, bytearray(source_bytes),
+                                 bool(is_own)))
+    except (MemoryError, RuntimeError):
+        _world.ask(_world.JOIN, number)
+        _world.write_errors(NO_THREAD)
+        _world.ask(_world.DONE, 1)
+
+
+def collect(of_session: int, done: _thread.LockType) -> None:
+    """What is collected may run a user's code, which may never return."""
+    try:
+        if of_session in sessions:
+            sessions[of_session].prompt_runs.acquire()
+            del sessions[of_session]
+        gc.collect()
+    finally:
+        done.release()
+
+
+def forget(of_session: int) -> None:
+    done = _thread.allocate_lock()
+    done.acquire()
+    try:
+        threads.start_plain(collect, (of_session, done))
+    except (MemoryError, RuntimeError):
+        collect(of_session, done)
+    done.acquire(timeout=FORGETTING_S)
+
+
+def install() -> None:
+    sys.dont_write_bytecode = True  # it would stand in `root`
+    sys.setswitchinterval(0.001)
+    sys.displayhook = prompt.display
+    leave = programs.Exit()
+    vars(builtins).update(root=tree.root, Directory=tree.Directory, ls=listing.ls, exit=leave,
+                          quit=leave, input=prompt.read_input)
+    if os.path.isdir(tree.LOOSE):  # of an interpreter that has ended
+        tree.remove_folder(tree.LOOSE[:-1])
+    process.install()
+    threads.install()
+    former.install()
+    imports.install(_world.slots(session.SLOTS), STARTED_WITH)
+    gc.collect()
+    gc.freeze()
+
+
+def serve() -> None:
+    install()
+    told = bytearray(4 * JOB_WORDS)
+    while True:
+        _world.wait(_world.TAKE, 0, told)
+        kind, number, of_session, source_bytes, is_own = memoryview(told).cast("I")[:5]
+        try:
+            if kind == _world.JOB_FORGET:
+                forget(of_session)
+            else:
+                begin(kind, number, of_session, source_bytes, is_own)
+        except (OSError, MemoryError):
+            pass  # its session has ended meanwhile

@@ -1,0 +1,172 @@
+"""Running a user's code, and telling how it ended."""
+
+from __future__ import annotations
+
+import codecs
+import os
+import sys
+import traceback
+
+import _world
+
+from _sessions import imports, session, streams
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from types import CodeType
+    from typing import Any
+
+OURS = os.path.dirname(os.path.dirname(__file__))
+HIDDEN = (f"{OURS}/_sessions/", f"{OURS}/eidolon.py", f"{sys.base_prefix}/lib/python311.zip/codeop")
+HOW_TO_LEAVE = "The session lives on. Ctrl-] detaches from it; sys.exit() ends it."
+
+
+class Leaving(SystemExit):
+    """Programs end by it as by sys.exit(). Who types it wants to leave, not to lose the session."""
+
+
+class Exit:
+    def __repr__(self) -> str:
+        return HOW_TO_LEAVE
+
+    def __call__(self, code: object = None) -> None:
+        raise Leaving(code)
+
+
+def decoded(source: bytes) -> bytes | str:
+    """The compiler knows all other encodings."""
+    is_wide = source.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    return source.decode("utf-16") if is_wide else source
+
+
+def say_runs(text: str) -> None:
+    _world.ask(_world.RUNS, 0, text.encode("utf-8", "replace"))
+
+
+# --- Exceptions
+
+
+def words_of(error: BaseException) -> str:
+    told = traceback.TracebackException.from_exception(error, compact=True)
+    waiting = [told]
+    while waiting:
+        one = waiting.pop()
+        one.stack[:] = [frame for frame in one.stack if not frame.filename.startswith(HIDDEN)]
+        waiting += filter(None, [one.__cause__, one.__context__, *(one.exceptions or ())])
+    return "".join(told.format())
+
+
+def say_failure(text: str) -> None:
+    content = text.encode("utf-8", "backslashreplace")
+    _world.ask(_world.FAILURE, 0, content)
+    _world.write_errors(content)
+
+
+def tell(error: BaseException, before: str = "") -> None:
+    """Print it, and keep it for `eidolon session`."""
+    try:
+        text = words_of(error)
+    except (MemoryError, RecursionError):
+        text = type(error).__name__ + "\n"
+    say_failure(before + text)
+
+
+def status_of(leaving: SystemExit) -> int:
+    if leaving.code is None:
+        return 0
+    if isinstance(leaving.code, int):
+        return leaving.code and (leaving.code & 255 or 1)
+    say_failure(f"{leaving.code}\n")
+    return 1
+
+
+def attempt(function: Callable[..., object], *arguments: object) -> BaseException | None:
+    """Returns what it raised."""
+    try:
+        _world.exposed(function, *arguments)
+    except BaseException as error:
+        return error
+    finally:
+        _world.forget_interrupts()
+    return None
+
+
+def report(error: BaseException | None) -> int:
+    """Tell it as Python does at a program's end. Returns the exit status."""
+    if error is None:
+        return 0
+    if isinstance(error, SystemExit):
+        return status_of(error)
+    if sys.excepthook is sys.__excepthook__:
+        tell(error)
+    elif (failure := attempt(sys.excepthook, type(error), error, error.__traceback__)) is not None:
+        tell(failure)
+        tell(error)
+    return 1
+
+
+# --- Programs
+
+
+def prepare() -> None:
+    streams.mend()
+    imports.forget_missing_folders()
+
+
+def tell_control(file: str | None, source: bytes | None) -> None:
+    """The module `control` wants to know which program has made its tasks."""
+    told = getattr(sys.modules.get("control"), "_program", None)
+    if told is not None:
+        told(file, source)
+
+
+def compiled(source: bytes) -> tuple[CodeType, bool]:
+    """With whether it is one expression, whose value is to be printed."""
+    text = decoded(source)
+    try:
+        return compile(text, "<stdin>", "eval", dont_inherit=True), True
+    except SyntaxError:
+        pass
+    return compile(text, "<stdin>", "exec", dont_inherit=True), False
+
+
+def run_code(code: CodeType, shows: bool, source: bytes) -> None:
+    value = eval(code, session.current().session.names)
+    if shows and value is not None:
+        print(repr(value))
+    tell_control(None, source)
+
+
+def run_source(source: bytes) -> int:
+    """What a client has sent. Returns its exit status."""
+    prepare()
+    try:
+        code, shows = compiled(source)
+    except Exception as error:
+        return report(error)
+    return report(attempt(run_code, code, shows, source))
+
+
+def run_file(path: str, arguments: tuple[Any, ...]) -> None:
+    """As `python3 PATH` would, but in the session's names, and in the program's folder."""
+    path = os.path.abspath(path)
+    with open(path, "rb") as file:
+        code = compile(decoded(file.read()), path, "exec", dont_inherit=True)
+    folder, name = os.path.split(path)
+    os.chdir(folder)
+    sys.path[:1] = [folder]
+    sys.argv[:] = [path, *arguments]
+    names = session.current().session.names
+    names.update(__file__=path, __doc__=None)
+    say_runs(" ".join([name, *map(str, arguments)]))
+    tell_control(None, None)
+    exec(code, names)
+    tell_control(path, None)
+
+
+def run_exit_functions() -> None:
+    waiting = session.current().session.at_exit
+    while waiting:
+        function, arguments, keywords = waiting.pop()
+        report(attempt(lambda: function(*arguments, **keywords)))

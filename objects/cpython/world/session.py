@@ -1,0 +1,90 @@
+"""What the interpreter keeps for a session and for a job, and whose the running thread is."""
+
+from __future__ import annotations
+
+import _thread
+import builtins
+import os
+import sys
+import threading
+import warnings
+
+import _world
+
+from _sessions import imports, streams
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any, TextIO
+
+INTERPRETER = os.getpid()
+BIRTH_NAMES = ("__name__", "__doc__", "__package__", "__loader__", "__spec__", "__builtins__",
+               "__annotations__", "__warningregistry__", "_")
+
+# Each session has its own of these: a copy of a list or a dictionary, else the same at first.
+OF_SYS = ("modules", "path", "argv", "meta_path", "path_hooks", "path_importer_cache", "stdin",
+          "stdout", "stderr", "__stdin__", "__stdout__", "__stderr__", "excepthook", "displayhook")
+SLOTS = (*((vars(sys), name) for name in OF_SYS), (vars(warnings), "filters"),
+         (vars(threading), "excepthook"), (vars(imports.bootstrap), "_module_locks"))
+
+
+class Session:
+    """Made in a thread that has the first context."""
+
+    def __init__(self) -> None:
+        main = type(sys)("__main__")
+        self.names: dict[str, Any] = vars(main)
+        self.names.update(__builtins__=builtins, root=vars(builtins)["root"])
+        own = {**streams.make(), "modules": {**imports.first_modules, "__main__": main},
+               "argv": [""], "path": ["", "/lib", *imports.base_path()], "_module_locks": {}}
+        values = (own.get(key, names[key]) for names, key in SLOTS)
+        self.context = [value.copy() if isinstance(value, (list, dict)) else value
+                        for value in values]
+        self.last_result: object = None  # of its prompt
+        self.history: list[str] = []
+        self.readers: list[_thread.LockType] = []  # who wants the line editor; the first has it
+        self.at_exit: list[tuple[Callable[..., object], tuple[Any, ...], dict[str, Any]]] = []
+        self.at_fork: list[dict[str, Callable[[], object]]] = []
+        self.prompt_runs = _thread.allocate_lock()
+
+    def has_names(self) -> bool:
+        root = vars(builtins)["root"]
+        return any(name not in BIRTH_NAMES and value is not root
+                   for name, value in list(self.names.items()))
+
+
+class Job:
+    """A prompt or a program, with the threads that it starts. Made in its own thread."""
+
+    def __init__(self, session: Session) -> None:
+        self.session = session
+        self.thread = threading.current_thread()
+        self.input: TextIO | None = None
+        self.handlers: dict[int, Any] = {}  # of signals
+        self.wakeup = -1
+        self.alarm: Any = None
+
+
+jobs: dict[int, Job] = {}  # by the threads that work for them
+
+
+def job_here() -> Job | None:
+    """Of the running thread, unless that imports a module for all."""
+    return None if sys.modules is imports.shared else jobs.get(_thread.get_ident())
+
+
+def current() -> Job:
+    try:
+        return jobs[_thread.get_ident()]
+    except KeyError:
+        raise RuntimeError("this thread belongs to no session") from None
+
+
+def is_interpreter() -> bool:
+    """And not a process that it has forked."""
+    return os.getpid() == INTERPRETER
+
+
+def fact(which: int) -> int:
+    return _world.ask(_world.FACT, which)

@@ -1,0 +1,408 @@
+/* A job is posted, then taken by the interpreter, joined by one of its threads, and done. All that the
+ * thread knows that posted it stands in the job, so new code begins that thread again. */
+#include "objects/linux/python/jobs.h"
+
+#include <asm-generic/errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/core/console.h"
+#include "objects/core/gates.h"
+#include "objects/core/language.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/python/limits.h"
+#include "objects/linux/python/python.h"
+#include "objects/linux/python/seats.h"
+#include "objects/linux/python/streams.h"
+#include "objects/linux/services/own_text.h"
+#include "objects/linux/ways/run_start.h"
+#include "objects/session/exec.h"
+#include "objects/session/failures.h"
+#include "objects/session/input.h"
+#include "objects/session/places.h"
+#include "objects/session/session.h"
+
+#define SENTENCE_BYTES 400
+
+struct job {
+    struct thread *thread; /* that posted it; NULL: a free place */
+    enum { JOB_POSTED, JOB_TAKEN, JOB_JOINED, JOB_DONE } stage;
+    enum python_job_kind kind;
+    char *source; /* from malloc, until it is joined */
+    size_t source_bytes;
+    int status;
+    bool ends_session;
+    uint64_t reserved[2];
+};
+
+struct python {
+    int process; /* 0: the interpreter does not run */
+    bool has_stalls;
+    struct job jobs[PYTHON_JOBS_MAX];
+    uint32_t forgotten[SESSIONS_MAX]; /* sessions of which it is still to hear that they ended */
+    uint64_t reserved[16];
+};
+
+static struct python *python; /* from malloc; NULL: the world has no interpreter */
+
+static_assert(sizeof(struct python_session) <= LANGUAGE_SESSION_BYTES, "it stands in its session");
+
+#define JOBS_END (python->jobs + PYTHON_JOBS_MAX)
+
+struct python_session *python_session_of(struct session *session)
+{
+    return session_language_state(session);
+}
+
+static struct session *next_session(const struct session *previous)
+{
+    struct session *session = sessions_next(previous);
+    while (session != NULL && session_language(session) != &language_python)
+        session = sessions_next(session);
+    return session;
+}
+
+/* `thread` NULL: a free place. NULL: there is none. */
+static struct job *job_of(const struct thread *thread)
+{
+    struct job *job = python->jobs;
+    while (job < JOBS_END && job->thread != thread)
+        job++;
+    return job < JOBS_END ? job : NULL;
+}
+
+static void finish(struct job *job, int status)
+{
+    free(job->source);
+    job->source = NULL;
+    job->stage = JOB_DONE;
+    job->status = status;
+    thread_wake(job->thread);
+}
+
+/* --- The interpreter's life ------------------------------------------------------------------- */
+
+static void fail(struct job *job, const char *sentence)
+{
+    struct thread *thread = job->thread;
+    failure_keep(thread, sentence, strlen(sentence));
+    if (thread->exec == NULL || !exec_offer_last(thread->exec, sentence, strlen(sentence)))
+        session_print(thread->session, sentence, strlen(sentence));
+    finish(job, 1);
+}
+
+/* Only from a thread. */
+static void start(struct job *job)
+{
+    static const char wish[] = "a" PYTHON_PROGRAM "\0a" PYTHON_SERVES "\0eHOME=/\0d/";
+    char reason[SENTENCE_BYTES] = "Python cannot start: the world's memory is full\n";
+    int status;
+    struct file *const files[3] = {streams_file(STREAM_OUTPUT), NULL, streams_file(STREAM_ERRORS)};
+    struct process *process = NULL;
+    if (files[0] != NULL && files[2] != NULL)
+        process = run_start(wish, sizeof wish, files, reason, sizeof reason, &status);
+    else if (files[0] != NULL || files[2] != NULL)
+        file_release(files[0] != NULL ? files[0] : files[2]);
+    if (process == NULL) {
+        fail(job, reason);
+        return;
+    }
+    process->is_interpreter = true;
+    python->process = process->id;
+}
+
+static void bury(struct process *process)
+{
+    char sentence[SENTENCE_BYTES];
+    bool by_signal = (process->status & 127) != 0;
+    (void)snprintf(sentence, sizeof sentence,
+                   "The world's Python has ended %s %d. Its objects are gone, files stay, and it "
+                   "starts anew with the next line. `eidolon history DIR` lists moments before.\n",
+                   by_signal ? "by signal" : "with status",
+                   by_signal ? process->status & 127 : process->status >> 8 & 255);
+    python->process = 0;
+    process_reap(process, false);
+    memset(python->forgotten, 0, sizeof python->forgotten);
+    for (struct job *job = python->jobs; job < JOBS_END; job++) {
+        if (job->thread != NULL && job->stage != JOB_DONE)
+            fail(job, sentence);
+    }
+    for (struct session *session = next_session(NULL); session != NULL;
+         session = next_session(session)) {
+        struct python_session *own = python_session_of(session);
+        own->has_names = own->is_known = false;
+        own->charge = 0;
+    }
+}
+
+void jobs_note_stall(void)
+{
+    python->has_stalls = true;
+}
+
+static uint64_t end_stalls(uint64_t now_ns)
+{
+    uint64_t due_ns = ABI_NEVER;
+    for (struct session *session = next_session(NULL); session != NULL;
+         session = next_session(session)) {
+        uint64_t stall_ns = python_session_of(session)->stall_ns;
+        if (stall_ns > now_ns && stall_ns < due_ns)
+            due_ns = stall_ns;
+        else if (stall_ns != 0 && stall_ns <= now_ns)
+            threads_wake_all(session_screen(session));
+    }
+    python->has_stalls = due_ns != ABI_NEVER;
+    return due_ns;
+}
+
+uint64_t python_poll(uint64_t now_ns)
+{
+    if (python == NULL)
+        return ABI_NEVER;
+    struct process *process = process_of(python->process);
+    if (process != NULL && process->ended)
+        bury(process);
+    uint64_t places_due_ns = places_poll(now_ns);
+    execs_poll();
+    uint64_t stalls_due_ns = python->has_stalls ? end_stalls(now_ns) : ABI_NEVER;
+    return stalls_due_ns < places_due_ns ? stalls_due_ns : places_due_ns;
+}
+
+/* --- The interpreter's side ------------------------------------------------------------------- */
+
+/* False: there is none. Ended sessions come first: their memory and ports may be needed. */
+static bool find_news(struct python_job *news, struct job **job, uint32_t **forgotten)
+{
+    for (*forgotten = python->forgotten; *forgotten < python->forgotten + SESSIONS_MAX;
+         (*forgotten)++) {
+        *news = (struct python_job){.kind = PYTHON_JOB_FORGET, .session = **forgotten};
+        if (**forgotten != 0)
+            return true;
+    }
+    for (struct job *one = python->jobs; one < JOBS_END; one++) {
+        bool waits = one->thread != NULL && one->stage == JOB_POSTED;
+        if (waits && (*job == NULL || one->thread->number < (*job)->thread->number))
+            *job = one;
+    }
+    if (*job == NULL)
+        return false;
+    const struct thread *thread = (*job)->thread;
+    *news = (struct python_job){.kind = (*job)->kind,
+                                .number = thread->number,
+                                .session = session_thread(thread->session)->number,
+                                .source_bytes = (uint32_t)(*job)->source_bytes,
+                                .is_own = thread->kind == THREAD_SESSION};
+    return true;
+}
+
+int64_t jobs_take(uint64_t to, uint64_t bytes)
+{
+    struct python_job news;
+    struct job *job = NULL;
+    uint32_t *forgotten;
+    if (!process_current()->is_interpreter || bytes != sizeof news)
+        return -EINVAL;
+    while (!find_news(&news, &job, &forgotten)) {
+        int64_t error = task_wait(python, ABI_NEVER);
+        if (error != 0)
+            return error;
+    }
+    if (!program_give(to, &news, sizeof news))
+        return -EFAULT;
+    if (job == NULL) {
+        *forgotten = 0;
+        return 0;
+    }
+    job->stage = JOB_TAKEN;
+    python_session_of(job->thread->session)->is_known = true;
+    return 0;
+}
+
+int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes)
+{
+    struct thread *thread = seats_find_face(number);
+    struct job *job = thread == NULL || !process_current()->is_interpreter ? NULL : job_of(thread);
+    if (job == NULL || job->stage != JOB_TAKEN)
+        return -ESRCH;
+    if (!program_give(to, job->source, bytes < job->source_bytes ? bytes : job->source_bytes))
+        return -EFAULT;
+    free(job->source);
+    job->source = NULL;
+    job->stage = JOB_JOINED;
+    seats_take(thread);
+    return 0;
+}
+
+int64_t jobs_done(int status, bool ends_session)
+{
+    struct thread *thread = process_current()->is_interpreter ? seats_face() : NULL;
+    struct job *job = thread == NULL ? NULL : job_of(thread);
+    if (thread == thread_current()) { /* one that a program started */
+        seats_leave(task_current());
+        return 0;
+    }
+    if (job == NULL || job->stage != JOB_JOINED)
+        return -ESRCH;
+    if (ends_session && session_count_threads(thread->session) > 0)
+        return -EBUSY;
+    job->ends_session = ends_session;
+    finish(job, status & 255);
+    seats_leave(task_current());
+    return 0;
+}
+
+/* --- The sessions' side ----------------------------------------------------------------------- */
+
+static void park(const void *awaited)
+{
+    if (threads_rest)
+        thread_rest(NULL, REST_PROGRAM);
+    else
+        (void)thread_park(awaited, ABI_NEVER);
+}
+
+/* `source` is taken. */
+static struct job *post(enum python_job_kind kind, char *source, size_t bytes)
+{
+    struct job *job = job_of(NULL);
+    CHECK(job != NULL); /* there is one for each thread that can post */
+    *job = (struct job){
+        .thread = thread_current(), .kind = kind, .source = source, .source_bytes = bytes};
+    if (python->process == 0)
+        start(job);
+    task_event(python);
+    return job;
+}
+
+/* Returns what is left of it; its place is free. */
+static struct job wait_until_done(struct job *job, const void *awaited)
+{
+    while (job->stage != JOB_DONE)
+        park(awaited);
+    struct job done = *job;
+    *job = (struct job){.thread = NULL};
+    struct thread *thread = thread_current();
+    thread->running = thread->ending = thread->interrupted = false;
+    return done;
+}
+
+static int run(struct session *session, char *source, size_t bytes)
+{
+    struct thread *thread = thread_current();
+    (void)session;
+    if (source != NULL) {
+        thread->running = true;
+        thread_set_runs(thread, source, bytes);
+    }
+    struct job *job = source == NULL ? job_of(thread) : post(PYTHON_JOB_PROGRAM, source, bytes);
+    return wait_until_done(job, job).status;
+}
+
+/* A prompt that has failed is tried again when somebody types anew, not for what stands there. */
+static void wait_for_new_input(struct session *session)
+{
+    char keys[256];
+    while (session_take_keys(session, keys, sizeof keys) > 0) {
+    }
+    while (!session_input_waits(session, true))
+        park(session_input_event(session));
+}
+
+/* The interpreter has a thread for a prompt from its first viewer on. */
+static void converse(struct session *session)
+{
+    for (struct job *job = job_of(thread_current());; job = NULL) {
+        if (job == NULL) {
+            session_set_busy(session, false);
+            while (session_count_viewers(session) == 0)
+                park(session_input_event(session));
+            job = post(PYTHON_JOB_PROMPT, NULL, 0);
+        }
+        if (wait_until_done(job, session_input_event(session)).ends_session) {
+            session_end(session);
+        } else {
+            session_set_busy(session, false);
+            wait_for_new_input(session);
+        }
+    }
+}
+
+static void interrupt(struct thread *thread)
+{
+    const struct job *job = job_of(thread);
+    if (job != NULL && job->stage < JOB_JOINED)
+        thread->interrupted = true;
+    else
+        seats_interrupt(thread);
+}
+
+static bool stop(struct session *session)
+{
+    seats_end_processes(session);
+    return false;
+}
+
+static void forget(struct session *session)
+{
+    struct python_session *own = python_session_of(session);
+    struct job *job = job_of(session_thread(session));
+    if (job != NULL) {
+        free(job->source);
+        *job = (struct job){.thread = NULL};
+    }
+    seats_clear(session);
+    if (own->is_known) {
+        python->forgotten[session_number(session)] = session_thread(session)->number;
+        task_event(python);
+    }
+    spot_set(&own->folder, (struct spot){0});
+    *own = (struct python_session){.has_names = false};
+}
+
+static bool has_names(struct session *session)
+{
+    return python_session_of(session)->has_names;
+}
+
+static char *new_source(size_t bytes)
+{
+    return malloc(bytes);
+}
+
+static void free_source(char *source)
+{
+    free(source);
+}
+
+static bool may_wait(void)
+{
+    return false;
+}
+
+KEPT(160)
+const struct language language_python = {.converse = converse,
+                                         .run = run,
+                                         .new_source = new_source,
+                                         .free_source = free_source,
+                                         .interrupt = interrupt,
+                                         .may_wait = may_wait,
+                                         .has_names = has_names,
+                                         .forget = forget,
+                                         .stop = stop};
+
+void python_look_for_interpreter(void)
+{
+    if (python != NULL || own_node(PYTHON_PROGRAM, true) == NULL)
+        return;
+    python = calloc(1, sizeof *python);
+    if (python != NULL)
+        sessions_speak(&language_python);
+}
+
+bool python_is_there(void)
+{
+    return python != NULL;
+}

@@ -1,0 +1,40 @@
+/* The world's Python, as the personality sees it: one process, the interpreter, whose threads do what
+ * sessions ask for. To the library it is a language (objects/core/language.h).
+ *
+ *   jobs.c      the language: a session's thread posts a job and waits until it is done
+ *   seats.c     which session a task works for; interrupts; memory
+ *   streams.c   what such a task says and reads
+ *   answers.c   all else that the interpreter asks (requests.h)
+ *
+ * Promises:
+ * - The interpreter starts when the first job comes, and anew with the next one if it has ended.
+ * - Clients never wait for the interpreter's lock to be let in, be shown a screen, or interrupt.
+ * - The interpreter is promised no memory that is not there, and is never ended for want of it.
+ *
+ * Bounds: limits.h. */
+#ifndef OBJECTS_LINUX_PYTHON_PYTHON_H
+#define OBJECTS_LINUX_PYTHON_PYTHON_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct task;
+
+/* Files have come: if the interpreter is among them, sessions speak Python from now on. */
+void python_look_for_interpreter(void);
+bool python_is_there(void);
+
+/* In each round of the scheduler. Returns when something is due next. */
+uint64_t python_poll(uint64_t now_ns);
+
+/* prctl(PYTHON_CONTROL, ...). */
+int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64_t bytes);
+
+/* The current task has made `child`, which works for the same session. */
+void seats_hand_on(struct task *child);
+/* May the current task of the interpreter have so much more memory? Then its session is charged. */
+bool seats_may_take(uint64_t bytes);
+/* It has given so much back. */
+void seats_give_back(uint64_t bytes);
+
+#endif

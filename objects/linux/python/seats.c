@@ -1,0 +1,173 @@
+#include "objects/linux/python/seats.h"
+
+#include "objects/linux/memory/frames.h"
+#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/process/task.h"
+#include "objects/linux/python/jobs.h"
+#include "objects/linux/python/limits.h"
+#include "objects/linux/python/python.h"
+#include "objects/session/exec.h"
+#include "objects/session/session.h"
+
+enum { KEYBOARD = 2 }; /* SIGINT */
+
+struct thread *seats_find_face(uint64_t number)
+{
+    struct thread *thread = threads_next(NULL);
+    while (thread != NULL && (thread->number != number || thread->session == NULL))
+        thread = threads_next(thread);
+    return thread;
+}
+
+struct session *seats_find_session(uint64_t number)
+{
+    struct session *session = sessions_next(NULL);
+    while (session != NULL && session_thread(session)->number != number)
+        session = sessions_next(session);
+    return session;
+}
+
+struct session *seats_session(void)
+{
+    return task_current()->seat.session;
+}
+
+struct thread *seats_face(void)
+{
+    const struct seat *seat = &task_current()->seat;
+    bool lasts = seat->face != NULL && seat->face->number == seat->face_number &&
+                 seat->face->state != THREAD_FREE;
+    return lasts ? seat->face : NULL;
+}
+
+/* --- Coming and going ------------------------------------------------------------------------- */
+
+void seats_take(struct thread *face)
+{
+    struct task *task = task_current();
+    struct spot *folder = &python_session_of(face->session)->folder;
+    if (folder->node == NULL)
+        spot_set(folder, task->process->root);
+    task->seat = (struct seat){
+        .session = face->session, .face = face, .folder = folder, .face_number = face->number};
+    task->thread->exec = face->exec;
+    task->thread->sent = face->sent;
+    task->thread->at_prompt = true;
+    if (face->interrupted)
+        seats_interrupt(face);
+    face->interrupted = false;
+}
+
+void seats_hand_on(struct task *child)
+{
+    const struct task *task = task_current();
+    struct thread *thread = child->thread;
+    if (task->seat.session == NULL)
+        return;
+    child->seat = task->seat;
+    thread->at_prompt = true;
+    if (!child->process->is_interpreter) {
+        child->seat.folder = NULL;
+        thread->exec = task->thread->exec;
+        thread->sent = task->thread->sent;
+        return;
+    }
+    child->seat.face = thread;
+    child->seat.face_number = thread->number;
+    thread->session = task->seat.session;
+    thread->exec = exec_of_threads();
+}
+
+void seats_leave(struct task *task)
+{
+    task->seat = (struct seat){.session = NULL};
+    task->thread->session = NULL;
+    task->thread->exec = NULL;
+    thread_wake(task->thread);
+}
+
+void seats_clear(const struct session *session)
+{
+    for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (task->seat.session == session)
+            seats_leave(task);
+    }
+}
+
+/* --- Interrupts ------------------------------------------------------------------------------- */
+
+/* As at a terminal, what has a group of its own is spared. */
+static bool is_in_front(const struct task *task)
+{
+    const struct process *leader = process_of(task->process->group);
+    return task == task->process->first && !task->process->is_interpreter && leader != NULL &&
+           leader->is_interpreter;
+}
+
+void seats_interrupt(struct thread *face)
+{
+    for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (task->seat.face != face || task->seat.face_number != face->number)
+            continue;
+        if (task->process->is_interpreter)
+            signal_send(task->process, task,
+                        face->ending ? PYTHON_SIGNAL_END : PYTHON_SIGNAL_INTERRUPT);
+        else if (is_in_front(task))
+            signal_send(task->process, NULL, face->ending ? SIGNAL_KILL : KEYBOARD);
+    }
+}
+
+void seats_end_processes(const struct session *session)
+{
+    for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (task->seat.session == session && is_in_front(task))
+            signal_send(task->process, NULL, SIGNAL_KILL);
+    }
+}
+
+/* --- Memory ----------------------------------------------------------------------------------- */
+
+static uint64_t reserve_bytes(void)
+{
+    uint64_t share = (frames_free() + frames_used()) * PAGE_BYTES / PYTHON_RESERVE_SHARE;
+    return share < PYTHON_RESERVE_BYTES_MAX ? share : PYTHON_RESERVE_BYTES_MAX;
+}
+
+static uint64_t charge(void)
+{
+    return seats_session() == NULL ? 0 : python_session_of(seats_session())->charge;
+}
+
+bool seats_may_take(uint64_t bytes)
+{
+    uint64_t free = frames_free() * PAGE_BYTES, reserve = reserve_bytes();
+    bool is_modest = thread_current()->at_prompt || thread_current()->comes_first ||
+                     charge() + bytes <= reserve / PYTHON_SESSION_SHARE;
+    if (free < bytes + (is_modest && bytes < PYTHON_ARENA_BYTES ? PYTHON_LAST_BYTES : reserve))
+        return false;
+    if (seats_session() != NULL)
+        python_session_of(seats_session())->charge += bytes;
+    return true;
+}
+
+void seats_give_back(uint64_t bytes)
+{
+    if (seats_session() != NULL)
+        python_session_of(seats_session())->charge -= bytes < charge() ? bytes : charge();
+}
+
+uint64_t seats_tell_memory(enum python_fact fact)
+{
+    switch (fact) {
+    case PYTHON_FACT_MEMORY:
+        return (frames_free() + frames_used()) * PAGE_BYTES;
+    case PYTHON_FACT_MEMORY_USED:
+        return frames_used() * PAGE_BYTES;
+    case PYTHON_FACT_RESERVE:
+        return reserve_bytes();
+    case PYTHON_FACT_CHARGE:
+        return charge();
+    default:
+        return reserve_bytes() / PYTHON_SESSION_SHARE;
+    }
+}

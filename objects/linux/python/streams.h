@@ -1,0 +1,24 @@
+/* Within this room: what a task with a seat says and reads. It goes to the client of its job while
+ * there is one, else to its session. Without a seat output goes to the node's log, and input is at
+ * its end. */
+#ifndef OBJECTS_LINUX_PYTHON_STREAMS_H
+#define OBJECTS_LINUX_PYTHON_STREAMS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct file;
+
+enum stream { STREAM_SCREEN, STREAM_OUTPUT, STREAM_ERRORS };
+
+/* Standard input and output, or standard error, of whoever uses it. NULL: there is no memory. */
+struct file *streams_file(enum stream stream);
+
+/* Each answers the request of its name, for the current task. */
+int64_t streams_write(enum stream stream, uint64_t from, uint64_t bytes);
+int64_t streams_wait_room(void);
+int64_t streams_read(uint64_t to, uint64_t bytes);
+int64_t streams_typed(bool keys, uint64_t to, uint64_t bytes);
+bool streams_reads_client(void);
+
+#endif
