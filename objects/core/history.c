@@ -3,6 +3,7 @@
 #include <stdint.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/threads.h"
 
 static uint64_t taken;
 
@@ -19,4 +20,6 @@ bool history_is_new(void)
 void history_take(void)
 {
     taken = abi_info()->history;
+    if (taken == ABI_HISTORY_STILL)
+        threads_hold_programs();
 }

@@ -15,7 +15,8 @@ void history_init(void);
 /* The kernel has told another history than the one that was taken last. */
 bool history_is_new(void);
 
-/* From now on it is this world's: all that belonged to the former one has ended. */
+/* From now on it is this world's: all that belonged to the former one has ended. In
+ * ABI_HISTORY_STILL its programs stand still from here on; those that begin later run. */
 void history_take(void);
 
 #endif

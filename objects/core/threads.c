@@ -342,6 +342,28 @@ _Noreturn void thread_exit(void)
     world_stop("a thread that ended was run again");
 }
 
+static void hold_queued(struct queue *queue)
+{
+    struct thread *first = queue->first;
+    *queue = (struct queue){.first = NULL};
+    for (struct thread *thread = first, *next; thread != NULL; thread = next) {
+        next = thread->next;
+        if (thread->running)
+            thread->state = THREAD_RESTS;
+        else
+            append(queue, thread);
+    }
+}
+
+void threads_hold_programs(void)
+{
+    CHECK(running == NULL);
+    hold_queued(&urgent);
+    hold_queued(&others);
+    for (size_t i = 0; i < sizeof parked / sizeof *parked; i++)
+        hold_queued(&parked[i]);
+}
+
 uint64_t threads_first_due_ns(void)
 {
     uint64_t nearest = urgent.first != NULL ? 0 : ABI_NEVER;

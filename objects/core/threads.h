@@ -123,6 +123,9 @@ void threads_wake_all(const void *awaited);
 /* End the running thread; its stack is free at once. */
 _Noreturn void thread_exit(void);
 
+/* All threads that run a program now never run again, whatever wakes them. Only from the scheduler. */
+void threads_hold_programs(void);
+
 /* The scheduler: never returns. */
 _Noreturn void threads_run(void);
 

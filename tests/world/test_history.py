@@ -32,6 +32,19 @@ inner = socket.socket(); inner.bind(('', {port})); inner.listen()
 near = socket.socket(); near.connect(('{address}', {port}))
 far = inner.accept()[0]
 """
+STILL = 2**64 - 1  # include/abi.h
+# One that sleeps, and one that never does.
+COUNTERS = """
+import time, _thread
+counts = [0, 0]
+def count(which):
+    while True:
+        counts[which] += 1
+        if which:
+            time.sleep(0.001)
+for which in 0, 1:
+    _thread.start_new_thread(count, (which,))
+"""
 HELLO = "near.send(b'hello'); print(far.recv(9))"
 
 
@@ -106,6 +119,14 @@ class HistoryTest(WorldTest):
         self.begin_history()
         source = "import eidolon, time; print(-1 < time.time() - eidolon.restored() < 3600)"
         self.assertEqual(self.world.value(source), "True")
+
+    def test_programs_stand_still_in_a_copy_that_is_only_read(self):
+        self.run_source(COUNTERS)
+        wait_until(lambda: self.world.value("min(counts) > 0") == "True", "both count")
+        self.begin_history(STILL)
+        seen = self.world.value("counts")
+        self.run_source("import time; time.sleep(0.05)")  # what begins later runs, and gives way
+        self.assertEqual(self.world.value("counts"), seen)
 
     def test_random_numbers_are_others(self):
         # Two worlds with one state: what follows a seed is known, unless it is drawn anew.

@@ -63,7 +63,7 @@ int secrets_draw_history(struct boot_network *network)
     }
     int error = 0;
     network->history = 0;
-    while (error == 0 && network->history == 0) {
+    while (error == 0 && (network->history == 0 || network->history == ABI_HISTORY_STILL)) {
         error = secrets_draw_bytes(&network->history, sizeof network->history);
     }
     return error;
