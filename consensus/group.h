@@ -99,6 +99,9 @@ uint64_t group_deadline_ns(const struct group *group); /* when group_tick is due
 /* The image that applying needs is still read from the disk, or is there (as at first): as long as it is missing this node leaves elections to others for a
  * while, takes no leadership that is handed over, and tells the leader so. */
 void group_image_missing(struct group *group, bool missing);
+/* The next entry cannot be applied without another node's help, until group_image_missing is called. As with a missing image; but this node stands for
+ * election in the end, as its log may be the longest, and hands it on (group_give_way). */
+void group_stuck(struct group *group);
 /* The disk does not answer, or is far slower than the others': this node leaves elections to others for a while. */
 void group_disk_unwell(struct group *group, bool unwell);
 void group_own_hello(struct group *group, unsigned peer, struct peers_hello *hello);
@@ -124,6 +127,8 @@ bool group_room(const struct group *group, uint32_t entries, size_t bytes);
 /* Hand leadership to `node`. The caller has stopped the world and everything is committed. Ends by ops.lost, or by group_transferring() turning false.
  * NOT_LEADER.  BUSY: a transfer is under way.  NOT_FOUND: the node is this one, or no voter. */
 MUST_CHECK enum status group_transfer(struct group *group, unsigned node);
+/* The same by a leader that cannot apply what is committed, so that ops.lead has not come. */
+MUST_CHECK enum status group_give_way(struct group *group, unsigned node);
 bool group_transferring(const struct group *group);
 
 /* -- checkpoint and catch-up -- */

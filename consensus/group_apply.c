@@ -194,7 +194,14 @@ void group_disk_unwell(struct group *group, bool unwell)
 void group_image_missing(struct group *group, bool missing)
 {
     group->image_missing = missing;
+    group->stuck = false;
     group->poked = true;
+}
+
+void group_stuck(struct group *group)
+{
+    group_image_missing(group, true);
+    group->stuck = true;
 }
 
 /* The first entry that stays when the log is cut behind a checkpoint at `checkpoint`: what followers that lag a little may still want, as long as

@@ -14,7 +14,7 @@ enum group_entry_type {
 /* 80 bytes, no padding. */
 struct group_entry {
     uint32_t type;          /* enum group_entry_type */
-    uint32_t world;         /* 1 */
+    uint32_t world;         /* 1; MOMENT_LIST_WORLD: the body is the list of moments */
     uint64_t epoch;
     uint32_t part;          /* 0..parts-1 */
     uint32_t parts;

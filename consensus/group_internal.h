@@ -107,6 +107,7 @@ struct group {
     bool apply_again;               /* leadership was lost: an epoch that was applied in part goes back to its first part */
     bool apply_busy;
     bool image_missing;
+    bool stuck;                       /* group_stuck */
     bool disk_unwell;
     uint64_t apply_retry_ns;
 

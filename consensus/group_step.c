@@ -272,7 +272,7 @@ uint64_t group_stands_ns(const struct group *group)
     if (!group_is_leader(group)) {
         uint64_t commit_index = raft_commit_index(&group->raft);
         bool lags = group_apply_pending(group) && (group->apply_busy || commit_index - group->applied_index > GROUP_STAND_LAG_ENTRIES);
-        if (lags || !group_barrier_room(group)) {
+        if ((lags && !group->stuck) || !group_barrier_room(group)) {
             return UINT64_MAX;
         }
         at_ns += group->image_missing || group->disk_unwell ? (uint64_t)GROUP_FILLING_TIMEOUTS * group->config.boot->election_timeout_ms * 1000000u : 0;
@@ -380,7 +380,12 @@ bool group_room(const struct group *group, uint32_t entries, size_t bytes)
 
 enum status group_transfer(struct group *group, unsigned node)
 {
-    if (!group_running(group) || !group->led) {
+    return group->led ? group_give_way(group, node) : STATUS_NOT_LEADER;
+}
+
+enum status group_give_way(struct group *group, unsigned node)
+{
+    if (!group_running(group) || !group_is_leader(group)) {
         return STATUS_NOT_LEADER;
     }
     if (raft_transferee(&group->raft) != 0) {

@@ -18,6 +18,8 @@ enum {
     NODE_MESSAGE_DISK_HEALTH = 69,
     /* lane 0: a struct clock_note (replicate/clocks.h). */
     NODE_MESSAGE_CLOCK = 70,
+    /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/moments/keeper.h). */
+    NODE_MESSAGE_MOMENTS = 71,
 };
 
 #endif

@@ -33,10 +33,13 @@ enum {
     CAPABILITY_PAGE_CHECKS = 1u << 3, /* understands CATCHUP_CHECKS; contradictions have checks */
     /* runs worlds of ABI 2, with programs beside their own code: told by a node whose processor can */
     CAPABILITY_PROGRAMS = 1u << 4,
+    /* keeps moments (replicate/moments): their list in the log, their messages, disks of version 3 */
+    CAPABILITY_MOMENTS = 1u << 5,
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \
-     (uint32_t)CAPABILITY_CLOCKS | (uint32_t)CAPABILITY_PAGE_CHECKS)
+     (uint32_t)CAPABILITY_CLOCKS | (uint32_t)CAPABILITY_PAGE_CHECKS |   \
+     (uint32_t)CAPABILITY_MOMENTS)
 
 struct release_hello {
     uint8_t major, minor, patch; /* all 0: release 0.1 */

@@ -132,7 +132,7 @@ static uint64_t superblock_checksum_of(const struct disk_superblock *superblock)
 void seal_superblock(const struct seal_keys *keys, struct disk_superblock *superblock)
 {
     superblock->magic = DISK_MAGIC;
-    superblock->version = DISK_VERSION;
+    superblock->version = superblock->version == DISK_VERSION_TABLE ? DISK_VERSION_TABLE : DISK_VERSION;
     superblock->bytes = sizeof *superblock;
     memcpy(superblock->cluster_id, keys->cluster_id, sizeof superblock->cluster_id);
     superblock_seal_of(keys, superblock, superblock->seal);
@@ -144,11 +144,15 @@ enum status seal_check_superblock(const struct seal_keys *keys, const struct dis
     if (superblock->magic != DISK_MAGIC) {
         return STATUS_CORRUPT;
     }
-    if (superblock->version != DISK_VERSION) {
+    if (superblock->version != DISK_VERSION && superblock->version != DISK_VERSION_TABLE) {
         /* A flipped bit is no other version: nobody shall take a harmed disk for a newer one. */
         struct disk_superblock ours = *superblock;
-        ours.version = DISK_VERSION;
-        return superblock->checksum == superblock_checksum_of(&ours) ? STATUS_CORRUPT : STATUS_UNKNOWN_VERSION;
+        for (ours.version = DISK_VERSION; ours.version <= DISK_VERSION_TABLE; ours.version++) {
+            if (superblock->checksum == superblock_checksum_of(&ours)) {
+                return STATUS_CORRUPT;
+            }
+        }
+        return STATUS_UNKNOWN_VERSION;
     }
     if (superblock->bytes != sizeof *superblock || superblock->checksum != superblock_checksum_of(superblock)) {
         return STATUS_CORRUPT;

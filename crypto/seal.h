@@ -28,6 +28,7 @@ enum seal_kind {
     SEAL_PAGE = 2,           /* page store: content of a page */
     SEAL_MAP_NODE = 3,       /* page store: node of the map */
     SEAL_WORLD_RECORD = 4,   /* page store: registers and the rest of the world record */
+    SEAL_TABLE = 5,          /* page store: a block of the table of images */
 };
 
 /* What a sealed body stands for; it is authenticated, not stored with the body. Make it with one of the functions below. */
@@ -37,7 +38,7 @@ struct seal_context {
     uint64_t epoch;          /* SEAL_DELTA: from 1; otherwise 0 */
     uint32_t part;           /* SEAL_DELTA: 0..parts-1; otherwise 0 */
     uint32_t parts;          /* SEAL_DELTA: from 1; otherwise 0 */
-    uint64_t position;       /* SEAL_PAGE: page number; SEAL_MAP_NODE: level << 56 | index in the level; otherwise 0 */
+    uint64_t position;       /* SEAL_PAGE: page number; SEAL_MAP_NODE: level << 56 | index in the level; SEAL_TABLE: block; otherwise 0 */
 };
 
 static inline struct seal_context seal_context_delta(uint32_t world, uint64_t epoch, uint32_t part, uint32_t parts)
@@ -55,6 +56,10 @@ static inline struct seal_context seal_context_map_node(uint32_t world, unsigned
 static inline struct seal_context seal_context_world_record(uint32_t world)
 {
     return (struct seal_context){.kind = SEAL_WORLD_RECORD, .world = world};
+}
+static inline struct seal_context seal_context_table(uint32_t block)
+{
+    return (struct seal_context){.kind = SEAL_TABLE, .position = block};
 }
 
 /* The subkeys of one cluster. Secret: lives in node memory only and is wiped when it is no longer needed. */
@@ -93,10 +98,10 @@ void seal_members(const struct seal_keys *keys, const void *body, size_t bytes, 
 /* CORRUPT: altered, or another cluster's. */
 MUST_CHECK enum status seal_check_members(const struct seal_keys *keys, const void *body, size_t bytes, const uint8_t tag[SEAL_TAG_BYTES]);
 
-/* Complete `superblock`: magic, version, size, cluster id, seal and checksum. All other fields are the caller's and set before. */
+/* Complete `superblock`: magic, version (unless it is DISK_VERSION_TABLE), size, cluster id, seal and checksum. All other fields are the caller's and set before. */
 void seal_superblock(const struct seal_keys *keys, struct disk_superblock *superblock);
 
-/* Is `superblock` whole, of this build's version, and made by this cluster? Ranges of its fields are the caller's to check.
+/* Is `superblock` whole, of a version that this build knows, and made by this cluster? Ranges of its fields are the caller's to check.
  * CORRUPT: no magic, wrong size, checksum or seal; also one of ours of which only the version was altered.  UNKNOWN_VERSION: another build's.
  * FOREIGN: another cluster's. */
 MUST_CHECK enum status seal_check_superblock(const struct seal_keys *keys, const struct disk_superblock *superblock);

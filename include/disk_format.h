@@ -22,6 +22,7 @@
 #define DISK_VOTE_MAGIC 0x45544f564e444945ull /* "EIDNVOTE" */
 #define DISK_LOG_MAGIC 0x474f4c424e444945ull  /* "EIDNBLOG": each write of the log */
 #define DISK_VERSION 2u
+#define DISK_VERSION_TABLE 3u /* of a superblock whose checkpoint has a table of moments (replicate/moments/table_format.h) */
 #define DISK_BLOCK_BYTES 4096u
 #define DISK_VOTE_BLOCK_FIRST 2u
 #define DISK_VOTE_BLOCKS 2u

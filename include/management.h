@@ -36,10 +36,11 @@
  *
  *   moments       the world's past, as this node knows it (any node whose disk is ok; `error INVALID` from releases
  *                 without moments). One line
- *                   moments count N takes N room N short_ms N every_ms N format 2|3 older N
+ *                   moments count N takes N room N short_ms N every_ms N format 2|3 older N counting 0|1
  *                 takes, room: bytes of this node's page store that they take, and may. short_ms: when one last went for
  *                 lack of room (ms since 1970; 0: never). format 2: an older release can use this disk. older: a node
- *                 that is linked and knows no moments; 0: none. Then for each moment, oldest first:
+ *                 that is linked and knows no moments; 0: none. counting 1: what they take is not known yet, for some
+ *                 seconds after a change. Then for each moment, oldest first:
  *                   moment NUMBER time_ms N epoch N kind scheduled|named|upgrade|rewind takes N nodes N,N...|- name NAME|-
  *                 kind upgrade, rewind: kept before one. takes: bytes that neither the present nor a later moment has.
  *                 nodes: this one and those linked to it on whose disks it can be read (replicate/moments/store_moments.h)
@@ -50,12 +51,13 @@
  *                 The next four are for the host (else `error NOT_LEADER`). Each is asked again, also of a new host,
  *                 until its line has 1 in place of 0; one that is not repeated for ten seconds may be forgotten. TOKEN: a
  *                 number from 1 to 2^63 that the asker draws, so that what is asked again is done once. `error BUSY`:
- *                 another request or a move is under way; ask again. `error UNSUPPORTED`: the first moment needs all
+ *                 another request is under way; ask again. `error UNSUPPORTED`: the first moment needs all
  *                 nodes linked and of a release that knows moments. Each error's reason is a sentence for a person
- *   moments keep TOKEN NAME|-
+ *   moments keep TOKEN NAME|-|+
  *                 keep the present under NAME (a letter, then up to 30 letters, digits, '.', '_', '-'); -: as before an
- *                 upgrade. `kept 1 number N`: most nodes have it on their disks. `error REFUSED`: the name is taken, or
- *                 there is no world. `error FULL`: 24 have names. `error NO_SPACE`: the disk could not keep it
+ *                 upgrade; +: as by the schedule. `kept 1 number N`: most nodes have it on their disks. `error REFUSED`:
+ *                 the name is taken, or there is no world. `error FULL`: 24 have names. `error NO_SPACE`: the disk could
+ *                 not keep it
  *   moments drop NUMBER
  *                 `dropped 1`: there is no such moment any more
  *   moments drop all
@@ -64,9 +66,9 @@
  *   rewind TOKEN NUMBER
  *                 keep the present, then take the world back. `rewound 1 present N epoch N`: it runs again (or is stopped,
  *                 if it was then); present: the moment that undoes this; epoch: in which it went back. While the host
- *                 reads its image it answers `rewound 0`. `error NOT_FOUND`: no such moment. `error REFUSED`: most nodes
- *                 neither have it nor can get it. `error CORRUPT`: the host's disk has it damaged. `error NO_SPACE`: the
- *                 present could not be kept. After an error the world goes on as it was
+ *                 reads its image it answers `rewound 0`. `error NOT_FOUND`: no such moment. `error REFUSED`: no node
+ *                 that runs has it (while only some do, it waits for most). `error CORRUPT`: the host's disk has it
+ *                 damaged. `error NO_SPACE`: the present could not be kept. After an error the world goes on as it was
  *
  *   time-server ADDRESS:PORT | none
  *                 ask this one for the time (IPv4), until this node's next boot

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "consensus/release_hello.h"
 #include "include/machine_log.h"
 #include "replicate/catchup_private.h"
 
@@ -72,9 +73,30 @@ enum status catchup_message(struct catchup *catchup, unsigned peer, const struct
         return server_ended(catchup, peer, message);
     case CATCHUP_GONE:
         return client_gone(catchup, peer, message);
+    case CATCHUP_LIST:
+        return client_list(catchup, message);
+    case CATCHUP_ASK:
+        return server_ask(catchup, peer, message);
+    case CATCHUP_MOMENT:
+        return client_moment(catchup, peer, message);
     default:
         return STATUS_INVALID;
     }
+}
+
+void catchup_ask(struct catchup *catchup, unsigned peer, uint32_t moment)
+{
+    const struct catchup_ask ask = {.moment = moment};
+    const struct peers_hello *hello = peers_hello_of(catchup->config.peers, peer, PEERS_LANE_BULK);
+    if (hello != NULL && (release_hello_of(hello->flags).capabilities & CAPABILITY_MOMENTS) != 0) {
+        (void)catchup_send(catchup, peer, CATCHUP_ASK, &ask, sizeof ask, NULL, 0);
+    }
+}
+
+void catchup_yield_moment(struct catchup *catchup)
+{
+    server_yield_moment(catchup);
+    client_yield_moment(catchup);
 }
 
 void catchup_down(struct catchup *catchup, unsigned peer)
@@ -98,6 +120,11 @@ uint64_t catchup_deadline_ns(const struct catchup *catchup)
 bool catchup_receiving(const struct catchup *catchup)
 {
     return catchup->incoming.active || catchup->pull.phase != PULL_NONE;
+}
+
+bool catchup_receiving_checkpoint(const struct catchup *catchup)
+{
+    return (catchup->incoming.active && catchup->incoming.manifest.reserved == 0) || (catchup->pull.phase != PULL_NONE && catchup->pull.moment == 0);
 }
 
 void catchup_facts(const struct catchup *catchup, struct catchup_facts *out)

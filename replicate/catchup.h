@@ -8,6 +8,7 @@
  * Until all of it is durable the receiver's group knows nothing of it (it keeps voting). A newer manifest restarts the pull and keeps the pages
  * that match. Bounded: CATCHUP_REQUESTS_MAX requests of CATCHUP_PAGES_MAX pages outstanding; a manifest or a pull that stands still is dropped
  * after CATCHUP_IDLE_MS; serving takes at most CATCHUP_SERVE_PAGES pages a millisecond, and at most a third of the time.
+ * The list of moments comes with a checkpoint. Their images travel the same way, one at a time, from any node to one that asks; they give way to all else.
  * Called by replicate/node, from the event loop only. It calls the group, the store and peers, the node only by `installed` and `want_checkpoint`. */
 #ifndef EIDOLON_REPLICATE_CATCHUP_H
 #define EIDOLON_REPLICATE_CATCHUP_H
@@ -19,6 +20,7 @@
 #include "consensus/peers.h"
 #include "include/machine.h"
 #include "replicate/image.h"
+#include "replicate/moments/store_moments.h"
 #include "replicate/store.h"
 
 struct catchup;
@@ -63,6 +65,12 @@ void catchup_yield_pin(struct catchup *catchup);
 /* This node no longer leads (group_ops.lost): serve nobody. */
 void catchup_stop_serving(struct catchup *catchup);
 
+/* -- moments -- */
+/* Ask `peer`, if it has CAPABILITY_MOMENTS, for the image of a moment; 0: as the leader, for its checkpoint. It may not answer: then ask again. */
+void catchup_ask(struct catchup *catchup, unsigned peer, uint32_t moment);
+/* The store or its pin is needed: no image is given any more, and one that is taken ends soon with what has come. */
+void catchup_yield_moment(struct catchup *catchup);
+
 /* -- events -- */
 /* A message of a type CATCHUP_MESSAGE_FIRST..LAST on lane 1. Anything but OK ends the channel. */
 MUST_CHECK enum status catchup_message(struct catchup *catchup, unsigned peer, const struct peers_message *message);
@@ -75,12 +83,15 @@ uint64_t catchup_deadline_ns(const struct catchup *catchup);
 /* -- facts -- */
 /* A pull is under way here: no checkpoint of our own can be made (store_checkpoint_begin is BUSY). */
 bool catchup_receiving(const struct catchup *catchup);
+/* ... and it is that of a checkpoint. */
+bool catchup_receiving_checkpoint(const struct catchup *catchup);
 struct catchup_facts {
     bool receiving;
     unsigned from;                 /* node */
     uint64_t epoch;                /* of the manifest */
     uint32_t serving;              /* transfers under way from here */
     uint64_t manifests_sent, pages_sent, pages_received, installs;
+    uint64_t moments;              /* whose whole images were taken */
 };
 void catchup_facts(const struct catchup *catchup, struct catchup_facts *out);
 

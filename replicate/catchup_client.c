@@ -57,11 +57,66 @@ static bool manifest_stale(const struct catchup *catchup, unsigned peer, const s
     if (facts.role == GROUP_LEADER || snapshot->term < facts.term || giver_lies(&facts, snapshot) || snapshot->last_index <= facts.applied_index) {
         return true;
     }
-    const struct group_snapshot *held = catchup->pull.phase != PULL_NONE ? &catchup->pull.snapshot : NULL;
+    const struct group_snapshot *held = catchup->pull.phase != PULL_NONE ? &catchup->pull.snapshot : NULL; /* of a moment: zeros */
     if (catchup->incoming.active && catchup->incoming.from != peer) {
         held = &catchup->incoming.manifest.snapshot;
     }
     return held != NULL && (snapshot->term < held->term || (snapshot->term == held->term && snapshot->last_index < held->last_index));
+}
+
+static void forget_incoming(struct catchup *catchup)
+{
+    store_moment_unload(catchup->config.store, &catchup->incoming);
+    catchup->incoming.active = false;
+}
+
+static void take_manifest(struct catchup *catchup, unsigned peer, const struct catchup_manifest *manifest)
+{
+    catchup->incoming = (struct incoming){.active = true, .from = peer, .heard_ns = catchup_now_ns(catchup), .manifest = *manifest};
+    sparse_clear(catchup->hashes, catchup->config.world_pages_max * sizeof *catchup->hashes);
+    sparse_clear(catchup->checks, catchup->config.world_pages_max * sizeof *catchup->checks);
+}
+
+enum status client_list(struct catchup *catchup, const struct peers_message *message)
+{
+    if (message->header_bytes != sizeof catchup->list || message->body_bytes != 0) {
+        return STATUS_INVALID;
+    }
+    memcpy(&catchup->list, message->header, sizeof catchup->list);
+    if (moment_list_check(&catchup->list.list) != STATUS_OK) {
+        catchup->list.id = 0;
+        moment_list_clear(&catchup->list.list);
+        return STATUS_INVALID;
+    }
+    return STATUS_OK;
+}
+
+enum status client_moment(struct catchup *catchup, unsigned peer, const struct peers_message *message)
+{
+    static const struct group_snapshot none;
+    struct catchup_manifest manifest;
+    if (message->header_bytes != sizeof manifest || message->body_bytes != 0) {
+        return STATUS_INVALID;
+    }
+    memcpy(&manifest, message->header, sizeof manifest);
+    if (manifest.reserved == 0 || memcmp(&manifest.snapshot, &none, sizeof none) != 0) {
+        return STATUS_INVALID;
+    }
+    if (catchup_receiving(catchup)) {
+        tell_ended(catchup, peer, manifest.id, CATCHUP_STALE);
+    } else {
+        take_manifest(catchup, peer, &manifest);
+    }
+    return STATUS_OK;
+}
+
+void client_yield_moment(struct catchup *catchup)
+{
+    if (catchup->incoming.active && catchup->incoming.manifest.reserved != 0) {
+        tell_ended(catchup, catchup->incoming.from, catchup->incoming.manifest.id, CATCHUP_STALE);
+        forget_incoming(catchup);
+    }
+    store_moment_install_cut_short(catchup->config.store);
 }
 
 enum status client_manifest(struct catchup *catchup, unsigned peer, const struct peers_message *message)
@@ -78,9 +133,13 @@ enum status client_manifest(struct catchup *catchup, unsigned peer, const struct
         tell_ended(catchup, peer, manifest.id, CATCHUP_STALE);
         return STATUS_OK;
     }
-    catchup->incoming = (struct incoming){.active = true, .from = peer, .heard_ns = catchup_now_ns(catchup), .manifest = manifest};
-    sparse_clear(catchup->hashes, catchup->config.world_pages_max * sizeof *catchup->hashes);
-    sparse_clear(catchup->checks, catchup->config.world_pages_max * sizeof *catchup->checks);
+    client_yield_moment(catchup);
+    take_manifest(catchup, peer, &manifest);
+    if (catchup->list.id == manifest.id && catchup->list.list.count > 0) {
+        catchup->incoming.list = catchup->list.list;
+    } else {
+        moment_list_clear(&catchup->incoming.list);
+    }
     return STATUS_OK;
 }
 
@@ -139,11 +198,12 @@ enum status client_gone(struct catchup *catchup, unsigned peer, const struct pee
         return STATUS_INVALID;
     }
     if (catchup->incoming.active && catchup->incoming.from == peer && catchup->incoming.manifest.id == note.id) {
-        catchup->incoming.active = false;
+        forget_incoming(catchup);
     }
     if (catchup->pull.phase == PULL_PAGES && catchup->pull.from == peer && catchup->pull.id == note.id && store_install_left(catchup->config.store) > 0) {
         /* What was received stays for the next manifest. */
         catchup->pull.from = 0;
+        store_moment_install_cut_short(catchup->config.store);
     }
     return STATUS_OK;
 }
@@ -244,6 +304,33 @@ static void keep_alive(struct catchup *catchup, uint64_t now)
 
 /* -- from manifest to durable -- */
 
+static void begin_moment_pull(struct catchup *catchup, uint64_t now)
+{
+    struct incoming *incoming = &catchup->incoming;
+    const struct catchup_manifest *manifest = &incoming->manifest;
+    const struct checkpoint moment = {.epoch = manifest->epoch, .digest = manifest->digest, .record = manifest->record};
+    enum status status = store_moment_install(catchup->config.store, incoming, manifest->reserved, &moment, catchup->hashes, catchup->checks);
+    if (status == STATUS_BUSY) {
+        return;
+    }
+    incoming->active = false;
+    if (status != STATUS_OK) {
+        catchup_log(catchup, LOG_INFO, "catch-up: moment %u is not taken from node %u: %s", (unsigned)manifest->reserved, incoming->from, status_sentence(status));
+        tell_ended(catchup, incoming->from, manifest->id, CATCHUP_FAILED);
+        return;
+    }
+    catchup->pull = (struct pull){
+        .phase = PULL_PAGES, .from = incoming->from, .id = manifest->id, .epoch = manifest->epoch, .moment = manifest->reserved, .commits = true, .progress_ns = now};
+}
+
+static void finish_moment_pull(struct catchup *catchup)
+{
+    bool whole = store_moment_held(catchup->config.store, catchup->pull.moment);
+    catchup_log(catchup, LOG_INFO, "catch-up: %smoment %u is durable here", whole ? "" : "a part of ", (unsigned)catchup->pull.moment);
+    catchup->facts.moments += whole;
+    end_pull(catchup, CATCHUP_DONE);
+}
+
 static void begin_pull(struct catchup *catchup, uint64_t now)
 {
     struct incoming *incoming = &catchup->incoming;
@@ -263,6 +350,7 @@ static void begin_pull(struct catchup *catchup, uint64_t now)
         .record = manifest->record,
     };
     memcpy(checkpoint.members, manifest->snapshot.members, sizeof checkpoint.members);
+    store_tell_moments(catchup->config.store, &incoming->list);
     enum status status =
         store_install_begin(catchup->config.store, &checkpoint, catchup->hashes, catchup->checks);
     if (status == STATUS_BUSY) {
@@ -278,6 +366,9 @@ static void begin_pull(struct catchup *catchup, uint64_t now)
         catchup_log(catchup, LOG_ERROR, "catch-up: the checkpoint of epoch %llu that node %u offers cannot be taken: %s",
                     (unsigned long long)manifest->epoch, incoming->from, status_sentence(status));
         tell_ended(catchup, incoming->from, manifest->id, CATCHUP_FAILED);
+        if (status == STATUS_NO_SPACE) {
+            (void)store_moment_sacrifice(catchup->config.store); /* it is offered again */
+        }
         if (catchup->pull.phase == PULL_PAGES && status == STATUS_NO_SPACE) {
             catchup->pull.phase = PULL_NONE; /* the store has given up what was under way */
         }
@@ -395,16 +486,16 @@ void client_tick(struct catchup *catchup)
     if (now >= incoming_deadline_ns(&catchup->incoming)) {
         catchup_log(catchup, LOG_WARNING, "catch-up: the rest of a manifest of node %u has not come for %d ms", catchup->incoming.from, CATCHUP_IDLE_MS);
         tell_ended(catchup, catchup->incoming.from, catchup->incoming.manifest.id, CATCHUP_FAILED);
-        catchup->incoming.active = false;
+        forget_incoming(catchup);
     }
     if (catchup->incoming.active && catchup->incoming.complete) {
-        begin_pull(catchup, now);
+        (catchup->incoming.manifest.reserved != 0 ? begin_moment_pull : begin_pull)(catchup, now);
     }
     if (catchup->pull.phase == PULL_PAGES) {
         pull_step(catchup, now);
     }
     if (catchup->pull.phase == PULL_DURABLE) {
-        finish_pull(catchup);
+        (catchup->pull.moment != 0 ? finish_moment_pull : finish_pull)(catchup);
     }
     if (catchup->pull.phase != PULL_NONE) {
         keep_alive(catchup, now);
@@ -440,9 +531,10 @@ uint64_t client_deadline_ns(const struct catchup *catchup)
 void client_down(struct catchup *catchup, unsigned peer)
 {
     if (catchup->incoming.active && catchup->incoming.from == peer) {
-        catchup->incoming.active = false;
+        forget_incoming(catchup);
     }
     if (catchup->pull.phase != PULL_NONE && catchup->pull.from == peer) {
         catchup->pull.from = 0;
+        store_moment_install_cut_short(catchup->config.store);
     }
 }

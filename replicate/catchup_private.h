@@ -7,6 +7,9 @@
  *                              <-    ENDED
  *   GONE                       ->    (this manifest is not served any more)
  *
+ * Between nodes with CAPABILITY_MOMENTS, LIST comes before the MANIFEST of a checkpoint that has moments. ASK goes to the server, which answers with MOMENT in
+ * the place of MANIFEST.
+ *
  * Headers are authenticated by the channel. The bodies of PAGES are sealed pages, each verified against its tag and the manifest's hash.
  * Little-endian, no padding; a message of another length than its type's ends the channel. */
 #ifndef EIDOLON_REPLICATE_CATCHUP_PRIVATE_H
@@ -26,8 +29,11 @@ enum catchup_type {
     CATCHUP_ENDED,
     CATCHUP_GONE,
     CATCHUP_CHECKS,
+    CATCHUP_LIST,
+    CATCHUP_ASK,
+    CATCHUP_MOMENT,
 };
-static_assert(CATCHUP_CHECKS <= (int)CATCHUP_MESSAGE_LAST, "types stay in their range");
+static_assert(CATCHUP_MOMENT <= (int)CATCHUP_MESSAGE_LAST, "types stay in their range");
 
 enum {
     CATCHUP_HASHES_MAX = 960,       /* of one message: a header of 7.7 KiB */
@@ -50,6 +56,18 @@ struct catchup_manifest {
     uint32_t reserved;              /* 0 */
     struct world_record record;
 };
+
+struct catchup_list {
+    uint64_t id;                    /* of the manifest that follows */
+    struct moment_list list;
+};
+
+struct catchup_ask {
+    uint32_t moment;                /* 0: the checkpoint */
+    uint32_t reserved;
+};
+
+/* MOMENT is a manifest whose snapshot is zeros, with the moment's number in `reserved`. */
 
 /* HASHES: of `count` pages from first_page on; pages that no message names are absent. CHECKS:
  * the same for their checks (replicate/page_check.h). 0, or not told: not known, and pages with
@@ -97,6 +115,7 @@ struct catchup_note {
 
 static_assert(sizeof(struct catchup_manifest) <= PEERS_HEADER_BYTES_MAX, "a manifest is one header");
 static_assert(sizeof(struct catchup_manifest) % 8 == 0, "no tail padding");
+static_assert(sizeof(struct catchup_list) <= PEERS_HEADER_BYTES_MAX, "a list is one header");
 static_assert(sizeof(struct catchup_hashes) <= PEERS_HEADER_BYTES_MAX, "hashes are one header");
 static_assert(sizeof(struct catchup_pages) <= PEERS_HEADER_BYTES_MAX, "descriptions of pages are one header");
 static_assert(CATCHUP_PAGES_MAX * (int)STORE_BLOCK_BYTES <= (int)PEERS_BODY_BYTES_MAX, "pages are one body");
@@ -104,6 +123,7 @@ static_assert(CATCHUP_PAGES_MAX * (int)STORE_BLOCK_BYTES <= (int)PEERS_BODY_BYTE
 /* What this node gives to one peer. */
 enum transfer_phase {
     TRANSFER_NONE,
+    TRANSFER_LIST,
     TRANSFER_MANIFEST,
     TRANSFER_HASHES,
     TRANSFER_CHECKS,
@@ -130,6 +150,7 @@ struct incoming {
     unsigned from;
     uint64_t heard_ns;
     struct catchup_manifest manifest;
+    struct moment_list list;        /* of a checkpoint */
 };
 
 struct request {
@@ -147,6 +168,7 @@ struct pull {
     uint64_t id;
     struct group_snapshot snapshot;
     uint64_t epoch;
+    uint32_t moment;                /* 0: it is a checkpoint */
     bool giver_led;                 /* the group has held the giver for the leader of the snapshot's term */
     bool commits;                   /* the store may write the superblock */
     uint32_t cursor;
@@ -167,6 +189,12 @@ struct catchup {
     struct sealed_page *page;       /* scratch */
     struct catchup_hashes *hashes_message;
 
+    unsigned asker;                 /* for whom the image of a moment is loaded; 0: nobody */
+    uint32_t given_moment;          /* that one, or the one that is pinned; 0: the pin is a checkpoint's */
+    uint64_t asker_until_ns;
+    struct catchup_list list_message;
+
+    struct catchup_list list;       /* the last one that came */
     struct incoming incoming;
     uint64_t *hashes;               /* of `incoming` */
     uint32_t *checks;
@@ -187,12 +215,17 @@ uint64_t server_deadline_ns(const struct catchup *catchup);
 void server_down(struct catchup *catchup, unsigned peer);
 MUST_CHECK enum status server_want(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 MUST_CHECK enum status server_ended(struct catchup *catchup, unsigned peer, const struct peers_message *message);
+MUST_CHECK enum status server_ask(struct catchup *catchup, unsigned peer, const struct peers_message *message);
+void server_yield_moment(struct catchup *catchup);
 
 /* -- catchup_client.c -- */
 void client_tick(struct catchup *catchup);
 uint64_t client_deadline_ns(const struct catchup *catchup);
 void client_down(struct catchup *catchup, unsigned peer);
 MUST_CHECK enum status client_manifest(struct catchup *catchup, unsigned peer, const struct peers_message *message);
+MUST_CHECK enum status client_list(struct catchup *catchup, const struct peers_message *message);
+MUST_CHECK enum status client_moment(struct catchup *catchup, unsigned peer, const struct peers_message *message);
+void client_yield_moment(struct catchup *catchup);
 /* HASHES and CHECKS. */
 MUST_CHECK enum status client_hashes(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 MUST_CHECK enum status client_end(struct catchup *catchup, unsigned peer, const struct peers_message *message);

@@ -23,7 +23,10 @@ static void end_transfer(struct catchup *catchup, unsigned peer)
     catchup->transfers[peer].phase = TRANSFER_NONE;
     if (!any_transfer(catchup)) {
         store_unpin(catchup->config.store);
-        catchup->hold_until_ns = catchup_now_ns(catchup) + CATCHUP_LINGER_MS * 1000000ull;
+        if (catchup->given_moment == 0) {
+            catchup->hold_until_ns = catchup_now_ns(catchup) + CATCHUP_LINGER_MS * 1000000ull;
+        }
+        catchup->given_moment = 0;
     }
 }
 
@@ -76,6 +79,14 @@ static bool ended_just_now(const struct catchup *catchup, const struct transfer 
            catchup_now_ns(catchup) - transfer->ended_ns < CATCHUP_AGAIN_MS * 1000000ull;
 }
 
+static void begin_transfer(struct catchup *catchup, struct transfer *transfer, const struct peers_hello *hello)
+{
+    *transfer = (struct transfer){.phase = TRANSFER_MANIFEST, .raft_id = hello->raft_id, .heard_ns = catchup_now_ns(catchup)};
+    transfer->tells_checks =
+        (release_hello_of(hello->flags).capabilities & CAPABILITY_PAGE_CHECKS) != 0;
+    catchup->config.machine->entropy(catchup->config.machine->context, &transfer->id, sizeof transfer->id);
+}
+
 /* What the group asked for, unless it is under way or the peer is not there. */
 static void start_transfer(struct catchup *catchup, unsigned peer)
 {
@@ -86,10 +97,17 @@ static void start_transfer(struct catchup *catchup, unsigned peer)
         return;
     }
     const struct peers_hello *hello = peers_hello_of(catchup->config.peers, peer, PEERS_LANE_BULK);
-    if (hello == NULL || hello->raft_id != raft_id || (transfer->phase != TRANSFER_NONE && transfer->raft_id == raft_id) ||
+    if (hello == NULL || hello->raft_id != raft_id || (transfer->phase != TRANSFER_NONE && transfer->raft_id == raft_id && catchup->given_moment == 0) ||
         ended_just_now(catchup, transfer, raft_id)) {
         return;
     }
+    const struct store *store = catchup->config.store;
+    bool pinned = any_transfer(catchup) && catchup->given_moment == 0;
+    bool has_moments = (pinned ? store_pinned_moments(store) : store_moments(store))->count > 0;
+    if (has_moments && (release_hello_of(hello->flags).capabilities & CAPABILITY_MOMENTS) == 0) {
+        return; /* it would take the world without its past, and might lead */
+    }
+    server_yield_moment(catchup);
     if (!any_transfer(catchup)) {
         store_pin(catchup->config.store);
     }
@@ -97,10 +115,8 @@ static void start_transfer(struct catchup *catchup, unsigned peer)
     group_hold_log(catchup->config.group, checkpoint->raft_index);
     catchup->hold_until_ns = UINT64_MAX;
 
-    *transfer = (struct transfer){.phase = TRANSFER_MANIFEST, .raft_id = raft_id, .heard_ns = catchup_now_ns(catchup)};
-    transfer->tells_checks =
-        (release_hello_of(hello->flags).capabilities & CAPABILITY_PAGE_CHECKS) != 0;
-    catchup->config.machine->entropy(catchup->config.machine->context, &transfer->id, sizeof transfer->id);
+    begin_transfer(catchup, transfer, hello);
+    transfer->phase = has_moments ? TRANSFER_LIST : TRANSFER_MANIFEST;
     group_snapshot_describe(catchup->config.group, &transfer->snapshot);
     transfer->snapshot.last_index = checkpoint->raft_index;
     transfer->snapshot.last_term = checkpoint->raft_term;
@@ -111,7 +127,70 @@ static void start_transfer(struct catchup *catchup, unsigned peer)
     catchup_log(catchup, LOG_INFO, "catch-up: node %u is offered the checkpoint of epoch %llu", peer, (unsigned long long)checkpoint->epoch);
 }
 
+/* -- what a peer asks for -- */
+
+static void forget_asker(struct catchup *catchup)
+{
+    store_moment_unload(catchup->config.store, &catchup->asker);
+    catchup->asker = 0;
+    catchup->given_moment = 0;
+}
+
+void server_yield_moment(struct catchup *catchup)
+{
+    if (catchup->given_moment != 0) {
+        stop_all(catchup);
+        forget_asker(catchup);
+    }
+}
+
+enum status server_ask(struct catchup *catchup, unsigned peer, const struct peers_message *message)
+{
+    struct catchup_ask ask;
+    if (message->header_bytes != sizeof ask || message->body_bytes != 0) {
+        return STATUS_INVALID;
+    }
+    memcpy(&ask, message->header, sizeof ask);
+    struct group_facts facts;
+    group_facts(catchup->config.group, &facts);
+    const struct peers_hello *hello = peers_hello_of(catchup->config.peers, peer, PEERS_LANE_BULK);
+    if (ask.moment == 0 && facts.role == GROUP_LEADER && hello != NULL) {
+        catchup_send_snapshot(catchup, hello->raft_id);
+    } else if (ask.moment != 0 && catchup->asker == 0 && store_pinned(catchup->config.store) == NULL) {
+        catchup->asker = peer;
+        catchup->given_moment = ask.moment;
+        catchup->asker_until_ns = catchup_now_ns(catchup) + CATCHUP_IDLE_MS * 1000000ull;
+    }
+    return STATUS_OK;
+}
+
+/* The image that was asked for is loaded in steps, and then given as a checkpoint is. */
+static void load_moment(struct catchup *catchup, uint64_t now)
+{
+    struct store *store = catchup->config.store;
+    unsigned peer = catchup->asker;
+    const struct peers_hello *hello = peers_hello_of(catchup->config.peers, peer, PEERS_LANE_BULK);
+    bool wanted = hello != NULL && now < catchup->asker_until_ns && store_pinned(store) == NULL;
+    enum status status = wanted ? store_moment_load(store, &catchup->asker, catchup->given_moment) : STATUS_REFUSED;
+    if (status == STATUS_OK) {
+        store_moment_pin(store);
+        catchup->asker = 0;
+        begin_transfer(catchup, &catchup->transfers[peer], hello);
+    } else if (status == STATUS_BUSY) {
+        catchup->serve_ns = now + CATCHUP_RETRY_MS * 1000000ull + replicate_step_ns(now, catchup_now_ns(catchup)) * CATCHUP_PACE;
+    } else {
+        forget_asker(catchup);
+    }
+}
+
 /* -- manifest -- */
+
+static bool send_list(struct catchup *catchup, unsigned peer)
+{
+    catchup->list_message.id = catchup->transfers[peer].id;
+    catchup->list_message.list = *store_pinned_moments(catchup->config.store);
+    return catchup_send(catchup, peer, CATCHUP_LIST, &catchup->list_message, sizeof catchup->list_message, NULL, 0);
+}
 
 static bool send_manifest(struct catchup *catchup, unsigned peer)
 {
@@ -123,9 +202,10 @@ static bool send_manifest(struct catchup *catchup, unsigned peer)
         .epoch = checkpoint->epoch,
         .digest = checkpoint->digest,
         .pages_max = catchup->config.world_pages_max,
+        .reserved = catchup->given_moment,
         .record = checkpoint->record,
     };
-    return catchup_send(catchup, peer, CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
+    return catchup_send(catchup, peer, catchup->given_moment != 0 ? CATCHUP_MOMENT : CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
 }
 
 /* One message of hashes, or of checks, from next_page on; runs of absent pages are not sent.
@@ -175,6 +255,12 @@ static bool manifest_step(struct catchup *catchup, unsigned peer)
 {
     struct transfer *transfer = &catchup->transfers[peer];
     switch (transfer->phase) {
+    case TRANSFER_LIST:
+        if (!send_list(catchup, peer)) {
+            return false;
+        }
+        transfer->phase = TRANSFER_MANIFEST;
+        return true;
     case TRANSFER_MANIFEST:
         if (!send_manifest(catchup, peer)) {
             return false;
@@ -243,7 +329,9 @@ enum status server_ended(struct catchup *catchup, unsigned peer, const struct pe
     }
     memcpy(&note, message->header, sizeof note);
     struct transfer *transfer = &catchup->transfers[peer];
-    if (transfer->phase != TRANSFER_NONE && transfer->id == note.id) {
+    if (transfer->phase != TRANSFER_NONE && transfer->id == note.id && catchup->given_moment != 0) {
+        end_transfer(catchup, peer);
+    } else if (transfer->phase != TRANSFER_NONE && transfer->id == note.id) {
         catchup_log(catchup, LOG_INFO, "catch-up: node %u %s", peer,
                     note.outcome == CATCHUP_DONE    ? "has the checkpoint"
                     : note.outcome == CATCHUP_STALE ? "does not need the checkpoint"
@@ -303,6 +391,9 @@ static bool assemble_step(struct catchup *catchup)
         }
         if (status != STATUS_OK) {
             catchup_log(catchup, LOG_ERROR, "catch-up: page %u cannot be given to node %u: %s", (unsigned)page, peer, status_sentence(status));
+            if (catchup->given_moment != 0 && status != STATUS_NOT_FOUND) {
+                store_moment_forget(catchup->config.store, catchup->given_moment);
+            }
             tell_gone(catchup, peer, transfer->id);
             end_transfer(catchup, peer);
             transfer->ended_ns = catchup_now_ns(catchup);
@@ -366,6 +457,9 @@ void server_tick(struct catchup *catchup)
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         start_transfer(catchup, peer);
     }
+    if (catchup->asker != 0 && now >= catchup->serve_ns) {
+        load_moment(catchup, now);
+    }
     if (!any_transfer(catchup) || now < catchup->serve_ns) {
         return;
     }
@@ -387,6 +481,7 @@ void server_tick(struct catchup *catchup)
 uint64_t server_deadline_ns(const struct catchup *catchup)
 {
     uint64_t deadline = catchup->hold_until_ns != 0 ? catchup->hold_until_ns : UINT64_MAX;
+    deadline = catchup->asker != 0 && catchup->serve_ns < deadline ? catchup->serve_ns : deadline;
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         const struct transfer *transfer = &catchup->transfers[peer];
         if (transfer->asked_for != 0) {

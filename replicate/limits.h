@@ -84,6 +84,8 @@ enum {
     NODE_REPLAY_MS = 1000,
     /* A checkpoint that failed is not begun again sooner. */
     NODE_CHECKPOINT_RETRY_MS = 1000,
+    /* ... one that found no room, if some is being made: each try looks at all pages. */
+    NODE_CHECKPOINT_ROOM_MS = 100,
     NODE_KEEP_MS = 60000,               /* a checkpoint is kept for who reads it on the disk; a reader asks again meanwhile */
     /* A planned move that takes longer is given up and the world goes on here: it takes milliseconds where nothing is wrong, and an election or two
      * where something is. */

@@ -84,6 +84,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
     if (lane == PEERS_LANE_RAFT && !node_awaits_repair(node)) {
         group_peer_up(node->group, peer, hello);
         node_clock_peer_up(node, peer);
+        keeper_peer_changed(node, peer);
     }
 }
 
@@ -93,6 +94,7 @@ static void peer_down(void *context, unsigned peer, unsigned lane)
     if (lane == PEERS_LANE_RAFT) {
         node_probe_peer_down(node, peer);
         node_clock_peer_down(node, peer);
+        keeper_peer_changed(node, peer);
         group_peer_down(node->group, peer);
     } else {
         catchup_down(node->catchup, peer);
@@ -138,6 +140,9 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane, con
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_CLOCK) {
         return node_clock_message(node, peer, message);
     }
+    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_MOMENTS) {
+        return keeper_message(node, peer, message);
+    }
     return STATUS_INVALID;
 }
 
@@ -165,6 +170,12 @@ static void before_change(void *context, uint32_t page, const uint8_t *captured)
 static bool all_serve(void *context, uint32_t abi)
 {
     return abi < ABI_VERSION_PROGRAMS || (node_capabilities(context) & CAPABILITY_PROGRAMS) != 0;
+}
+
+static const struct moment_list *moments(void *context)
+{
+    const struct node *node = context;
+    return &node->keeper.list;
 }
 
 /* A checkpoint from a peer is durable and the group begins anew behind it: the image follows. */
@@ -308,7 +319,8 @@ static enum status create_parts(struct node *node)
         .machine = node->machine,
         .boot = node->boot,
         .keys = &node->keys,
-        .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve},
+        .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
+                .moments = moments},
     };
     status = world_create(&node->world, &world_config);
     if (status == STATUS_OK) {
@@ -463,6 +475,7 @@ void node_tick(struct node *node)
         resume_world(node);
     }
     if (takes_part(node)) {
+        keeper_tick(node);
         world_tick(node->world);
         peers_flush(node->peers); /* the others work on an epoch while our own disk does */
         group_write(node->group);
@@ -470,6 +483,7 @@ void node_tick(struct node *node)
         node_move_tick(node);
         node_checkpoint_tick(node);
         node_keep_tick(node);
+        keeper_peers_tick(node);
     }
     if (takes_part(node)) {
         scrub_tick(node);
@@ -510,6 +524,7 @@ uint64_t node_deadline_ns(const struct node *node)
     deadline = earlier(deadline, node_agreement_deadline_ns(node));
     deadline = earlier(deadline, node_probe_deadline_ns(node));
     deadline = earlier(deadline, node_clock_deadline_ns(node));
+    deadline = earlier(deadline, keeper_deadline_ns(node));
     return earlier(deadline, store_deadline_ns(node->store));
 }
 

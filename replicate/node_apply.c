@@ -77,6 +77,26 @@ static void apply_epoch(struct node *node, const struct group_entry *entry)
     }
 }
 
+static void does_not_open(struct node *node)
+{
+    if (read_lately(node)) {
+        node_await_repair(node, "log: a committed delta does not open with the cluster's key");
+    } else {
+        node_restart(node, "a committed delta does not open with the cluster's key: it is read anew");
+    }
+}
+
+static enum status apply_list(struct node *node, uint64_t index, uint64_t term, const struct group_entry *entry, const uint8_t *body)
+{
+    enum status status = keeper_apply(node, index, term, entry, body);
+    if (status == STATUS_CORRUPT) {
+        does_not_open(node);
+    } else if (status != STATUS_OK && status != STATUS_BUSY) {
+        give_up_on(node, entry, status);
+    }
+    return status;
+}
+
 static void apply_part(struct node *node, const struct group_entry *entry, const uint8_t *body)
 {
     if (!part_fits(node, entry)) {
@@ -88,11 +108,7 @@ static void apply_part(struct node *node, const struct group_entry *entry, const
     uint8_t *plain = world_delta_buffer(node->world) + node->assembly_bytes;
     uint64_t began_ns = node_now_ns(node);
     if (seal_open_body(&node->keys, &context, entry->nonce, body, entry->bytes, entry->tag, plain) != STATUS_OK) {
-        if (read_lately(node)) {
-            node_await_repair(node, "log: a committed delta does not open with the cluster's key");
-        } else {
-            node_restart(node, "a committed delta does not open with the cluster's key: it is read anew");
-        }
+        does_not_open(node);
         return;
     }
     node->assembly_open_ns += node_now_ns(node) - began_ns;
@@ -113,12 +129,17 @@ static void note_start(struct node *node)
 static enum status apply(void *context, uint64_t index, uint64_t term, bool own, const struct group_entry *entry, const uint8_t *body)
 {
     struct node *node = context;
-    (void)term;
     if (node->filling || node->disk != STORE_DISK_OK) {
         return STATUS_BUSY;
     }
     if (node->restarting) {
         return STATUS_OK;
+    }
+    if (entry->type == GROUP_ENTRY_EPOCH && entry->world == MOMENT_LIST_WORLD) {
+        return apply_list(node, index, term, entry, body);
+    }
+    if (keeper_delays(node, entry)) {
+        return STATUS_BUSY;
     }
     if (entry->type == GROUP_ENTRY_EPOCH && entry->part == 0) {
         note_start(node);
@@ -177,6 +198,7 @@ static void lost(void *context)
     if (!node->restarting) {
         step_down(node);
     }
+    keeper_host_end(node);
     node_move_lost(node);
 }
 

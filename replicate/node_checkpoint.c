@@ -15,6 +15,32 @@ static uint64_t epochs_work_ns(const struct node *node)
     return times->apply.sum_ns + node->open_times.sum_ns + times->capture.sum_ns + times->seal.sum_ns;
 }
 
+enum status node_checkpoint_begin(struct node *node, struct checkpoint *checkpoint, const struct moment_list *moments)
+{
+    struct world_facts facts;
+    world_facts(node->world, &facts);
+    checkpoint->epoch = facts.committed;
+    checkpoint->digest = facts.digest;
+    checkpoint->record = *world_committed_record(node->world);
+    store_tell_moments(node->store, moments);
+    enum status status = store_checkpoint_begin(node->store, world_image(node->world), checkpoint);
+    world_hold_freezes(node->world, false);
+    if (status == STATUS_OK) {
+        node->checkpoint_work_ns = epochs_work_ns(node);
+    }
+    return status;
+}
+
+bool node_make_room(struct node *node)
+{
+    if (store_pinned(node->store) == NULL) {
+        return store_moment_sacrifice(node->store);
+    }
+    catchup_yield_pin(node->catchup);
+    node_log(node, LOG_WARNING, "the page store is full: a checkpoint that was kept for a peer is given up");
+    return true;
+}
+
 /* Begin the wanted checkpoint when the image's captured content is that of a committed epoch. */
 static void begin_checkpoint(struct node *node)
 {
@@ -23,8 +49,6 @@ static void begin_checkpoint(struct node *node)
         world_hold_freezes(node->world, true);
         return;
     }
-    struct world_facts facts;
-    world_facts(node->world, &facts);
     struct checkpoint checkpoint = {0};
     if (!hosting && node->assembly_next != 0) {
         /* Between the parts of an epoch the image stands before the first of them. To wait for the last could be to wait for ever: the log may have no
@@ -39,17 +63,10 @@ static void begin_checkpoint(struct node *node)
          * barrier at the latest, ends that. */
         return;
     }
-    checkpoint.epoch = facts.committed;
-    checkpoint.digest = facts.digest;
-    checkpoint.record = *world_committed_record(node->world);
-    enum status status = store_checkpoint_begin(node->store, world_image(node->world), &checkpoint);
-    world_hold_freezes(node->world, false);
-    if (status == STATUS_OK) {
-        node->checkpoint_work_ns = epochs_work_ns(node);
-    }
-    if (status == STATUS_NO_SPACE) {
-        catchup_yield_pin(node->catchup);
-        node_log(node, LOG_WARNING, "the page store is full: a checkpoint that was kept for a peer is given up");
+    enum status status = node_checkpoint_begin(node, &checkpoint, &node->keeper.list);
+    if (status == STATUS_NO_SPACE && node_make_room(node)) {
+        node->checkpoint_retry_ns = node_now_ns(node) + (uint64_t)NODE_CHECKPOINT_ROOM_MS * 1000000u;
+        return;
     }
     if (status != STATUS_OK && status != STATUS_BUSY) {
         node->checkpoint_retry_ns = node_now_ns(node) + (uint64_t)NODE_CHECKPOINT_RETRY_MS * 1000000u;
@@ -59,7 +76,6 @@ static void begin_checkpoint(struct node *node)
 
 static void step_checkpoint(struct node *node)
 {
-    store_hurry(node->store, group_log_nearly_full(node->group));
     enum status status = store_checkpoint_step(node->store);
     if (status == STATUS_EMPTY) {
         const struct checkpoint *checkpoint = store_checkpoint(node->store);
@@ -78,11 +94,18 @@ void node_checkpoint_tick(struct node *node)
 {
     uint64_t work_ns = epochs_work_ns(node) - node->checkpoint_work_ns;
     group_checkpoint_due(node->group, work_ns >= NODE_REPLAY_MS * 1000000ull);
+    bool urgent = group_log_nearly_full(node->group);
+    store_hurry(node->store, urgent || keeper_hurries(node));
+    if (node->checkpoint_wanted && (urgent || node->keep_until_ns != 0)) {
+        catchup_yield_moment(node->catchup);
+    }
     if (store_failed(node->store)) {
         node_stand_aside(node, STORE_DISK_FAILED, "a superblock could not be written: no checkpoint can be made or taken any more");
     } else if (store_checkpointing(node->store)) {
         step_checkpoint(node);
-    } else if (node->checkpoint_wanted && !node->filling && !catchup_receiving(node->catchup) && node_now_ns(node) >= node->checkpoint_retry_ns) {
+    } else if (!store_idle(node->store) || catchup_receiving(node->catchup) || keeper_needs_store(node)) {
+        world_hold_freezes(node->world, false);
+    } else if (node->checkpoint_wanted && !node->filling && node_now_ns(node) >= node->checkpoint_retry_ns) {
         begin_checkpoint(node);
     }
 }

@@ -146,6 +146,7 @@ void node_begin_filling(struct node *node)
     node->filling = true;
     node->filling_since_ns = node_now_ns(node);
     store_fill_restart(node->store);
+    keeper_restart(node);
     group_image_missing(node->group, true);
 }
 

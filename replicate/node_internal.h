@@ -12,6 +12,7 @@
 #include "replicate/clocks.h"
 #include "replicate/disk_watch.h"
 #include "replicate/limits.h"
+#include "replicate/moments/keeper.h"
 #include "replicate/node.h"
 #include "replicate/store.h"
 #include "replicate/world.h"
@@ -164,6 +165,7 @@ struct node {
     uint32_t scrub_page;
     uint64_t scrub_ns;
 
+    struct keeper keeper;
     struct move move;
     struct probe probe;
 
@@ -208,7 +210,19 @@ void node_begin_filling(struct node *node);
 void node_fill_step(struct node *node);
 /* node_checkpoint.c */
 void node_want_checkpoint(void *node); /* group_ops, catchup_config */
+/* Begin one of the last committed epoch, with `moments`. `checkpoint` says where in the log, and is completed. As store_checkpoint_begin. */
+MUST_CHECK enum status node_checkpoint_begin(struct node *node, struct checkpoint *checkpoint, const struct moment_list *moments);
+/* A checkpoint found no room: give up what is kept for a peer, or else a moment. False: there is nothing to give up. */
+bool node_make_room(struct node *node);
 void node_checkpoint_tick(struct node *node);
+/* node_management.c: lines of an answer. */
+struct node_answer {
+    node_answer_fn *line;
+    void *context;
+};
+void node_say(const struct node_answer *answer, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void node_fail(const struct node_answer *answer, enum status status, const char *reason);
+void node_fail_not_host(const struct node *node, const struct node_answer *answer);
 /* node_keep.c */
 /* Keep a checkpoint of `epoch` or later for NODE_KEEP_MS. *kept: its epoch; 0: it is not there yet. BUSY: catch-up needs the store. */
 MUST_CHECK enum status node_keep_checkpoint(struct node *node, uint64_t epoch, uint64_t *kept);

@@ -7,12 +7,13 @@ static bool catchup_needs_store(const struct node *node)
 {
     struct catchup_facts facts;
     catchup_facts(node->catchup, &facts);
-    return facts.receiving || facts.serving > 0;
+    return catchup_receiving_checkpoint(node->catchup) || facts.serving > 0;
 }
 
 enum status node_keep_checkpoint(struct node *node, uint64_t epoch, uint64_t *kept)
 {
     struct world_facts world;
+    catchup_yield_moment(node->catchup);
     const struct checkpoint *pinned = store_pinned(node->store);
     world_facts(node->world, &world);
     if (node->filling || catchup_needs_store(node)) {

@@ -9,14 +9,7 @@
 #include "include/release.h"
 #include "replicate/node_internal.h"
 
-struct answer {
-    node_answer_fn *line;
-    void *context;
-};
-
-static void say(const struct answer *answer, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void say(const struct answer *answer, const char *format, ...)
+void node_say(const struct node_answer *answer, const char *format, ...)
 {
     char line[512];
     va_list arguments;
@@ -26,9 +19,9 @@ static void say(const struct answer *answer, const char *format, ...)
     answer->line(answer->context, line);
 }
 
-static void fail(const struct answer *answer, enum status status, const char *reason)
+void node_fail(const struct node_answer *answer, enum status status, const char *reason)
 {
-    say(answer, "error %s %s reason %s", status_name(status), status_sentence(status), reason);
+    node_say(answer, "error %s %s reason %s", status_name(status), status_sentence(status), reason);
 }
 
 typedef unsigned long long ull;
@@ -128,7 +121,7 @@ static const char *release_word(const struct node *node, unsigned peer, char wor
     return word;
 }
 
-static void say_time(const struct node *node, const struct answer *answer)
+static void say_time(const struct node *node, const struct node_answer *answer)
 {
     static const char *const sources[] = {"none", "hardware", "server"};
     static const char *const refusals[] = {"none", "denied", "too-often"};
@@ -143,11 +136,11 @@ static void say_time(const struct node *node, const struct answer *answer)
         uint64_t silent_ns = node_now_ns(node) - clock->server_heard_ns;
         snprintf(heard, sizeof heard, "%llu", (ull)silent_ns / 1000000000u);
     }
-    say(answer, "time source %s asks %s answered_s %s refusal %s", sources[node_clock_source(node)],
+    node_say(answer, "time source %s asks %s answered_s %s refusal %s", sources[node_clock_source(node)],
         server, heard, refusals[clock->server_refusal]);
 }
 
-static void say_behind(const struct node *node, const struct answer *answer,
+static void say_behind(const struct node *node, const struct node_answer *answer,
                        const struct group_facts *group)
 {
     const char *start = group->recovered_max != 0 ? "applying" : "over";
@@ -158,11 +151,11 @@ static void say_behind(const struct node *node, const struct answer *answer,
         start = "filling";
         done = store_fill_progress(node->store, &all);
     }
-    say(answer, "behind ms %llu disk_ms %llu start %s done %llu of %llu", (ull)behind_ns / 1000000u,
+    node_say(answer, "behind ms %llu disk_ms %llu start %s done %llu of %llu", (ull)behind_ns / 1000000u,
         (ull)group->unwritten_ns / 1000000u, start, (ull)done, (ull)all);
 }
 
-static void say_peers(const struct node *node, const struct answer *answer)
+static void say_peers(const struct node *node, const struct node_answer *answer)
 {
     uint64_t now = node_now_ns(node);
     for (unsigned number = 1; number <= node->boot->node_count; number++) {
@@ -176,7 +169,7 @@ static void say_peers(const struct node *node, const struct answer *answer)
         if (member.behind_ns != UINT64_MAX) {
             snprintf(behind, sizeof behind, "%llu", (ull)member.behind_ns / 1000000u);
         }
-        say(answer, "peer %u link %d heard_ms %llu raft_id %llx role %s match_index %llu release %s behind_ms %s", number,
+        node_say(answer, "peer %u link %d heard_ms %llu raft_id %llx role %s match_index %llu release %s behind_ms %s", number,
             member.link ? 1 : 0, (ull)heard_ms, (ull)member.raft_id, member_word(&member), (ull)member.match_index,
             release_word(node, number, release), behind);
     }
@@ -185,7 +178,7 @@ static void say_peers(const struct node *node, const struct answer *answer)
 static_assert(ABI_NOTICES_MAX * (ABI_NOTICE_TEXT_BYTES + 32) <= MANAGEMENT_ANSWER_BYTES_MAX - 3072, "3 KB are left for all else");
 
 /* What programs of the world say, whatever that is. */
-static void say_notices(const struct node *node, const struct answer *answer)
+static void say_notices(const struct node *node, const struct node_answer *answer)
 {
     const struct abi_notices *notices = world_notices(node->world);
     struct world_time now;
@@ -197,12 +190,12 @@ static void say_notices(const struct node *node, const struct answer *answer)
             text[at] = notice->text[at] >= ' ' && notice->text[at] <= '~' ? notice->text[at] : '?';
         }
         if (text[0] != '\0') {
-            say(answer, "notice overdue %d reason %s", notice->until_ns != 0 && notice->until_ns < now.world_ns ? 1 : 0, text);
+            node_say(answer, "notice overdue %d reason %s", notice->until_ns != 0 && notice->until_ns < now.world_ns ? 1 : 0, text);
         }
     }
 }
 
-static void command_status(struct node *node, const struct answer *answer)
+static void command_status(struct node *node, const struct node_answer *answer)
 {
     struct group_facts group = {.role = GROUP_JOINING};
     struct world_facts world;
@@ -211,42 +204,42 @@ static void command_status(struct node *node, const struct answer *answer)
         group_facts(node->group, &group);
     }
     world_facts(node->world, &world);
-    say(answer, "version %d", MANAGEMENT_VERSION);
-    say(answer, "release %s", RELEASE_TEXT);
-    say(answer, "node %u raft_id %llx incarnation %llx boot %llu uptime_ms %llu", (unsigned)node->boot->node_number, (ull)group.raft_id,
+    node_say(answer, "version %d", MANAGEMENT_VERSION);
+    node_say(answer, "release %s", RELEASE_TEXT);
+    node_say(answer, "node %u raft_id %llx incarnation %llx boot %llu uptime_ms %llu", (unsigned)node->boot->node_number, (ull)group.raft_id,
         (ull)group.incarnation, (ull)group.boot_number, (ull)((node_now_ns(node) - node->started_ns) / 1000000u));
-    say(answer, "processor lacks %s", node->machine->lacks_for_programs != NULL ? node->machine->lacks_for_programs : "-");
-    say(answer, "raft role %s term %llu commit_index %llu applied_index %llu last_index %llu leader %u voter %d majority %d", role_word(group.role),
+    node_say(answer, "processor lacks %s", node->machine->lacks_for_programs != NULL ? node->machine->lacks_for_programs : "-");
+    node_say(answer, "raft role %s term %llu commit_index %llu applied_index %llu last_index %llu leader %u voter %d majority %d", role_word(group.role),
         (ull)group.term, (ull)group.commit_index, (ull)group.applied_index, (ull)group.last_index, raft_id_node(group.leader_id), group.voter ? 1 : 0,
         group.majority ? 1 : 0);
-    say(answer, "disk state %s reason %s", group.disk_failed ? "failed" : disk_word(node->disk),
+    node_say(answer, "disk state %s reason %s", group.disk_failed ? "failed" : disk_word(node->disk),
         group.disk_failed ? "a write failed: the node stands aside until it is started again" : node->disk_reason);
     if (part) {
-        say(answer, "disk_health %s takes_us %llu others_us %llu", node_disk_health_word(node->disk_health),
+        node_say(answer, "disk_health %s takes_us %llu others_us %llu", node_disk_health_word(node->disk_health),
             (ull)disk_watch_median_ns(&node->disk_watch) / 1000u, (ull)node_disk_others_ns(node) / 1000u);
     }
     if (part) {
-        say(answer, "capabilities %lx all %lx", (unsigned long)node->release.capabilities, (unsigned long)node_capabilities(node));
+        node_say(answer, "capabilities %lx all %lx", (unsigned long)node->release.capabilities, (unsigned long)node_capabilities(node));
         say_behind(node, answer, &group);
         say_time(node, answer);
         say_peers(node, answer);
     }
-    say(answer, "world main state %s host %d epoch %llu committed %llu digest %016llx resumed %llu reason %s", world_word(node, &world, group.majority),
+    node_say(answer, "world main state %s host %d epoch %llu committed %llu digest %016llx resumed %llu reason %s", world_word(node, &world, group.majority),
         world.host ? 1 : 0, (ull)world.epoch, (ull)world.committed, (ull)world.digest, (ull)world.resumed, world.reason);
-    say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
-    say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
-    say(answer, "past started_ms %llu takeovers %lu last_ms %llu waited_ms %llu from %u", (ull)node->events.started_ms,
+    node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
+    node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
+    node_say(answer, "past started_ms %llu takeovers %lu last_ms %llu waited_ms %llu from %u", (ull)node->events.started_ms,
         (unsigned long)node->events.takeovers, (ull)node->events.takeover_ms, (ull)node->events.takeover_waited_ms, node->events.takeover_from);
     say_notices(node, answer);
-    say(answer, "move state %s target %u stopped_us %llu reason %s", move_word(node->move.state), node->move.target,
+    node_say(answer, "move state %s target %u stopped_us %llu reason %s", move_word(node->move.state), node->move.target,
         (ull)(node->move.stopped_ns / 1000u), node->move.reason);
     if (node->last_words[0] != '\0') {
-        say(answer, "last_words %s", node->last_words);
+        node_say(answer, "last_words %s", node->last_words);
     }
-    say(answer, "ok");
+    node_say(answer, "ok");
 }
 
-static void say_histogram(const struct answer *answer, const char *name, const struct histogram *histogram)
+static void say_histogram(const struct node_answer *answer, const char *name, const struct histogram *histogram)
 {
     enum { FRONT_BYTES = 128, BUCKET_BYTES = 16 };
     char line[FRONT_BYTES + HISTOGRAM_BUCKETS * BUCKET_BYTES];
@@ -276,24 +269,24 @@ static const char *probe_word(enum probe_state state)
     return "failed";
 }
 
-static void command_probe(struct node *node, const struct answer *answer)
+static void command_probe(struct node *node, const struct node_answer *answer)
 {
     const struct probe *probe = &node->probe;
     if (probe->state == PROBE_NONE) {
-        fail(answer, STATUS_EMPTY, "nothing was measured since this node started");
+        node_fail(answer, STATUS_EMPTY, "nothing was measured since this node started");
         return;
     }
     const char *name = node_probe_name(probe->kind);
-    say(answer, "probe %s state %s batch %lu", name, probe_word(probe->state), (unsigned long)node_probe_batch(probe->kind));
+    node_say(answer, "probe %s state %s batch %lu", name, probe_word(probe->state), (unsigned long)node_probe_batch(probe->kind));
     say_histogram(answer, name, &probe->times);
-    say(answer, "ok");
+    node_say(answer, "ok");
 }
 
-static void command_probe_begin(struct node *node, const struct answer *answer, char *arguments)
+static void command_probe_begin(struct node *node, const struct node_answer *answer, char *arguments)
 {
     char *count = strchr(arguments, ' ');
     if (count == NULL || count[1] < '0' || count[1] > '9') {
-        fail(answer, STATUS_INVALID, "probe takes a name and a number of samples");
+        node_fail(answer, STATUS_INVALID, "probe takes a name and a number of samples");
         return;
     }
     *count++ = '\0';
@@ -301,54 +294,54 @@ static void command_probe_begin(struct node *node, const struct answer *answer, 
     unsigned long samples = strtoul(count, &end, 10);
     enum status status = *end == '\0' ? node_probe_begin(node, arguments, samples) : STATUS_INVALID;
     if (status == STATUS_OK) {
-        say(answer, "ok");
+        node_say(answer, "ok");
     } else {
-        fail(answer, status, "entry, flush, fault, copy, compare, hash, seal, open, memcpy, memcmp, clock, echo, stream, write, bulk, read or gap, and 1 to 100000 samples");
+        node_fail(answer, status, "entry, flush, fault, copy, compare, hash, seal, open, memcpy, memcmp, clock, echo, stream, write, bulk, read or gap, and 1 to 100000 samples");
     }
 }
 
-static void command_dirty_age(struct node *node, const struct answer *answer, const char *argument)
+static void command_dirty_age(struct node *node, const struct node_answer *answer, const char *argument)
 {
     char *end;
     unsigned long age_us = strtoul(argument, &end, 10);
     if (*argument < '0' || *argument > '9' || *end != '\0' || world_set_dirty_age(node->world, age_us) != STATUS_OK) {
-        fail(answer, STATUS_INVALID, "dirty-age takes 100 to 10000000 microseconds, or 0");
+        node_fail(answer, STATUS_INVALID, "dirty-age takes 100 to 10000000 microseconds, or 0");
         return;
     }
-    say(answer, "ok");
+    node_say(answer, "ok");
 }
 
-static void command_keep_checkpoint(struct node *node, const struct answer *answer, const char *text)
+static void command_keep_checkpoint(struct node *node, const struct node_answer *answer, const char *text)
 {
     char *end;
     uint64_t kept = 0;
     if (strcmp(text, "none") == 0) {
         node_keep_nothing(node);
-        say(answer, "ok");
+        node_say(answer, "ok");
         return;
     }
     unsigned long long epoch = strtoull(text, &end, 10);
     if (*text < '0' || *text > '9' || *end != '\0' || epoch == 0) {
-        fail(answer, STATUS_INVALID, "keep-checkpoint takes an epoch from 1 on, or none");
+        node_fail(answer, STATUS_INVALID, "keep-checkpoint takes an epoch from 1 on, or none");
         return;
     }
     enum status status = node_keep_checkpoint(node, epoch, &kept);
     if (status != STATUS_OK) {
-        fail(answer, status, "it takes a checkpoint from another node, or gives one");
+        node_fail(answer, status, "it takes a checkpoint from another node, or gives one");
         return;
     }
-    say(answer, "kept %d epoch %llu", kept != 0 ? 1 : 0, (ull)kept);
-    say(answer, "ok");
+    node_say(answer, "kept %d epoch %llu", kept != 0 ? 1 : 0, (ull)kept);
+    node_say(answer, "ok");
 }
 
 /* Asked again until the world is elsewhere, or nobody can take it. */
-static void command_leave(struct node *node, const struct answer *answer)
+static void command_leave(struct node *node, const struct node_answer *answer)
 {
-    say(answer, "left %d", node_leave(node) ? 1 : 0);
-    say(answer, "ok");
+    node_say(answer, "left %d", node_leave(node) ? 1 : 0);
+    node_say(answer, "ok");
 }
 
-static void command_time_server(struct node *node, const struct answer *answer, const char *text)
+static void command_time_server(struct node *node, const struct node_answer *answer, const char *text)
 {
     unsigned long numbers[5] = {0};
     bool none = strcmp(text, "none") == 0;
@@ -356,7 +349,7 @@ static void command_time_server(struct node *node, const struct answer *answer, 
         char *end;
         numbers[i] = *text >= '0' && *text <= '9' ? strtoul(text, &end, 10) : ULONG_MAX;
         if (numbers[i] > (i < 4 ? 255u : 65535u) || *end != "...:"[i]) {
-            fail(answer, STATUS_INVALID, "time-server takes ADDRESS:PORT, or none");
+            node_fail(answer, STATUS_INVALID, "time-server takes ADDRESS:PORT, or none");
             return;
         }
         text = end + 1;
@@ -364,52 +357,52 @@ static void command_time_server(struct node *node, const struct answer *answer, 
     const uint8_t address[4] = {(uint8_t)numbers[0], (uint8_t)numbers[1], (uint8_t)numbers[2],
                                 (uint8_t)numbers[3]};
     if (node_clock_use_server(node, address, (uint16_t)numbers[4])) {
-        say(answer, "ok");
+        node_say(answer, "ok");
     } else {
-        fail(answer, STATUS_REFUSED, "this machine can ask no time server");
+        node_fail(answer, STATUS_REFUSED, "this machine can ask no time server");
     }
 }
 
-static void command_metrics(struct node *node, const struct answer *answer)
+static void command_metrics(struct node *node, const struct node_answer *answer)
 {
     struct world_facts world;
     world_facts(node->world, &world);
-    say(answer, "metric world_freezes %llu", (ull)world.freezes);
-    say(answer, "metric world_freeze_pages %llu", (ull)world.freeze_pages);
-    say(answer, "metric world_delta_bytes %llu", (ull)world.delta_bytes);
-    say(answer, "metric world_delta_item_bytes %llu", (ull)world.delta_item_bytes);
-    say(answer, "metric world_delta_pages %llu", (ull)world.delta_pages);
-    say(answer, "metric world_delta_runs %llu", (ull)world.delta_runs);
-    say(answer, "metric world_delta_changed_bytes %llu", (ull)world.delta_changed_bytes);
-    say(answer, "metric world_write_faults %llu", (ull)world.write_faults);
-    say(answer, "metric world_undone_epochs %llu", (ull)world.undone_epochs);
-    say(answer, "metric world_frames_in %llu", (ull)world.frames_in);
-    say(answer, "metric world_frames_dropped %llu", (ull)world.frames_dropped);
-    say(answer, "metric world_frames_out %llu", (ull)world.frames_out);
-    say(answer, "metric world_present_pages %u", (unsigned)world.present_pages);
+    node_say(answer, "metric world_freezes %llu", (ull)world.freezes);
+    node_say(answer, "metric world_freeze_pages %llu", (ull)world.freeze_pages);
+    node_say(answer, "metric world_delta_bytes %llu", (ull)world.delta_bytes);
+    node_say(answer, "metric world_delta_item_bytes %llu", (ull)world.delta_item_bytes);
+    node_say(answer, "metric world_delta_pages %llu", (ull)world.delta_pages);
+    node_say(answer, "metric world_delta_runs %llu", (ull)world.delta_runs);
+    node_say(answer, "metric world_delta_changed_bytes %llu", (ull)world.delta_changed_bytes);
+    node_say(answer, "metric world_write_faults %llu", (ull)world.write_faults);
+    node_say(answer, "metric world_undone_epochs %llu", (ull)world.undone_epochs);
+    node_say(answer, "metric world_frames_in %llu", (ull)world.frames_in);
+    node_say(answer, "metric world_frames_dropped %llu", (ull)world.frames_dropped);
+    node_say(answer, "metric world_frames_out %llu", (ull)world.frames_out);
+    node_say(answer, "metric world_present_pages %u", (unsigned)world.present_pages);
     if (node->disk == STORE_DISK_OK) {
         struct group_facts group;
         struct peers_counters peers;
         group_facts(node->group, &group);
         peers_count(node->peers, &peers);
-        say(answer, "metric log_bytes %llu", (ull)group.log_bytes);
-        say(answer, "metric log_replay_entries %llu", (ull)group.replay_entries);
-        say(answer, "metric disk_log_bytes %llu", (ull)group.log_written_bytes);
-        say(answer, "metric disk_vote_bytes %llu", (ull)group.vote_written_bytes);
-        say(answer, "metric disk_store_bytes %llu", (ull)store_written_bytes(node->store));
-        say(answer, "metric leader_detections %llu", (ull)group.detections);
-        say(answer, "metric leader_detection_ns %llu", (ull)group.detection_ns);
-        say(answer, "metric held_ups %llu", (ull)group.held_ups);
-        say(answer, "metric held_up_ns %llu", (ull)group.held_up_ns);
-        say(answer, "metric peers_bytes_sent %llu", (ull)peers.bytes_sent);
-        say(answer, "metric peers_bytes_received %llu", (ull)peers.bytes_received);
-        say(answer, "metric peers_bulk_bytes_sent %llu", (ull)peers.bulk_bytes_sent);
-        say(answer, "metric peers_bulk_bytes_received %llu", (ull)peers.bulk_bytes_received);
-        say(answer, "metric peers_messages_sent %llu", (ull)peers.messages_sent);
-        say(answer, "metric peers_messages_received %llu", (ull)peers.messages_received);
-        say(answer, "metric peers_links_violated %llu", (ull)peers.links_violated);
-        say(answer, "metric peers_links_silent %llu", (ull)peers.links_silent);
-        say(answer, "metric peers_hellos_refused %llu", (ull)peers.hellos_refused);
+        node_say(answer, "metric log_bytes %llu", (ull)group.log_bytes);
+        node_say(answer, "metric log_replay_entries %llu", (ull)group.replay_entries);
+        node_say(answer, "metric disk_log_bytes %llu", (ull)group.log_written_bytes);
+        node_say(answer, "metric disk_vote_bytes %llu", (ull)group.vote_written_bytes);
+        node_say(answer, "metric disk_store_bytes %llu", (ull)store_written_bytes(node->store));
+        node_say(answer, "metric leader_detections %llu", (ull)group.detections);
+        node_say(answer, "metric leader_detection_ns %llu", (ull)group.detection_ns);
+        node_say(answer, "metric held_ups %llu", (ull)group.held_ups);
+        node_say(answer, "metric held_up_ns %llu", (ull)group.held_up_ns);
+        node_say(answer, "metric peers_bytes_sent %llu", (ull)peers.bytes_sent);
+        node_say(answer, "metric peers_bytes_received %llu", (ull)peers.bytes_received);
+        node_say(answer, "metric peers_bulk_bytes_sent %llu", (ull)peers.bulk_bytes_sent);
+        node_say(answer, "metric peers_bulk_bytes_received %llu", (ull)peers.bulk_bytes_received);
+        node_say(answer, "metric peers_messages_sent %llu", (ull)peers.messages_sent);
+        node_say(answer, "metric peers_messages_received %llu", (ull)peers.messages_received);
+        node_say(answer, "metric peers_links_violated %llu", (ull)peers.links_violated);
+        node_say(answer, "metric peers_links_silent %llu", (ull)peers.links_silent);
+        node_say(answer, "metric peers_hellos_refused %llu", (ull)peers.hellos_refused);
     }
     const struct world_times *times = world_times(node->world);
     say_histogram(answer, "world_freeze", &times->freeze);
@@ -419,94 +412,98 @@ static void command_metrics(struct node *node, const struct answer *answer)
     say_histogram(answer, "world_commit", &times->commit);
     say_histogram(answer, "world_apply", &times->apply);
     say_histogram(answer, "world_open", &node->open_times);
-    say(answer, "ok");
+    node_say(answer, "ok");
 }
 
-static void fail_not_host(const struct node *node, const struct answer *answer)
+void node_fail_not_host(const struct node *node, const struct node_answer *answer)
 {
     char reason[64];
     snprintf(reason, sizeof reason, "host is node %u", node_leader(node));
-    fail(answer, STATUS_NOT_LEADER, reason);
+    node_fail(answer, STATUS_NOT_LEADER, reason);
 }
 
-static void command_move(struct node *node, const struct answer *answer, const char *argument)
+static void command_move(struct node *node, const struct node_answer *answer, const char *argument)
 {
     char *end;
     unsigned long target = strtoul(argument, &end, 10);
     if (*argument < '0' || *argument > '9' || *end != '\0') {
-        fail(answer, STATUS_INVALID, "move takes a node number");
+        node_fail(answer, STATUS_INVALID, "move takes a node number");
         return;
     }
     if (!world_hosting(node->world)) {
-        fail_not_host(node, answer);
+        node_fail_not_host(node, answer);
         return;
     }
     switch (node_move_request(node, target)) {
     case 0:
-        say(answer, "ok");
+        node_say(answer, "ok");
         break;
     case 1:
         node->move = (struct move){.state = MOVE_DONE, .target = (unsigned)target};
-        say(answer, "ok");
+        node_say(answer, "ok");
         break;
     case -ABI_EINVAL:
-        fail(answer, STATUS_INVALID, "there is no such node");
+        node_fail(answer, STATUS_INVALID, "there is no such node");
         break;
     case -ABI_ENOENT:
-        fail(answer, STATUS_NOT_FOUND, "that node is down or not connected");
+        node_fail(answer, STATUS_NOT_FOUND, "that node is down or not connected");
         break;
     default:
-        fail(answer, STATUS_BUSY, "that node is not a voter yet, its disk is not well, or a move is under way");
+        node_fail(answer, STATUS_BUSY, "that node is not a voter yet, its disk is not well, or a move is under way");
         break;
     }
 }
 
-static void command_reset(struct node *node, const struct answer *answer)
+static void command_reset(struct node *node, const struct node_answer *answer)
 {
     if (!world_hosting(node->world)) {
-        fail_not_host(node, answer);
+        node_fail_not_host(node, answer);
         return;
     }
     struct world_facts world;
     world_facts(node->world, &world);
     if (world.life != WORLD_LIFE_STOPPED || !world_drained(node->world)) {
-        fail(answer, STATUS_REFUSED, "the world is not stopped: only a stopped world is replaced by a fresh one");
+        node_fail(answer, STATUS_REFUSED, "the world is not stopped: only a stopped world is replaced by a fresh one");
+        return;
+    }
+    if (node->keeper.request.kind == REQUEST_REWIND) {
+        node_fail(answer, STATUS_BUSY, "the world goes back to a moment");
         return;
     }
     const struct group_entry entry = {.type = GROUP_ENTRY_RESET, .world = WORLD_NUMBER, .epoch = world.epoch + 1, .part = 0, .parts = 1};
     uint64_t index;
     enum status status = group_submit(node->group, &entry, NULL, &index);
     if (status != STATUS_OK) {
-        fail(answer, status, "the reset could not be written to the log: try again");
+        node_fail(answer, status, "the reset could not be written to the log: try again");
         return;
     }
-    say(answer, "ok");
+    node_say(answer, "ok");
 }
 
-static void command_grow(struct node *node, const struct answer *answer)
+static void command_grow(struct node *node, const struct node_answer *answer)
 {
     enum status status = world_hosting(node->world) ? world_grow(node->world) : STATUS_NOT_LEADER;
     if (status == STATUS_OK) {
-        say(answer, "ok");
+        node_say(answer, "ok");
     } else if (status == STATUS_NOT_LEADER) {
-        fail_not_host(node, answer);
+        node_fail_not_host(node, answer);
     } else {
-        fail(answer, status,
+        node_fail(answer, status,
              status == STATUS_BUSY ? "it is not committed yet: ask again" : "the world does not run");
     }
 }
 
 void node_management_line(struct node *node, const char *line, size_t bytes, node_answer_fn *answer_line, void *context)
 {
-    const struct answer answer = {.line = answer_line, .context = context};
+    const struct node_answer answer = {.line = answer_line, .context = context};
     char text[MANAGEMENT_LINE_BYTES_MAX + 1];
     if (bytes > MANAGEMENT_LINE_BYTES_MAX) {
-        fail(&answer, STATUS_INVALID, "the line is too long");
+        node_fail(&answer, STATUS_INVALID, "the line is too long");
         return;
     }
     for (size_t i = 0; i < bytes; i++) {
         if (line[i] < ' ' || line[i] > '~') {
-            fail(&answer, STATUS_INVALID, "the line has other bytes than printable ASCII");
+            node_fail(&answer, STATUS_INVALID, "the line has other bytes than printable ASCII");
             return;
         }
         text[i] = line[i];
@@ -528,10 +525,12 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
     } else if (strncmp(text, "time-server ", 12) == 0) {
         command_time_server(node, &answer, text + 12);
     } else if (strncmp(text, "ping ", 5) == 0) {
-        say(&answer, "pong %s", text + 5);
-        say(&answer, "ok");
+        node_say(&answer, "pong %s", text + 5);
+        node_say(&answer, "ok");
     } else if (strncmp(text, "move ", 5) == 0 && part) {
         command_move(node, &answer, text + 5);
+    } else if ((strncmp(text, "moments", 7) == 0 || strncmp(text, "rewind ", 7) == 0) && part) {
+        keeper_command(node, &answer, text);
     } else if (strcmp(text, "leave") == 0) {
         command_leave(node, &answer);
     } else if (strcmp(text, "grow") == 0 && part) {
@@ -539,6 +538,6 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
     } else if (strcmp(text, "reset") == 0 && part) {
         command_reset(node, &answer);
     } else {
-        fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, grow, reset");
+        node_fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, grow, reset, moments, rewind TOKEN NUMBER");
     }
 }

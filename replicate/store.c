@@ -48,6 +48,7 @@ static bool reserve_all(struct store *store)
                 reserve(store, &store->copied_page, STORE_COPIES_MAX, sizeof *store->copied_page, 64) &&
                 reserve(store, &store->read_buffer, STORE_FILL_PAGES, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES) &&
                 reserve(store, &store->control_buffer, 2, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES) &&
+                reserve(store, &store->past.survey.nodes, store->levels, STORE_BLOCK_BYTES, 64) &&
                 reserve(store, &store->scratch, 1, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES);
     for (uint32_t level = 0; level < store->levels; level++) {
         good = good && reserve(store, &store->changed_nodes[level], bit_words(store->node_count[level]), sizeof(uint64_t), 64);
@@ -91,6 +92,7 @@ enum status store_create(struct store **out, const struct store_config *config)
     if (!reserve_all(store)) {
         return STATUS_NO_MEMORY;
     }
+    table_clear(store);
     *out = store;
     return STATUS_OK;
 }
@@ -115,7 +117,7 @@ static bool geometry_valid(const struct store *store, const struct disk_superblo
            superblock->log_bytes == disk_log_bytes(bytes) && superblock->store_offset == disk_store_offset(bytes) &&
            superblock->store_slots == disk_store_slots(bytes) && superblock->store_slots <= store->slots_reserved &&
            superblock->member_count <= DISK_MEMBERS_MAX && (superblock->map_levels == 0 || superblock->map_levels == levels_for(superblock->world_pages_max)) &&
-           superblock->incarnation >= 1 && superblock->incarnation < 1ull << 56;
+           (superblock->version == DISK_VERSION || superblock->epoch != 0) && superblock->incarnation >= 1 && superblock->incarnation < 1ull << 56;
 }
 
 static bool all_zero(const uint8_t *bytes, size_t count)
@@ -225,6 +227,19 @@ static void take_superblock(struct store *store, const struct disk_superblock *s
     memcpy(store->checkpoint.members, superblock->members, sizeof superblock->members);
 }
 
+/* A host may show what it failed to write, and say nothing more of it at the next flush: only writing it again makes it durable. Where the power failed
+ * in a change of version, the other superblock follows now. */
+static bool write_superblock_again(struct store *store, const uint8_t blocks[2 * STORE_BLOCK_BYTES])
+{
+    const struct machine *machine = store->machine;
+    uint64_t place = (uint64_t)store->superblock_block * STORE_BLOCK_BYTES, other_place = STORE_BLOCK_BYTES - place;
+    struct disk_superblock other;
+    memcpy(&other, blocks + other_place, sizeof other);
+    bool lags = other.version != store->superblock.version && seal_check_superblock(store->config.keys, &other) == STATUS_OK;
+    return machine->block_write(machine->context, place, blocks + place, STORE_BLOCK_BYTES) == STATUS_OK &&
+           (!lags || machine->block_write(machine->context, other_place, blocks + place, STORE_BLOCK_BYTES) == STATUS_OK);
+}
+
 enum status store_open(struct store *store, enum store_disk *disk, char reason[REASON_BYTES_MAX])
 {
     reason[0] = '\0';
@@ -255,9 +270,7 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
     }
     if (found == STORE_DISK_OK) {
         take_superblock(store, &superblock);
-        /* A host may show what it failed to write, and say nothing more of it at the next flush: only writing it again makes it durable. */
-        uint64_t place = (uint64_t)store->superblock_block * STORE_BLOCK_BYTES;
-        if (store->machine->block_write(store->machine->context, place, blocks + place, STORE_BLOCK_BYTES) != STATUS_OK) {
+        if (!write_superblock_again(store, blocks)) {
             snprintf(reason, REASON_BYTES_MAX, "the superblock cannot be written again");
             *disk = STORE_DISK_FAILED;
             return STATUS_OK;
@@ -487,10 +500,17 @@ void store_check(const struct store *store)
     }
     count_flag(store, store->current.record.slot, SLOT_CURRENT, &current);
     count_flag(store, store->next.record.slot != store->current.record.slot ? store->next.record.slot : 0, SLOT_NEXT, &next);
-    uint32_t free_slots = 0;
+    count_flag(store, store->next.moment_record.slot, SLOT_NEXT, &next);
+    for (uint32_t block = 0; block < TABLE_BLOCKS; block++) {
+        uint32_t slot = store->next.table[block].slot;
+        count_flag(store, store->current.table[block].slot, SLOT_CURRENT, &current);
+        count_flag(store, slot != store->current.table[block].slot ? slot : 0, SLOT_NEXT, &next);
+    }
+    uint32_t free_slots = 0, past_slots = 0;
     for (uint32_t slot = 1; slot <= store->slot_count; slot++) {
         uint8_t flags = store->slot_flags[slot];
         free_slots += flags == 0;
+        past_slots += (flags & (SLOT_KEPT | SLOT_CURRENT)) == SLOT_KEPT;
         current -= (flags & SLOT_CURRENT) != 0;
         next -= (flags & SLOT_NEXT) != 0;
         pinned -= (flags & SLOT_PINNED) != 0;
@@ -499,5 +519,6 @@ void store_check(const struct store *store)
     CHECK(next == 0);
     CHECK(pinned == 0);
     CHECK(free_slots == store->free_slots);
+    CHECK(past_slots == store->past.slots);
     CHECK(store->phase != PHASE_IDLE || store->filling == NULL);
 }

@@ -24,12 +24,12 @@ static uint32_t slots_needed(struct store *store, const struct image *image)
             bit_set(store->changed_nodes[0], page / STORE_FANOUT);
         }
     }
-    return pages + map_mark_parents(store) + 1;
+    return pages + map_mark_parents(store) + 1 + table_slots_needed(store);
 }
 
 enum status store_checkpoint_begin(struct store *store, struct image *image, const struct checkpoint *checkpoint)
 {
-    if (store->phase != PHASE_IDLE || store->control_under_way) {
+    if (!store_idle(store)) {
         return STATUS_BUSY;
     }
     if (store->superblock_uncertain) {
@@ -55,6 +55,7 @@ enum status store_checkpoint_begin(struct store *store, struct image *image, con
     store->copies_overflowed = false;
     store->write_failed = false;
     store->next_checkpoint = *checkpoint;
+    store->past.next_table.list = store->past.told;
     store->image = image;
     store->installing = false;
     store->next_step_ns = 0;
@@ -178,7 +179,7 @@ void store_hurry(struct store *store, bool hurry)
 
 bool store_checkpointing(const struct store *store)
 {
-    return store->phase != PHASE_IDLE && !store->installing;
+    return store->phase >= PHASE_PAGES && !store->installing;
 }
 
 /* Could a step do anything now, apart from pace? */
@@ -189,6 +190,8 @@ static bool step_possible(const struct store *store)
     }
     switch (store->phase) {
     case PHASE_IDLE:
+    case PHASE_LOAD:
+    case PHASE_LOADED:
         return false;
     case PHASE_PULL:
         return store->missing_left == 0;
@@ -207,7 +210,7 @@ static bool step_possible(const struct store *store)
 
 uint64_t store_deadline_ns(const struct store *store)
 {
-    if (store->phase == PHASE_IDLE || !step_possible(store)) {
+    if (store->phase < PHASE_PAGES || !step_possible(store)) {
         return UINT64_MAX;
     }
     return store->next_step_ns;

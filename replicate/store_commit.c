@@ -7,6 +7,14 @@
 void commit_begin(struct store *store)
 {
     map_mark_changed(store);
+    commit_begin_marked(store);
+}
+
+void commit_begin_marked(struct store *store)
+{
+    map_mark_parents(store);
+    store->past.table_blocks_sealed = 0;
+    store->both_superblocks = false;
     store->phase = PHASE_NODES;
     store->node_level = 1;
     store->node_index = 0;
@@ -28,10 +36,9 @@ void superblock_base(const struct store *store, struct disk_superblock *out)
     };
 }
 
-static void prepare_superblock(struct store *store)
+static void describe_checkpoint(const struct store *store, struct disk_superblock *superblock)
 {
     const struct checkpoint *checkpoint = &store->next_checkpoint;
-    struct disk_superblock *superblock = &store->next_superblock;
     superblock_base(store, superblock);
     superblock->raft_index = checkpoint->raft_index;
     superblock->raft_term = checkpoint->raft_term;
@@ -42,8 +49,20 @@ static void prepare_superblock(struct store *store)
     superblock->digest = checkpoint->digest;
     superblock->map_root = store->next.nodes[store->levels - 1][0];
     superblock->map_levels = superblock->map_root.slot != 0 ? store->levels : 0;
-    superblock->world_record = store->next.record;
     superblock->page_count = map_page_count(store->next.pages, store->pages_max);
+}
+
+static void prepare_superblock(struct store *store)
+{
+    struct disk_superblock *superblock = &store->next_superblock;
+    if (store->past.pulled_number != 0) {
+        *superblock = store->superblock;
+        superblock->sequence = store->sequence_seen + 1;
+    } else {
+        describe_checkpoint(store, superblock);
+    }
+    superblock->version = store->next.table[0].slot != 0 ? DISK_VERSION_TABLE : DISK_VERSION;
+    superblock->world_record = store->next.record;
     seal_superblock(store->config.keys, superblock);
     memset(store->control_buffer, 0, STORE_BLOCK_BYTES);
     memcpy(store->control_buffer, superblock, sizeof *superblock);
@@ -82,10 +101,15 @@ static bool control_submit(struct store *store, enum block_operation operation)
 
 static void commit_end(struct store *store)
 {
+    table_adopt(store);
     map_adopt_next(store);
     store->superblock = store->next_superblock;
     store->superblock_block = 1 - store->superblock_block;
-    store->checkpoint = store->next_checkpoint;
+    if (store->past.pulled_number == 0) {
+        store->checkpoint = store->next_checkpoint;
+    }
+    store->past.pulled_number = 0;
+    store->past.pulled_part = false;
     store->phase = PHASE_IDLE;
     store->image = NULL;
 }
@@ -97,11 +121,13 @@ void commit_abort(struct store *store)
     store->phase = PHASE_IDLE;
     store->image = NULL;
     store->missing_left = 0;
+    store->past.pulled_number = 0;
+    store->past.pulled_part = false;
 }
 
 static void nodes_step(struct store *store)
 {
-    if (map_seal_step(store, STORE_STEP_BLOCKS) && map_seal_record(store)) {
+    if (map_seal_step(store, STORE_STEP_BLOCKS) && table_seal_step(store) && map_seal_record(store)) {
         store_blocks_end(store);
         store->phase = PHASE_SETTLE;
     }
@@ -138,6 +164,14 @@ enum status commit_step(struct store *store)
     } else if (store->phase == PHASE_SUPERBLOCK) {
         if (control_submit(store, BLOCK_FLUSH)) {
             store->phase = PHASE_SEAL;
+        }
+    } else if (store->next_superblock.version != store->superblock.version && !store->both_superblocks) {
+        store->superblock_block = 1 - store->superblock_block;
+        store->both_superblocks = control_submit(store, BLOCK_WRITE);
+        if (store->both_superblocks) {
+            store->phase = PHASE_SUPERBLOCK;
+        } else {
+            store->superblock_block = 1 - store->superblock_block;
         }
     } else {
         CHECK(store->phase == PHASE_SEAL);

@@ -9,14 +9,20 @@
 
 void store_pin(struct store *store)
 {
+    store_pin_pages(store, store->current.pages, &store->checkpoint);
+    store->past.pinned = store->past.table.list;
+}
+
+void store_pin_pages(struct store *store, const struct store_page_reference *pages, const struct checkpoint *checkpoint)
+{
     store_unpin(store);
-    sparse_copy(store->pinned, store->current.pages, store->pages_max * sizeof *store->pinned);
+    sparse_copy(store->pinned, pages, store->pages_max * sizeof *store->pinned);
     for (uint32_t page = 0; page < store->pages_max; page++) {
         if (store->pinned[page].slot != 0) {
             slot_mark(store, store->pinned[page].slot, SLOT_PINNED);
         }
     }
-    store->pinned_checkpoint = store->checkpoint;
+    store->pinned_checkpoint = *checkpoint;
     store->pin = true;
 }
 
@@ -48,12 +54,8 @@ uint32_t store_pinned_check(const struct store *store, uint32_t page)
     return store->pin && page < store->pages_max ? store->pinned[page].check : 0;
 }
 
-enum status store_pinned_page(struct store *store, uint32_t page, struct sealed_page *out)
+enum status store_fetch_page(struct store *store, uint32_t page, const struct store_page_reference *reference)
 {
-    if (store_pinned_hash(store, page) == 0) {
-        return STATUS_NOT_FOUND;
-    }
-    const struct store_page_reference *reference = &store->pinned[page];
     enum status status = store->machine->block_fetch(store->machine->context,
                                                      store_slot_offset(store, reference->slot),
                                                      store->read_buffer, STORE_BLOCK_BYTES);
@@ -61,6 +63,16 @@ enum status store_pinned_page(struct store *store, uint32_t page, struct sealed_
     if (status == STATUS_OK) {
         status = seal_verify_body(store->config.keys, &context, reference->nonce, store->read_buffer, STORE_BLOCK_BYTES, reference->tag);
     }
+    return status;
+}
+
+enum status store_pinned_page(struct store *store, uint32_t page, struct sealed_page *out)
+{
+    if (store_pinned_hash(store, page) == 0) {
+        return STATUS_NOT_FOUND;
+    }
+    const struct store_page_reference *reference = &store->pinned[page];
+    enum status status = store_fetch_page(store, page, reference);
     if (status != STATUS_OK) {
         return status;
     }
@@ -126,10 +138,20 @@ static void choose_pages(struct store *store)
 enum status store_install_begin(struct store *store, const struct checkpoint *checkpoint,
                                 const uint64_t *hashes, const uint32_t *checks)
 {
-    bool restart = store->phase == PHASE_PULL;
-    if ((store->phase != PHASE_IDLE && !restart) || store->control_under_way) {
+    if (!store_idle(store) && (store->phase != PHASE_PULL || store->past.pulled_number != 0)) {
         return STATUS_BUSY;
     }
+    enum status status = store_pull_begin(store, checkpoint, hashes, checks, table_slots_needed(store));
+    if (status == STATUS_OK) {
+        store->past.next_table.list = store->past.told;
+    }
+    return status;
+}
+
+enum status store_pull_begin(struct store *store, const struct checkpoint *checkpoint, const uint64_t *hashes, const uint32_t *checks,
+                             uint32_t spare)
+{
+    bool restart = store->phase == PHASE_PULL;
     if (store->superblock_uncertain) {
         return STATUS_IO_ERROR;
     }
@@ -156,7 +178,7 @@ enum status store_install_begin(struct store *store, const struct checkpoint *ch
     for (uint32_t level = 0; level < store->levels; level++) {
         nodes += store->node_count[level];
     }
-    if (store->missing_left + nodes > store->free_slots) {
+    if (store->missing_left + nodes + spare > store->free_slots) {
         commit_abort(store);
         return STATUS_NO_SPACE;
     }
@@ -177,7 +199,7 @@ uint32_t store_install_missing(struct store *store, uint32_t *cursor, uint32_t *
 
 enum status store_install_page(struct store *store, const struct sealed_page *page)
 {
-    if (store->phase != PHASE_PULL || page->page >= store->pages_max || page->hash == 0 || store->wanted[page->page] != page->hash) {
+    if (store->phase != PHASE_PULL || store->past.pulled_part || page->page >= store->pages_max || page->hash == 0 || store->wanted[page->page] != page->hash) {
         return STATUS_STALE;
     }
     if (page_there(store, page->page)) {
@@ -218,14 +240,18 @@ static enum status pull_step(struct store *store)
     store_blocks_submit(store);
     if (store->missing_left == 0) {
         store_blocks_end(store);
-        commit_begin(store);
+        if (store->past.pulled_number != 0) {
+            commit_begin_marked(store);
+        } else {
+            commit_begin(store);
+        }
     }
     return STATUS_OK;
 }
 
 enum status store_install_step(struct store *store)
 {
-    if (store->phase == PHASE_IDLE || !store->installing) {
+    if (store->phase < PHASE_PAGES || !store->installing) {
         return STATUS_EMPTY;
     }
     uint64_t begun_ns = store_now_ns(store);
@@ -247,7 +273,7 @@ enum status store_install_step(struct store *store)
 
 void store_install_abort(struct store *store)
 {
-    if (store->installing && store->phase != PHASE_IDLE && store->phase <= PHASE_SETTLE) {
+    if (store->installing && store->phase >= PHASE_PAGES && store->phase <= PHASE_SETTLE) {
         commit_abort(store);
     }
 }

@@ -12,7 +12,7 @@ static const struct disk_block_reference no_block;
 
 /* -- reading -- */
 
-static enum status read_block(struct store *store, const struct disk_block_reference *reference, const struct seal_context *context)
+enum status map_read_block(struct store *store, const struct disk_block_reference *reference, const struct seal_context *context)
 {
     enum status status =
         store->machine->block_read(store->machine->context, store_slot_offset(store, reference->slot), store->read_buffer, STORE_BLOCK_BYTES);
@@ -80,7 +80,7 @@ static enum status load_level(struct store *store, uint32_t level, char reason[R
             continue;
         }
         struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
-        enum status status = read_block(store, reference, &context);
+        enum status status = map_read_block(store, reference, &context);
         if (status == STATUS_OK && !(level == 1 ? load_leaf(store, index) : load_inner(store, level, index))) {
             status = STATUS_INVALID;
         }
@@ -105,6 +105,21 @@ static enum status tell_size(const struct disk_superblock *superblock, char reas
     return STATUS_FOREIGN;
 }
 
+/* The record's block, which stands in scratch, has the way to the table. */
+static enum status load_table(struct store *store, char reason[REASON_BYTES_MAX])
+{
+    for (uint32_t block = 0; block < TABLE_BLOCKS; block++) {
+        struct disk_block_reference reference;
+        memcpy(&reference, store->scratch + TABLE_REFERENCES_OFFSET + block * sizeof reference, sizeof reference);
+        if (!claim_slot(store, reference.slot)) {
+            snprintf(reason, REASON_BYTES_MAX, "page store: the table of moments stands in slot %u", (unsigned)reference.slot);
+            return STATUS_CORRUPT;
+        }
+        store->current.table[block] = store->next.table[block] = reference;
+    }
+    return table_load(store, reason);
+}
+
 static enum status load_record(struct store *store, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX])
 {
     if (superblock->epoch == 0) {
@@ -114,7 +129,7 @@ static enum status load_record(struct store *store, const struct disk_superblock
     bool claimed = claim_slot(store, superblock->world_record.slot);
     enum status status = claimed ? STATUS_OK : STATUS_INVALID;
     if (status == STATUS_OK) {
-        status = read_block(store, &superblock->world_record, &context);
+        status = map_read_block(store, &superblock->world_record, &context);
     }
     struct world_record record;
     if (status == STATUS_OK) {
@@ -143,7 +158,7 @@ static enum status load_record(struct store *store, const struct disk_superblock
     }
     store->current.record = superblock->world_record;
     store->checkpoint.record = record;
-    return STATUS_OK;
+    return superblock->version == DISK_VERSION_TABLE ? load_table(store, reason) : STATUS_OK;
 }
 
 /* What tells more about the disk goes first: a version that nobody here knows, a device that fails, then corruption. */
@@ -187,6 +202,7 @@ static void copy_map(const struct store *store, struct store_map *to, const stru
         sparse_copy(to->nodes[level], from->nodes[level], store->node_count[level] * sizeof *to->nodes[level]);
     }
     to->record = from->record;
+    memcpy(to->table, from->table, sizeof to->table);
 }
 
 void map_clear_current(struct store *store)
@@ -197,7 +213,9 @@ void map_clear_current(struct store *store)
     for (uint32_t level = 0; level < store->levels; level++) {
         sparse_clear(store->current.nodes[level], store->node_count[level] * sizeof *store->current.nodes[level]);
     }
-    store->current.record = no_block;
+    store->current.record = store->next.moment_record = no_block;
+    memset(store->current.table, 0, sizeof store->current.table);
+    table_clear(store);
     copy_map(store, &store->next, &store->current);
 }
 
@@ -219,6 +237,7 @@ void map_set_next(struct store *store, uint32_t page, const struct store_page_re
         slot_unmark(store, entry->slot, SLOT_NEXT);
     }
     *entry = reference != NULL ? *reference : no_page;
+    bit_set(store->changed_nodes[0], page / STORE_FANOUT);
 }
 
 uint32_t map_mark_parents(struct store *store)
@@ -249,7 +268,6 @@ void map_mark_changed(struct store *store)
     if (height != 0 && height < store->levels) {
         bit_set(store->changed_nodes[height - 1], 0); /* the root of a map that was made for less gets nodes above it */
     }
-    map_mark_parents(store);
 }
 
 void map_unmark_all(struct store *store)
@@ -261,29 +279,32 @@ void map_unmark_all(struct store *store)
 
 /* -- sealing -- */
 
-static void seal_block(struct store *store, const struct seal_context *context, const uint8_t *plain, uint8_t *buffer, uint32_t slot,
-                       struct disk_block_reference *out)
+bool map_seal_block(struct store *store, const struct seal_context *context, const uint8_t *plain, struct disk_block_reference *out)
 {
-    struct disk_block_reference reference = {.slot = slot};
+    struct disk_block_reference reference = {0};
+    uint8_t *buffer = store_block_take(store, &reference.slot);
+    if (buffer == NULL) {
+        return false;
+    }
     store->machine->entropy(store->machine->context, reference.nonce, sizeof reference.nonce);
     seal_body(store->config.keys, context, reference.nonce, plain, STORE_BLOCK_BYTES, buffer, reference.tag);
     *out = reference;
+    return true;
 }
 
-/* The plain node into scratch. False: it has no children. */
-static bool build_node(struct store *store, uint32_t level, uint32_t index)
+bool map_build_node(const struct store *store, const struct store_map *map, uint32_t level, uint32_t index, uint8_t *plain)
 {
     bool any = false;
-    memset(store->scratch, 0, STORE_BLOCK_BYTES);
+    memset(plain, 0, STORE_BLOCK_BYTES);
     uint32_t children = level == 1 ? store->pages_max : store->node_count[level - 2];
     for (uint32_t i = 0; i < STORE_FANOUT && index * STORE_FANOUT + i < children; i++) {
         uint32_t child = index * STORE_FANOUT + i;
         if (level == 1) {
-            memcpy(store->scratch + i * sizeof no_page, &store->next.pages[child], sizeof no_page);
-            any = any || store->next.pages[child].slot != 0;
+            memcpy(plain + i * sizeof no_page, &map->pages[child], sizeof no_page);
+            any = any || map->pages[child].slot != 0;
         } else {
-            memcpy(store->scratch + i * sizeof no_block, &store->next.nodes[level - 2][child], sizeof no_block);
-            any = any || store->next.nodes[level - 2][child].slot != 0;
+            memcpy(plain + i * sizeof no_block, &map->nodes[level - 2][child], sizeof no_block);
+            any = any || map->nodes[level - 2][child].slot != 0;
         }
     }
     return any;
@@ -293,17 +314,16 @@ static bool build_node(struct store *store, uint32_t level, uint32_t index)
 static bool seal_node(struct store *store, uint32_t level, uint32_t index)
 {
     struct disk_block_reference *reference = &store->next.nodes[level - 1][index];
-    if (!build_node(store, level, index)) {
+    uint32_t before = reference->slot;
+    struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
+    if (!map_build_node(store, &store->next, level, index, store->scratch)) {
         *reference = no_block;
-        return true;
-    }
-    uint32_t slot;
-    uint8_t *buffer = store_block_take(store, &slot);
-    if (buffer == NULL) {
+    } else if (!map_seal_block(store, &context, store->scratch, reference)) {
         return false;
     }
-    struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
-    seal_block(store, &context, store->scratch, buffer, slot, reference);
+    if (before != 0 && before != store->current.nodes[level - 1][index].slot) {
+        slot_unmark(store, before, SLOT_NEXT); /* of a moment that was built upon */
+    }
     return true;
 }
 
@@ -332,16 +352,12 @@ bool map_seal_record(struct store *store)
         store->next.record = no_block;
         return true;
     }
-    uint32_t slot;
-    uint8_t *buffer = store_block_take(store, &slot);
-    if (buffer == NULL) {
-        return false;
-    }
+    const struct checkpoint *checkpoint = store->past.pulled_number != 0 ? &store->checkpoint : &store->next_checkpoint;
     memset(store->scratch, 0, STORE_BLOCK_BYTES);
-    memcpy(store->scratch, &store->next_checkpoint.record, sizeof store->next_checkpoint.record);
+    memcpy(store->scratch, &checkpoint->record, sizeof checkpoint->record);
+    memcpy(store->scratch + TABLE_REFERENCES_OFFSET, store->next.table, sizeof store->next.table);
     struct seal_context context = seal_context_world_record(WORLD_NUMBER);
-    seal_block(store, &context, store->scratch, buffer, slot, &store->next.record);
-    return true;
+    return map_seal_block(store, &context, store->scratch, &store->next.record);
 }
 
 /* -- ending -- */
@@ -363,6 +379,16 @@ static void settle_slot(struct store *store, uint32_t current_slot, uint32_t nex
     }
 }
 
+static void settle_head(struct store *store, bool adopt)
+{
+    settle_slot(store, store->current.record.slot, store->next.record.slot, adopt);
+    for (uint32_t block = 0; block < TABLE_BLOCKS; block++) {
+        settle_slot(store, store->current.table[block].slot, store->next.table[block].slot, adopt);
+    }
+    settle_slot(store, 0, store->next.moment_record.slot, false);
+    store->next.moment_record = no_block;
+}
+
 static void settle(struct store *store, bool adopt)
 {
     for (uint32_t page = 0; page < store->pages_max; page++) {
@@ -373,11 +399,18 @@ static void settle(struct store *store, bool adopt)
             settle_slot(store, store->current.nodes[level][index].slot, store->next.nodes[level][index].slot, adopt);
         }
     }
-    settle_slot(store, store->current.record.slot, store->next.record.slot, adopt);
+    settle_head(store, adopt);
 }
 
 void map_adopt_next(struct store *store)
 {
+    if (store->past.pulled_number != 0) {
+        settle_head(store, true);
+        store->current.record = store->next.record;
+        memcpy(store->current.table, store->next.table, sizeof store->next.table);
+        map_drop_next(store);
+        return;
+    }
     settle(store, true);
     copy_map(store, &store->current, &store->next);
 }

@@ -1,4 +1,4 @@
-/* Inside of replicate/store: shared by the store*.c files alone.
+/* Inside of replicate/store: shared by the store*.c files alone, also those of replicate/moments.
  *
  * Invariants (store_check):
  *  1. A slot's flags say who needs it; a slot without flags is free. `free_slots` counts those.
@@ -16,18 +16,22 @@
  *   FLUSH      makes them durable                          SUPERBLOCK  flushed
  *   SUPERBLOCK writes the superblock                       SEAL        written
  *   SEAL       makes it durable                            IDLE        flushed: `next` becomes `current`
+ *   SUPERBLOCK and SEAL come twice where the version changes: an older release would take the other superblock.
+ *   LOAD       reads the map of a moment into `next`       LOADED      all of it is there (replicate/moments/store_load.c)
+ *   LOADED     nothing                                     IDLE, NODES, PULL   as its user says
  * A failure in any phase goes back to IDLE with `next` = `current`. */
 #ifndef EIDOLON_REPLICATE_STORE_PRIVATE_H
 #define EIDOLON_REPLICATE_STORE_PRIVATE_H
 
 #include "replicate/limits.h"
+#include "replicate/moments/table_private.h"
 #include "replicate/sparse.h"
 #include "replicate/store.h"
 #include "replicate/store_format.h"
 
-enum slot_flag { SLOT_CURRENT = 1, SLOT_PINNED = 2, SLOT_NEXT = 4, SLOT_MOVING = 8 };
+enum slot_flag { SLOT_CURRENT = 1, SLOT_PINNED = 2, SLOT_NEXT = 4, SLOT_MOVING = 8, SLOT_KEPT = 16, SLOT_SEEN = 32 };
 
-enum store_phase { PHASE_IDLE, PHASE_PAGES, PHASE_PULL, PHASE_NODES, PHASE_SETTLE, PHASE_FLUSH, PHASE_SUPERBLOCK, PHASE_SEAL };
+enum store_phase { PHASE_IDLE, PHASE_LOAD, PHASE_LOADED, PHASE_PAGES, PHASE_PULL, PHASE_NODES, PHASE_SETTLE, PHASE_FLUSH, PHASE_SUPERBLOCK, PHASE_SEAL };
 
 enum batch_state { BATCH_FREE, BATCH_FILLING, BATCH_READY, BATCH_UNDER_WAY };
 
@@ -46,6 +50,8 @@ struct store_map {
     struct store_page_reference *pages;
     struct disk_block_reference *nodes[STORE_LEVELS_MAX];   /* [level - 1][index] */
     struct disk_block_reference record;
+    struct disk_block_reference table[TABLE_BLOCKS];
+    struct disk_block_reference moment_record;              /* of `next` alone, which is to be a moment's image */
 };
 
 struct store {
@@ -86,6 +92,7 @@ struct store {
     enum status control_status;
     uint8_t *control_buffer;
     struct disk_superblock next_superblock;
+    bool both_superblocks;              /* the second of them is under way */
     bool superblock_uncertain;          /* its write or flush failed: nobody knows which of the two the disk holds */
     uint64_t next_step_ns;              /* pace */
 
@@ -105,6 +112,8 @@ struct store {
     struct store_page_reference *pinned;
     struct checkpoint pinned_checkpoint;
     bool pin;
+
+    struct store_past past;
 
     uint32_t fill_cursor;
     uint8_t *read_buffer;               /* STORE_FILL_PAGES blocks */
@@ -157,26 +166,42 @@ void store_blocks_drop(struct store *store);
 /* Read the map that `superblock` names into `current` and mark its slots. CORRUPT, IO_ERROR: `reason` says what; what did verify is in `current`.
  * UNKNOWN_VERSION: the world was left by another build. */
 MUST_CHECK enum status map_load(struct store *store, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX]);
+/* A block, verified, into scratch. Synchronous. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status map_read_block(struct store *store, const struct disk_block_reference *reference, const struct seal_context *context);
 void map_clear_current(struct store *store);
-/* Replace the entry of `page` in `next`; NULL: absent. A slot that only the old entry needed is free. */
+/* Replace the entry of `page` in `next`, and mark its leaf; NULL: absent. A slot that only the old entry needed is free. */
 void map_set_next(struct store *store, uint32_t page, const struct store_page_reference *reference);
-/* Mark the nodes above every page whose entry differs. */
+/* Mark the leaf of every page whose entry differs, and no other. */
 void map_mark_changed(struct store *store);
 /* Mark the nodes above the leaves that are marked in changed_nodes[0]. Returns how many nodes are marked in all. */
 uint32_t map_mark_parents(struct store *store);
 void map_unmark_all(struct store *store);
+/* The plain node of `map` into `plain`, a block. False: it has no children. */
+bool map_build_node(const struct store *store, const struct store_map *map, uint32_t level, uint32_t index, uint8_t *plain);
+/* Seal a block into a slot. False: no room now. */
+bool map_seal_block(struct store *store, const struct seal_context *context, const uint8_t *plain, struct disk_block_reference *out);
 /* Seal up to `count` marked nodes into slots. True: none is left. */
 bool map_seal_step(struct store *store, uint32_t count);
 /* Seal the world record into a slot. False: no room now. */
 bool map_seal_record(struct store *store);
-/* `next` is durable: it becomes `current`, and what only the old one needed is free. */
+/* `next` is durable: it becomes `current`, and what only the old one needed is free. Of a moment that was pulled only record and table do. */
 void map_adopt_next(struct store *store);
 /* Give `next` up: it becomes `current` again. */
 void map_drop_next(struct store *store);
 uint64_t map_page_count(const struct store_page_reference *pages, uint32_t pages_max);
 
+/* -- store_install.c -- */
+void store_pin_pages(struct store *store, const struct store_page_reference *pages, const struct checkpoint *checkpoint);
+/* A sealed page, verified, into read_buffer. BUSY, CORRUPT, IO_ERROR: as store_pinned_page. */
+MUST_CHECK enum status store_fetch_page(struct store *store, uint32_t page, const struct store_page_reference *reference);
+/* To phase PULL, from `next` as it is; `spare` slots must be left. As store_install_begin otherwise. */
+MUST_CHECK enum status store_pull_begin(struct store *store, const struct checkpoint *checkpoint, const uint64_t *hashes, const uint32_t *checks,
+                                        uint32_t spare);
+
 /* -- store_commit.c: phases NODES to SEAL -- */
 void commit_begin(struct store *store);
+/* The same where the nodes that have changed are marked already, but for their parents. */
+void commit_begin_marked(struct store *store);
 /* OK: more to do. EMPTY: durable. IO_ERROR. */
 MUST_CHECK enum status commit_step(struct store *store);
 /* Back to IDLE with `next` = `current`. */

@@ -9,6 +9,11 @@ uint64_t store_slot_offset(const struct store *store, uint32_t slot)
     return store->superblock.store_offset + (uint64_t)(slot - 1) * STORE_BLOCK_BYTES;
 }
 
+static bool is_of_the_past(const struct store *store, uint32_t slot)
+{
+    return (store->slot_flags[slot] & (SLOT_KEPT | SLOT_CURRENT)) == SLOT_KEPT;
+}
+
 void slot_mark(struct store *store, uint32_t slot, enum slot_flag flag)
 {
     CHECK(slot >= 1);
@@ -16,7 +21,9 @@ void slot_mark(struct store *store, uint32_t slot, enum slot_flag flag)
     if (store->slot_flags[slot] == 0) {
         store->free_slots--;
     }
+    store->past.slots -= is_of_the_past(store, slot);
     store->slot_flags[slot] |= (uint8_t)flag;
+    store->past.slots += is_of_the_past(store, slot);
 }
 
 void slot_unmark(struct store *store, uint32_t slot, enum slot_flag flag)
@@ -24,7 +31,9 @@ void slot_unmark(struct store *store, uint32_t slot, enum slot_flag flag)
     CHECK(slot >= 1);
     CHECK(slot <= store->slot_count);
     CHECK((store->slot_flags[slot] & flag) != 0);
+    store->past.slots -= is_of_the_past(store, slot);
     store->slot_flags[slot] &= (uint8_t)~flag;
+    store->past.slots += is_of_the_past(store, slot);
     if (store->slot_flags[slot] == 0) {
         store->free_slots++;
     }
@@ -32,7 +41,7 @@ void slot_unmark(struct store *store, uint32_t slot, enum slot_flag flag)
 
 void slots_clear(struct store *store)
 {
-    store->free_slots = 0;
+    store->free_slots = store->past.slots = 0;
     for (uint32_t slot = 1; slot <= store->slot_count; slot++) {
         store->slot_flags[slot] &= SLOT_MOVING;
         store->free_slots += store->slot_flags[slot] == 0;

@@ -237,6 +237,22 @@ void world_set_network(struct world *world, const struct boot_network *network)
     world->network = network;
 }
 
+/* What the kernel notes in the ABI page, behind all that a world looks at: the history that was drawn when it last went back to a moment, which holds as
+ * long as the boot configuration names the same one as then. */
+struct rewound {
+    uint64_t history, boot_history;
+};
+enum { REWOUND_OFFSET = ABI_PAGE_BYTES - sizeof(struct rewound) };
+static_assert(sizeof(struct abi_info) <= REWOUND_OFFSET, "behind the facts");
+
+static struct rewound read_rewound(const struct world *world)
+{
+    struct rewound rewound;
+    enum status status = image_read(world->image, REWOUND_OFFSET, &rewound, sizeof rewound);
+    CHECK(status == STATUS_OK);
+    return rewound;
+}
+
 static void tell_network(const struct world *world, struct abi_info *info)
 {
     const struct boot_network *network = world->network;
@@ -245,7 +261,10 @@ static void tell_network(const struct world *world, struct abi_info *info)
     memcpy(info->netmask, network->world_netmask, sizeof info->netmask);
     memcpy(info->gateway, network->world_gateway, sizeof info->gateway);
     memcpy(info->resolver, network->world_resolver, sizeof info->resolver);
-    info->history = network->history;
+    struct rewound rewound = read_rewound(world);
+    if (info->history == 0 || info->history != rewound.history || network->history != rewound.boot_history) {
+        info->history = network->history;
+    }
 }
 
 void world_tell_surroundings(const struct world *world, struct abi_info *info)
@@ -271,6 +290,24 @@ static void begin_history(const struct world *world, struct abi_info *info)
     }
 }
 
+/* If the world has just gone back to a moment, it lives that time once more. */
+static void tell_rewind(struct world *world, struct abi_info *info)
+{
+    const struct moment_rewind *rewind = world->ops.moments != NULL ? &world->ops.moments(world->ops.context)->rewind : NULL;
+    if (rewind == NULL || rewind->epoch != world->committed) {
+        return;
+    }
+    struct rewound rewound = {.boot_history = world->network != NULL ? world->network->history : 0};
+    world->machine->entropy(world->machine->context, &rewound.history, sizeof rewound.history);
+    rewound.history = rewound.history >> 1 | 1; /* none of those that have a meaning */
+    enum status status = world_write(world, ABI_INFO_ADDRESS + REWOUND_OFFSET, &rewound, sizeof rewound);
+    CHECK(status == STATUS_OK); /* nothing else is dirty: there is room */
+    begin_history(world, info);
+    info->history = rewound.history;
+    info->history_from_ns = rewind->time_ms * 1000000u;
+    info->off_ns = rewind->off_ns;
+}
+
 static void announce_resume(struct world *world, uint32_t kind)
 {
     struct abi_info info;
@@ -279,12 +316,13 @@ static void announce_resume(struct world *world, uint32_t kind)
     CHECK(status == STATUS_OK);
     info.resumed++;
     info.resume_kind = kind;
-    info.off_ns += world_clock_set_since(&world->clock, world->record.clock_ns, world->record.wall_clock_ns);
     uint64_t history = info.history;
     world_tell_surroundings(world, &info);
     if (info.history != history) {
         begin_history(world, &info);
     }
+    tell_rewind(world, &info);
+    info.off_ns += world_clock_set_since(&world->clock, world->record.clock_ns, world->record.wall_clock_ns);
     world->resumed = info.resumed;
     world->progress_written = info.transmit_released;
     world->console_progress_written = info.console_released;
@@ -457,6 +495,14 @@ void world_epoch_came(struct world *world, uint64_t epoch, uint64_t came_ns)
     }
 }
 
+uint64_t world_off_ns(const struct world *world)
+{
+    uint64_t off_ns;
+    enum status status = image_read(world->image, offsetof(struct abi_info, off_ns), &off_ns, sizeof off_ns);
+    CHECK(status == STATUS_OK);
+    return off_ns;
+}
+
 void world_real_time(struct world *world, uint64_t real_ns)
 {
     const uint64_t place = ABI_INFO_ADDRESS + offsetof(struct abi_info, off_ns);
@@ -482,6 +528,7 @@ void world_facts(struct world *world, struct world_facts *out)
         .life = world->record.life,
         .host = world->hosting,
         .paused = world->paused,
+        .only_looked_at = world->network != NULL && world->network->history == BOOT_HISTORY_LOOKED_AT,
         .epoch = world->epoch,
         .committed = world->committed,
         .digest = world->committed_digest,

@@ -22,6 +22,7 @@
 #include "include/status.h"
 #include "replicate/clocks.h"
 #include "replicate/image.h"
+#include "replicate/moments/moment_list.h"
 #include "replicate/world_record.h"
 
 struct world;
@@ -40,6 +41,8 @@ struct world_ops {
     image_before_change_fn *before_change;
     /* Could every node of the cluster take over a world that speaks this ABI? One is born only then. NULL: each could. */
     bool (*all_serve)(void *context, uint32_t abi);
+    /* The cluster's moments, as of the last applied entry; borrowed for the call. NULL: it has none. */
+    const struct moment_list *(*moments)(void *context);
 };
 
 struct world_config {
@@ -74,7 +77,8 @@ MUST_CHECK enum status world_apply_delta(struct world *world, size_t bytes);
 MUST_CHECK enum status world_reset(struct world *world, uint64_t epoch);
 
 /* -- host -- */
-/* Everything committed is applied and this node leads: resume the world, or give birth to it if there is none. */
+/* Everything committed is applied and this node leads: resume the world, or give birth to it if there is none. One that went back to
+ * a moment in the last epoch lives a new history from here on. */
 void world_host(struct world *world);
 /* This node no longer leads: take back everything that is not committed. Afterwards the image is an exact standby. */
 void world_step_down(struct world *world);
@@ -88,6 +92,10 @@ uint64_t world_deadline_ns(const struct world *world);
 void world_pause(struct world *world, bool pause);
 /* For a checkpoint: no new freeze, so that the pipeline drains. */
 void world_hold_freezes(struct world *world, bool hold);
+/* The same for a moment, whatever the other one says. */
+void world_hold_for_moment(struct world *world, bool hold);
+/* The last epoch that was closed, and its digest. False: not all of it is submitted yet. */
+bool world_last_closed(const struct world *world, uint64_t *epoch, uint64_t *digest);
 /* While the world runs, close an epoch that has been dirty for `age_us` (DIRTY_AGE_US_MIN..MAX; 0: RUNNING_DIRTY_AGE_MS again). Until this node's next
  * boot. INVALID: out of range. */
 MUST_CHECK enum status world_set_dirty_age(struct world *world, uint64_t age_us);
@@ -110,6 +118,8 @@ void world_follow_time(struct world *world, const struct world_time *time,
 /* The last part of `epoch` had come at came_ns, however long it took to be committed and applied; 0:
  * it was there before this life. Nothing if that epoch is not the last applied one. */
 void world_epoch_came(struct world *world, uint64_t epoch, uint64_t came_ns);
+/* For so long in all no node was on, as the ABI page says. */
+uint64_t world_off_ns(const struct world *world);
 /* Now it is `real_ns`, by the median of the nodes: the host leads the wall clock there. To be told
  * as soon as the world is resumed, and at least every CLOCK_STEER_MAX_MS. */
 void world_real_time(struct world *world, uint64_t real_ns);
@@ -134,6 +144,7 @@ void world_wait_for_room(struct world *world);
 struct world_facts {
     uint32_t life;                    /* enum world_life */
     bool host, paused;
+    bool only_looked_at;              /* a copy whose programs stand still (BOOT_HISTORY_LOOKED_AT) */
     uint64_t epoch;                   /* last closed (host) or applied epoch */
     uint64_t committed;
     uint64_t digest;                  /* of the last committed epoch */

@@ -84,7 +84,7 @@ void world_stop(struct world *world, uint32_t code, const char *reason)
 
 static bool pipeline_has_room(const struct world *world)
 {
-    if (world->flight_count == EPOCHS_IN_FLIGHT_MAX) {
+    if (world->flight_count == EPOCHS_IN_FLIGHT_MAX || world->held_for_moment) {
         return false;
     }
     return world->flight_count == 0 || world_newest_flight(world)->state == FLIGHT_COMMITTING;
@@ -368,6 +368,18 @@ uint64_t world_deadline_ns(const struct world *world)
         deadline = due < deadline ? due : deadline;
     }
     return deadline;
+}
+
+void world_hold_for_moment(struct world *world, bool hold)
+{
+    world->held_for_moment = hold;
+}
+
+bool world_last_closed(const struct world *world, uint64_t *epoch, uint64_t *digest)
+{
+    *epoch = world->epoch;
+    *digest = world->flight_count == 0 ? world->committed_digest : world_newest_flight(world)->digest;
+    return world->flight_count == 0 || world_newest_flight(world)->state == FLIGHT_COMMITTING;
 }
 
 /* -- commit -- */

@@ -55,6 +55,7 @@ struct world {
     const char *unborn_reason;       /* why there is no world yet; NULL: nothing keeps it */
     bool paused;                     /* a move is under way */
     bool freezes_held;               /* a checkpoint waits for the pipeline */
+    bool held_for_moment;            /* the same for the entry of a moment, or its checkpoint */
     bool blocked;                    /* a write fault found no room: the world waits for a freeze */
     uint64_t blocked_ns;             /* since then */
     bool freeze_asked;               /* commit, stop or no room: close the epoch as soon as the pipeline allows */

@@ -7,7 +7,7 @@
  *
  * Each change is one entry of the log with the whole new list. To Raft and to older releases that is
  * an epoch of one part, of the world MOMENT_LIST_WORLD, whose delta has a version that they do not
- * know: so they stand aside there. A list without moments is all zeros but for its version. */
+ * know: so they stand aside there. Of a list without moments nothing is kept on the disk. */
 #ifndef EIDOLON_REPLICATE_MOMENT_LIST_H
 #define EIDOLON_REPLICATE_MOMENT_LIST_H
 

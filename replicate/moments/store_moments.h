@@ -27,11 +27,13 @@ const struct moment_list *store_pinned_moments(const struct store *store);
 void store_tell_moments(struct store *store, const struct moment_list *list);
 /* Is the whole image of this moment durable here? */
 bool store_moment_held(const struct store *store, uint32_t number);
+/* Grows whenever an image comes or goes. */
+uint64_t store_moments_changes(const struct store *store);
 /* This disk does without its image from now on; the next survey frees what it took. */
 void store_moment_forget(struct store *store, uint32_t number);
-/* For a checkpoint that finds no room: forget the oldest image, one with a name last. Returns its
- * moment's number; 0: there is none. */
-uint32_t store_moment_sacrifice(struct store *store);
+/* For a checkpoint that finds no room: forget the oldest image, one with a name last, and say so;
+ * none while a survey is under way. False: no room will come of moments. */
+bool store_moment_sacrifice(struct store *store);
 /* Nothing is under way, and it is known which slots are free: something may begin. */
 bool store_idle(const struct store *store);
 /* Could the checkpoint under way end with FULL, if one more epoch changed the image now? */

@@ -4,6 +4,7 @@
  *   with the image that all have, under a new incarnation if it had to give its own up, and then it has said which part of its disk is broken.
  *   Nothing that was committed is lost, and the cluster goes on.
  *   One node: it goes on with what it had, or it takes no part, says which part of its disk is broken, and leaves the disk as it is.
+ *   With moments on the disks: a world that goes on also goes back to the oldest one, page for page; only one node alone may say that it cannot.
  *
  * EIDOLON_TEST_SECTORS: of how many sectors that were ever written one is tried (1: all, `make test-long`); by default a sample. */
 #include <setjmp.h>
@@ -40,6 +41,41 @@ static struct nodes_node *victim;
 static uint8_t *taken[NODES_MAX + 1], *before_last;
 static uint64_t taken_committed, random_state;
 static uint64_t tried[PARTS], kept[PARTS], strangers[PARTS], stopped[PARTS];
+
+static bool with_moments;
+static uint64_t moment_pages, moments_lost; /* the digest of the oldest one's pages; how often it could not be read */
+static char answer[256];
+
+static void keep_first_line(void *context, const char *line)
+{
+    (void)context;
+    if (answer[0] == '\0') {
+        snprintf(answer, sizeof answer, "%s", line);
+    }
+}
+
+/* Of the host, until it is done or has failed. */
+static bool request(const char *line)
+{
+    for (unsigned turn = 0; turn < WHOLE_MS; turn++) {
+        answer[0] = '\0';
+        if (nodes_host(nodes) != NULL) {
+            node_management_line(nodes_host(nodes)->node, line, strlen(line), keep_first_line, NULL);
+        }
+        if (answer[0] != '\0' && strcmp(answer + strlen(answer) - 2, " 0") != 0) {
+            return strncmp(answer, "error", 5) != 0;
+        }
+        nodes_turn(nodes);
+    }
+    fail_msg("%s: no end", line);
+    return false;
+}
+
+static uint64_t checkpoint_pages(const struct nodes_node *node)
+{
+    const struct checkpoint *checkpoint = store_checkpoint(node->node->store);
+    return checkpoint->digest - world_record_hash(&checkpoint->record);
+}
 
 /* -- the life before -- */
 
@@ -101,12 +137,18 @@ static void live(unsigned count)
     assert_true(nodes_run(nodes, WHOLE_MS, nodes_whole));
     for (unsigned i = 0; i < CHECKPOINTS; i++) {
         nodes_run(nodes, LIFE_MS, NULL);
-        make_checkpoints();
+        if (with_moments && i < 2) {
+            assert_true(request(i == 0 ? "moments keep 1 a" : "moments keep 2 b"));
+            moment_pages = i == 0 ? checkpoint_pages(nodes_host(nodes)) : moment_pages;
+        } else {
+            make_checkpoints();
+        }
     }
     nodes->asleep = true;
     nodes_run(nodes, REST_MS, NULL);
     assert_true(nodes_whole(nodes));
     assert_true(victim->node->group->log->head + MARGIN < LOG_LOOKED_AT);
+    assert_true(victim->node->store->slot_cursor * BLOCK < STORE_LOOKED_AT);
     taken_committed = nodes->committed;
     nodes->asleep = false;
     for (unsigned number = 1; number <= count; number++) {
@@ -131,7 +173,7 @@ static void end(void)
     for (unsigned part = 0; part < PARTS; part++) {
         printf("  %-22s %5llu disks: goes on %llu, joins as a stranger %llu, takes no part %llu\n", parts[part].name, (unsigned long long)tried[part],
                (unsigned long long)kept[part], (unsigned long long)strangers[part], (unsigned long long)stopped[part]);
-        assert_true(kept[part] > 0 && (part == 0 || strangers[part] + stopped[part] > 0));
+        assert_true((with_moments && part == 1) || (kept[part] > 0 && (part == 0 || strangers[part] + stopped[part] > 0)));
     }
     forget();
 }
@@ -265,6 +307,23 @@ static void try_without_peers(unsigned part)
     stopped[part]++;
 }
 
+/* A host that finds its own copy damaged says so, and takes another node's. */
+static void try_going_back(void)
+{
+    if (!request("rewind 3 1")) {
+        moments_lost++;
+        if (nodes->count == 1) {
+            uint64_t committed = nodes->committed;
+            nodes_run(nodes, LIFE_MS, NULL);
+            assert_true(nodes->committed > committed);
+            return;
+        }
+        assert_true(request("rewind 4 1") || request("rewind 5 1")); /* a swap harms two pages */
+    }
+    assert_int_equal(checkpoint_pages(nodes_host(nodes)), moment_pages);
+    assert_true(nodes_run(nodes, WHOLE_MS, nodes_whole));
+}
+
 /* -- all of them -- */
 
 static bool ever_written(uint64_t offset)
@@ -276,10 +335,10 @@ static bool ever_written(uint64_t offset)
 static void look_at_all(void)
 {
     const char *wanted = getenv("EIDOLON_TEST_SECTORS");
-    uint64_t stride = wanted != NULL ? strtoull(wanted, NULL, 0) : SAMPLE, number = 0;
+    uint64_t stride = wanted != NULL ? strtoull(wanted, NULL, 0) : with_moments ? 2 * SAMPLE + 1 : SAMPLE, number = 0;
     for (unsigned part = 0; part < PARTS; part++) {
         for (uint64_t offset = parts[part].from; offset < parts[part].from + parts[part].bytes; offset += SECTOR) {
-            if (!ever_written(offset) || (part > 0 && number++ % stride != 0)) {
+            if (!ever_written(offset) || (with_moments && part == 1) || (part > 0 && number++ % stride != 0)) {
                 continue;
             }
             for (enum damage damage = 0; damage < DAMAGES; damage++) {
@@ -292,6 +351,9 @@ static void look_at_all(void)
                     try_without_peers(part);
                 } else {
                     try_with_peers(part, tried[part] % 2 == 0);
+                }
+                if (with_moments && victim->node->disk == STORE_DISK_OK) {
+                    try_going_back();
                 }
                 stop();
             }
@@ -357,12 +419,26 @@ static void test_every_sector_of_a_cluster_of_one_is_right_or_stops_it_with_a_se
     end();
 }
 
+static void test_every_sector_with_moments_leaves_a_way_back(void **state)
+{
+    (void)state;
+    with_moments = true;
+    for (unsigned count = 1; count <= 3; count += 2) {
+        live(count);
+        look_at_all();
+        end();
+    }
+    assert_true(moments_lost > 0);
+    with_moments = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_sector_is_repaired_from_peers),
         cmocka_unit_test(test_damaged_disks_of_a_majority_are_kept_until_one_of_them_is_whole_again),
         cmocka_unit_test(test_every_sector_of_a_cluster_of_one_is_right_or_stops_it_with_a_sentence),
+        cmocka_unit_test(test_every_sector_with_moments_leaves_a_way_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

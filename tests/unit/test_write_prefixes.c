@@ -1,6 +1,7 @@
 /* Every write prefix. A node's page store, log and vote slots live on one disk under load; what they write is recorded. Then power is cut after
  * every event of the disk: of the writes that no flush covers, every subset survives (up to a stated number, then some of them), and each is torn at
  * sectors. From each such disk the node must start again, with a whole checkpoint and with everything that it had called durable.
+ * Moments are kept, dropped and gone back to meanwhile, and now and then there are none: each checkpoint has its own, whole.
  *
  * EIDOLON_TEST_IMAGES: stop after that many disks (`make test-long`); by default a sample. */
 #include <setjmp.h>
@@ -17,10 +18,11 @@
 #include "consensus/log.h"
 #include "consensus/vote.h"
 #include "include/hash64.h"
-#include "tests/unit/support/store_bench.h"
+#include "replicate/store_private.h"
+#include "tests/unit/support/store_past.h"
 
 enum { WORLD_PAGES = 24, BASE_INDEX = 100, TERM = 3, REGION_BYTES = 1 << 20, TURNS_MAX = 100000, EVENTS_MAX = 4096, WINDOW_MAX = 24 };
-enum { SAMPLE_IMAGES = 3000, SUBSETS_MAX = 64, TEARS = 12, EPOCHS_MAX = 1 << 16 };
+enum { SAMPLE_IMAGES = 3000, CHECKPOINTS_MIN = 6, SUBSETS_MAX = 64, TEARS = 12, EPOCHS_MAX = 1 << 16 };
 static const uint64_t raft_id = 0x1101;
 
 /* What the node has called durable, and the most that it may have written. */
@@ -47,6 +49,8 @@ static struct record records[EVENTS_MAX];
 static uint32_t record_count; /* writes that no flush covers, and flushes under way */
 static uint64_t flushes_submitted, events, images, images_max, torn_images, subset_images, window_max;
 static uint64_t digests[EPOCHS_MAX], record_hashes[EPOCHS_MAX];
+static struct moment_list moments;
+static uint64_t list_hashes[EPOCHS_MAX], moments_read, rewinds; /* of the checkpoint of that epoch; 0: it has none */
 static struct promise promise;
 static uint64_t random_state;
 
@@ -129,8 +133,29 @@ static uint32_t body_bytes(uint64_t index)
     return 200 + (uint32_t)(hash64_fold(index, 5) % 9000);
 }
 
+static uint64_t hash_of_list(const struct moment_list *list)
+{
+    return list->count == 0 ? 0 : hash64(0, list->moments, list->count * sizeof list->moments[0]);
+}
+
+static void assert_has_its_moments(void)
+{
+    const struct moment_list *list = store_moments(reader->store);
+    assert_int_equal(hash_of_list(list), list_hashes[store_checkpoint(reader->store)->epoch]);
+    for (size_t block = 0; block < 2; block++) { /* no older release finds one that it would take */
+        struct disk_superblock superblock;
+        memcpy(&superblock, reader->fake.disk.current + block * DISK_BLOCK_BYTES, sizeof superblock);
+        assert_true(superblock.version == (list->count > 0 ? DISK_VERSION_TABLE : DISK_VERSION) || seal_check_superblock(&reader->keys, &superblock) != STATUS_OK);
+    }
+    if (list->count > 0) {
+        assert_int_equal(past_read(reader, list->moments[moments_read++ % list->count].number), STATUS_OK);
+    }
+}
+
 static void assert_starts(void)
 {
+    static uint8_t superblocks[2 * DISK_BLOCK_BYTES]; /* a start may write both */
+    memcpy(superblocks, reader->fake.disk.current, sizeof superblocks);
     enum store_disk disk;
     char reason[REASON_BYTES_MAX] = "";
     bool fresh;
@@ -142,6 +167,8 @@ static void assert_starts(void)
     image_clear(reader->image);
     assert_int_equal(bench_fill(reader), STATUS_OK);
     assert_int_equal(image_digest(reader->image) + record_hashes[checkpoint->epoch], digests[checkpoint->epoch]);
+    assert_has_its_moments();
+    memcpy(reader->fake.disk.current, superblocks, sizeof superblocks);
 
     uint64_t offset = store_superblock(reader->store)->log_offset;
     enum status status = log_open(reader_log, offset, REGION_BYTES, raft_id, checkpoint->raft_index, checkpoint->raft_term, reason);
@@ -309,6 +336,7 @@ static void step(bool *checkpointing)
 {
     log_tick(node_log, false);
     vote_tick(node_vote);
+    store_survey_step(node->store);
     if (*checkpointing) {
         enum status status = store_checkpoint_step(node->store);
         assert_true(status == STATUS_OK || status == STATUS_EMPTY);
@@ -326,6 +354,29 @@ static void step(bool *checkpointing)
     }
     note_promise();
     node->fake.now_ns += 1000000;
+}
+
+/* In turn: two moments come, the world goes back to the first, that one goes, all go. */
+static void begin_checkpoint(uint64_t number)
+{
+    node->store->slot_cursor = 0; /* what is free is overwritten soon */
+    if (number % 5 < 2) {
+        (void)past_add(node, &moments);
+    } else if (number % 5 > 2) {
+        moment_list_remove(&moments, moments.moments[0].number);
+        store_tell_moments(node->store, &moments);
+    }
+    if (number % 5 != 2) {
+        assert_int_equal(bench_begin_checkpoint(node), STATUS_OK);
+    } else {
+        past_begin_going_back(node, moments.moments[0].number);
+        digests[node->epoch] = node->store->next_checkpoint.digest;
+        record_hashes[node->epoch] = world_record_hash(&node->store->next_checkpoint.record);
+        append_entry();
+        rewinds++;
+    }
+    list_hashes[node->epoch] = hash_of_list(&moments);
+    promise.checkpoint_begun = node->epoch;
 }
 
 static void make_log_and_vote(struct bench *bench, struct log **log, struct vote **vote)
@@ -365,9 +416,10 @@ static void test_every_write_prefix_starts_again_and_loses_nothing_durable(void 
     real_submit = node->fake.machine.block_submit;
     node->fake.machine.block_submit = recording_submit;
     promise = (struct promise){.checkpoint_begun = 1, .persisted = BASE_INDEX + 1, .appended = BASE_INDEX + 1};
+    moment_list_clear(&moments);
     bool checkpointing = false;
     uint64_t checkpoints = 0;
-    for (unsigned turn = 0; images < images_max; turn++) {
+    for (unsigned turn = 0; images < images_max || checkpoints < CHECKPOINTS_MIN; turn++) {
         assert_true(turn < TURNS_MAX);
         close_epoch();
         append_entry();
@@ -376,14 +428,12 @@ static void test_every_write_prefix_starts_again_and_loses_nothing_durable(void 
             vote_set(node_vote, promise.vote_said, 0x4200 + promise.vote_said);
         }
         unsigned steps = turn % 3 == 2 ? 12 : 2;
-        for (unsigned i = 0; i < steps && images < images_max; i++) {
+        for (unsigned i = 0; i < steps; i++) {
             step(&checkpointing);
         }
         if (!checkpointing && turn % 3 == 2 && log_persisted(node_log) == log_last_index(node_log)) {
-            assert_int_equal(bench_begin_checkpoint(node), STATUS_OK);
-            promise.checkpoint_begun = node->epoch;
+            begin_checkpoint(checkpoints++);
             checkpointing = true;
-            checkpoints++;
         }
     }
     printf("  %llu disks from %llu moments (%llu subsets, %llu torn; up to %llu writes in a window; %llu checkpoints, %llu entries, %llu votes)\n",
@@ -391,6 +441,7 @@ static void test_every_write_prefix_starts_again_and_loses_nothing_durable(void 
            (unsigned long long)window_max, (unsigned long long)checkpoints, (unsigned long long)(promise.appended - BASE_INDEX),
            (unsigned long long)promise.vote_said);
     assert_true(images >= images_max);
+    assert_true(rewinds > 0 && moments_read > 0);
     assert_true(promise.checkpoint_epoch > 2 && promise.vote_term > 2 && promise.persisted > BASE_INDEX + 10);
     retire(UINT64_MAX);
     for (uint32_t i = 0; i < record_count; i++) {

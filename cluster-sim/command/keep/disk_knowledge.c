@@ -5,6 +5,7 @@
 #include "consensus/log.h"
 #include "consensus/message.h"
 #include "replicate/limits.h"
+#include "replicate/moments/store_moments.h"
 #include "replicate/node.h"
 #include "replicate/world.h"
 
@@ -116,6 +117,62 @@ static enum status take_part(struct store_file *file, struct world *world,
     return status;
 }
 
+static enum status put_pinned_page(struct store_file *file, struct image *image, uint32_t page)
+{
+    static struct sealed_page sealed;
+    const struct seal_context context = seal_context_page(WORLD_NUMBER, page);
+    enum status status = store_pinned_page(store_file_store(file), page, &sealed);
+    if (status == STATUS_NOT_FOUND) {
+        return image_put_page(image, page, NULL);
+    }
+    if (status == STATUS_OK) {
+        status = seal_open_body(store_file_keys(file), &context, sealed.nonce, sealed.cipher,
+                                sizeof sealed.cipher, sealed.tag, sealed.cipher);
+    }
+    return status == STATUS_OK ? image_put_page(image, page, sealed.cipher) : status;
+}
+
+/* The cluster was stopped while its world went back to a moment. */
+static enum status go_back(struct store_file *file, struct world *world,
+                           const struct moment_rewind *rewind)
+{
+    struct store *store = store_file_store(file);
+    enum status status = STATUS_BUSY;
+    while (status == STATUS_BUSY) {
+        status = store_moment_load(store, world, rewind->number);
+    }
+    if (status != STATUS_OK) {
+        return STATUS_CORRUPT;
+    }
+    store_moment_pin(store);
+    struct checkpoint moment = *store_pinned(store);
+    uint32_t pages_max = store_file_machine(file)->pages_max;
+    for (uint32_t page = 0; page < pages_max && status == STATUS_OK; page++) {
+        status = put_pinned_page(file, world_image(world), page);
+    }
+    store_pin(store);
+    moment_rewind_record(rewind, &moment.record, &moment.digest);
+    return status == STATUS_OK ? world_load(world, &moment.record, rewind->epoch, moment.digest)
+                               : status;
+}
+
+static enum status take_list(struct store_file *file, struct world *world,
+                             const struct log_view *view)
+{
+    static struct moment_list list;
+    const struct group_entry *entry = &view->entry;
+    const struct seal_context context = seal_context_delta(entry->world, entry->epoch, 0, 1);
+    if (view->body_bytes != sizeof list) {
+        return STATUS_UNKNOWN_VERSION;
+    }
+    enum status status = seal_open_body(store_file_keys(file), &context, entry->nonce, view->body,
+                                        sizeof list, entry->tag, &list);
+    status = status == STATUS_OK ? moment_list_check(&list) : status;
+    return status == STATUS_OK && list.rewind.epoch > entry->epoch
+               ? go_back(file, world, &list.rewind)
+               : status;
+}
+
 static enum status apply_log(struct store_file *file, struct log *log, struct world *world)
 {
     static uint8_t scratch[ENTRY_BODY_BYTES_MAX];
@@ -131,6 +188,8 @@ static enum status apply_log(struct store_file *file, struct log *log, struct wo
         if (view.entry.type == GROUP_ENTRY_RESET) {
             status = world_reset(world, view.entry.epoch);
             status = status == STATUS_STALE ? STATUS_OK : status; /* it was reset already */
+        } else if (view.entry.world == MOMENT_LIST_WORLD) {
+            status = take_list(file, world, &view);
         } else if (view.entry.type == GROUP_ENTRY_EPOCH) {
             status = take_part(file, world, &assembly, &view);
         }

@@ -1,0 +1,255 @@
+/* What each node does with an entry that changes the list. The entry says no more than the new list:
+ *
+ *   its rewind names the next epoch       the moment's image becomes the checkpoint, and the image in
+ *                                         memory follows as after a start
+ *   it ends with a new moment             a checkpoint begins here, and is that moment's image
+ *   otherwise                             a checkpoint follows soon, and frees what was dropped
+ *
+ * Until the store can do that the entry is offered again, and those behind it wait. */
+#include "include/event.h"
+#include "replicate/node_internal.h"
+
+enum { MS = 1000000 };
+
+static void take_list(struct node *node, const struct moment_list *list)
+{
+    struct keeper *keeper = &node->keeper;
+    if (list->count == 0) {
+        keeper->empty_since_ns = node_now_ns(node);
+    }
+    keeper->list = *list;
+    keeper->speaks |= list->count > 0;
+    keeper->waits = false;
+    keeper->back = BACK_NONE;
+    keeper->verified = 0;
+    store_moment_unload(node->store, &keeper->back);
+}
+
+void keeper_restart(struct node *node)
+{
+    take_list(node, store_moments(node->store));
+}
+
+/* Is the store free for the entry? What it does for a moment's transfer can wait. */
+static bool take_store(struct node *node)
+{
+    catchup_yield_moment(node->catchup);
+    store_moment_unload(node->store, &node->keeper.request);
+    return store_idle(node->store) && !catchup_receiving(node->catchup);
+}
+
+/* -- keeping -- */
+
+static enum status keep(struct node *node, struct checkpoint *place, const struct moment *moment)
+{
+    struct keeper *keeper = &node->keeper;
+    struct world_facts world;
+    world_facts(node->world, &world);
+    if (moment->epoch != world.committed || moment->digest != world.digest ||
+        !world_pipeline_empty(node->world) || catchup_receiving_checkpoint(node->catchup)) {
+        keeper->unkept = moment->number;
+        return STATUS_OK; /* it comes from a peer later */
+    }
+    if (!take_store(node)) {
+        return STATUS_BUSY;
+    }
+    enum status status = node_checkpoint_begin(node, place, &keeper->draft);
+    if (status == STATUS_NO_SPACE && node_make_room(node)) {
+        return STATUS_BUSY;
+    }
+    *(status == STATUS_OK ? &keeper->keeping : &keeper->unkept) = moment->number;
+    return STATUS_OK;
+}
+
+bool keeper_delays(const struct node *node, const struct group_entry *entry)
+{
+    bool would_overflow = entry->type == GROUP_ENTRY_RESET ||
+                          (!world_hosting(node->world) && store_copies_short(node->store));
+    return node->keeper.keeping != 0 && would_overflow;
+}
+
+/* -- going back -- */
+
+/* Others have gone back, or will: a checkpoint of the leader stands behind that. A leader can take
+ * none, so it lets the others lead in turn. */
+static void ask_for_rescue(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    unsigned leader = node_leader(node), self = node->boot->node_number;
+    if (node_now_ns(node) < keeper->rescue_ns || leader == 0) {
+        return;
+    }
+    keeper->rescue_ns = node_now_ns(node) + (uint64_t)MOMENTS_ASK_MS * MS;
+    if (leader != self) {
+        if (!catchup_receiving(node->catchup)) {
+            catchup_ask(node->catchup, leader, 0);
+        }
+        return;
+    }
+    for (unsigned tried = 0; tried < node->boot->node_count; tried++) {
+        keeper->rescuer = keeper->rescuer % node->boot->node_count + 1;
+        if (keeper->rescuer != self && peers_is_up(node->peers, keeper->rescuer, PEERS_LANE_RAFT) &&
+            group_give_way(node->group, keeper->rescuer) == STATUS_OK) {
+            return;
+        }
+    }
+}
+
+static void lack(struct node *node, uint32_t number)
+{
+    if (node->boot->node_count == 1) {
+        node_stand_aside(node, STORE_DISK_CORRUPT,
+                         "the world is to go back to moment %u, which cannot be read any more",
+                         (unsigned)number);
+        return;
+    }
+    node_log(node, LOG_WARNING,
+             "the world goes back to moment %u, which this node lacks: it takes a checkpoint",
+             (unsigned)number);
+    node->keeper.back = BACK_LACKING;
+    group_stuck(node->group);
+}
+
+static void read_step(struct node *node, const struct checkpoint *place)
+{
+    struct keeper *keeper = &node->keeper;
+    const struct moment_rewind *rewind = &keeper->draft.rewind;
+    if (keeper->back == BACK_NONE && !take_store(node)) {
+        return;
+    }
+    keeper->back = BACK_READING;
+    enum status status = store_moment_load(node->store, &keeper->back, rewind->number);
+    if (status == STATUS_OK && keeper->verified != rewind->number) {
+        status = store_moment_verify(node->store, world_image(node->world));
+    }
+    if (status == STATUS_OK) {
+        store_tell_moments(node->store, &keeper->draft);
+        status = store_moment_go_back(node->store, place, rewind);
+    }
+    if (status == STATUS_OK) {
+        keeper->back = BACK_WRITING;
+    } else if (status == STATUS_NO_SPACE && node_make_room(node)) {
+        keeper->back = BACK_NONE;
+    } else if (status != STATUS_BUSY) {
+        lack(node, rewind->number);
+    }
+}
+
+static enum status go_back(struct node *node, const struct checkpoint *place)
+{
+    struct keeper *keeper = &node->keeper;
+    const struct moment_rewind *rewind = &keeper->draft.rewind;
+    if (keeper->back == BACK_NONE || keeper->back == BACK_READING) {
+        read_step(node, place);
+    }
+    if (keeper->back != BACK_WRITING || store_checkpointing(node->store)) {
+        return STATUS_BUSY;
+    }
+    if (store_checkpoint(node->store)->raft_index < place->raft_index) {
+        keeper->back = BACK_NONE; /* the disk failed: once more */
+        return STATUS_BUSY;
+    }
+    if (node->leading) {
+        node_event(node, LOG_WARNING, EVENT_WORLD,
+                   "the world goes back to moment %u, as somebody asked; moment %u is how it was",
+                   (unsigned)rewind->number, (unsigned)rewind->present);
+    }
+    keeper_host_end(node);
+    world_step_down(node->world);
+    node_begin_filling(node);
+    return STATUS_OK;
+}
+
+/* -- the entry -- */
+
+static enum status open_list(struct node *node, const struct group_entry *entry,
+                             const uint8_t *body)
+{
+    struct moment_list *list = &node->keeper.draft;
+    struct seal_context context = seal_context_delta(entry->world, entry->epoch, 0, 1);
+    if (entry->parts != 1 || entry->bytes != sizeof *list) {
+        return STATUS_UNKNOWN_VERSION;
+    }
+    enum status status =
+        seal_open_body(&node->keys, &context, entry->nonce, body, sizeof *list, entry->tag, list);
+    return status == STATUS_OK ? moment_list_check(list) : STATUS_CORRUPT;
+}
+
+enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
+                         const struct group_entry *entry, const uint8_t *body)
+{
+    struct keeper *keeper = &node->keeper;
+    const struct moment_list *list = &keeper->draft;
+    enum status status = open_list(node, entry, body);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    struct checkpoint place = {0};
+    group_applied(node->group, &place.raft_index, &place.raft_term, &place.configuration_index,
+                  place.members, &place.member_count);
+    place.raft_index = index;
+    place.raft_term = term;
+    const struct moment *last = list->count > 0 ? &list->moments[list->count - 1] : NULL;
+    if (list->rewind.epoch > entry->epoch) {
+        bool is_next = list->rewind.epoch == entry->epoch + 1 &&
+                       entry->epoch == world_committed_record(node->world)->epoch;
+        status = is_next ? go_back(node, &place) : STATUS_INVALID;
+    } else if (last != NULL && moment_list_find(&keeper->list, last->number) == NULL) {
+        status = keep(node, &place, last);
+    }
+    keeper->waits = status == STATUS_BUSY;
+    if (status == STATUS_OK) {
+        take_list(node, list);
+        keeper->list_index = index;
+        keeper->speaks = true;
+        keeper->submitted = keeper->holds = false;
+    }
+    return status;
+}
+
+/* -- the loop -- */
+
+bool keeper_needs_store(const struct node *node)
+{
+    const struct keeper *keeper = &node->keeper;
+    return keeper->holds || (keeper->waits && keeper->back != BACK_LACKING);
+}
+
+bool keeper_hurries(const struct node *node)
+{
+    const struct keeper *keeper = &node->keeper;
+    const struct moment *moment = moment_list_find(&keeper->list, keeper->keeping);
+    return keeper->waits || keeper->request.token != 0 ||
+           (moment != NULL &&
+            (moment->kind != MOMENT_SCHEDULED || store_copies_short(node->store)));
+}
+
+void keeper_tick(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    if (keeper->keeping != 0 && !store_checkpointing(node->store)) {
+        if (!store_moment_held(node->store, keeper->keeping)) {
+            keeper->unkept = keeper->keeping;
+        }
+        keeper->keeping = 0;
+    }
+    if (keeper->back == BACK_LACKING) {
+        ask_for_rescue(node);
+    }
+    store_survey_step(node->store);
+    node->checkpoint_wanted |= keeper->list_index > store_checkpoint(node->store)->raft_index;
+    keeper_host_tick(node);
+    world_hold_for_moment(
+        node->world, keeper->holds || (keeper->keeping != 0 && store_copies_short(node->store)));
+}
+
+uint64_t keeper_deadline_ns(const struct node *node)
+{
+    /* The schedule and what peers lack are looked at while the node is awake anyway. */
+    uint64_t survey_ns = store_survey_deadline_ns(node->store);
+    if (node->keeper.request.kind == REQUEST_NONE) {
+        return survey_ns;
+    }
+    uint64_t retry_ns = node_now_ns(node) + MOMENTS_RETRY_US * 1000ull;
+    return survey_ns < retry_ns ? survey_ns : retry_ns;
+}

@@ -1,0 +1,399 @@
+/* The host decides what the list is: by the schedule, for room, or as somebody asks. One request is
+ * under way at a time, and one entry.
+ *
+ * A moment's entry follows the last closed epoch into the log, and no epoch is closed until it is
+ * applied: so clients wait for one commit. A rewind:
+ *
+ *   step    the world      does                                      next   when
+ *   CHECK   runs           reads the moment                          KEEP   most nodes have it
+ *   KEEP    stands still   submits the present as a moment           KEPT   all was committed
+ *   KEPT    stands still   submits the entry that goes back          end    the present is durable here
+ *
+ * Up to that entry it may fail, or its host may die: then the world goes on as it was. */
+#include <string.h>
+
+#include "include/hash64.h"
+#include "replicate/node_internal.h"
+
+enum { MS = 1000000, LOOK_MS = 20 };
+
+static uint64_t every_ms(const struct keeper *keeper)
+{
+    return keeper->every_ms != 0 ? keeper->every_ms : MOMENTS_EVERY_MS;
+}
+
+/* The world's clocks now. Those of a stopped one may not be known. */
+static struct world_time time_of(const struct node *node)
+{
+    const struct world_record *record = world_committed_record(node->world);
+    struct world_time time;
+    world_time(node->world, node_now_ns(node), &time);
+    uint64_t wall_ns = time.wall_ns != 0 ? time.wall_ns : node_clock_own_ns(node);
+    time.world_ns = time.world_ns > record->clock_ns ? time.world_ns : record->clock_ns;
+    time.wall_ns = wall_ns > record->wall_clock_ns ? wall_ns : record->wall_clock_ns;
+    return time;
+}
+
+static bool most_hold(const struct node *node, uint32_t number)
+{
+    return keeper_holders(node, number) > node->boot->node_count / 2;
+}
+
+static void end_request(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    bool paused = keeper->request.kind == REQUEST_REWIND && keeper->request.step != REWIND_CHECK;
+    if (paused && node->move.state != MOVE_DRAINING && node->move.state != MOVE_TRANSFERRING) {
+        world_pause(node->world, false);
+    }
+    store_moment_unload(node->store, &keeper->request);
+    keeper->request = (struct keeper_request){.kind = REQUEST_NONE};
+    keeper->holds = keeper->holds && keeper->submitted;
+    keeper->verified = 0;
+}
+
+void keeper_host_end(struct node *node)
+{
+    node->keeper.submitted = false;
+    end_request(node);
+}
+
+static void fail(struct node *node, enum status status, const char *reason)
+{
+    struct keeper *keeper = &node->keeper;
+    keeper->failed_token = keeper->request.token;
+    keeper->failure = status;
+    keeper->failure_reason = reason;
+    end_request(node);
+}
+
+/* -- entries -- */
+
+/* May an entry follow the last closed epoch now? If that is soon so, no other epoch is closed. */
+static bool may_submit(struct node *node, uint64_t *epoch, uint64_t *digest)
+{
+    struct keeper *keeper = &node->keeper;
+    if (!group_room(node->group, 1, sizeof keeper->sealed)) {
+        node->checkpoint_wanted |= !group_transferring(node->group);
+        return false;
+    }
+    keeper->holds = true;
+    keeper->draft = keeper->list;
+    return world_last_closed(node->world, epoch, digest);
+}
+
+static bool submit(struct node *node, uint64_t epoch)
+{
+    struct keeper *keeper = &node->keeper;
+    struct group_entry entry = {.type = GROUP_ENTRY_EPOCH,
+                                .world = MOMENT_LIST_WORLD,
+                                .epoch = epoch,
+                                .parts = 1,
+                                .bytes = sizeof keeper->sealed};
+    struct seal_context context = seal_context_delta(entry.world, epoch, 0, 1);
+    node->machine->entropy(node->machine->context, entry.nonce, sizeof entry.nonce);
+    seal_body(&node->keys, &context, entry.nonce, &keeper->draft, entry.bytes, keeper->sealed,
+              entry.tag);
+    entry.check = hash64(epoch, keeper->sealed, entry.bytes);
+    uint64_t index;
+    keeper->submitted = group_submit(node->group, &entry, keeper->sealed, &index) == STATUS_OK;
+    keeper->holds = keeper->submitted;
+    return keeper->submitted;
+}
+
+/* Submit the present as a moment. Returns its number; 0: not yet. */
+static uint32_t submit_present(struct node *node, struct moment moment)
+{
+    struct keeper *keeper = &node->keeper;
+    const struct keeper_request *request = &keeper->request;
+    if (request->token != 0) {
+        catchup_yield_moment(node->catchup);
+    }
+    if (!store_idle(node->store) || catchup_receiving(node->catchup) ||
+        !may_submit(node, &moment.epoch, &moment.digest)) {
+        return 0;
+    }
+    moment.world = WORLD_NUMBER;
+    moment.time_ms = time_of(node).wall_ns / MS;
+    uint32_t number = moment_list_add(&keeper->draft, &moment, request->number);
+    if (moment.kind == MOMENT_SCHEDULED) {
+        moment_list_thin(&keeper->draft, moment.time_ms, every_ms(keeper));
+    }
+    if (request->kind == REQUEST_KEEP && request->token != 0) {
+        keeper->draft.asked_token = request->token;
+        keeper->draft.asked_number = number;
+    }
+    return submit(node, moment.epoch) ? number : 0;
+}
+
+/* The oldest without a name go until the others fit. The newest stays: it is the way back from what
+ * has just taken so much. */
+static void trim(const struct node *node, struct moment_list *list)
+{
+    uint32_t slots = store_moments_slots(node->store);
+    for (uint32_t row = 0; row + 1 < list->count && slots > store_moments_slots_max(node->store);) {
+        const struct moment *moment = &list->moments[row];
+        if (moment->kind == MOMENT_NAMED) {
+            row++;
+            continue;
+        }
+        uint32_t freed = store_moment_slots(node->store, moment->number);
+        slots -= freed < slots ? freed : slots;
+        moment_list_remove(list, moment->number);
+        list->short_ms = time_of(node).wall_ns / MS;
+    }
+}
+
+static void drop_step(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    struct moment_list *list = &keeper->draft;
+    uint64_t epoch, digest;
+    if (!may_submit(node, &epoch, &digest)) {
+        return;
+    }
+    if (keeper->request.kind == REQUEST_TRIM) {
+        trim(node, list);
+    } else if (keeper->request.number != 0) {
+        moment_list_remove(list, keeper->request.number);
+    } else {
+        while (list->count > 0 && moment_list_named(list) == 0) {
+            moment_list_remove(list, list->moments[0].number);
+        }
+    }
+    if (list->count == keeper->list.count || submit(node, epoch)) {
+        keeper->holds = false; /* nobody needs the image as it is */
+        end_request(node);
+    }
+}
+
+/* -- going back -- */
+
+static void check_step(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    uint32_t number = keeper->request.number;
+    if (keeper_holders(node, number) == 0 && keeper->keeping != number) {
+        fail(node, STATUS_REFUSED, "no node that runs has this moment on its disk");
+        return;
+    }
+    if (!most_hold(node, number) || !store_moment_held(node->store, number)) {
+        store_moment_unload(node->store, &keeper->request);
+        return; /* they take it from each other */
+    }
+    catchup_yield_moment(node->catchup);
+    enum status status = store_moment_load(node->store, &keeper->request, number);
+    if (status == STATUS_OK) {
+        status = store_moment_verify(node->store, world_image(node->world));
+    }
+    if (status == STATUS_OK) {
+        store_moment_unload(node->store, &keeper->request);
+        keeper->request.step = REWIND_KEEP;
+    } else if (status != STATUS_BUSY) {
+        fail(node, STATUS_CORRUPT,
+             "this moment is damaged on the host's disk; if another node has it, it is taken from "
+             "there: try again");
+    }
+}
+
+static void back_step(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    const struct keeper_request *request = &keeper->request;
+    uint64_t epoch, digest;
+    if (keeper->keeping != 0 || !world_drained(node->world)) {
+        return;
+    }
+    if (!store_moment_held(node->store, request->present)) {
+        fail(node, STATUS_NO_SPACE, "the host's disk could not keep the present");
+        return;
+    }
+    if (!most_hold(node, request->number) || !store_moment_held(node->store, request->number)) {
+        end_request(node); /* a node was lost meanwhile: it begins anew when it is asked again */
+        return;
+    }
+    if (!may_submit(node, &epoch, &digest)) {
+        return;
+    }
+    struct world_time time = time_of(node);
+    keeper->draft.rewind = (struct moment_rewind){
+        .epoch = epoch + 1,
+        .token = request->token,
+        .time_ms = moment_list_find(&keeper->list, request->number)->time_ms,
+        .clock_ns = time.world_ns,
+        .wall_clock_ns = time.wall_ns,
+        .off_ns = world_off_ns(node->world),
+        .number = request->number,
+        .present = request->present,
+    };
+    keeper->verified = submit(node, epoch) ? request->number : 0;
+}
+
+static void rewind_step(struct node *node)
+{
+    struct keeper_request *request = &node->keeper.request;
+    if (request->step == REWIND_CHECK) {
+        check_step(node);
+    }
+    if (request->kind != REQUEST_REWIND || request->step == REWIND_CHECK) {
+        return;
+    }
+    world_pause(node->world, true);
+    if (request->step == REWIND_KEPT) {
+        back_step(node);
+    } else if (world_drained(node->world)) {
+        request->present = submit_present(node, (struct moment){.kind = MOMENT_BEFORE_REWIND});
+        request->step = request->present != 0 ? REWIND_KEPT : REWIND_KEEP;
+    }
+}
+
+/* -- what is asked for -- */
+
+/* Older nodes stand aside at the first entry: so that one waits until none can be there. */
+static bool all_know_moments(const struct node *node)
+{
+    return node->keeper.list.count > 0 || (node_capabilities(node) & CAPABILITY_MOMENTS) != 0;
+}
+
+/* Why `request` cannot be done; OK: it can. */
+static enum status judge(const struct node *node, const struct keeper_request *request,
+                         const char **reason)
+{
+    const struct moment_list *list = &node->keeper.list;
+    bool named = request->kind == REQUEST_KEEP && request->moment.kind == MOMENT_NAMED;
+    if (request->kind == REQUEST_REWIND && moment_list_find(list, request->number) == NULL) {
+        *reason = "there is no such moment";
+        return STATUS_NOT_FOUND;
+    }
+    if (request->kind == REQUEST_KEEP && !all_know_moments(node)) {
+        *reason = keeper_older_node(node) != 0
+                      ? "a node runs a release that knows no moments: upgrade it first"
+                      : "the first moment needs all nodes, and one is away: start it first";
+        return STATUS_UNSUPPORTED;
+    }
+    if (named && moment_list_named(list) == MOMENTS_NAMED_MAX) {
+        *reason = "no more moments can have a name: drop one first";
+        return STATUS_FULL;
+    }
+    *reason = NULL;
+    if (request->kind != REQUEST_DROP &&
+        world_committed_record(node->world)->life == WORLD_LIFE_NONE) {
+        *reason = "there is no world yet";
+    } else if (named && moment_list_find_name(list, request->moment.name) != NULL) {
+        *reason = "a moment has this name already: drop it, or choose another name";
+    } else if (request->kind == REQUEST_DROP && request->number == 0 &&
+               moment_list_named(list) > 0) {
+        *reason = "some moments have names: drop each of these first";
+    }
+    return *reason != NULL ? STATUS_REFUSED : STATUS_OK;
+}
+
+enum status keeper_ask(struct node *node, const struct keeper_request *request, const char **reason)
+{
+    struct keeper *keeper = &node->keeper;
+    struct keeper_request *own = &keeper->request;
+    if (request->token != 0 && request->token == keeper->failed_token) {
+        *reason = keeper->failure_reason;
+        return keeper->failure;
+    }
+    if (own->kind == request->kind && own->token == request->token &&
+        own->number == request->number) {
+        own->asked_ns = node_now_ns(node);
+        return STATUS_OK;
+    }
+    if (own->token != 0) {
+        *reason = "another moment is being kept, or the world goes back";
+        return STATUS_BUSY;
+    }
+    if (keeper->submitted) {
+        return STATUS_OK; /* that may be its own entry: the list will tell */
+    }
+    enum status status = judge(node, request, reason);
+    if (status == STATUS_OK) {
+        end_request(node); /* what nobody asked for is soon due again */
+        *own = *request;
+        own->asked_ns = node_now_ns(node);
+    }
+    return status;
+}
+
+/* -- what is due -- */
+
+static bool moment_is_due(const struct node *node, const struct world_facts *world)
+{
+    const struct keeper *keeper = &node->keeper;
+    const struct moment_list *list = &keeper->list;
+    if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at || !all_know_moments(node)) {
+        return false;
+    }
+    if (list->count == 0) {
+        return node_now_ns(node) - keeper->empty_since_ns >= every_ms(keeper) * MS;
+    }
+    const struct moment *last = &list->moments[list->count - 1];
+    return last->epoch != world->epoch &&
+           time_of(node).wall_ns / MS - last->time_ms >= every_ms(keeper);
+}
+
+static bool trim_is_due(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    if (store_moments_slots(node->store) <= store_moments_slots_max(node->store) ||
+        keeper->list_index > store_checkpoint(node->store)->raft_index ||
+        store_survey_deadline_ns(node->store) != UINT64_MAX) {
+        return false;
+    }
+    keeper->draft = keeper->list;
+    trim(node, &keeper->draft);
+    return keeper->draft.count != keeper->list.count;
+}
+
+static void look(struct node *node, const struct world_facts *world)
+{
+    struct keeper_request *request = &node->keeper.request;
+    node->keeper.look_ns = node_now_ns(node) + (uint64_t)LOOK_MS * MS;
+    if (trim_is_due(node)) {
+        request->kind = REQUEST_TRIM;
+    } else if (moment_is_due(node, world)) {
+        request->kind = REQUEST_KEEP;
+        request->moment.kind = MOMENT_SCHEDULED;
+    }
+    request->asked_ns = node_now_ns(node);
+}
+
+static bool is_given_up(const struct node *node)
+{
+    const struct keeper_request *request = &node->keeper.request;
+    bool forgotten = request->step == REWIND_CHECK &&
+                     node_now_ns(node) - request->asked_ns > (uint64_t)MOMENTS_REQUEST_MS * MS;
+    return forgotten || node_move_deadline_ns(node) != UINT64_MAX || !all_know_moments(node);
+}
+
+void keeper_host_tick(struct node *node)
+{
+    struct keeper *keeper = &node->keeper;
+    struct keeper_request *request = &keeper->request;
+    if (!world_hosting(node->world) || keeper->submitted ||
+        (request->kind == REQUEST_NONE && node_now_ns(node) < keeper->look_ns)) {
+        return;
+    }
+    struct world_facts world;
+    world_facts(node->world, &world);
+    keeper->holds = false;
+    if (world.life == WORLD_LIFE_RUNNING && world.committed == keeper->list.rewind.epoch) {
+        return; /* only the list knows yet that it went back */
+    }
+    if (request->kind == REQUEST_NONE) {
+        look(node, &world);
+    }
+    if (request->kind == REQUEST_NONE) {
+        return;
+    }
+    if (is_given_up(node) ||
+        (request->kind == REQUEST_KEEP && submit_present(node, request->moment) != 0)) {
+        end_request(node);
+    } else if (request->kind == REQUEST_REWIND) {
+        rewind_step(node);
+    } else if (request->kind != REQUEST_KEEP) {
+        drop_step(node);
+    }
+}

@@ -1,0 +1,221 @@
+/* The commands `moments` and `rewind` of the management port (include/management.h). */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "include/management.h"
+#include "replicate/node_internal.h"
+
+enum { WORDS_MAX = 4, MOMENT_LINE_BYTES = 116 };
+
+static_assert(MOMENTS_MAX * MOMENT_LINE_BYTES + MOMENTS_NAMED_MAX * MOMENT_NAME_BYTES + 256 <=
+                  MANAGEMENT_ANSWER_BYTES_MAX,
+              "the list is one answer");
+
+typedef unsigned long long ull;
+
+static void say_moment(const struct node *node, const struct node_answer *answer,
+                       const struct moment *moment)
+{
+    char nodes[2 * MACHINE_PEERS_MAX + 1] = ",-", *at = nodes;
+    for (unsigned number = 1; number <= node->boot->node_count; number++) {
+        if (keeper_node_holds(node, number, moment->number)) {
+            *at++ = ',';
+            *at++ = (char)('0' + number);
+        }
+    }
+    node_say(answer, "moment %u time_ms %llu epoch %llu kind %s takes %llu nodes %s name %s",
+             (unsigned)moment->number, (ull)moment->time_ms, (ull)moment->epoch,
+             moment_kind_word(moment->kind),
+             (ull)store_moment_slots(node->store, moment->number) * STORE_BLOCK_BYTES, nodes + 1,
+             moment->kind == MOMENT_NAMED ? moment->name : "-");
+}
+
+static void command_list(const struct node *node, const struct node_answer *answer)
+{
+    const struct keeper *keeper = &node->keeper;
+    bool counting = store_survey_deadline_ns(node->store) != UINT64_MAX ||
+                    keeper->list_index > store_checkpoint(node->store)->raft_index;
+    node_say(
+        answer,
+        "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format %d older %u "
+        "counting %d",
+        (unsigned)keeper->list.count, (ull)store_moments_slots(node->store) * STORE_BLOCK_BYTES,
+        (ull)store_moments_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)keeper->list.short_ms,
+        (ull)(keeper->every_ms != 0 ? keeper->every_ms : MOMENTS_EVERY_MS),
+        keeper_disk_plain(node) ? 2 : 3, keeper_older_node(node), counting ? 1 : 0);
+    for (uint32_t row = 0; row < keeper->list.count; row++) {
+        say_moment(node, answer, &keeper->list.moments[row]);
+    }
+    node_say(answer, "ok");
+}
+
+/* Decimal digits alone, and no more than `most`. */
+static bool read_number(const char *text, uint64_t most, uint64_t *out)
+{
+    uint64_t number = 0;
+    for (const char *at = text; *at != '\0'; at++) {
+        if (*at < '0' || *at > '9' || number > (most - (uint64_t)(*at - '0')) / 10) {
+            return false;
+        }
+        number = number * 10 + (uint64_t)(*at - '0');
+    }
+    *out = number;
+    return *text != '\0';
+}
+
+static bool read_token(const char *text, struct keeper_request *request)
+{
+    return read_number(text, 1ull << 63, &request->token) && request->token != 0;
+}
+
+static bool read_moment(const char *text, struct keeper_request *request)
+{
+    uint64_t number = 0;
+    bool good = read_number(text, UINT32_MAX, &number) && number != 0;
+    request->number = (uint32_t)number;
+    return good;
+}
+
+static bool read_name(const char *text, struct moment *moment)
+{
+    if (strcmp(text, "-") == 0 || strcmp(text, "+") == 0) {
+        moment->kind = text[0] == '-' ? MOMENT_BEFORE_UPGRADE : MOMENT_SCHEDULED;
+        return true;
+    }
+    moment->kind = MOMENT_NAMED;
+    (void)snprintf(moment->name, sizeof moment->name, "%s", text);
+    return moment_name_valid(text);
+}
+
+/* What is not done yet: `waiting` is the line that says so. */
+static void ask(struct node *node, const struct node_answer *answer,
+                const struct keeper_request *request, const char *waiting)
+{
+    const char *reason = "";
+    enum status status = STATUS_OK;
+    if (request != NULL && world_hosting(node->world)) {
+        status = keeper_ask(node, request, &reason);
+    }
+    if (status != STATUS_OK) {
+        node_fail(answer, status, reason);
+        return;
+    }
+    node_say(answer, "%s", waiting);
+    node_say(answer, "ok");
+}
+
+static void command_keep(struct node *node, const struct node_answer *answer,
+                         const struct keeper_request *request)
+{
+    const struct keeper *keeper = &node->keeper;
+    uint32_t number = keeper->list.asked_number;
+    unsigned holders = keeper_holders(node, number);
+    if (keeper->list.asked_token != request->token) {
+        ask(node, answer, request, "kept 0");
+    } else if (moment_list_find(&keeper->list, number) == NULL) {
+        node_fail(answer, STATUS_NOT_FOUND, "the moment was kept, and is dropped already");
+    } else if (holders > node->boot->node_count / 2) {
+        node_say(answer, "kept 1 number %u", (unsigned)number);
+        node_say(answer, "ok");
+    } else if (holders == 0 && keeper->unkept == number) {
+        node_fail(answer, STATUS_NO_SPACE, "the host's disk could not keep the moment");
+    } else {
+        ask(node, answer, NULL, "kept 0");
+    }
+}
+
+static void command_drop(struct node *node, const struct node_answer *answer,
+                         const struct keeper_request *request)
+{
+    struct keeper *keeper = &node->keeper;
+    bool all = request->number == 0;
+    if (all ? keeper->list.count > 0 : moment_list_find(&keeper->list, request->number) != NULL) {
+        ask(node, answer, request, "dropped 0");
+        return;
+    }
+    if (all) { /* none may be on its way, or come soon */
+        keeper->empty_since_ns = node_now_ns(node);
+    }
+    bool done = !all || (keeper->request.kind == REQUEST_NONE && !keeper->submitted &&
+                         keeper_all_plain(node));
+    ask(node, answer, NULL, done ? "dropped 1" : "dropped 0");
+}
+
+static void command_rewind(struct node *node, const struct node_answer *answer,
+                           const struct keeper_request *request)
+{
+    const struct moment_rewind *rewind = &node->keeper.list.rewind;
+    const struct world_record *record = world_committed_record(node->world);
+    if (rewind->token != request->token) {
+        ask(node, answer, request, "rewound 0");
+    } else if (!world_hosting(node->world) ||
+               (record->epoch == rewind->epoch && record->life == WORLD_LIFE_RUNNING)) {
+        ask(node, answer, NULL, "rewound 0");
+    } else {
+        node_say(answer, "rewound 1 present %u epoch %llu", (unsigned)rewind->present,
+                 (ull)rewind->epoch);
+        node_say(answer, "ok");
+    }
+}
+
+static void command_every(struct node *node, const struct node_answer *answer, const char *text)
+{
+    uint64_t every_ms = 0;
+    if (!read_number(text, MOMENTS_EVERY_MS, &every_ms) ||
+        (every_ms != 0 && every_ms < MOMENTS_EVERY_MS_MIN)) {
+        node_fail(answer, STATUS_INVALID, "moments every takes 100 to 600000 ms, or 0");
+        return;
+    }
+    node->keeper.every_ms = every_ms;
+    node_say(answer, "ok");
+}
+
+/* NONE: these are not the words of one. */
+static struct keeper_request read_request(char *const *words, unsigned count)
+{
+    struct keeper_request request = {.kind = REQUEST_NONE};
+    if (strcmp(words[0], "rewind") == 0) {
+        if (count == 3 && read_token(words[1], &request) && read_moment(words[2], &request)) {
+            request.kind = REQUEST_REWIND;
+        }
+    } else if (count == 4 && strcmp(words[1], "keep") == 0) {
+        if (read_token(words[2], &request) && read_name(words[3], &request.moment)) {
+            request.kind = REQUEST_KEEP;
+        }
+    } else if (count == 3 && strcmp(words[1], "drop") == 0) {
+        if (strcmp(words[2], "all") == 0 || read_moment(words[2], &request)) {
+            request.kind = REQUEST_DROP;
+        }
+    }
+    return request;
+}
+
+void keeper_command(struct node *node, const struct node_answer *answer, char *text)
+{
+    char *words[WORDS_MAX] = {text};
+    unsigned count = 1;
+    for (char *at; count < WORDS_MAX && (at = strchr(words[count - 1], ' ')) != NULL; count++) {
+        *at = '\0';
+        words[count] = at + 1;
+    }
+    bool of_moments = strcmp(words[0], "moments") == 0;
+    struct keeper_request request = read_request(words, count);
+    if (of_moments && count == 1) {
+        command_list(node, answer);
+    } else if (of_moments && count == 3 && strcmp(words[1], "every") == 0) {
+        command_every(node, answer, words[2]);
+    } else if (request.kind == REQUEST_NONE) {
+        node_fail(answer, STATUS_INVALID,
+                  "this is none of: moments, moments every MS, moments keep TOKEN NAME, moments "
+                  "drop NUMBER|all, rewind TOKEN NUMBER");
+    } else if (!node->leading) {
+        node_fail_not_host(node, answer);
+    } else if (request.kind == REQUEST_KEEP) {
+        command_keep(node, answer, &request);
+    } else if (request.kind == REQUEST_DROP) {
+        command_drop(node, answer, &request);
+    } else {
+        command_rewind(node, answer, &request);
+    }
+}

@@ -1,0 +1,591 @@
+/* Moments in clusters of whole nodes, asked for by the management port (replicate/moments). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "include/abi.h"
+#include "include/management.h"
+#include "replicate/store_private.h"
+#include "replicate/world_internal.h"
+#include "tests/unit/support/node_cluster.h"
+
+enum { TURNS = 20000, SEED = 9 };
+
+static struct nodes *nodes;
+static char answer[MANAGEMENT_ANSWER_BYTES_MAX];
+static uint64_t token;
+
+static int start(unsigned count)
+{
+    nodes = nodes_create(count, SEED);
+    for (unsigned number = 1; number <= count; number++) {
+        nodes_power_on(&nodes->node[number]);
+    }
+    bool whole = nodes_run(nodes, TURNS, nodes_whole);
+    (void)nodes_run(nodes, 100, NULL);
+    return whole ? 0 : -1;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    return start(3);
+}
+
+static int set_up_one(void **state)
+{
+    (void)state;
+    return start(1);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        if (nodes->node[number].node != NULL && nodes->node[number].node->disk == STORE_DISK_OK) {
+            store_check(nodes->node[number].node->store);
+        }
+    }
+    nodes_destroy(nodes);
+    return 0;
+}
+
+/* -- asking -- */
+
+static void add_line(void *context, const char *line)
+{
+    size_t length = strlen(answer);
+    (void)context;
+    assert_true(length + strlen(line) + 2 <= sizeof answer);
+    (void)snprintf(answer + length, sizeof answer - length, "%s\n", line);
+}
+
+static const char *ask(const struct nodes_node *node, const char *line)
+{
+    answer[0] = '\0';
+    node_management_line(node->node, line, strlen(line), add_line, NULL);
+    return answer;
+}
+
+/* Once, of who leads. False: it is not done, and has not failed. */
+static bool ask_leader(const char *line)
+{
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        const struct nodes_node *node = &nodes->node[number];
+        if (node->node != NULL && node->node->leading) {
+            return strstr(ask(node, line), " 0\nok\n") == NULL;
+        }
+    }
+    return false;
+}
+
+/* Again and again, as the command does. */
+__attribute__((format(printf, 1, 2))) static const char *request(const char *format, ...)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(line, sizeof line, format, arguments);
+    va_end(arguments);
+    for (unsigned turn = 0; !ask_leader(line); turn++) {
+        assert_true(turn < TURNS);
+        nodes_turn(nodes);
+    }
+    return answer;
+}
+
+static void assert_says(const char *text, const char *part)
+{
+    if (strstr(text, part) == NULL) {
+        fail_msg("\"%s\" is not in: %s", part, text);
+    }
+}
+
+static uint32_t keep(const char *name)
+{
+    unsigned number = 0;
+    assert_says(request("moments keep %llu %s", (unsigned long long)++token, name), "kept 1");
+    (void)sscanf(answer, "kept 1 number %u", &number);
+    return number;
+}
+
+/* Returns the moment that the present became. */
+static uint32_t go_back(uint32_t number)
+{
+    unsigned present = 0;
+    assert_says(request("rewind %llu %u", (unsigned long long)++token, number), "rewound 1");
+    (void)sscanf(answer, "rewound 1 present %u", &present);
+    return present;
+}
+
+/* -- looking -- */
+
+static struct abi_info info_of(const struct nodes_node *node)
+{
+    struct abi_info info;
+    assert_int_equal(image_read(world_image(node->node->world), 0, &info, sizeof info), STATUS_OK);
+    return info;
+}
+
+/* How far the world's program has counted. */
+static uint64_t count_of(const struct nodes_node *node)
+{
+    uint64_t count, place = info_of(node).heap_base - ABI_WORLD_BASE;
+    assert_int_equal(image_read(world_image(node->node->world), place, &count, 8), STATUS_OK);
+    return count;
+}
+
+/* The program rests from here on, and all nodes have its last epoch. */
+static uint64_t rest(void)
+{
+    nodes->asleep = true;
+    (void)nodes_run(nodes, 60, NULL);
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    return count_of(nodes_host(nodes));
+}
+
+static void work(unsigned turns)
+{
+    nodes->asleep = false;
+    nodes_host(nodes)->node->world->wake = true;
+    (void)nodes_run(nodes, turns, NULL);
+}
+
+static bool all_hold_all(const struct nodes *all)
+{
+    for (unsigned number = 1; number <= all->count; number++) {
+        const struct node *node = all->node[number].node;
+        for (uint32_t row = 0; node != NULL && row < node->keeper.list.count; row++) {
+            if (!store_moment_held(node->store, node->keeper.list.moments[row].number)) {
+                return false;
+            }
+        }
+        if (node != NULL && store_survey_deadline_ns(node->store) != UINT64_MAX) {
+            return false;
+        }
+    }
+    return nodes_whole(all);
+}
+
+static void assert_all_count(uint64_t count)
+{
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        if (nodes->node[number].node != NULL) {
+            assert_int_equal(count_of(&nodes->node[number]), count);
+        }
+    }
+}
+
+static struct nodes_node *follower(void)
+{
+    return &nodes->node[nodes_host(nodes)->number % nodes->count + 1];
+}
+
+static void cut_all_power(void)
+{
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        nodes_power_cut(&nodes->node[number]);
+    }
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        nodes_power_on(&nodes->node[number]);
+    }
+}
+
+static void assert_versions(const struct nodes_node *node, uint32_t version)
+{
+    for (size_t block = 0; block < 2; block++) {
+        struct disk_superblock superblock;
+        memcpy(&superblock, node->fake.disk.durable + block * DISK_BLOCK_BYTES, sizeof superblock);
+        assert_int_equal(superblock.version, version);
+    }
+}
+
+/* A moment of a world that has counted on since. Returns its number. */
+static uint32_t keep_and_go_on(const char *name, uint64_t *count)
+{
+    *count = rest();
+    uint32_t number = keep(name);
+    work(100);
+    assert_true(rest() > *count);
+    return number;
+}
+
+/* -- going back -- */
+
+static void test_rewind_takes_all_nodes_back_and_can_be_taken_back(void **state)
+{
+    (void)state;
+    uint64_t then;
+    uint32_t moment = keep_and_go_on("before", &then);
+    uint64_t now = rest();
+    uint32_t present = go_back(moment);
+    assert_all_count(then);
+    (void)go_back(present);
+    assert_all_count(now);
+    cut_all_power();
+    assert_all_count(now);
+    (void)go_back(moment);
+    assert_all_count(then);
+}
+
+static void test_rewind_begins_a_history_once_and_no_clock_goes_back(void **state)
+{
+    (void)state;
+    static const struct boot_network network = {.history = 77};
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        node_set_network(nodes->node[number].node, &network);
+    }
+    uint64_t then;
+    uint32_t moment = keep_and_go_on("before", &then);
+    struct world_record before = *world_committed_record(nodes_host(nodes)->node->world);
+    (void)go_back(moment);
+    const struct node *host = nodes_host(nodes)->node;
+    struct abi_info info = info_of(nodes_host(nodes));
+    assert_true(info.history != 0 && info.history != network.history);
+    assert_int_equal(info.history_from_ns / 1000000,
+                     moment_list_find(&host->keeper.list, moment)->time_ms);
+    assert_true(store_checkpoint(host->store)->record.clock_ns >= before.clock_ns);
+    assert_true(store_checkpoint(host->store)->record.wall_clock_ns >= before.wall_clock_ns);
+    nodes_power_cut(nodes_host(nodes));
+    assert_all_count(then);
+    assert_int_equal(info_of(nodes_host(nodes)).history, info.history);
+}
+
+static void test_rewind_is_done_once_whenever_the_power_fails(void **state)
+{
+    (void)state;
+    uint64_t then;
+    uint32_t moment = keep_and_go_on("before", &then);
+    bool done = false;
+    for (unsigned turns = 1; !done; turns += 2) {
+        char line[64];
+        work(40);
+        assert_true(rest() > then);
+        (void)snprintf(line, sizeof line, "rewind %llu %u", (unsigned long long)++token, moment);
+        struct nodes_node *host = nodes_host(nodes);
+        for (unsigned turn = 0; turn < turns && !(done = ask_leader(line)); turn++) {
+            nodes_turn(nodes);
+        }
+        if (turns % 4 == 1) {
+            cut_all_power();
+        } else {
+            nodes_power_cut(host);
+        }
+        assert_says(request("%s", line), "rewound 1");
+        if (host->node == NULL) {
+            nodes_power_on(host);
+        }
+        assert_all_count(then);
+        work(40);
+        uint64_t since = rest();
+        assert_says(request("%s", line), "rewound 1");
+        assert_all_count(since);
+    }
+}
+
+static void test_rewind_brings_a_stopped_world_back(void **state)
+{
+    (void)state;
+    uint64_t then;
+    uint32_t moment = keep_and_go_on("before", &then);
+    node_world_faulted(nodes_host(nodes)->node, "a test stops it");
+    (void)rest();
+    (void)go_back(moment);
+    assert_says(ask(nodes_host(nodes), "status"), "world main state running");
+    assert_all_count(then);
+}
+
+/* The first page of the moment that the checkpoint does not share. */
+static void rot_a_page(struct nodes_node *node, uint32_t moment)
+{
+    struct store *store = node->node->store;
+    while (store_moment_load(store, node, moment) == STATUS_BUSY) {
+    }
+    uint32_t page = (uint32_t)((info_of(node).heap_base - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
+    assert_int_not_equal(store->next.pages[page].slot, store->current.pages[page].slot);
+    uint64_t offset = store_slot_offset(store, store->next.pages[page].slot);
+    node->fake.disk.current[offset] ^= 1;
+    node->fake.disk.durable[offset] ^= 1;
+    store_moment_unload(store, node);
+}
+
+static void test_follower_with_a_rotten_moment_takes_the_leaders_checkpoint(void **state)
+{
+    (void)state;
+    uint64_t then;
+    uint32_t moment = keep_and_go_on("before", &then);
+    (void)keep("later");
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    struct nodes_node *node = follower();
+    uint64_t raft_id = nodes_raft_id(node);
+    rot_a_page(node, moment);
+    (void)go_back(moment);
+    assert_all_count(then);
+    assert_true(nodes_said(node, "which this node lacks"));
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    assert_int_equal(nodes_raft_id(node), raft_id);
+}
+
+static bool follower_lacks(const struct nodes *all)
+{
+    for (unsigned number = 1; number <= all->count; number++) {
+        if (all->node[number].node->keeper.back == BACK_LACKING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void test_node_that_lacks_the_moment_and_must_lead_gives_way(void **state)
+{
+    (void)state;
+    uint64_t then;
+    char line[64];
+    uint32_t moment = keep_and_go_on("before", &then);
+    (void)keep("later");
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    struct nodes_node *host = nodes_host(nodes), *lacking = follower();
+    struct nodes_node *third = &nodes->node[6 - host->number - lacking->number];
+    rot_a_page(lacking, moment);
+    nodes_power_cut(third); /* its log ends before the rewind: it cannot be elected */
+    (void)snprintf(line, sizeof line, "rewind %llu %u", (unsigned long long)++token, moment);
+    for (unsigned turn = 0; lacking->node->keeper.back != BACK_LACKING; turn++) {
+        assert_true(turn < TURNS);
+        (void)ask_leader(line);
+        nodes_turn(nodes);
+    }
+    nodes_power_cut(host);
+    nodes_power_on(third);
+    assert_says(request("%s", line), "rewound 1");
+    assert_ptr_equal(nodes_host(nodes), third);
+    assert_all_count(then);
+    nodes_power_on(host);
+    assert_false(follower_lacks(nodes));
+}
+
+static void test_rewind_to_a_rotten_moment_leaves_the_world_as_it_is(void **state)
+{
+    (void)state;
+    uint64_t then;
+    uint32_t moment = keep_and_go_on("before", &then);
+    (void)keep("later");
+    uint64_t now = rest();
+    rot_a_page(nodes_host(nodes), moment);
+    assert_says(request("rewind %llu %u", (unsigned long long)++token, moment), "error CORRUPT");
+    assert_says(request("rewind %llu %u", (unsigned long long)++token, moment), "error REFUSED");
+    assert_says(ask(nodes_host(nodes), "moments"), "nodes - name before\n");
+    assert_all_count(now);
+    work(50);
+    assert_true(rest() > now);
+}
+
+/* -- catch-up -- */
+
+static void test_blank_disk_gets_all_moments_and_no_more_room_is_taken(void **state)
+{
+    (void)state;
+    uint64_t counts[3];
+    uint32_t first = keep_and_go_on("a", &counts[0]);
+    (void)keep_and_go_on("b", &counts[1]);
+    (void)keep_and_go_on("c", &counts[2]);
+    (void)keep("d");
+    struct nodes_node *node = follower();
+    nodes_power_cut(node);
+    memset(node->fake.disk.current, 0, (size_t)4 * DISK_BLOCK_BYTES);
+    memset(node->fake.disk.durable, 0, (size_t)4 * DISK_BLOCK_BYTES);
+    nodes_power_on(node);
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    assert_int_equal(node->node->keeper.list.count, 4);
+    assert_int_equal(store_moments_slots(node->node->store),
+                     store_moments_slots(nodes_host(nodes)->node->store));
+    nodes_power_cut(nodes_host(nodes));
+    (void)go_back(first);
+    assert_all_count(counts[0]);
+    assert_false(nodes_said(node, "which this node lacks"));
+}
+
+static void test_node_that_was_off_keeps_and_goes_back_from_the_log(void **state)
+{
+    (void)state;
+    uint64_t then;
+    (void)keep("first");
+    struct nodes_node *node = follower();
+    nodes_power_cut(node);
+    (void)go_back(keep_and_go_on("before", &then));
+    nodes_power_on(node);
+    assert_all_count(then);
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+}
+
+/* -- the schedule -- */
+
+static void test_moments_keep_themselves_but_not_at_rest(void **state)
+{
+    (void)state;
+    struct nodes_node *host = nodes_host(nodes);
+    const struct moment_list *list = &host->node->keeper.list;
+    assert_string_equal(ask(host, "moments every 100"), "ok\n");
+    work(2000);
+    (void)rest();
+    (void)nodes_run(nodes, 200, NULL);
+    assert_in_range(list->last_number, 12, 24);
+    assert_in_range(list->count, 7, list->last_number - 4); /* the older ones are thinned */
+    assert_int_equal(list->moments[list->count - 1].epoch, nodes->committed);
+    uint64_t index = host->node->keeper.list_index;
+    (void)nodes_run(nodes, 1000, NULL);
+    assert_int_equal(host->node->keeper.list_index, index);
+    assert_true(all_hold_all(nodes));
+}
+
+static void fill_pages(uint32_t count, uint8_t value)
+{
+    struct nodes_node *host = nodes_host(nodes);
+    uint64_t base = info_of(host).heap_base + 64 * ABI_PAGE_BYTES;
+    for (uint32_t page = 0; page < count;) {
+        if (node_world_give(host->node, base + page * ABI_PAGE_BYTES, &value, 1)) {
+            page++;
+        } else {
+            nodes_turn(nodes);
+        }
+    }
+}
+
+static void test_oldest_moments_without_a_name_go_for_room(void **state)
+{
+    (void)state;
+    const struct node *node = nodes_host(nodes)->node;
+    uint32_t numbers[5];
+    (void)rest();
+    for (uint8_t i = 0; i < 5; i++) {
+        fill_pages(900, i + 1);
+        (void)rest();
+        numbers[i] = keep(i == 0 ? "named" : "+");
+    }
+    (void)nodes_run(nodes, 500, NULL);
+    assert_true(store_moments_slots(node->store) <= store_moments_slots_max(node->store));
+    for (unsigned i = 0; i < 5; i++) {
+        assert_int_equal(store_moment_held(node->store, numbers[i]), i != 1);
+    }
+    assert_int_not_equal(node->keeper.list.short_ms, 0);
+}
+
+static void test_checkpoints_come_before_named_moments(void **state)
+{
+    (void)state;
+    const struct node *node = nodes_host(nodes)->node;
+    uint32_t first = 0, last = 0;
+    (void)rest();
+    for (uint8_t i = 0; i < 6; i++) {
+        fill_pages(2200, i + 1);
+        (void)rest();
+        last = keep((const char[]){(char)('a' + i), 0});
+        first = first == 0 ? last : first;
+    }
+    assert_false(store_moment_held(node->store, first));
+    assert_true(store_moment_held(node->store, last - 1));
+    assert_true(nodes_said(nodes_host(nodes), "it does without moment"));
+}
+
+/* -- releases, and what is refused -- */
+
+static void test_disks_are_of_the_older_format_before_and_after(void **state)
+{
+    (void)state;
+    assert_says(ask(follower(), "moments"), "format 2");
+    uint32_t named = keep("named");
+    (void)keep("-");
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    assert_versions(follower(), DISK_VERSION_TABLE);
+    assert_says(request("moments drop all"), "error REFUSED");
+    assert_says(request("moments drop %u", named), "dropped 1");
+    assert_says(request("moments drop all"), "dropped 1");
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        const struct node *node = nodes->node[number].node;
+        assert_versions(&nodes->node[number], DISK_VERSION);
+        assert_true(store_checkpoint(node->store)->raft_index >= node->keeper.list_index);
+    }
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    assert_says(ask(follower(), "moments"), "moments count 0 takes 0 ");
+}
+
+static void test_first_moment_waits_for_all_nodes_and_their_release(void **state)
+{
+    (void)state;
+    struct nodes_node *node = follower();
+    nodes_power_cut(node);
+    (void)nodes_run(nodes, 10, NULL);
+    assert_says(request("moments keep 1 a"), "one is away");
+    nodes_power_on(node);
+    node->node->release.capabilities &= ~(uint32_t)CAPABILITY_MOMENTS;
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    assert_says(request("moments keep 2 a"), "knows no moments");
+    assert_string_equal(ask(nodes_host(nodes), "moments every 100"), "ok\n");
+    work(300);
+    assert_says(ask(nodes_host(nodes), "moments"), "moments count 0 ");
+}
+
+static void test_bad_requests_are_refused(void **state)
+{
+    (void)state;
+    static const char *const lines[] = {"moments ",
+                                        "momentsx",
+                                        "moments keep 1",
+                                        "moments keep 0 a",
+                                        "moments keep 1 9a",
+                                        "moments keep 1 a b",
+                                        "moments keep x a",
+                                        "moments drop 0",
+                                        "moments drop 4294967296",
+                                        "moments every 99",
+                                        "rewind 1",
+                                        "rewind 1 0",
+                                        "rewind 1 1 1",
+                                        "rewind 99999999999999999999 1",
+                                        "moments keep 1 abcdefghijklmnopqrstuvwxyzabcdef"};
+    for (unsigned i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        assert_says(ask(nodes_host(nodes), lines[i]), "error INVALID");
+    }
+    assert_says(request("rewind 5 1"), "error NOT_FOUND");
+    for (unsigned i = 0; i < MOMENTS_MAX + 2; i++) {
+        char name[MOMENT_NAME_BYTES];
+        (void)snprintf(name, sizeof name, "a%030u", i);
+        (void)keep(i < MOMENTS_NAMED_MAX ? name : "-");
+        if (i == 0) {
+            assert_says(request("moments keep 7777 %s", name), "error REFUSED");
+        }
+    }
+    assert_says(request("moments keep 7778 one-more"), "error FULL");
+    assert_says(ask(nodes_host(nodes), "moments"), "moments count 60 ");
+}
+
+#define OF_THREE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+#define OF_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        OF_THREE(test_rewind_takes_all_nodes_back_and_can_be_taken_back),
+        OF_ONE(test_rewind_takes_all_nodes_back_and_can_be_taken_back),
+        OF_THREE(test_rewind_begins_a_history_once_and_no_clock_goes_back),
+        OF_THREE(test_rewind_is_done_once_whenever_the_power_fails),
+        OF_THREE(test_rewind_brings_a_stopped_world_back),
+        OF_THREE(test_follower_with_a_rotten_moment_takes_the_leaders_checkpoint),
+        OF_THREE(test_node_that_lacks_the_moment_and_must_lead_gives_way),
+        OF_ONE(test_rewind_to_a_rotten_moment_leaves_the_world_as_it_is),
+        OF_THREE(test_blank_disk_gets_all_moments_and_no_more_room_is_taken),
+        OF_THREE(test_node_that_was_off_keeps_and_goes_back_from_the_log),
+        OF_THREE(test_moments_keep_themselves_but_not_at_rest),
+        OF_ONE(test_oldest_moments_without_a_name_go_for_room),
+        OF_ONE(test_checkpoints_come_before_named_moments),
+        OF_THREE(test_disks_are_of_the_older_format_before_and_after),
+        OF_THREE(test_first_moment_waits_for_all_nodes_and_their_release),
+        OF_ONE(test_bad_requests_are_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,300 @@
+/* Moments on one disk, and the rules of their list (replicate/moments). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "replicate/store_private.h"
+#include "tests/unit/support/store_past.h"
+
+enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, DAY_MS = 24 * HOUR_MS };
+
+static struct bench *bench;
+static struct moment_list list;
+
+static struct bench *adopted(uint32_t pages)
+{
+    struct bench *made = bench_create(pages, pages, DISK);
+    assert_int_equal(store_adopt(made->store, INCARNATION), STATUS_OK);
+    return made;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    bench = adopted(4096);
+    moment_list_clear(&list);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    store_check(bench->store);
+    bench_destroy(bench);
+    return 0;
+}
+
+static void write_pages(uint32_t first, uint32_t count, uint32_t value)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        bench_write_page(bench, first + i, value);
+        if (i % 1000 == 999 || i + 1 == count) {
+            bench_close_epoch(bench);
+        }
+    }
+}
+
+static uint64_t blocks_written(void)
+{
+    return store_written_bytes(bench->store) / STORE_BLOCK_BYTES;
+}
+
+static void go_back(uint32_t number)
+{
+    past_begin_going_back(bench, number);
+    assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
+    store_check(bench->store);
+    bench_assert_filled(bench);
+}
+
+/* -- the disk -- */
+
+static void test_keeping_and_going_back_write_no_page(void **state)
+{
+    (void)state;
+    write_pages(0, 1000, 1);
+    bench_make_checkpoint(bench);
+    uint64_t before = blocks_written();
+    uint32_t moment = past_keep(bench, &list);
+    /* Two records, the table, and both superblocks, as their version changes. */
+    assert_int_equal(blocks_written() - before, 2 + TABLE_BLOCKS + 2);
+    write_pages(500, 1000, 2);
+    bench_make_checkpoint(bench);
+    before = blocks_written();
+    go_back(moment);
+    assert_int_equal(blocks_written() - before, 2);
+    assert_int_equal(bench_value_of(bench, 700), 1);
+    assert_int_equal(bench_value_of(bench, 1200), 0);
+}
+
+static void test_each_moment_takes_what_no_later_one_has_and_gives_it_back(void **state)
+{
+    (void)state;
+    write_pages(0, 640, 1);
+    bench_make_checkpoint(bench);
+    uint32_t free_slots = bench->store->free_slots, first = past_keep(bench, &list);
+    write_pages(0, 64, 2);
+    uint32_t second = past_keep(bench, &list);
+    write_pages(0, 128, 3);
+    bench_make_checkpoint(bench);
+    for (unsigned boots = 0; boots < 2; boots++) {
+        /* Pages, leaves, root, record. */
+        assert_int_equal(store_moment_slots(bench->store, first), 64 + 1 + 1 + 1);
+        assert_int_equal(store_moment_slots(bench->store, second), 128 + 2 + 1 + 1);
+        assert_int_equal(store_moments_slots(bench->store), 67 + 132);
+        bench_reboot(bench);
+        assert_int_equal(bench_begin_checkpoint(bench), STATUS_BUSY);
+        past_survey(bench);
+        bench_assert_filled(bench);
+    }
+    moment_list_clear(&list);
+    store_tell_moments(bench->store, &list);
+    bench_make_checkpoint(bench);
+    past_survey(bench);
+    assert_int_equal(bench->store->free_slots, free_slots);
+    assert_int_equal(store_superblock(bench->store)->version, DISK_VERSION);
+}
+
+static void test_moment_of_less_memory_is_gone_back_to(void **state)
+{
+    (void)state;
+    struct bench *large = bench;
+    bench = adopted(64); /* a map of one level */
+    write_pages(0, 10, 1);
+    uint32_t moment = past_keep(bench, &list);
+    memcpy(large->fake.disk.current, bench->fake.disk.current, disk_store_offset(DISK) + (1 << 20));
+    memcpy(large->fake.disk.durable, bench->fake.disk.current, disk_store_offset(DISK) + (1 << 20));
+    large->epoch = bench->epoch;
+    bench_destroy(bench);
+    bench = large;
+    bench_reboot(bench);
+    past_survey(bench);
+    bench_assert_filled(bench);
+    for (unsigned turn = 0; turn < 2;
+         turn++) { /* from a checkpoint as low, then from a higher one */
+        go_back(moment);
+        assert_int_equal(bench_value_of(bench, 5), 1);
+        assert_int_equal(bench_value_of(bench, 3000), 0);
+        write_pages(3000, 1, 2);
+        write_pages(5, 1, 2);
+        bench_make_checkpoint(bench);
+    }
+    go_back(moment);
+    bench_reboot(bench);
+    assert_int_equal(bench->disk, STORE_DISK_OK);
+    bench_assert_filled(bench);
+}
+
+static void test_rotten_map_costs_only_the_moments_that_have_it(void **state)
+{
+    (void)state;
+    uint32_t numbers[3];
+    write_pages(0, 128, 1);
+    numbers[0] = past_keep(bench, &list);
+    uint32_t leaf = bench->store->current.nodes[0][0].slot;
+    write_pages(64, 1, 2);
+    numbers[1] = past_keep(bench, &list);
+    write_pages(0, 1, 3);
+    numbers[2] = past_keep(bench, &list);
+    fake_disk_flip(&bench->fake, store_slot_offset(bench->store, leaf), 0);
+    bench_reboot(bench);
+    past_survey(bench);
+    bench_assert_filled(bench);
+    assert_int_equal(past_read(bench, numbers[0]), STATUS_NOT_FOUND);
+    assert_int_equal(past_read(bench, numbers[1]), STATUS_NOT_FOUND);
+    assert_int_equal(past_read(bench, numbers[2]), STATUS_OK);
+}
+
+static void test_checkpoint_that_is_waited_for_outlasts_a_busy_world(void **state)
+{
+    (void)state;
+    write_pages(0, 4000, 1);
+    uint32_t moment = past_add(bench, &list);
+    assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
+    for (uint32_t first = 4000; first > 0;) {
+        if (store_copies_short(bench->store)) {
+            assert_int_equal(store_checkpoint_step(bench->store), STATUS_OK);
+            (void)fake_disk_complete(&bench->fake, true);
+        } else {
+            first -= 1000;
+            write_pages(first, 1000, 2);
+        }
+    }
+    assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
+    assert_int_equal(past_read(bench, moment), STATUS_OK);
+}
+
+/* Up to `most` pages of the moment that `bench` has pinned. Returns how many were missing. */
+static uint32_t pull(struct bench *taker, uint32_t number, uint32_t most)
+{
+    static uint64_t hashes[4096];
+    static struct sealed_page sealed;
+    for (uint32_t page = 0; page < bench->pages; page++) {
+        hashes[page] = store_pinned_hash(bench->store, page);
+    }
+    enum status status = STATUS_BUSY;
+    while (status == STATUS_BUSY) {
+        status = store_moment_install(taker->store, taker, number, store_pinned(bench->store),
+                                      hashes, NULL);
+    }
+    assert_int_equal(status, STATUS_OK);
+    uint32_t missing = store_install_left(taker->store), cursor = 0, page;
+    while (most-- > 0 && store_install_missing(taker->store, &cursor, &page, 1) == 1) {
+        assert_int_equal(store_pinned_page(bench->store, page, &sealed), STATUS_OK);
+        assert_int_equal(store_install_page(taker->store, &sealed), STATUS_OK);
+        fake_disk_drain(&taker->fake);
+    }
+    store_moment_install_cut_short(taker->store);
+    while ((status = store_install_step(taker->store)) == STATUS_OK) {
+        fake_disk_drain(&taker->fake);
+    }
+    assert_int_equal(status, STATUS_EMPTY);
+    store_check(taker->store);
+    return missing;
+}
+
+static void test_image_that_was_cut_short_or_rots_is_taken_on(void **state)
+{
+    (void)state;
+    write_pages(0, 300, 1);
+    uint32_t first = past_keep(bench, &list);
+    write_pages(0, 10, 2);
+    uint32_t second = past_keep(bench, &list);
+    struct bench *taker = adopted(4096);
+    bench_write_page(taker, 0, 3);
+    bench_close_epoch(taker);
+    store_tell_moments(taker->store, &list);
+    bench_make_checkpoint(taker);
+    assert_int_equal(past_read(bench, second), STATUS_OK);
+    assert_int_equal(pull(taker, second, 100), 300);
+    assert_false(store_moment_held(taker->store, second));
+    bench_reboot(taker);
+    past_survey(taker);
+    bench_assert_filled(taker);
+    assert_int_equal(pull(taker, second, 300), 200);
+    assert_int_equal(past_read(bench, first), STATUS_OK);
+    assert_int_equal(pull(taker, first, 300), 10);
+    assert_int_equal(past_load(taker, first), STATUS_OK);
+    uint32_t shared = taker->store->next.pages[20].slot;
+    fake_disk_flip(&taker->fake, store_slot_offset(taker->store, shared), 0);
+    while (store_moment_verify(taker->store, taker->image) == STATUS_BUSY) {
+    }
+    assert_int_equal(pull(taker, first, 300), 11);
+    assert_int_equal(past_read(taker, first), STATUS_OK);
+    bench_destroy(taker);
+}
+
+/* -- the list -- */
+
+static void keep_at(uint64_t time_ms, enum moment_kind kind)
+{
+    struct moment moment = {
+        .kind = (uint16_t)kind, .world = WORLD_NUMBER, .epoch = 1, .time_ms = time_ms};
+    moment.name[0] = kind == MOMENT_NAMED ? 'a' : 0;
+    (void)moment_list_add(&list, &moment, 0);
+    moment_list_thin(&list, time_ms, MOMENTS_EVERY_MS);
+    assert_int_equal(moment_list_check(&list), STATUS_OK);
+}
+
+static void test_schedule_keeps_minutes_hours_and_days(void **state)
+{
+    (void)state;
+    uint64_t now_ms = 0;
+    keep_at(now_ms, MOMENT_NAMED);
+    keep_at(now_ms, MOMENT_BEFORE_UPGRADE);
+    while (now_ms < 20ull * DAY_MS) {
+        keep_at(now_ms += MOMENTS_EVERY_MS, MOMENT_SCHEDULED);
+        assert_true(list.count <= 2 + 47);
+        assert_true(moment_list_find(&list, 2) != NULL || now_ms >= 14ull * DAY_MS);
+    }
+    assert_int_equal(list.moments[0].kind, MOMENT_NAMED);
+    assert_in_range(now_ms - list.moments[1].time_ms, 14ull * DAY_MS, 15ull * DAY_MS);
+    for (uint32_t row = 2; row < list.count; row++) {
+        uint64_t age_ms = now_ms - list.moments[row].time_ms;
+        uint64_t gap_ms = list.moments[row].time_ms - list.moments[row - 1].time_ms;
+        assert_true(gap_ms <= (age_ms < HOUR_MS  ? MOMENTS_EVERY_MS
+                               : age_ms < DAY_MS ? HOUR_MS
+                                                 : DAY_MS));
+    }
+}
+
+static void test_last_moment_before_a_long_rest_stays(void **state)
+{
+    (void)state;
+    keep_at(0, MOMENT_SCHEDULED);
+    keep_at(MOMENTS_EVERY_MS, MOMENT_SCHEDULED);
+    keep_at(100ull * DAY_MS, MOMENT_SCHEDULED);
+    assert_int_equal(list.count, 2);
+    assert_int_equal(list.moments[0].number, 2);
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_keeping_and_going_back_write_no_page),
+        TEST(test_each_moment_takes_what_no_later_one_has_and_gives_it_back),
+        TEST(test_moment_of_less_memory_is_gone_back_to),
+        TEST(test_rotten_map_costs_only_the_moments_that_have_it),
+        TEST(test_checkpoint_that_is_waited_for_outlasts_a_busy_world),
+        TEST(test_image_that_was_cut_short_or_rots_is_taken_on),
+        TEST(test_schedule_keeps_minutes_hours_and_days),
+        TEST(test_last_moment_before_a_long_rest_stays),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
