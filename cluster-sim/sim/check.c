@@ -221,6 +221,9 @@ void sim_check_node(struct sim_node *node)
         return;
     }
     sim_check_silence(node);
+    if (sim->moments) {
+        sim_check_moments(node);
+    }
     struct world_facts world;
     struct group_facts group;
     world_facts(node->node->world, &world);
@@ -247,7 +250,7 @@ void sim_check_node(struct sim_node *node)
     }
     bool seen = node->checked_epoch == world.epoch && node->checked_term == group.term;
     /* A deposed host that has not heard of it may run on, behind its gate. */
-    if (world.host && !seen && group.role == GROUP_LEADER && node->node->leading && group.term == sim->term_led) {
+    if (world.host && !seen && group.role == GROUP_LEADER && node->node->leading && group.term == sim->term_led && world.committed >= sim->past.epoch) {
         check_hosted_state(node);
     }
     node->checked_epoch = world.epoch;

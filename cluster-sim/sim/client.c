@@ -28,13 +28,12 @@ static void send_frame(struct sim *sim, const struct sim_frame *frame, sim_event
     struct sim_frame *copy = malloc(sizeof *copy);
     CHECK(copy != NULL);
     *copy = *frame;
-    sim_at(sim, 100000 + sim_below(sim, 1000000), arrives, copy, 0);
+    sim_at(sim, 100000 + sim_below(sim, 1000000), arrives, copy, sim->past.rewinds);
 }
 
-static void request_arrives(struct sim *sim, void *context, uint64_t argument)
+static void request_arrives(struct sim *sim, void *context, uint64_t rewinds)
 {
-    (void)argument;
-    struct sim_node *holder = address_holder(sim);
+    struct sim_node *holder = rewinds == sim->past.rewinds ? address_holder(sim) : NULL;
     if (holder != NULL && !sim->cut[0][holder->number] && holder->frozen_until_ns <= sim->now_ns) {
         node_world_frame_received(holder->node, context, sizeof(struct sim_frame));
         sim_wake(holder, 3000);
@@ -80,13 +79,12 @@ static void next_request(struct sim *sim, struct sim_client *client)
     sim_at(sim, think, client_send, client, client->retry_generation);
 }
 
-static void answer_arrives(struct sim *sim, void *context, uint64_t argument)
+static void answer_arrives(struct sim *sim, void *context, uint64_t rewinds)
 {
     struct sim_frame frame = *(struct sim_frame *)context;
-    (void)argument;
     free(context);
     struct sim_client *client = &sim->clients[frame.client];
-    if (frame.request != client->sent || client->sent != client->acknowledged + 1) {
+    if (rewinds != sim->past.rewinds || frame.request != client->sent || client->sent != client->acknowledged + 1) {
         return;
     }
     if (frame.sequence <= client->floor) {
@@ -139,6 +137,9 @@ void sim_world_frame_out(struct sim_node *node, const void *frame, size_t bytes)
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u: a frame left that is none of the program's", node->number);
         return;
     }
+    if (world_committed_record(node->node->world)->epoch < sim->past.epoch) {
+        return; /* a former host has learnt late that it was committed before the world went back */
+    }
     struct sim_client *client = &sim->clients[answer.client];
     if (answer.request > client->sent) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_GATE, "GATE node %u: client %u is answered request %llu and sent only %llu", node->number, client->number,
@@ -164,6 +165,21 @@ void sim_clients_rouse(struct sim *sim, unsigned percent)
             client->retry_generation++;
             sim_at(sim, sim_below(sim, 4 * SIM_MS), client_send, client, client->retry_generation);
         }
+    }
+}
+
+void sim_clients_go_back(struct sim *sim, const struct sim_state *state)
+{
+    if (sim->history != NULL) {
+        memset(sim->history, 0, sim->history_count * sizeof *sim->history);
+    }
+    sim->released = sim->told = state->sequence;
+    for (unsigned i = 0; i < SIM_CLIENTS; i++) {
+        struct sim_client *client = &sim->clients[i];
+        client->acknowledged = state->last[i];
+        client->sent = state->last[i] + 1; /* the world may have it already */
+        client->floor = state->sequence;
+        sim_at(sim, SIM_MS, client_send, client, ++client->retry_generation);
     }
 }
 

@@ -21,7 +21,7 @@ static const struct scenario {
     const char *name, *faults;
     uint64_t interval_ms;
     unsigned pause_ms;
-    bool heavy, late_rot, programs;
+    bool heavy, late_rot, programs, moments;
     bool plain; /* what a user's node would write: see struct sim */
 } scenarios[] = {
     {.name = "mix", .faults = "all"},
@@ -43,6 +43,8 @@ static const struct scenario {
     {.name = "late-rot", .faults = "rot,crash,loss", .interval_ms = 1000, .pause_ms = 300, .late_rot = true},
     {.name = "half-dead", .faults = "hung-disk,slow-disk,freeze,loss", .interval_ms = 4000, .pause_ms = 500},
     {.name = "programs", .faults = "cut,one-way,crash,move,loss", .interval_ms = 1200, .pause_ms = 200, .programs = true},
+    {.name = "moments", .faults = "crash,power,disk-loss,old-disk,one-way,freeze,move,aimed,slow-disk,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
+    {.name = "bad-moments", .faults = "rot,lying-flush,disk-error,full-disk,hung-disk,crash,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
     {.name = "calm", .faults = "none", .interval_ms = 1000, .pause_ms = 2000},
     {.name = "plain", .faults = "none", .interval_ms = 1000, .pause_ms = 2000, .plain = true},
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
@@ -129,6 +131,9 @@ void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t minute
     sim_faults_start(into);
     sim_half_dead_start(into);
     sim_checkpoints_start(into);
+    if (into->moments) {
+        sim_moments_start(into);
+    }
 }
 
 void sim_run(struct sim *run)
@@ -167,6 +172,7 @@ void sim_destroy(struct sim *run)
     }
     free(run->heap);
     free(run->history);
+    free(run->past.kept);
     free(run->digests);
     free(run->term_leaders);
     free(run->committed_terms);
@@ -251,6 +257,7 @@ static int run_seed(const struct options *options, uint64_t seed)
     sim.late_rot = scenario->late_rot;
     sim.programs = scenario->programs;
     sim.plain = scenario->plain;
+    sim.moments = scenario->moments;
     sim.faults = options->faults;
     sim_create(&sim, seed, options->nodes, options->minutes);
     sim_run(&sim);
@@ -265,6 +272,9 @@ static int run_seed(const struct options *options, uint64_t seed)
                (double)sim.now_ns / 1e9, (unsigned long long)sim.events, (unsigned long long)sim.released, (double)sim.now_ns / 1e9 / took,
                (unsigned long long)sim.trace_hash);
         sim_print_faults(&sim);
+        if (sim.moments) {
+            printf(", %llu rewinds", (unsigned long long)sim.past.rewinds);
+        }
         print_bytes(&sim);
         printf("\n");
     }

@@ -60,6 +60,7 @@ static void node_log_line(void *context, enum log_level level, const char *line)
     struct sim_node *node = context;
     if (level != LOG_DEBUG) {
         sim_note(node->sim, node->number, "%s", line);
+        sim_moments_line(node, line);
     }
 }
 

@@ -34,7 +34,7 @@ bool sim_check_settled(struct sim *sim)
             return false;
         }
     }
-    return true;
+    return sim_moments_settled(sim);
 }
 
 struct standing {
@@ -95,6 +95,7 @@ void sim_check_quiet(struct sim *sim)
         before[i] = standing_of(&sim->nodes[i]);
     }
     check_equal(sim);
+    sim_check_all_moments(sim);
     sim_check_clocks(sim);
     if (flip_unfound(sim)) {
         return;

@@ -4,7 +4,7 @@
  * thread; no real time; everything random comes from the seed, so that the same seed and build give the same trace hash. Files: main.c
  * options and runs; core.c time, events, the trace; node.c a node's life; disk.c, net.c models of the machine; world.c the
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
- * check.c, clock.c, raft.c, promise.c, settle.c the invariants. */
+ * check.c, clock.c, raft.c, promise.c, settle.c the invariants; moments.c the world's past. */
 #ifndef EIDOLON_CLUSTER_SIM_SIM_H
 #define EIDOLON_CLUSTER_SIM_SIM_H
 
@@ -210,6 +210,19 @@ struct sim_done {
     uint64_t client, request, previous, key; /* request 0: not seen */
 };
 
+/* What is known of the world's past (moments.c). */
+struct sim_past {
+    struct sim_kept *kept;
+    size_t kept_count, kept_size;
+    uint64_t epoch, rewinds;         /* of the last rewind; how many there were */
+    size_t target;                   /* in `kept`: where it led */
+    uint64_t clock_ns;               /* of the world before it */
+    uint64_t history, history_epoch; /* that was seen last, and behind which rewind */
+    uint64_t token, token_done;
+    char line[64];                   /* that is asked again and again; empty: none */
+    bool asks;
+};
+
 struct sim_event {
     uint64_t at_ns;
     uint64_t order;
@@ -226,6 +239,8 @@ struct sim {
     unsigned pause_ms;               /* between bursts of a client, at most */
     bool heavy;                      /* requests change much memory */
     bool programs;                   /* the world's memory is used through address spaces, as programs beside its own code do */
+    bool moments;                    /* moments are kept, and gone back to */
+    struct sim_past past;
     bool late_rot;                   /* a log that rots where it must be noticed does so behind the recovery, before it is applied */
     bool plain;                      /* disks as `eidolon create` makes them, and no checkpoints but those that a full log asks for */
     uint64_t fill_step_ns;           /* what a step of reading an image from the disk takes, in which its node does nothing else */
@@ -390,6 +405,8 @@ void sim_clocks_destroy(struct sim *sim);
 void sim_clients_start(struct sim *sim);
 /* Of the clients that rest, some begin a burst now. */
 void sim_clients_rouse(struct sim *sim, unsigned percent);
+/* The world has gone back to `state`: so do they, and nothing that is under way arrives. */
+void sim_clients_go_back(struct sim *sim, const struct sim_state *state);
 void sim_world_frame_out(struct sim_node *node, const void *frame, size_t bytes);
 
 /* -- fault.c -- */
@@ -427,6 +444,15 @@ void sim_aim(struct sim *sim);
 void sim_moment(struct sim_node *node, enum sim_moment moment);
 void sim_aim_written(struct sim_node *node, uint64_t offset);
 void sim_aim_released(struct sim_node *node);
+
+/* -- moments.c -- */
+void sim_moments_start(struct sim *sim);
+void sim_check_moments(struct sim_node *node);
+/* A line of its log. */
+void sim_moments_line(struct sim_node *node, const char *line);
+/* After all faults healed: nobody waits for an answer, and all disks have what any has. */
+bool sim_moments_settled(struct sim *sim);
+void sim_check_all_moments(struct sim *sim);
 
 /* -- check.c -- */
 void sim_check_node(struct sim_node *node);

@@ -109,6 +109,36 @@ DEFECTS = [
     own("digest_not_compared", "replicate/world.c", "    return is_told(world, &delta.record, delta.digest) ? STATUS_OK : STATUS_REFUSED;", "    return STATUS_OK;", "flips"),
     own("idle_world_makes_epochs", "replicate/world_epoch.c", "    if (world->dirty_since_ns == 0) {\n        return UINT64_MAX;\n    }",
         "    if (world->dirty_since_ns == 0) {\n        return world->last_freeze_ns + 1000000000u;\n    }", "calm"),
+    # -- moments --
+    own("rewound_image_not_filled", "replicate/moments/keeper_apply.c",
+        "    node_begin_filling(node);\n", "", "moments"),
+    own("rewind_keeps_a_page_of_the_present", "replicate/moments/store_load.c",
+        "    build_upon(store, load->image.map_levels);\n",
+        "    build_upon(store, load->image.map_levels);\n"
+        "    checkpoint->digest += store->current.pages[2].hash - store->next.pages[2].hash;\n"
+        "    map_set_next(store, 2, &store->current.pages[2]);\n", "moments"),
+    own("rewind_keeps_the_registers", "replicate/moments/store_load.c",
+        "    checkpoint->record = load->checkpoint.record;\n",
+        "    checkpoint->record = store->checkpoint.record;\n"
+        "    checkpoint->digest += world_record_hash(&checkpoint->record) -\n"
+        "                          world_record_hash(&load->checkpoint.record);\n", "moments"),
+    own("clock_goes_back_with_the_world", "replicate/moments/moment_list.c",
+        "    record->clock_ns = later(record->clock_ns, rewind->clock_ns);\n", "", "moments"),
+    own("rewind_begins_no_history", "replicate/world.c", "    info->history = rewound.history;\n", "",
+        "moments"),
+    own("rewind_done_again", "replicate/moments/keeper_management.c",
+        "    if (rewind->token != request->token) {",
+        "    if (rewind->token != request->token || node->keeper.list_index == 0) {", "moments"),
+    own("survey_forgets_pages", "replicate/moments/store_survey.c",
+        "status = page.slot != 0 ? see(store, page.slot) : STATUS_OK;", "status = STATUS_OK;", "moments"),
+    own("slots_used_before_the_survey", "replicate/moments/store_table.c",
+        "    past->surveyed = false;\n    survey_begin(store);\n", "", "moments"),
+    own("checkpoint_travels_without_its_list", "replicate/catchup_server.c",
+        "has_moments ? TRANSFER_LIST : TRANSFER_MANIFEST", "TRANSFER_MANIFEST", "moments"),
+    own("node_that_lacks_a_moment_waits", "replicate/moments/keeper_apply.c",
+        "            catchup_ask(node->catchup, leader, 0);\n", "", "moments"),
+    own("images_not_taken_from_peers", "replicate/moments/keeper_peers.c",
+        "        catchup_ask(node->catchup, offer.peer, offer.moment);\n", "", "moments"),
     # -- nodes that half die --
     own("hold_up_counts_as_silence", "consensus/group_step.c", "    if (group->config.boot->node_count == 1) {\n        return UINT64_MAX;", "    if (true) {\n        return UINT64_MAX;",
         "half-dead"),
