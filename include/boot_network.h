@@ -19,8 +19,6 @@
 
 #define BOOT_NETWORK_MAGIC 0x54454e4e444945ull /* "EIDNNET" */
 #define BOOT_NETWORK_VERSION 1u
-/* The history of a copy that is only looked at: its programs stand still, and it keeps no moments. */
-#define BOOT_HISTORY_LOOKED_AT UINT64_MAX
 
 struct boot_network {
     uint64_t magic;

@@ -9,7 +9,8 @@ _eidolon() {
     local command=${COMP_WORDS[1]} first=2 choices='' form part at
     local -a places=() given=()
     COMPREPLY=()
-    if [ -z "${_eidolon_forms[${command:- }]+known}" ]; then # the first word of several commands
+    if [ -z "${_eidolon_forms[${command:- }]+known}" ] || # the first word of several commands
+        { [ "$COMP_CWORD" -gt 2 ] && [ -n "${_eidolon_forms[$command ${COMP_WORDS[2]}]+known}" ]; }; then
         command+=" ${COMP_WORDS[2]}" first=3
     fi
     if [ "$COMP_CWORD" -lt "$first" ]; then
@@ -49,8 +50,12 @@ _eidolon() {
     part=${places[${#given[@]}]:-${places[*]: -1}}
     case $part in
         DIR)
-            compopt -o filenames
-            mapfile -t COMPREPLY < <(compgen -d -- "$word")
+            [ -z "$(compgen -d -- "$word")" ] || compopt -o filenames
+            choices=''
+            for form in "${!_eidolon_forms[@]}"; do # a command may be the first word of others, too
+                [[ $COMP_CWORD -ne 2 || $form != "$command "* ]] || choices+=" ${form#* }"
+            done
+            mapfile -t COMPREPLY < <(compgen -d -W "$choices" -- "$word")
             ;;
         FILE* | PATH)
             compopt -o filenames

@@ -10,7 +10,9 @@ local -A texts=(
 local command=$words[2] before=$words[CURRENT-1] first=3 form part
 local -a choices places options given
 
-if [[ -z ${forms[$command]+known} ]]; then # the first word of several commands
+form="$command $words[3]"
+if [[ -z ${forms[$command]+known} ]] || # the first word of several commands
+    { ((CURRENT > 3)) && [[ -n ${forms[$form]+known} ]] }; then
     command+=" $words[3]"
     first=4
 fi
@@ -20,6 +22,8 @@ if ((CURRENT < first)); then
             [[ $form == "$words[2] "* ]] && choices+=("${form#* }:$texts[$form]")
         elif [[ $form != *' '* ]]; then
             choices+=("$form:$texts[$form]")
+        elif [[ -n ${forms[${form%% *}]+known} ]]; then
+            continue
         elif [[ $choices[-1] == "${form%% *}:"* ]]; then
             choices[-1]+=", ${form#* }"
         else
@@ -51,7 +55,12 @@ for ((; first < CURRENT; first++)); do
     fi
 done
 case ${places[$#given + 1]:-$places[-1]} in
-    DIR) _directories ;;
+    DIR)
+        for form in ${(ko)forms}; do # a command may be the first word of others, too
+            ((CURRENT == 3)) && [[ $form == "$command "* ]] && compadd -- ${form#* }
+        done
+        _directories
+        ;;
     FILE* | PATH) _files ;;
     NODE | A | B)
         choices=($~given[1]/node[1-9](N:t))

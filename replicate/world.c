@@ -528,7 +528,7 @@ void world_facts(struct world *world, struct world_facts *out)
         .life = world->record.life,
         .host = world->hosting,
         .paused = world->paused,
-        .only_looked_at = world->network != NULL && world->network->history == BOOT_HISTORY_LOOKED_AT,
+        .only_looked_at = world->network != NULL && world->network->history == ABI_HISTORY_STILL,
         .epoch = world->epoch,
         .committed = world->committed,
         .digest = world->committed_digest,

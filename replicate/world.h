@@ -144,7 +144,7 @@ void world_wait_for_room(struct world *world);
 struct world_facts {
     uint32_t life;                    /* enum world_life */
     bool host, paused;
-    bool only_looked_at;              /* a copy whose programs stand still (BOOT_HISTORY_LOOKED_AT) */
+    bool only_looked_at;              /* a copy whose programs stand still (ABI_HISTORY_STILL) */
     uint64_t epoch;                   /* last closed (host) or applied epoch */
     uint64_t committed;
     uint64_t digest;                  /* of the last committed epoch */

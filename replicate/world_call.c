@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "include/check.h"
+#include "replicate/moments/moment_list.h"
 #include "replicate/world_code.h"
 #include "replicate/world_internal.h"
 
@@ -134,6 +135,32 @@ static bool call_status(struct world *world, const uint64_t arguments[4], uint64
     return give(world, arguments[0], &status, sizeof status, result);
 }
 
+static bool call_moment(struct world *world, const uint64_t arguments[4], uint64_t *result)
+{
+    const struct moment_list *list =
+        world->ops.moments == NULL ? NULL : world->ops.moments(world->ops.context);
+    struct abi_moment told = {0};
+    static_assert(sizeof told.name == MOMENT_NAME_BYTES, "a name fits");
+    if (arguments[1] != sizeof told) {
+        *result = failure(ABI_EINVAL);
+        return true;
+    }
+    if (!writable_range(world, arguments[0], sizeof told)) {
+        *result = failure(ABI_EFAULT);
+        return true;
+    }
+    if (list == NULL || arguments[2] >= list->count) {
+        *result = failure(ABI_ENOENT);
+        return true;
+    }
+    const struct moment *moment = &list->moments[arguments[2]];
+    told.number = moment->number;
+    told.time_ms = moment->time_ms;
+    (void)snprintf(told.kind, sizeof told.kind, "%s", moment_kind_word((enum moment_kind)moment->kind));
+    memcpy(told.name, moment->name, sizeof told.name);
+    return give(world, arguments[0], &told, sizeof told, result);
+}
+
 static void call_exit(struct world *world, const uint64_t arguments[4])
 {
     char message[WORLD_REASON_BYTES] = "the world ended itself";
@@ -232,6 +259,8 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
         return true;
     case ABI_CALL_STATUS:
         return call_status(world, arguments, result);
+    case ABI_CALL_MOMENT:
+        return call_moment(world, arguments, result);
     case ABI_CALL_MOVE:
         *result = (uint64_t)world->ops.move(world->ops.context, arguments[0]);
         return true;

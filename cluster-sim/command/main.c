@@ -14,7 +14,7 @@ enum { TEXT_COLUMN = 38, MORE_FORM_COLUMN = 21, LAST_COLUMN = 100 };
 
 static const char notes[] =
     "exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timed out, 6 no such cluster, "
-    "node or session\n"
+    "node, session or moment\n"
     "environment: EIDOLON_KERNEL and EIDOLON_QEMU name another kernel and another QEMU for nodes "
     "that start\n";
 

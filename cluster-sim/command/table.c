@@ -24,6 +24,10 @@
 #include "cluster-sim/command/keep/resize.h"
 #include "cluster-sim/command/keep/upgrade.h"
 #include "cluster-sim/command/network/background.h"
+#include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/past/history.h"
+#include "cluster-sim/command/past/rewind.h"
+#include "cluster-sim/command/past/thing.h"
 #include "cluster-sim/command/world/desktop.h"
 #include "cluster-sim/command/world/exec.h"
 #include "cluster-sim/command/world/run.h"
@@ -124,6 +128,24 @@ static enum outcome create(const struct arguments *arguments)
     return outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
 }
 
+/* The first word is a cluster's folder. */
+static enum outcome restore_moment(const struct restore_options *options, const char *at)
+{
+    static struct cluster cluster;
+    struct past_moment moment;
+    if (options->folder_only || options->passphrase_file != NULL) {
+        return outcome_fail(OUTCOME_USAGE, "--at makes a clone of a cluster and opens no backup: "
+                                           "leave --folder-only and --passphrase-file out");
+    }
+    enum outcome outcome = create_check_place(options->directory);
+    outcome = outcome == OUTCOME_OK ? cluster_enter(&cluster, options->file) : outcome;
+    if (outcome == OUTCOME_OK && monitor_is_here()) {
+        return monitor_refuse(&cluster);
+    }
+    outcome = outcome == OUTCOME_OK ? history_find(&cluster, "restore", at, &moment) : outcome;
+    return outcome == OUTCOME_OK ? copy_clone(&cluster, &moment, options) : outcome;
+}
+
 static enum outcome restore(const struct arguments *arguments)
 {
     struct create_options place = {.nodes = 0};
@@ -137,6 +159,9 @@ static enum outcome restore(const struct arguments *arguments)
         .accel = place.accel,
         .hosts = place.hosts,
     };
+    if (outcome == OUTCOME_OK && arguments_has(arguments, "--at")) {
+        return restore_moment(&options, arguments_option(arguments, "--at"));
+    }
     if (options.folder_only && (options.clone || options.hosts.count != 0)) {
         return outcome_fail(OUTCOME_USAGE, "--folder-only brings back the folder of a cluster that "
                                            "runs: its hosts and keys are what they were, so leave "
@@ -152,14 +177,23 @@ static enum outcome recover(struct cluster *cluster, const struct arguments *arg
 
 static enum outcome backup(struct cluster *cluster, const struct arguments *arguments)
 {
-    return backup_cluster(cluster, arguments_word(arguments, 1),
-                          arguments_option(arguments, "--passphrase-file"));
+    struct past_moment moment;
+    const char *at = arguments_option(arguments, "--at");
+    enum outcome outcome = at == NULL ? OUTCOME_OK : history_find(cluster, "backup", at, &moment);
+    return outcome == OUTCOME_OK ? backup_cluster(cluster, arguments_word(arguments, 1),
+                                                  arguments_option(arguments, "--passphrase-file"),
+                                                  at == NULL ? NULL : &moment)
+                                 : outcome;
 }
 
 static enum outcome start(struct cluster *cluster, const struct arguments *arguments)
 {
-    return lifecycle_start(cluster,
-                           arguments_number(arguments, "--timeout", COMMAND_START_TIMEOUT_S));
+    enum outcome outcome =
+        lifecycle_start(cluster, arguments_number(arguments, "--timeout", COMMAND_START_TIMEOUT_S));
+    if (outcome == OUTCOME_OK) {
+        history_begin(cluster);
+    }
+    return outcome;
 }
 
 /* `-o json`? */
@@ -377,8 +411,22 @@ const struct command commands[] = {
      "store files and folders as objects below `root`; OBJECT/ : in that folder;\n"
      "in a world of Linux programs OBJECT is a path of its system",
      .with = transfer_put},
-    {"get", "DIR OBJECT [PATH]", "bring them back; PATH - is standard output",
-     .with = transfer_get},
+    {"get", "DIR OBJECT [PATH] [--at MOMENT] [--to OBJECT]",
+     "bring them back; PATH - is standard output\n"
+     "--at: as it was then, also what is deleted by now; the present stays\n"
+     "--to: with --at, not to this machine but into the world, under that name",
+     .with = thing_get},
+    {"history keep", "DIR NAME", "keep the present as a moment, until it is dropped",
+     .with = history_keep},
+    {"history drop", "DIR MOMENT", "let a moment go", .with = history_drop},
+    {"history", "DIR [-o table|json]",
+     "the moments of the world's past; they keep themselves, each ten minutes;\n"
+     "MOMENT: a number or name of this list, last, 10m, 14:30 or '2026-01-31 14:30'",
+     .with = history_list},
+    {"rewind", "DIR MOMENT [--yes]",
+     "undo all since then: the whole world goes back, with files and programs;\n"
+     "the present is kept as a moment first. For one thing alone: get --at",
+     .with = rewind_command},
     {"desktop", "DIR [--open]", "a link for your browser, good once; --open: open it there",
      .prompt = true, .with = desktop},
     {"forward", "DIR [--node N] PORT",
@@ -423,12 +471,14 @@ const struct command commands[] = {
      .with = print_log},
     {"image", "DIR NODE --iso FILE", "a disc or stick that boots the node on a machine of its own",
      .with = image},
-    {"backup", "DIR FILE [--passphrase-file FILE]",
+    {"backup", "DIR FILE [--at MOMENT] [--passphrase-file FILE]",
      "the world as it is now, with the cluster's keys, in one file that only a\n"
-     "passphrase opens; all runs on meanwhile",
+     "passphrase opens; all runs on meanwhile; --at: as it was then",
      .with = backup},
-    {"restore", "FILE DIR [--clone] [--folder-only] [--passphrase-file FILE] " PLACE_FORM,
+    {"restore",
+     "FILE DIR [--clone] [--at MOMENT] [--folder-only] [--passphrase-file FILE] " PLACE_FORM,
      "a cluster whose world goes on from there; --clone: beside the first one;\n"
+     "--at: FILE is a cluster's folder, and DIR becomes a clone of it as it was then;\n"
      "--folder-only: no world, but the lost folder of a cluster that runs on its hosts;\n"
      "the others are those of create",
      .alone = restore},

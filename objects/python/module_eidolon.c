@@ -55,6 +55,24 @@ static mp_obj_t eidolon_restored(void)
 }
 static MP_DEFINE_CONST_FUN_OBJ_0(eidolon_restored_object, eidolon_restored);
 
+/* The moments of the world's past, oldest first; None: this node's release keeps none. */
+static mp_obj_t eidolon_moments(void)
+{
+    mp_obj_t list = mp_obj_new_list(0, NULL);
+    struct abi_moment moment = {0};
+    int64_t result;
+    for (uint64_t at = 0; (result = abi_call(ABI_CALL_MOMENT, (uintptr_t)&moment, sizeof moment, at)) == 0; at++) {
+        mp_obj_t entry = mp_obj_new_dict(4);
+        mp_obj_dict_store(entry, MP_OBJ_NEW_QSTR(MP_QSTR_number), mp_obj_new_int_from_ull(moment.number));
+        mp_obj_dict_store(entry, MP_OBJ_NEW_QSTR(MP_QSTR_time), mp_obj_new_float((mp_float_t)moment.time_ms / (mp_float_t)1e3));
+        mp_obj_dict_store(entry, MP_OBJ_NEW_QSTR(MP_QSTR_kind), mp_obj_new_str_from_cstr(moment.kind));
+        mp_obj_dict_store(entry, MP_OBJ_NEW_QSTR(MP_QSTR_name), moment.name[0] == 0 ? mp_const_none : mp_obj_new_str_from_cstr(moment.name));
+        mp_obj_list_append(list, entry);
+    }
+    return result == -ABI_ENOENT ? list : mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_0(eidolon_moments_object, eidolon_moments);
+
 static mp_obj_t eidolon_nodes(void)
 {
     struct abi_status status = read_status();
@@ -299,6 +317,7 @@ static const mp_rom_map_elem_t eidolon_names_table[] = {
     {MP_ROM_QSTR(MP_QSTR_nodes), MP_ROM_PTR(&eidolon_nodes_object)},
     {MP_ROM_QSTR(MP_QSTR_epoch), MP_ROM_PTR(&eidolon_epoch_object)},
     {MP_ROM_QSTR(MP_QSTR_time_off), MP_ROM_PTR(&eidolon_time_off_object)},
+    {MP_ROM_QSTR(MP_QSTR_moments), MP_ROM_PTR(&eidolon_moments_object)},
     {MP_ROM_QSTR(MP_QSTR_restored), MP_ROM_PTR(&eidolon_restored_object)},
     {MP_ROM_QSTR(MP_QSTR_commit), MP_ROM_PTR(&eidolon_commit_object)},
     {MP_ROM_QSTR(MP_QSTR_move), MP_ROM_PTR(&eidolon_move_object)},

@@ -12,6 +12,7 @@ from scenario import WatchedCluster
 
 COMPAT = os.path.join(ROOT, "..", "shared", "compat")
 RELEASE_0_1 = os.path.join(COMPAT, "5ee5d5a")
+RELEASE_0_2 = os.path.join(COMPAT, "737a081")
 
 needs_compat = unittest.skipUnless(
     os.path.isdir(RELEASE_0_1), "shared/compat is not beside the clone")
@@ -32,9 +33,9 @@ print(json.dumps({
 """
 
 
-def unpack(name, folder):
+def unpack(name, folder, release=RELEASE_0_1):
     """Unpack NAME.tar.zst into `folder`, or NAME.zst to the file `folder`/NAME."""
-    packed = os.path.join(RELEASE_0_1, name + ".zst")
+    packed = os.path.join(release, name + ".zst")
     with subprocess.Popen(["zstd", "-dc", packed], stdout=subprocess.PIPE) as content:
         if name.endswith(".tar"):
             subprocess.run(["tar", "-xf", "-", "-C", folder], stdin=content.stdout, check=True)
@@ -46,14 +47,14 @@ def unpack(name, folder):
 
 
 class StoredCluster(WatchedCluster):
-    """A cluster that release 0.1 wrote, stopped. `old_kernel` is that release's."""
+    """A cluster that an earlier release wrote, stopped. `old_kernel` is that release's."""
 
-    def __init__(self, name, nodes):
+    def __init__(self, name, nodes, release=RELEASE_0_1):
         self.parent = tempfile.mkdtemp(prefix="eidolon-")
         Cluster.__init__(self, os.path.join(self.parent, name))
         self.nodes = range(1, nodes + 1)
         self.digests = {}
         atexit.register(self.remove)
-        unpack(f"{name}.tar", self.parent)
-        unpack("kernel.elf", self.parent)
+        unpack(f"{name}.tar", self.parent, release)
+        unpack("kernel.elf", self.parent, release)
         self.old_kernel = os.path.join(self.parent, "kernel.elf")

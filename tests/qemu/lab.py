@@ -126,6 +126,7 @@ class Cluster:
     def try_command(self, *arguments, **options):
         """`eidolon VERB... DIR REST...`: the folder is put in after the command's words. Returns the result, whatever it is."""
         words = 2 if arguments[0] in ("node", "fault", "world", "session") else 1
+        words += arguments[:2] in (("history", "keep"), ("history", "drop"))
         return eidolon(*arguments[:words], self.directory, *arguments[words:], environment=self.environment, **options)
 
     def command(self, *arguments, **options):
@@ -172,6 +173,9 @@ class Cluster:
     def execute(self, source, session=None, timeout_s=120):
         """Run Python source in a session; returns what it printed."""
         return self.command("exec", *(["--session", session] if session else []), "-", stdin=source, timeout_s=timeout_s)
+
+    def moments(self):
+        return json.loads(self.command("history", "-o", "json"))["moments"]
 
     def log(self, node):
         return self.command("log", node)

@@ -491,6 +491,13 @@ static void test_world_call_with_an_address_outside_fails_and_writes_nothing(voi
         assert_true(world_call(host->world, ABI_CALL_ENTROPY, bad[i], &result));
         assert_int_equal((int64_t)result, -ABI_EFAULT);
     }
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        assert_true(world_call(host->world, ABI_CALL_MOMENT, bad[i], &result));
+        assert_int_equal((int64_t)result, -ABI_EINVAL);
+        const uint64_t moment[4] = {bad[i][0], sizeof(struct abi_moment), 0, 0};
+        assert_true(world_call(host->world, ABI_CALL_MOMENT, moment, &result));
+        assert_int_equal((int64_t)result, -ABI_EFAULT);
+    }
     const uint64_t unknown[4] = {0};
     assert_true(world_call(host->world, 99, unknown, &result));
     assert_int_equal((int64_t)result, -ABI_ENOSYS);

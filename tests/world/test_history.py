@@ -128,6 +128,12 @@ class HistoryTest(WorldTest):
         self.run_source("import time; time.sleep(0.05)")  # what begins later runs, and gives way
         self.assertEqual(self.world.value("counts"), seen)
 
+    def test_program_lists_the_moments(self):
+        source = "[[one[key] for key in ('number', 'time', 'kind', 'name')] for one in moments()]"
+        self.run_source("from eidolon import moments")
+        self.assertEqual(self.world.value(source), "[[3, 1700000000.5, 'scheduled', None], "
+                                                   "[7, 1700000600.0, 'named', 'release-2']]")
+
     def test_random_numbers_are_others(self):
         # Two worlds with one state: what follows a seed is known, unless it is drawn anew.
         draw = "import random; print(random.getrandbits(32), random.getrandbits(32))"

@@ -25,7 +25,7 @@
 static const char *const cluster_files[] = {
     "cluster", "cluster.new", "lock", "network", "network.new", "switch.pid", "switch.pid.new", "switch.log", "control.sock", "port.sock",
     "kernel.before", "kernel.before.new", "kernel.next", "kernel.next.new", "upgrade.lock",
-    "first-world", SYSTEM_FILE, SETTINGS_FILE, SETTINGS_RENAME_FILE, "isolated", "renewal.lock", "renewal.log", "renewal.objects", "renewal.switch", "renewal.switch.new",
+    "first-world", SYSTEM_FILE, SETTINGS_FILE, SETTINGS_RENAME_FILE, "isolated", "moment-copy.lock", "renewal.lock", "renewal.log", "renewal.objects", "renewal.switch", "renewal.switch.new",
 };
 static const char *const node_files[] = {
     "boot.conf", "boot.conf.new", "disk.img", "disk.img.new", "qemu.pid", "qemu.pid.new", "qemu.log", "qemu.log.1", "node.log", "node.log.1",

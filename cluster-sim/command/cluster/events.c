@@ -12,58 +12,20 @@
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/json.h"
+#include "cluster-sim/command/system/when.h"
 
 /* --- Since when --- */
 
-/* `90m`: so long ago. */
-static bool parse_age(const char *text, time_t now, time_t *since)
-{
-    static const struct {
-        char unit;
-        unsigned seconds;
-    } units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
-    char number[16];
-    uint64_t count;
-    size_t bytes = strlen(text);
-    if (bytes < 2 || bytes >= sizeof number) {
-        return false;
-    }
-    text_copy(number, bytes, text);
-    for (unsigned at = 0; at < sizeof units / sizeof units[0]; at++) {
-        if (text[bytes - 1] == units[at].unit && parse_number(number, 0, 100000000, &count)) {
-            *since = now - (time_t)(count * units[at].seconds);
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A day, or a moment of it, by this machine's clock. */
-static bool parse_moment(const char *text, time_t *since)
-{
-    static const char *const forms[] = {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S",
-                                        "%Y-%m-%dT%H:%M:%S"};
-    for (unsigned at = 0; at < sizeof forms / sizeof forms[0]; at++) {
-        struct tm moment = {.tm_isdst = -1};
-        const char *end = strptime(text, forms[at], &moment);
-        if (end != NULL && *end == 0) {
-            *since = mktime(&moment);
-            return *since >= 0;
-        }
-    }
-    return false;
-}
-
 static enum outcome take_since(const char *text, uint64_t *since_ms)
 {
-    time_t since = 0;
-    if (text != NULL && !parse_age(text, time(NULL), &since) && !parse_moment(text, &since)) {
+    struct when since = {.first = 0};
+    if (text != NULL && !when_parse(text, time(NULL), &since)) {
         return outcome_fail(OUTCOME_USAGE,
                             "--since takes how long ago, as 90m, 12h or 7d, or a moment, as "
                             "2026-01-31 or '2026-01-31 22:00'; not `%s`",
                             text);
     }
-    *since_ms = since > 0 ? (uint64_t)since * 1000 : 0;
+    *since_ms = since.first > 0 ? (uint64_t)since.first * 1000 : 0;
     return OUTCOME_OK;
 }
 

@@ -252,6 +252,7 @@ static void advise_world(const struct cluster *cluster, FILE *to)
     }
     fprintf(to, "    an older backup goes on in a folder of its own: %s restore FILE OTHER\n",
             name);
+    fprintf(to, "    or take it back to a moment before that: %s history %s\n", name, shown);
     fprintf(to,
             "    a fresh world in its place, which removes all that this one holds: %s world "
             "reset %s\n",

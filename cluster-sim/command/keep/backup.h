@@ -6,12 +6,14 @@
 #include <stdbool.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/past/past.h"
 
 /* Write `file`, which must not exist, all or nothing. The world is that of the end of an epoch which
  * has all that was committed when the command began; it runs on meanwhile, as do all nodes.
- * `passphrase_file` NULL: ask. Whatever fails is said. */
+ * With a `moment` it is the world of then. `passphrase_file` NULL: ask. Whatever fails is said. */
 MUST_CHECK enum outcome backup_cluster(struct cluster *cluster, const char *file,
-                                       const char *passphrase_file);
+                                       const char *passphrase_file,
+                                       const struct past_moment *moment);
 
 struct restore_options {
     const char *file;

@@ -19,7 +19,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .version = BACKUP_VERSION,
         .bytes = sizeof *facts,
         .release = RELEASE_TEXT,
-        .made_s = (uint64_t)time(NULL),
+        .made_s = source->moment_ms != 0 ? source->moment_ms / 1000 : (uint64_t)time(NULL),
         .nodes = cluster->nodes,
         .memory_mib = cluster->memory_mib,
         .world_memory_mib = cluster->world_memory_mib,

@@ -15,6 +15,7 @@
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/system_marks.h"
 #include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/system/file.h"
 #include "include/system_settings.h"
 #include "replicate/image.h"
 #include "replicate/page_check.h"
@@ -68,6 +69,9 @@ static int give_birth(const struct birth *birth, const struct cluster *cluster)
         here < 0 || fchdir(here) != 0 ? errno : 0; /* it works in the folder that it makes */
     close(here);
     free(text);
+    if (outcome == OUTCOME_OK && error == 0) {
+        error = file_write(BIRTH "/isolated", "", 0);
+    }
     if (outcome == OUTCOME_OK && error == 0) {
         outcome = renewal_run(cluster, "start", BIRTH);
     }

@@ -56,7 +56,7 @@ static enum outcome ask_user(const struct cluster *cluster)
 {
     struct renewal_objects objects;
     progress("looking at what the world holds");
-    enum outcome outcome = renewal_objects_read(cluster, true, &objects);
+    enum outcome outcome = renewal_objects_read(cluster, RENEWAL_READ_RUNNING, &objects);
     if (outcome == OUTCOME_OK) {
         progress("%u objects come along. Programs that run, and open connections, end:",
                  objects.count - objects.left_out);
@@ -135,7 +135,7 @@ static enum outcome with_world(const struct cluster *cluster, const char *folder
 static enum outcome read_old(struct cluster *old, struct renewal_objects *objects)
 {
     enum outcome outcome = renewal_ask(old, RENEWAL_SESSION, end_programs_source, refused);
-    return outcome == OUTCOME_OK ? renewal_objects_read(old, false, objects) : outcome;
+    return outcome == OUTCOME_OK ? renewal_objects_read(old, RENEWAL_READ_ALL, objects) : outcome;
 }
 
 static enum outcome write_new(struct cluster *new, struct renewal_objects *objects)

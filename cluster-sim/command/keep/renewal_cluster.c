@@ -14,6 +14,7 @@
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/own_files.h"
 
@@ -320,11 +321,11 @@ enum outcome renewal_remove(const struct cluster *cluster, const char *folder)
 enum outcome renewal_tidy(const struct cluster *cluster, bool kept)
 {
     /* The first is what create.c leaves when it is killed. */
-    static const char *const patterns[] = {".creating-*", RENEWAL_NEXT, RENEWAL_OLD, RENEWAL_NEW,
-                                           RENEWAL_HERE,  RENEWAL_AWAY, RENEWAL_KEPT};
+    static const char *const patterns[] = {".creating-*", RENEWAL_NEXT, RENEWAL_OLD,  RENEWAL_NEW,
+                                           RENEWAL_HERE,  RENEWAL_AWAY, RENEWAL_KEPT, COPY_FOLDER};
     glob_t found = {.gl_pathc = 0};
     int lock = -1;
-    for (unsigned at = 0; at < (kept ? 7 : 6); at++) {
+    for (unsigned at = 0; at < (kept ? 8 : 6); at++) {
         (void)glob(patterns[at], at == 0 ? 0 : GLOB_APPEND, NULL, &found);
     }
     enum outcome outcome = found.gl_pathc > 0 ? renewal_lock(cluster, &lock) : OUTCOME_OK;

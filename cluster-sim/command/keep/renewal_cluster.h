@@ -55,8 +55,8 @@ MUST_CHECK enum outcome renewal_switch_recovered(const struct cluster *cluster);
 /* The same for who finds RENEWAL_SWITCH. Returns 0 or an errno value. */
 MUST_CHECK int renewal_finish_switch(void);
 
-/* Remove what an interrupted renewal left, with its processes; `kept`: the old world, too. FAILED: a
- * renewal is under way; said. */
+/* Remove what an interrupted renewal left, with its processes; `kept`: the old world, too, and a
+ * copy of a moment. FAILED: a renewal is under way; said. */
 MUST_CHECK enum outcome renewal_tidy(const struct cluster *cluster, bool kept);
 
 /* Be the only renewal until the descriptor is closed. */

@@ -72,6 +72,9 @@ static const char session_source[] =
     "print('%x' % id(globals()), "
     "*['%x' % id(module) for module in __import__('sys').modules.values()])";
 
+static const char forget_source[] =
+    "globals().update({'__name__': (__name__, globals().clear())[0]})";
+
 /* ` ADDRESS...`, or NULL. */
 static enum outcome tell_modules(const struct cluster *cluster, const char *addresses)
 {
@@ -81,7 +84,8 @@ static enum outcome tell_modules(const struct cluster *cluster, const char *addr
 }
 
 /* The names of sessions are beginnings like `root`. */
-static enum outcome find_beginnings(const struct cluster *cluster, struct renewal_objects *objects)
+static enum outcome find_beginnings(const struct cluster *cluster, enum renewal_read how,
+                                    struct renewal_objects *objects)
 {
     static char answer[COMMAND_SMALL_FILE_BYTES_MAX], one[COMMAND_SMALL_FILE_BYTES_MAX];
     enum outcome outcome =
@@ -97,7 +101,12 @@ static enum outcome find_beginnings(const struct cluster *cluster, struct renewa
     bool enough = renewal_add(objects, strtoull(word, NULL, 16), 0);
     while (enough && (word = strsep(&rest, " ")) != NULL &&
            objects->sessions < RENEWAL_SESSIONS_MAX) {
-        outcome = ask_words(cluster, word, session_source, one);
+        if (how == RENEWAL_READ_ROOT) {
+            outcome = ask_words(cluster, word, forget_source, one);
+        }
+        if (outcome == OUTCOME_OK) {
+            outcome = ask_words(cluster, word, session_source, one);
+        }
         if (outcome == OUTCOME_OK) {
             outcome = tell_modules(cluster, strchr(one, ' '));
         }
@@ -198,7 +207,27 @@ static enum outcome map_file(struct renewal_objects *objects)
     return OUTCOME_OK;
 }
 
-enum outcome renewal_objects_read(const struct cluster *cluster, bool running,
+static void leave_out_sessions(struct renewal_objects *objects)
+{
+    bool used[RENEWAL_SESSIONS_MAX + 1] = {false};
+    for (uint32_t number = 0; number < objects->count; number++) {
+        struct renewal_line line = renewal_line(objects, number);
+        struct renewal_word word;
+        uint32_t found;
+        while (renewal_next_word(&line, &word)) {
+            if (renewal_find(objects, word, &found) && found <= objects->sessions) {
+                used[found] = true;
+            }
+        }
+    }
+    for (unsigned at = 0; at < objects->sessions; at++) {
+        if (!used[at + 1]) {
+            objects->names[at][0] = 0;
+        }
+    }
+}
+
+enum outcome renewal_objects_read(const struct cluster *cluster, enum renewal_read how,
                                   struct renewal_objects *objects)
 {
     uint32_t told = 0;
@@ -207,14 +236,18 @@ enum outcome renewal_objects_read(const struct cluster *cluster, bool running,
         return outcome_fail(OUTCOME_FAILED, "cannot make %s/renewal.objects: %s", cluster->shown,
                             strerror(errno));
     }
-    enum outcome outcome = prepare(cluster, running);
+    enum outcome outcome = prepare(cluster, how == RENEWAL_READ_RUNNING);
     if (outcome == OUTCOME_OK) {
-        outcome = find_beginnings(cluster, objects);
+        outcome = find_beginnings(cluster, how, objects);
     }
     while (outcome == OUTCOME_OK && told < objects->count) {
         outcome = tell_next(cluster, objects, &told);
     }
-    return outcome == OUTCOME_OK ? map_file(objects) : outcome;
+    outcome = outcome == OUTCOME_OK ? map_file(objects) : outcome;
+    if (outcome == OUTCOME_OK && how == RENEWAL_READ_ROOT) {
+        leave_out_sessions(objects);
+    }
+    return outcome;
 }
 
 void renewal_objects_free(struct renewal_objects *objects)

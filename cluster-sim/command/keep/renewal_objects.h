@@ -35,12 +35,20 @@ struct renewal_objects {
     uint32_t table_room;
     uint32_t left_out;
     unsigned sessions;
-    char names[RENEWAL_SESSIONS_MAX][COMMAND_SESSION_NAME_BYTES_MAX + 1];
+    char names[RENEWAL_SESSIONS_MAX][COMMAND_SESSION_NAME_BYTES_MAX + 1]; /* empty: left out */
 };
 
-/* Tell apart what hangs from a world's root. `running`: programs go on meanwhile, so contents are
- * left out, and all that counts is what cannot come along. FAILED: said. */
-MUST_CHECK enum outcome renewal_objects_read(const struct cluster *cluster, bool running,
+enum renewal_read {
+    RENEWAL_READ_ALL,
+    /* Programs go on meanwhile, so contents are left out: all that counts is what cannot come along. */
+    RENEWAL_READ_RUNNING,
+    /* Sessions lose their names first, and those to which nothing refers are not among `names`: so
+     * the other world keeps all that its sessions have. */
+    RENEWAL_READ_ROOT,
+};
+
+/* Tell apart what hangs from a world's root. FAILED: said. */
+MUST_CHECK enum outcome renewal_objects_read(const struct cluster *cluster, enum renewal_read how,
                                              struct renewal_objects *objects);
 
 /* List on stderr what cannot come along, at most `most` of them, each by its place. */

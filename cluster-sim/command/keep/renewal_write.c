@@ -241,6 +241,9 @@ static enum outcome begin(struct sender *sender)
     enum outcome outcome = run(sender->cluster, RENEWAL_SESSION, sender->source);
     for (unsigned at = 0; at < objects->sessions && outcome == OUTCOME_OK; at++) {
         char source[80];
+        if (objects->names[at][0] == 0) {
+            continue; /* its names are made as any dict is */
+        }
         (void)snprintf(source, sizeof source, "root['\\0renewal'][%u] = globals()", at + 1);
         objects->list[at + 1].made = 1;
         outcome = run(sender->cluster, objects->names[at], source);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/bring/settings.h"
@@ -223,7 +224,14 @@ enum outcome restore_cluster(const struct restore_options *options)
     if (descriptor < 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read %s: %s", options->file, strerror(errno));
     }
-    enum outcome outcome = restore_from(descriptor, options);
+    struct stat about;
+    enum outcome outcome =
+        fstat(descriptor, &about) == 0 && S_ISDIR(about.st_mode)
+            ? outcome_fail(OUTCOME_FAILED,
+                           "%s is a folder and no backup; of a cluster's folder a clone is made "
+                           "with --at MOMENT",
+                           options->file)
+            : restore_from(descriptor, options);
     close(descriptor);
     return outcome;
 }

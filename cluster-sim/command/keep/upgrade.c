@@ -9,6 +9,7 @@
 #include "cluster-sim/command/cluster/status.h"
 #include "cluster-sim/command/keep/rolling.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/past/releases.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/own_files.h"
 #include "cluster-sim/command/world/system.h"
@@ -107,7 +108,7 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
                             "look at: %s status %s",
                             node, failed->reason, command_name(), cluster->shown);
     }
-    if (access(KERNEL_BEFORE, R_OK) != 0) {
+    if (access(KERNEL_BEFORE, R_OK) != 0 || !releases_may_run(cluster, KERNEL_BEFORE)) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u does not become well under the new kernel: %s; the others go "
                             "on; look at: %s status %s",
@@ -168,7 +169,10 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     }
     struct rolling change = change_to(cluster, KERNEL_NEXT);
     bool changed = status.state != CLUSTER_OK || rolling_next(&change) != 0;
-    outcome = rolling_run(&change);
+    if (rolling_next(&change) != 0) {
+        outcome = releases_prepare(cluster, &status, KERNEL_NEXT);
+    }
+    outcome = outcome == OUTCOME_OK ? rolling_run(&change) : outcome;
     if (change.blamed != 0) {
         return go_back(cluster, &change);
     }

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/system/file.h"
 #include "include/check.h"
+#include "replicate/moments/store_moments.h"
 
 /* --- One disk --- */
 
@@ -94,7 +95,59 @@ enum status world_source_open(struct world_source *out, const struct cluster *cl
     return status;
 }
 
+static enum status pin_moment(struct world_source *source, uint32_t number)
+{
+    struct store *store = store_file_store(source->file);
+    enum status status;
+    while ((status = store_moment_load(store, source, number)) == STATUS_BUSY) {
+        store_file_work(source->file);
+    }
+    if (status == STATUS_OK) {
+        store_moment_pin(store);
+        source->record = store_pinned(store)->record;
+        source->digest = store_pinned(store)->digest;
+        source->moment_ms = moment_list_find(store_moments(store), number)->time_ms;
+        source->keep_ms = UINT64_MAX;
+    }
+    return status;
+}
+
+enum status world_source_of_moment(struct world_source *out, const struct cluster *cluster,
+                                   unsigned node, uint32_t number, char reason[REASON_BYTES_MAX])
+{
+    enum status status = open_disk(out, cluster, node, reason);
+    if (status == STATUS_OK) {
+        status = pin_moment(out, number);
+        (void)snprintf(reason, REASON_BYTES_MAX, "the disk of node %u %s", node,
+                       status == STATUS_NOT_FOUND ? "does not have it" : "has it damaged");
+    }
+    if (status != STATUS_OK) {
+        world_source_close(out);
+    }
+    return status;
+}
+
 /* --- The disks of a stopped cluster --- */
+
+enum status world_source_moments(const struct cluster *cluster, struct moment_list *list,
+                                 char reason[REASON_BYTES_MAX])
+{
+    enum status status = STATUS_EMPTY;
+    uint64_t newest = 0;
+    bool found = false;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        struct world_source source;
+        status = open_disk(&source, cluster, node, reason);
+        const struct store *store = status == STATUS_OK ? store_file_store(source.file) : NULL;
+        if (store != NULL && (!found || store_checkpoint(store)->raft_index > newest)) {
+            newest = store_checkpoint(store)->raft_index;
+            *list = *store_moments(store);
+            found = true;
+        }
+        world_source_close(&source);
+    }
+    return found ? STATUS_OK : status;
+}
 
 struct found {
     struct world_source source;

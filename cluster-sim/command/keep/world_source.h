@@ -14,14 +14,16 @@
 #include "cluster-sim/command/keep/host_disk.h"
 #include "cluster-sim/command/keep/store_file.h"
 #include "include/boot_config.h"
+#include "replicate/moments/moment_list.h"
 #include "replicate/world_record.h"
 
 struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */
     struct world_record record;
     uint64_t digest;
-    uint64_t term;    /* of a stopped cluster: that of the last entry which a disk knows */
-    uint64_t keep_ms; /* when the node is to be asked again to keep the checkpoint */
+    uint64_t term;      /* of a stopped cluster: that of the last entry which a disk knows */
+    uint64_t moment_ms; /* of a moment: when it was kept, since 1970; else 0 */
+    uint64_t keep_ms;   /* when the node is to be asked again to keep the checkpoint */
     struct store_file *file;
     struct image *image;         /* NULL: the pages are read from the store */
     int disk;                    /* descriptor; -1: the node is on another host, */
@@ -32,6 +34,17 @@ struct world_source {
  * is no world), IO_ERROR, NO_MEMORY. */
 MUST_CHECK enum status world_source_open(struct world_source *out, const struct cluster *cluster,
                                          unsigned node, char reason[REASON_BYTES_MAX]);
+
+/* The same of the moment `number`, which needs no keeping; the node may be down. NOT_FOUND: that disk
+ * does not have it. */
+MUST_CHECK enum status world_source_of_moment(struct world_source *out,
+                                              const struct cluster *cluster, unsigned node,
+                                              uint32_t number, char reason[REASON_BYTES_MAX]);
+
+/* The moments that the newest checkpoint of a stopped cluster knows. Fails as its last disk does if
+ * none can be read. */
+MUST_CHECK enum status world_source_moments(const struct cluster *cluster, struct moment_list *list,
+                                            char reason[REASON_BYTES_MAX]);
 
 /* The world of a stopped cluster, which nobody starts meanwhile: all that was ever committed. REFUSED:
  * too few of its disks are whole to know that. */

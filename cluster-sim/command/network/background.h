@@ -14,6 +14,7 @@
  *   capture PATH | capture-stop
  *   manage N MS LINE              pass LINE to node N's management port, answer within MS
  *   raw N MS HEX                  send any bytes there; answered when the port has answered a ping after them
+ *   rewound                       the world has gone back to a moment: end the connections that it no longer knows
  *   quit
  *
  * The nodes of a cluster on hosts have agents there (background_hosts.h): `manage` reaches those, also with a line for the agent (include/agent.h), and

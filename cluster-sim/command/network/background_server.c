@@ -289,6 +289,9 @@ static void serve_line(struct background *background, struct background_client *
         serve_manage(background, client, arguments, false);
     } else if (strcmp(line, "raw") == 0) {
         serve_manage(background, client, arguments, true);
+    } else if (strcmp(line, "rewound") == 0) {
+        way_in_rewound(&background->way_in);
+        answer_status(client, STATUS_OK, NULL);
     } else if (strcmp(line, "quit") == 0) {
         background->quit = true;
         answer_status(client, STATUS_OK, NULL);

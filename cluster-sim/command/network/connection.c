@@ -158,6 +158,13 @@ void connection_knock(struct connection *connection)
     }
 }
 
+void connection_probe(struct connection *connection)
+{
+    if (connection->state == CONNECTION_OPEN && connection->far != NULL) {
+        (void)tcp_keepalive(connection->far);
+    }
+}
+
 /* --- Bytes --- */
 
 /* How much the far connection takes now. Its queue is bounded in bytes and in segments. */

@@ -52,6 +52,9 @@ bool connection_open(struct connection *connection, unsigned forward, int client
 /* The other side may have come back: ask it at once, if it has not answered yet. */
 void connection_knock(struct connection *connection);
 
+/* Ask the far side whether it knows the connection: one that does not resets it. */
+void connection_probe(struct connection *connection);
+
 void connection_fill(struct connection *connection, struct poll_set *set, uint64_t now_ms);
 void connection_serve(struct connection *connection, const struct poll_set *set);
 

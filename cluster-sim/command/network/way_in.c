@@ -145,6 +145,17 @@ static bool take_client(struct way_in *way_in, unsigned number)
 
 /* --- Rounds --- */
 
+void way_in_rewound(struct way_in *way_in)
+{
+    if (way_in->tunnel != NULL) {
+        tunnel_end(way_in->tunnel);
+        return;
+    }
+    for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
+        connection_probe(&way_in->connections[at]);
+    }
+}
+
 void way_in_fill(struct way_in *way_in, struct poll_set *set, uint64_t now_ms)
 {
     bool accepts = now_ms >= way_in->accept_ms;

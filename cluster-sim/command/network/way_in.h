@@ -50,6 +50,9 @@ MUST_CHECK bool way_in_init(struct way_in *way_in,
  * the way in alone. */
 bool way_in_input(struct way_in *way_in, const uint8_t *frame, size_t bytes);
 
+/* The world has gone back to a moment, and says nothing to the clients that it had: they get a reset. */
+void way_in_rewound(struct way_in *way_in);
+
 void way_in_fill(struct way_in *way_in, struct poll_set *set, uint64_t now_ms);
 void way_in_serve(struct way_in *way_in, const struct poll_set *set);
 

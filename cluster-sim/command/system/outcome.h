@@ -14,7 +14,7 @@ enum outcome {
     OUTCOME_DEGRADED = 3,
     OUTCOME_NO_QUORUM = 4,
     OUTCOME_TIMED_OUT = 5,
-    OUTCOME_NOT_FOUND = 6,      /* no such cluster, node or session */
+    OUTCOME_NOT_FOUND = 6,      /* no such cluster, node, session or moment */
 };
 
 /* Print `eidolon: ` and the formatted sentence to stderr; returns `code`. */

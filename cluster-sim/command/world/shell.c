@@ -139,7 +139,8 @@ static int take_data(struct run *run, const char *data, size_t bytes)
 {
     run->left -= bytes;
     if (run->kind == 'o' || run->kind == 'e') {
-        return file_write_all(run->kind == 'o' ? STDOUT_FILENO : STDERR_FILENO, data, bytes);
+        int output = run->program->output != 0 ? run->program->output : STDOUT_FILENO;
+        return file_write_all(run->kind == 'o' ? output : STDERR_FILENO, data, bytes);
     }
     size_t room = sizeof run->sentence - 1 - run->sentence_bytes;
     size_t part = run->kind != 'r' ? 0 : bytes < room ? bytes : room;
@@ -285,8 +286,8 @@ static bool carry(struct run *run)
 
 static void begin_terminal(struct run *run)
 {
-    run->terminal =
-        isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) && tcgetattr(STDIN_FILENO, &run->before) == 0;
+    run->terminal = run->program->output == 0 && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) &&
+                    tcgetattr(STDIN_FILENO, &run->before) == 0;
 }
 
 static void set_raw(const struct run *run)

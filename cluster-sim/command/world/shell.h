@@ -15,6 +15,7 @@ struct shell_program {
     const char *folder; /* where it begins, in the world; NULL: at home */
     char **words;       /* the program and its arguments */
     int count;
+    int output; /* the descriptor for its output, and then it has no terminal; 0: standard output */
     bool logs_in; /* root's login shell runs in place of the words */
     bool stays;   /* it goes on when this command is gone */
 };

@@ -8,12 +8,14 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/system/arguments.h"
-
-struct remote;
+#include "cluster-sim/command/world/remote.h"
 
 /* The commands. */
 MUST_CHECK enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments);
 MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments);
+
+/* `named`, as a user typed it, as a path in the world: without '/' at its ends. USAGE: said. */
+MUST_CHECK enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]);
 
 /* Does a thing in a folder come along? `path` is where it is, with its name. */
 typedef bool transfer_filter(const char *path, const char *name, bool folder);

@@ -16,6 +16,7 @@
 struct getting {
     struct remote *remote;
     enum outcome outcome; /* FAILED: something was told already */
+    bool is_past;         /* the world is a copy of a moment */
 };
 
 static void tell(struct getting *getting, const char *object, const char *why)
@@ -26,6 +27,12 @@ static void tell(struct getting *getting, const char *object, const char *why)
 
 static const char *refusal_of(const struct getting *getting, enum status status)
 {
+    if (getting->is_past && status == STATUS_NOT_FOUND) {
+        return "it was not there at that moment";
+    }
+    if (getting->is_past && status == STATUS_EXISTS) {
+        return "it is neither a file nor a folder; with --to it comes back into the world as it is";
+    }
     if (remote_is_system(getting->remote->cluster)) {
         return status == STATUS_EXISTS
                    ? "it is neither a file nor a folder, or a link to a folder within another"
@@ -299,26 +306,33 @@ static enum outcome get_object(struct getting *getting, const char *object, cons
     return outcome == OUTCOME_OK ? take_file(getting, object, path) : outcome;
 }
 
-enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments)
+enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX])
 {
-    static struct remote remote;
-    char object[REMOTE_NAME_BYTES_MAX], path[PATH_MAX];
-    const char *named = arguments_word(arguments, 1);
     if (*named == 0) {
         return outcome_fail(OUTCOME_USAGE, "the object's name is empty");
     }
-    text_copy(object, sizeof object, named + strspn(named, "/"));
+    text_copy(object, REMOTE_NAME_BYTES_MAX, named + strspn(named, "/"));
     for (size_t bytes = strlen(object); bytes > 0 && object[bytes - 1] == '/'; bytes--) {
         object[bytes - 1] = 0;
     }
-    enum outcome outcome = choose_path(cluster, object, arguments_word(arguments, 2), path);
+    return OUTCOME_OK;
+}
+
+enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments)
+{
+    static struct remote remote;
+    char object[REMOTE_NAME_BYTES_MAX] = "", path[PATH_MAX];
+    enum outcome outcome = transfer_name(arguments_word(arguments, 1), object);
+    if (outcome == OUTCOME_OK) {
+        outcome = choose_path(cluster, object, arguments_word(arguments, 2), path);
+    }
     if (outcome == OUTCOME_OK) {
         outcome = remote_open(&remote, cluster, "get");
     }
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    struct getting getting = {.remote = &remote};
+    struct getting getting = {.remote = &remote, .is_past = arguments_has(arguments, "--at")};
     outcome = get_object(&getting, object, path);
     remote_close(&remote);
     return outcome == OUTCOME_OK ? getting.outcome : outcome;

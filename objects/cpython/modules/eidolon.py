@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _STATUS = _struct.Struct("<2I3Q20I")  # struct abi_status
+_MOMENT = _struct.Struct("<2Q16s32s")  # struct abi_moment
 _MOVE_MS = _END_MS = 10_000
 _END_STEP_S = 0.01
 
@@ -100,6 +101,20 @@ def time_off() -> float:
 def restored() -> float | None:
     """The moment from which this world goes on, as time.time() counts; None: it never went back."""
     return _fact(_world.FACT_RESTORED_NS) / 1e9 or None
+
+
+def moments() -> list[dict[str, Any]] | None:
+    """Those of the world's past, oldest first; None: this node's release keeps none."""
+    found: list[dict[str, Any]] = []
+    buffer = bytearray(_MOMENT.size)
+    while True:
+        try:
+            _world.ask(_world.MOMENT, len(found), buffer)
+        except OSError as error:
+            return found if error.errno == _errno.ENOENT else None
+        number, time_ms, *words = _MOMENT.unpack(buffer)
+        kind, name = (word.rstrip(b"\0").decode() for word in words)
+        found.append({"number": number, "time": time_ms / 1e3, "kind": kind, "name": name or None})
 
 
 def entropy(count: int) -> bytes:

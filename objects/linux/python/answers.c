@@ -176,6 +176,15 @@ static int64_t tell_status(const struct asked *asked)
     return give(asked, &status, sizeof status);
 }
 
+static int64_t tell_moment(const struct asked *asked)
+{
+    struct abi_moment moment = {0};
+    int64_t result = abi_call(ABI_CALL_MOMENT, (uintptr_t)&moment, sizeof moment, asked->number);
+    if (result != 0)
+        return result == -ABI_ENOENT ? -ENOENT : -ENOSYS;
+    return give(asked, &moment, sizeof moment);
+}
+
 static int64_t wait_for_commit(uint64_t epoch)
 {
     int64_t error = 0;
@@ -210,6 +219,8 @@ static int64_t answer_about_cluster(const struct asked *asked)
     switch (asked->request) {
     case PYTHON_STATUS:
         return tell_status(asked);
+    case PYTHON_MOMENT:
+        return tell_moment(asked);
     case PYTHON_COMMITTED:
         return asked->number == 0 ? -EINVAL : abi_call(ABI_CALL_COMMIT, asked->number, 0, 0) != 0;
     case PYTHON_COMMIT:

@@ -51,7 +51,8 @@
     X(COMMIT)     /* waits until it is */                                                          \
     X(MOVE)       /* asks for node `number`; returns 1 if the world is there */                    \
     X(RESUME)     /* waits until RESUMED is not `number`, `bytes` milliseconds at most */          \
-    X(RELEASE)    /* of the personality, as a text */
+    X(RELEASE)    /* of the personality, as a text */                                              \
+    X(MOMENT)     /* a struct abi_moment, that at the place `number`; ENOENT behind the last */
 
 #define PYTHON_FACTS(X)                                                                     \
     X(THREAD)       /* the caller's number, as `eidolon session` shows it */                \

@@ -1,0 +1,227 @@
+#include "cluster-sim/command/keep/world_take.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/system/file.h"
+
+/* --- One node --- */
+
+/* Ask `node` to keep a checkpoint of `epoch` or later, and wait for it. `reason`: why it does not. */
+static enum status keep_checkpoint(unsigned node, uint64_t epoch, char reason[REASON_BYTES_MAX])
+{
+    static struct background_call call;
+    uint64_t deadline_ms = clock_ms() + COMMAND_BACKUP_CHECKPOINT_MS;
+    for (;;) {
+        enum status status = background_request(
+            &call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d keep-checkpoint %llu", node,
+            COMMAND_MANAGEMENT_DEADLINE_MS, (unsigned long long)epoch);
+        if (status != STATUS_OK) {
+            text_copy(reason, REASON_BYTES_MAX, call.sentence);
+            return status;
+        }
+        if (strncmp(call.text, "kept 1", 6) == 0) {
+            return STATUS_OK;
+        }
+        if (clock_ms() > deadline_ms) {
+            snprintf(reason, REASON_BYTES_MAX, "it made no checkpoint in %d s",
+                     COMMAND_BACKUP_CHECKPOINT_MS / 1000);
+            return STATUS_TIMED_OUT;
+        }
+        sleep_ms(COMMAND_BACKUP_ASK_MS);
+    }
+}
+
+static void release_checkpoint(unsigned node)
+{
+    static struct background_call call;
+    enum status status = background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
+                                            "manage %u %d keep-checkpoint none", node,
+                                            COMMAND_MANAGEMENT_DEADLINE_MS);
+    (void)status; /* it lets go by itself a little later */
+}
+
+/* --- All nodes --- */
+
+/* Followers first that are well, the world's host last; 0: no more. */
+static unsigned next_node(const struct cluster *cluster, const struct cluster_status *status,
+                          unsigned turn)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status->nodes[node];
+        bool well = about->state == NODE_UP && about->reason[0] == 0;
+        if (node != status->host && well && turn-- == 0) {
+            return node;
+        }
+    }
+    return turn == 0 ? status->host : 0;
+}
+
+static uint64_t newest_epoch(const struct cluster *cluster, const struct cluster_status *status)
+{
+    uint64_t newest = 1;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        uint64_t epoch = status->nodes[node].world_committed;
+        newest = epoch > newest ? epoch : newest;
+    }
+    return newest;
+}
+
+enum turn { TURN_DONE, TURN_FAILED, TURN_TAKER_FAILED, TURN_UNKNOWN };
+
+/* From one node. TAKER_FAILED: said. UNKNOWN: its release cannot do that. */
+static enum turn take_turn(const struct cluster *cluster, unsigned node, uint64_t epoch,
+                           const struct world_taker *taker, char reason[REASON_BYTES_MAX])
+{
+    bool failed = false;
+    enum status status = keep_checkpoint(node, epoch, reason);
+    if (status == STATUS_INVALID) {
+        return TURN_UNKNOWN;
+    }
+    if (status == STATUS_OK) {
+        struct world_source source;
+        status = world_source_open(&source, cluster, node, reason);
+        if (status == STATUS_OK) {
+            status = taker->read(taker->context, &source, &failed);
+            (void)snprintf(reason, REASON_BYTES_MAX, "its disk: %s", status_sentence(status));
+            world_source_close(&source);
+        }
+        release_checkpoint(node);
+    }
+    if (failed) {
+        return TURN_TAKER_FAILED;
+    }
+    return status == STATUS_OK ? TURN_DONE : TURN_FAILED;
+}
+
+/* One node after the other, until one has given all of it: any of them may die meanwhile. */
+static enum outcome take_from_nodes(const struct cluster *cluster, const struct world_taker *taker)
+{
+    static struct cluster_status status;
+    char reason[REASON_BYTES_MAX] = "no node is up";
+    uint64_t deadline_ms = clock_ms() + COMMAND_BACKUP_CHECKPOINT_MS, epoch = 0;
+    while (clock_ms() < deadline_ms) {
+        enum outcome outcome = status_await_world(cluster, &status, taker->what, 0);
+        if (outcome != OUTCOME_OK) {
+            return outcome;
+        }
+        if (status.blind && next_node(cluster, &status, 0) == 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "%s failed: the world is taken from a node by way of its "
+                                "host's agent, and none answers; look at: %s status %s",
+                                taker->what, command_name(), cluster->shown);
+        }
+        epoch = epoch == 0 ? newest_epoch(cluster, &status) : epoch;
+        bool all_unknown = true;
+        for (unsigned turn = 0, node; (node = next_node(cluster, &status, turn)) != 0; turn++) {
+            enum turn result = take_turn(cluster, node, epoch, taker, reason);
+            if (result == TURN_DONE || result == TURN_TAKER_FAILED) {
+                return result == TURN_DONE ? OUTCOME_OK : OUTCOME_FAILED;
+            }
+            all_unknown = all_unknown && result == TURN_UNKNOWN;
+        }
+        if (all_unknown && status.host != 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "%s failed: the nodes of %s run a release that cannot do it "
+                                "yet; bring them to this one first: %s upgrade %s",
+                                taker->what, cluster->shown, command_name(), cluster->shown);
+        }
+        sleep_ms(COMMAND_BACKUP_ASK_MS);
+    }
+    return outcome_fail(OUTCOME_TIMED_OUT,
+                        "%s failed: no node gives the world now (%s); nothing was left behind; "
+                        "look at: %s status %s",
+                        taker->what, reason, command_name(), cluster->shown);
+}
+
+/* --- A stopped cluster --- */
+
+/* Nobody starts it meanwhile, and its world does not run. */
+static enum outcome take_from_disks(const struct cluster *cluster, const struct world_taker *taker)
+{
+    struct world_source source;
+    char reason[REASON_BYTES_MAX] = "";
+    bool failed = false;
+    enum status status = world_source_of_stopped(&source, cluster, reason);
+    if (status == STATUS_OK) {
+        status = taker->read(taker->context, &source, &failed);
+        world_source_close(&source);
+    }
+    if (failed) {
+        return OUTCOME_FAILED;
+    }
+    if (status == STATUS_EMPTY) {
+        return outcome_fail(OUTCOME_FAILED, "%s failed: %s has no world yet; start it first",
+                            taker->what, cluster->shown);
+    }
+    if (status != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s failed: the disks of %s do not tell all of its world (%s); start "
+                            "it, so that its nodes repair what they can: %s start %s",
+                            taker->what, cluster->shown,
+                            reason[0] != 0 ? reason : status_sentence(status), command_name(),
+                            cluster->shown);
+    }
+    return OUTCOME_OK;
+}
+
+/* --- A moment --- */
+
+/* It stays on the disks that have it, so nobody is asked for anything, and no majority is needed. */
+static enum outcome take_moment(const struct cluster *cluster, const struct world_taker *taker)
+{
+    char reason[REASON_BYTES_MAX] = "";
+    uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
+    do {
+        for (unsigned node = 1; node <= cluster->nodes; node++) {
+            struct world_source source;
+            bool failed = false;
+            if (world_source_of_moment(&source, cluster, node, (uint32_t)taker->moment, reason) !=
+                STATUS_OK) {
+                continue;
+            }
+            enum status status = taker->read(taker->context, &source, &failed);
+            world_source_close(&source);
+            if (failed || status == STATUS_OK) {
+                return failed ? OUTCOME_FAILED : OUTCOME_OK;
+            }
+            (void)snprintf(reason, sizeof reason, "the disk of node %u: %s", node,
+                           status_sentence(status));
+        }
+        sleep_ms(COMMAND_BACKUP_ASK_MS);
+    } while (clock_ms() < deadline_ms && !world_take_is_stopped(cluster));
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s failed: no disk gives moment %llu (%s); nothing was left behind; see "
+                        "which there are: %s history %s",
+                        taker->what, (unsigned long long)taker->moment, reason, command_name(),
+                        cluster->shown);
+}
+
+bool world_take_is_stopped(const struct cluster *cluster)
+{
+    bool runs = cluster_on_hosts(cluster); /* what does not is told of when they are asked */
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        runs |= qemu_running(node, NULL);
+    }
+    return !runs;
+}
+
+enum outcome world_take(struct cluster *cluster, const struct world_taker *taker)
+{
+    if (taker->moment != 0) {
+        return take_moment(cluster, taker);
+    }
+    enum outcome outcome = cluster_lock(cluster);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    bool stopped = world_take_is_stopped(cluster);
+    if (stopped) {
+        outcome = take_from_disks(cluster, taker);
+    }
+    cluster_unlock(cluster);
+    return stopped ? outcome : take_from_nodes(cluster, taker);
+}

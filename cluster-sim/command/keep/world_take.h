@@ -1,0 +1,32 @@
+/* A cluster's world, of now or of a moment, for who reads all of it while nodes run and die.
+ *
+ * One node is asked to keep a checkpoint on its disk, which is then read here, block by block, each
+ * verified by its seal. A follower is asked first, so that the world's host has no work with it. If
+ * the node dies its disk is still there; if what was kept is overwritten all the same, the next node
+ * is asked. A stopped cluster stays stopped: its disks are read. So is a moment, from any that has it.
+ * Works in the cluster's folder. */
+#ifndef EIDOLON_COMMAND_WORLD_TAKE_H
+#define EIDOLON_COMMAND_WORLD_TAKE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/keep/world_source.h"
+
+struct world_taker {
+    const char *what; /* the command, for messages */
+    uint64_t moment;  /* its number; 0: all that was committed when the command began */
+    /* Read `source`, from its beginning. Returns what the source said, and is called again with
+     * another one then. Sets *failed where it has failed itself, and said so. */
+    enum status (*read)(void *context, struct world_source *source, bool *failed);
+    void *context;
+};
+
+/* Whatever fails is said. */
+MUST_CHECK enum outcome world_take(struct cluster *cluster, const struct world_taker *taker);
+
+/* Does no node run, on this machine? Nodes on hosts are taken to. */
+bool world_take_is_stopped(const struct cluster *cluster);
+
+#endif

@@ -1,0 +1,261 @@
+#include "cluster-sim/command/past/copy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/keep/renewal_cluster.h"
+#include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/system/file.h"
+
+struct making {
+    const struct cluster *from;
+    struct create_options options; /* where it stands; the rest is as `from` has it */
+    const char *home;              /* the folder from which options.directory is meant */
+    bool is_still;
+    struct world_source *source;
+    struct backup_page *pages;
+    enum status read; /* what the source said last */
+    int folder;       /* that is being filled */
+};
+
+enum outcome copy_turn_to(const struct cluster *cluster)
+{
+    return chdir(cluster->directory) == 0 ? OUTCOME_OK
+                                          : outcome_fail(OUTCOME_FAILED, "cannot enter %s: %s",
+                                                         cluster->directory, strerror(errno));
+}
+
+/* --- The new folder --- */
+
+static int draw_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
+{
+    const struct making *making = context;
+    int error = secrets_draw_history(&secrets->network);
+    if (error == 0 && making->is_still) {
+        secrets->network.history = ABI_HISTORY_STILL;
+        error = file_write("isolated", "", 0);
+    } else if (error == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
+        error = settings_write_rename(making->options.directory);
+    }
+    return error == 0 ? ssh_keys_draw(cluster, &secrets->ssh) : error;
+}
+
+/* The source's node is asked from its cluster's folder, the new one is filled from within. */
+static enum status read_page(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
+{
+    struct making *making = context;
+    if (interrupt_waits()) {
+        return STATUS_CLOSED;
+    }
+    making->read = chdir(making->from->directory) == 0
+                       ? world_source_page(making->source, making->pages[at].page, content)
+                       : STATUS_IO_ERROR;
+    return fchdir(making->folder) == 0 ? making->read : STATUS_IO_ERROR;
+}
+
+static int fill_disks(void *context, const struct cluster *cluster,
+                      const struct cluster_secrets *secrets)
+{
+    struct making *making = context;
+    struct first_world world = {.record = &making->source->record,
+                                .digest = making->source->digest,
+                                .term = 1,
+                                .read = read_page,
+                                .context = making};
+    making->folder = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (making->folder < 0) {
+        return errno;
+    }
+    world.pages = making->pages = world_source_pages(making->source, &world.page_count);
+    int error = 0;
+    enum status status =
+        world.pages == NULL ? STATUS_NO_MEMORY : first_world_put(cluster, secrets, &world, &error);
+    free(making->pages);
+    close(making->folder);
+    if (status == STATUS_CLOSED) {
+        (void)outcome_fail(OUTCOME_FAILED, "interrupted; nothing was left behind");
+        return ECANCELED;
+    }
+    if (making->read != STATUS_OK) {
+        return ECANCELED; /* another node is asked */
+    }
+    if (status == STATUS_OK || error != 0) {
+        return error;
+    }
+    return status == STATUS_NO_MEMORY ? ENOMEM : status == STATUS_CORRUPT ? EIO : ENOSPC;
+}
+
+/* For struct world_taker. */
+static enum status make_cluster(void *context, struct world_source *source, bool *failed)
+{
+    struct making *making = context;
+    const struct boot_config *boot = &source->boot;
+    const struct create_heritage heritage = {
+        .keys = draw_keys, .disks = fill_disks, .context = making};
+    struct create_options options = making->options;
+    options.memory_mib = making->from->memory_mib;
+    options.world_memory_mib = making->from->world_memory_mib;
+    options.disk_mib = making->from->disk_mib;
+    options.protection_keys = making->from->protection_keys;
+    options.heartbeat_ms = boot->heartbeat_ms;
+    options.election_timeout_ms = boot->election_timeout_ms;
+    options.timers_fixed = boot->timers_fixed != 0;
+    options.world_program = boot->world_program;
+    options.heritage = &heritage;
+    if (options.hosts.count == 0 && !making->is_still) {
+        options.time_server.port =
+            (uint16_t)(boot->time_server_port[0] | boot->time_server_port[1] << 8);
+        memcpy(options.time_server.address, boot->time_server, sizeof options.time_server.address);
+    }
+    making->source = source;
+    making->read = STATUS_OK;
+    enum outcome outcome =
+        chdir(making->home) == 0
+            ? create_cluster(&options)
+            : outcome_fail(OUTCOME_FAILED, "cannot enter %s: %s", making->home, strerror(errno));
+    *failed = copy_turn_to(making->from) != OUTCOME_OK ||
+              (outcome != OUTCOME_OK && making->read == STATUS_OK);
+    return making->read;
+}
+
+static enum outcome make(struct cluster *cluster, const struct past_moment *moment,
+                         const char *what, struct making *making)
+{
+    const struct world_taker taker = {
+        .what = what, .moment = moment->number, .read = make_cluster, .context = making};
+    making->from = cluster;
+    return secrets_prepare() == 0
+               ? world_take(cluster, &taker)
+               : outcome_fail(OUTCOME_FAILED, "the library of cryptography refuses this machine");
+}
+
+/* --- A clone --- */
+
+enum outcome copy_clone(struct cluster *cluster, const struct past_moment *moment,
+                        const struct restore_options *options)
+{
+    char which[PAST_TEXT_BYTES], shown[PATH_MAX];
+    unsigned hosts = options->hosts.count;
+    struct making making = {.options = {.directory = options->directory,
+                                        .nodes = hosts != 0 ? hosts : cluster->nodes,
+                                        .accel = options->accel,
+                                        .hosts = options->hosts},
+                            .home = cluster->caller};
+    enum outcome outcome = make(cluster, moment, "restore", &making);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    text_shell_word(shown, sizeof shown, options->directory);
+    progress("restored: a clone of %s as it was at %s", cluster->shown,
+             past_moment_text(moment, which));
+    progress("its programs go on from that moment when it starts, without their connections; it "
+             "has keys of its own, so both may run");
+    progress(hosts == 0 ? "start it with: %s start %s"
+                        : "bring it to its hosts, where it starts: %s deploy %s",
+             command_name(), shown);
+    return OUTCOME_OK;
+}
+
+/* --- A copy that is only read --- */
+
+/* Held until this process and the remover have closed it. Negative: said. */
+static int be_alone(const struct cluster *cluster)
+{
+    int lock = open(COPY_FOLDER ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0) {
+        return lock;
+    }
+    if (lock >= 0) {
+        progress("another command reads a moment of %s; waiting for it", cluster->shown);
+    }
+    if (lock < 0 || flock(lock, LOCK_EX) != 0) {
+        (void)outcome_fail(OUTCOME_FAILED, "cannot lock %s/" COPY_FOLDER ".lock: %s",
+                           cluster->shown, strerror(errno));
+        return -1;
+    }
+    return lock;
+}
+
+/* In a session of its own, so that no key of the terminal ends it with the command. */
+static _Noreturn void remove_afterwards(const struct cluster *cluster, int alive)
+{
+    char byte;
+    (void)setsid();
+    (void)signal(SIGTERM, SIG_IGN);
+    while (read(alive, &byte, 1) < 0 && errno == EINTR) {
+    }
+    (void)signal(SIGTERM, SIG_DFL);
+    enum outcome outcome = renewal_remove(cluster, COPY_FOLDER);
+    unlink(RENEWAL_LOG);
+    _exit((int)outcome);
+}
+
+static enum outcome start_remover(struct copy *copy, const struct cluster *cluster)
+{
+    int ends[2], lock = be_alone(cluster);
+    if (lock < 0) {
+        return OUTCOME_FAILED;
+    }
+    enum outcome outcome = renewal_remove(cluster, COPY_FOLDER); /* left by a loss of power */
+    if (outcome == OUTCOME_OK && pipe2(ends, O_CLOEXEC) == 0) {
+        copy->alive = ends[1];
+        copy->remover = fork();
+        if (copy->remover == 0) {
+            close(ends[1]);
+            remove_afterwards(cluster, ends[0]);
+        }
+        close(ends[0]);
+    }
+    if (outcome == OUTCOME_OK && copy->remover < 0) {
+        outcome = outcome_fail(OUTCOME_FAILED, "cannot start a process: %s", strerror(errno));
+    }
+    close(lock);
+    return outcome;
+}
+
+enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct past_moment *moment)
+{
+    /* What was found to work here. That of hosts is not known. */
+    struct making making = {
+        .options = {.directory = COPY_FOLDER,
+                    .nodes = 1,
+                    .accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel},
+        .home = cluster->directory,
+        .is_still = true};
+    copy->remover = -1;
+    copy->alive = -1;
+    if (cluster_on_hosts(cluster) && !qemu_is_there()) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "get failed: a moment is read by a node on this machine, which has no "
+                            "QEMU; install qemu-system-x86");
+    }
+    enum outcome outcome = start_remover(copy, cluster);
+    outcome = outcome == OUTCOME_OK ? make(cluster, moment, "get", &making) : outcome;
+    outcome = outcome == OUTCOME_OK ? renewal_run(cluster, "start", COPY_FOLDER) : outcome;
+    outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_FOLDER) : outcome;
+    text_copy(copy->cluster.caller, sizeof copy->cluster.caller, cluster->caller);
+    text_copy(copy->cluster.shown, sizeof copy->cluster.shown, cluster->shown);
+    return outcome;
+}
+
+void copy_close(struct copy *copy)
+{
+    if (copy->alive >= 0) {
+        close(copy->alive);
+    }
+    while (copy->remover > 0 && waitpid(copy->remover, NULL, 0) < 0 && errno == EINTR) {
+    }
+}

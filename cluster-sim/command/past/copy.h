@@ -1,0 +1,38 @@
+/* A cluster that is made of a moment of another one, which runs on and stays as it is.
+ * Works in the folder of that other one. Whatever fails is said. */
+#ifndef EIDOLON_COMMAND_PAST_COPY_H
+#define EIDOLON_COMMAND_PAST_COPY_H
+
+#include <sys/types.h>
+
+#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/keep/backup.h"
+#include "cluster-sim/command/past/past.h"
+
+/* `restore DIR NEW --at`: a clone with keys of its own, all or nothing. Of `options` the new
+ * folder and the place of its nodes count. */
+MUST_CHECK enum outcome copy_clone(struct cluster *cluster, const struct past_moment *moment,
+                                   const struct restore_options *options);
+
+/* A copy that is only read: one node on this machine, in DIR/moment-copy, which reaches nothing
+ * outside and in which the programs of then stand still (ABI_HISTORY_STILL). A cluster has one at a
+ * time; who wants another one waits. A process of its own removes it when the command has ended,
+ * however it did. */
+#define COPY_FOLDER "moment-copy"
+
+struct copy {
+    struct cluster cluster;
+    pid_t remover;
+    int alive; /* while this descriptor is open, the remover waits */
+};
+
+/* Make and start it. Close it whatever this returns. */
+MUST_CHECK enum outcome copy_open(struct copy *copy, struct cluster *cluster,
+                                  const struct past_moment *moment);
+/* Returns when it is gone. */
+void copy_close(struct copy *copy);
+
+/* Work in the folder of that cluster from now on: the copy's, or the other one's. */
+MUST_CHECK enum outcome copy_turn_to(const struct cluster *cluster);
+
+#endif

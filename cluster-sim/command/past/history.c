@@ -1,0 +1,231 @@
+#include "cluster-sim/command/past/history.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/keep/moment.h"
+#include "cluster-sim/command/past/nodes.h"
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/system/json.h"
+
+static struct past past;
+static struct cluster_status status;
+static struct background_call call;
+
+/* --- The list --- */
+
+static double mib(uint64_t bytes)
+{
+    return (double)bytes / (1 << 20);
+}
+
+static bool has_sizes(void)
+{
+    return past.is_measured && !past.is_counting;
+}
+
+static void print_row(const struct cluster *cluster, const struct past_moment *moment)
+{
+    char when[MOMENT_BYTES], takes[32] = "-", disks[48] = "";
+    const char *label = past_moment_label(moment);
+    if (has_sizes()) {
+        (void)snprintf(takes, sizeof takes, "%.1f MiB", mib(moment->bytes));
+    }
+    if (past.is_measured && moment->disks <= cluster->nodes / 2) {
+        (void)snprintf(disks, sizeof disks, "  (on %u of %u disks)", moment->disks, cluster->nodes);
+    }
+    printf("%6llu  %-36s  %10s%s%s%s\n", (unsigned long long)moment->number,
+           moment_text(moment->time_ms / 1000, when), takes, *label != 0 ? "  " : "", label, disks);
+}
+
+static void print_notes(const struct cluster *cluster)
+{
+    char when[MOMENT_BYTES];
+    if (has_sizes() && past.count > 0) {
+        printf("they take %.1f of the %.0f MiB that each disk has for them\n", mib(past.bytes),
+               mib(past.bytes_max));
+    }
+    if (past.short_ms != 0) {
+        printf("the disks are small for this world, so it has fewer moments: the oldest make room, "
+               "last on %s\n",
+               moment_text(past.short_ms / 1000, when));
+    }
+    if (past.older != 0) {
+        printf(
+            "node %u runs a release that keeps no moments; bring it to this one: %s upgrade %s\n",
+            past.older, command_name(), cluster->shown);
+    }
+}
+
+static void print_table(const struct cluster *cluster)
+{
+    const char *command = command_name(), *folder = cluster->shown;
+    if (past.count == 0) {
+        printf("no moment yet: they keep themselves while the world changes; one now: %s history "
+               "keep %s NAME\n",
+               command, folder);
+        print_notes(cluster);
+        return;
+    }
+    printf("%6s  %-36s  %10s  %s\n", "moment", "time", "takes", "name");
+    for (unsigned at = 0; at < past.count; at++) {
+        print_row(cluster, &past.moments[at]);
+    }
+    printf("\n");
+    print_notes(cluster);
+    unsigned long long last = past.moments[past.count - 1].number;
+    const char *thing = cluster->world_program == BOOT_WORLD_LINUX ? "/PATH" : "OBJECT";
+    printf("all of the world back: %s rewind %s %llu\n", command, folder, last);
+    printf("one thing back: %s get %s %s --at %llu --to %s\n", command, folder, thing, last, thing);
+}
+
+static void print_json(void)
+{
+    printf("{\"schema\":1,\"moments\":[");
+    for (unsigned at = 0; at < past.count; at++) {
+        const struct past_moment *moment = &past.moments[at];
+        printf("%s{\"number\":%llu", at > 0 ? "," : "", (unsigned long long)moment->number);
+        json_time_field("time", moment->time_ms, true);
+        json_string_field("kind", moment_kind_word(moment->kind), true);
+        json_string_field("name", moment->name, moment->kind == MOMENT_NAMED);
+        json_number_field("bytes", moment->bytes, has_sizes());
+        json_number_field("disks", moment->disks, past.is_measured);
+        printf("}");
+    }
+    printf("]");
+    json_number_field("bytes", past.bytes, has_sizes());
+    json_number_field("bytes_max", past.bytes_max, past.is_measured);
+    json_time_field("short_of_room", past.short_ms, past.short_ms != 0);
+    json_number_field("older_node", past.older, past.older != 0);
+    printf("}\n");
+}
+
+enum outcome history_list(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *form = arguments_option(arguments, "-o");
+    uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_COUNT_MS;
+    enum outcome outcome = nodes_list(cluster, "history", &past);
+    while (outcome == OUTCOME_OK && past.is_counting && clock_ms() < deadline_ms) {
+        sleep_ms(COMMAND_BACKUP_ASK_MS);
+        outcome = nodes_list(cluster, "history", &past);
+    }
+    if (outcome == OUTCOME_OK && form != NULL && strcmp(form, "json") == 0) {
+        print_json();
+    } else if (outcome == OUTCOME_OK) {
+        print_table(cluster);
+    }
+    return outcome;
+}
+
+/* --- One of them --- */
+
+static enum outcome fail_missing(const struct cluster *cluster, const char *text, bool is_time)
+{
+    char oldest[PAST_TEXT_BYTES];
+    if (past.count == 0) {
+        return outcome_fail(OUTCOME_NOT_FOUND, "%s has no moment yet; see: %s history %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
+    if (is_time) {
+        return outcome_fail(
+            OUTCOME_NOT_FOUND, "no moment is as old as `%s`: the oldest is %s; all: %s history %s",
+            text, past_moment_text(&past.moments[0], oldest), command_name(), cluster->shown);
+    }
+    return outcome_fail(OUTCOME_NOT_FOUND,
+                        "%s has no moment `%s`; those that it has: %s history %s", cluster->shown,
+                        text, command_name(), cluster->shown);
+}
+
+enum outcome history_find(const struct cluster *cluster, const char *what, const char *text,
+                          struct past_moment *moment)
+{
+    const struct past_moment *found;
+    past.count = 0; /* what is no moment in any list needs no node */
+    if (past_find(&past, text, time(NULL), &found) == STATUS_INVALID) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "a moment is a number or a name of `%s history %s`; last; how long "
+                            "ago, as 10m, 2h or 1d; or a time, as 14:30 or '2026-01-31 14:30'; not "
+                            "`%s`",
+                            command_name(), cluster->shown, text);
+    }
+    enum outcome outcome = nodes_list(cluster, what, &past);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    enum status result = past_find(&past, text, time(NULL), &found);
+    if (result != STATUS_OK) {
+        return fail_missing(cluster, text, result == STATUS_EMPTY);
+    }
+    *moment = *found;
+    return OUTCOME_OK;
+}
+
+void history_begin(const struct cluster *cluster)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    if (cluster->world_program != BOOT_WORLD_LINUX || access("isolated", F_OK) == 0) {
+        return; /* the latter is the command's own, and gone soon */
+    }
+    status_collect(cluster, &status);
+    if (nodes_look(cluster, &status, &past) == STATUS_OK && past.count == 0) {
+        (void)snprintf(line, sizeof line, "moments keep %llu +", nodes_draw_token());
+        enum status result = nodes_change(cluster, line, &call);
+        (void)result;
+    }
+}
+
+enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    const char *name = arguments_word(arguments, 1);
+    unsigned number;
+    if (!past_is_name(name)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "a moment's name is a letter, then up to %d letters, digits, `.`, `_` "
+                            "and `-`, and neither `last` nor `yesterday`; not `%s`",
+                            MOMENT_NAME_BYTES - 2, name);
+    }
+    enum outcome outcome = nodes_await_leader(cluster, "history keep", &status);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    (void)snprintf(line, sizeof line, "moments keep %llu %s", nodes_draw_token(), name);
+    enum status result = nodes_change(cluster, line, &call);
+    if (result != STATUS_OK) {
+        return nodes_fail(cluster, "history keep", result, &call);
+    }
+    if (sscanf(call.text, "kept 1 number %u", &number) == 1) {
+        printf("the present is kept as moment %u, %s\n", number, name);
+    }
+    return OUTCOME_OK;
+}
+
+enum outcome history_drop(struct cluster *cluster, const struct arguments *arguments)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
+    struct past_moment moment = {.number = 0};
+    const char *text = arguments_word(arguments, 1);
+    uint64_t number;
+    /* What cannot be taken back is not done to whichever moment a time happens to mean. */
+    if (!past_is_name(text) && !parse_number(text, 0, UINT64_MAX, &number)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "a moment is dropped by its number or its name, not by `%s`; see: %s "
+                            "history %s",
+                            text, command_name(), cluster->shown);
+    }
+    enum outcome outcome = nodes_await_leader(cluster, "history drop", &status);
+    if (outcome == OUTCOME_OK) {
+        outcome = history_find(cluster, "history drop", text, &moment);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    (void)snprintf(line, sizeof line, "moments drop %llu", (unsigned long long)moment.number);
+    enum status result = nodes_change(cluster, line, &call);
+    if (result != STATUS_OK) {
+        return nodes_fail(cluster, "history drop", result, &call);
+    }
+    printf("dropped: %s\n", past_moment_text(&moment, which));
+    return OUTCOME_OK;
+}

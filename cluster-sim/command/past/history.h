@@ -1,0 +1,23 @@
+/* `eidolon history`: the moments of a cluster's world, listed, kept and dropped. Whatever fails is
+ * said. */
+#ifndef EIDOLON_COMMAND_PAST_HISTORY_H
+#define EIDOLON_COMMAND_PAST_HISTORY_H
+
+#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/past/past.h"
+#include "cluster-sim/command/system/arguments.h"
+
+MUST_CHECK enum outcome history_list(struct cluster *cluster, const struct arguments *arguments);
+MUST_CHECK enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments);
+MUST_CHECK enum outcome history_drop(struct cluster *cluster, const struct arguments *arguments);
+
+/* Behind `start`. Nodes keep the first moment after ten minutes; a Linux system has files to lose
+ * before that, so one without any gets it now. What hinders that is passed over. */
+void history_begin(const struct cluster *cluster);
+
+/* The moment that a user means by `text` (past_find), for the command `what`. USAGE: that names
+ * none. NOT_FOUND: there is no such one. */
+MUST_CHECK enum outcome history_find(const struct cluster *cluster, const char *what,
+                                     const char *text, struct past_moment *moment);
+
+#endif

@@ -1,0 +1,185 @@
+#include "cluster-sim/command/past/nodes.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "cluster-sim/command/cluster/lifecycle.h"
+#include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/system/file.h"
+#include "include/check.h"
+
+static enum status ask(unsigned node, const char *line, struct background_call *call)
+{
+    return background_request(call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+                              "manage %u %d %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, line);
+}
+
+static enum outcome fail_older(const struct cluster *cluster, const char *what)
+{
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s failed: nodes of %s run a release that keeps no moments; bring them to "
+                        "this one first: %s upgrade %s",
+                        what, cluster->shown, command_name(), cluster->shown);
+}
+
+/* --- The list --- */
+
+/* Of those that answer and were not `asked`. 0: there is none. */
+static unsigned find_knowing(const struct cluster *cluster, const struct cluster_status *status,
+                             const bool asked[COMMAND_NODES_MAX + 1])
+{
+    unsigned best = 0;
+    if (status->leader != 0 && !asked[status->leader]) {
+        return status->leader;
+    }
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status->nodes[node];
+        if (about->answered && !asked[node] &&
+            (best == 0 || about->applied_index > status->nodes[best].applied_index)) {
+            best = node;
+        }
+    }
+    return best;
+}
+
+enum status nodes_look(const struct cluster *cluster, const struct cluster_status *status,
+                       struct past *past)
+{
+    static struct background_call call;
+    bool asked[COMMAND_NODES_MAX + 1] = {false};
+    enum status worst = STATUS_CLOSED;
+    for (unsigned node; (node = find_knowing(cluster, status, asked)) != 0; asked[node] = true) {
+        enum status result = ask(node, "moments", &call);
+        if (result == STATUS_OK && past_parse(past, call.text)) {
+            return STATUS_OK;
+        }
+        worst = result == STATUS_INVALID ? result : worst;
+    }
+    return worst;
+}
+
+static enum outcome list_disks(const struct cluster *cluster, const char *what, struct past *past)
+{
+    static struct moment_list list;
+    char reason[REASON_BYTES_MAX] = "";
+    if (world_source_moments(cluster, &list, reason) != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s failed: no disk of %s can be read (%s); start it, and look at: %s "
+                            "status %s",
+                            what, cluster->shown, reason, command_name(), cluster->shown);
+    }
+    past_take_list(past, &list);
+    return OUTCOME_OK;
+}
+
+enum outcome nodes_list(const struct cluster *cluster, const char *what, struct past *past)
+{
+    static struct cluster_status status;
+    if (world_take_is_stopped(cluster)) {
+        return list_disks(cluster, what, past);
+    }
+    if (cluster_on_hosts(cluster) && lifecycle_need_background(cluster) != OUTCOME_OK) {
+        return OUTCOME_FAILED;
+    }
+    status_collect(cluster, &status);
+    enum status result = nodes_look(cluster, &status, past);
+    if (result == STATUS_OK || result == STATUS_INVALID) {
+        return result == STATUS_OK ? OUTCOME_OK : fail_older(cluster, what);
+    }
+    enum outcome outcome = status_require_world(cluster, &status, what);
+    return outcome != OUTCOME_OK
+               ? outcome
+               : outcome_fail(OUTCOME_FAILED,
+                              "%s failed: no node tells its moments; look at: %s status %s", what,
+                              command_name(), cluster->shown);
+}
+
+/* --- Changes --- */
+
+enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
+                                struct cluster_status *status)
+{
+    if (cluster_on_hosts(cluster) && lifecycle_need_background(cluster) != OUTCOME_OK) {
+        return OUTCOME_FAILED;
+    }
+    status_collect(cluster, status);
+    if (status->leader != 0 && status->background_alive) {
+        return OUTCOME_OK;
+    }
+    enum outcome outcome = status_await_world(cluster, status, what, 0);
+    return outcome == OUTCOME_OK && status->blind && status->leader == 0
+               ? outcome_fail(OUTCOME_FAILED,
+                              "%s failed: the hosts' agents pass it on, and too few answer; look "
+                              "at: %s status %s",
+                              what, command_name(), cluster->shown)
+               : outcome;
+}
+
+unsigned long long nodes_draw_token(void)
+{
+    uint64_t token;
+    CHECK(getrandom(&token, sizeof token, 0) == (ssize_t)sizeof token);
+    return token >> 2 | 1;
+}
+
+/* Is it the leader's last word? Else the node has died or leads no more, or is at other work. */
+static bool is_refusal(enum status status)
+{
+    return status == STATUS_INVALID || status == STATUS_UNSUPPORTED || status == STATUS_REFUSED ||
+           status == STATUS_FULL || status == STATUS_NO_SPACE || status == STATUS_NOT_FOUND ||
+           status == STATUS_CORRUPT;
+}
+
+enum status nodes_change(const struct cluster *cluster, const char *line,
+                         struct background_call *call)
+{
+    static struct cluster_status status;
+    uint64_t began_ms = clock_ms(), led_ms = began_ms;
+    unsigned leader = 0;
+    while (clock_ms() < began_ms + COMMAND_MOMENT_CHANGE_MS &&
+           clock_ms() < led_ms + COMMAND_MOMENT_LEADER_MS) {
+        if (leader == 0) {
+            status_collect(cluster, &status);
+            leader = status.leader;
+        }
+        enum status result = leader == 0 ? STATUS_NOT_LEADER : ask(leader, line, call);
+        const char *done = result == STATUS_OK ? strchr(call->text, ' ') : NULL;
+        if (done != NULL && done[1] == '1') {
+            return STATUS_OK;
+        }
+        if (is_refusal(result)) {
+            return result;
+        }
+        if (result == STATUS_OK || result == STATUS_BUSY) {
+            led_ms = clock_ms();
+        } else {
+            leader = 0;
+        }
+        sleep_ms(COMMAND_MOMENT_ASK_MS);
+    }
+    text_copy(call->sentence, sizeof call->sentence,
+              leader == 0 ? "no node leads a majority" : "the nodes are not through with it");
+    return STATUS_TIMED_OUT;
+}
+
+enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum status status,
+                        const struct background_call *call)
+{
+    if (status == STATUS_INVALID) {
+        return fail_older(cluster, what);
+    }
+    if (status == STATUS_TIMED_OUT) {
+        return outcome_fail(OUTCOME_TIMED_OUT,
+                            "%s has not ended: %s; it is done wholly or not at all, and which will "
+                            "show in: %s history %s; look at: %s status %s",
+                            what, call->sentence, command_name(), cluster->shown, command_name(),
+                            cluster->shown);
+    }
+    const char *reason = strstr(call->sentence, "reason ");
+    return outcome_fail(status == STATUS_NOT_FOUND ? OUTCOME_NOT_FOUND : OUTCOME_FAILED,
+                        "%s failed: %s; nothing was changed; look at: %s %s %s", what,
+                        reason == NULL ? call->sentence : reason + 7, command_name(),
+                        status == STATUS_UNSUPPORTED ? "status" : "history", cluster->shown);
+}

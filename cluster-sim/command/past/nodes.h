@@ -1,0 +1,37 @@
+/* What the nodes of a cluster are asked about moments (include/management.h), while any of them may
+ * die. Works in the cluster's folder. `what` is the command, for messages. */
+#ifndef EIDOLON_COMMAND_PAST_NODES_H
+#define EIDOLON_COMMAND_PAST_NODES_H
+
+#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/past/past.h"
+
+/* The list as the leader has it, or else the node that knows most. Says nothing. INVALID: the release
+ * of all that answer knows no moments. CLOSED: none answers. */
+MUST_CHECK enum status nodes_look(const struct cluster *cluster,
+                                  const struct cluster_status *status, struct past *past);
+
+/* The same for any cluster: of a stopped one from its disks. Whatever fails is said. */
+MUST_CHECK enum outcome nodes_list(const struct cluster *cluster, const char *what,
+                                   struct past *past);
+
+/* Collect `status` until a node leads; its world may be stopped. Whatever fails is said. */
+MUST_CHECK enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
+                                           struct cluster_status *status);
+
+/* For requests that are to be done once, however often they are asked. */
+unsigned long long nodes_draw_token(void);
+
+/* Ask whichever node leads for `line` until its answer has 1 as its second word; that is in `call`
+ * then. Says nothing. TIMED_OUT: no majority was there to do it in time, and it may still be done.
+ * Otherwise what the leader refused it with; `call` has the sentence of each. */
+MUST_CHECK enum status nodes_change(const struct cluster *cluster, const char *line,
+                                    struct background_call *call);
+
+/* Say why that failed. */
+MUST_CHECK enum outcome nodes_fail(const struct cluster *cluster, const char *what,
+                                   enum status status, const struct background_call *call);
+
+#endif

@@ -1,0 +1,171 @@
+#include "cluster-sim/command/past/past.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/keep/moment.h"
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/system/limits.h"
+#include "cluster-sim/command/system/when.h"
+
+/* --- The list --- */
+
+enum { VALUE_BYTES = 64 };
+
+/* What stands behind the word `key` of a line, which has pairs of keys and values from `pairs` on. */
+static bool find_value(const char *pairs, const char *key, char value[VALUE_BYTES])
+{
+    while (*pairs != 0 && *pairs != '\n') {
+        size_t key_bytes = strcspn(pairs, " \n");
+        const char *at = pairs + key_bytes + (pairs[key_bytes] == ' ');
+        size_t bytes = strcspn(at, " \n");
+        if (key_bytes == strlen(key) && memcmp(pairs, key, key_bytes) == 0) {
+            (void)snprintf(value, VALUE_BYTES, "%.*s", (int)bytes, at);
+            return bytes > 0 && bytes < VALUE_BYTES;
+        }
+        pairs = at + bytes + (at[bytes] == ' ');
+    }
+    return false;
+}
+
+static bool find_number(const char *pairs, const char *key, uint64_t *number)
+{
+    char value[VALUE_BYTES];
+    return find_value(pairs, key, value) && parse_number(value, 0, INT64_MAX, number);
+}
+
+static bool parse_moment(const char *line, struct past_moment *moment)
+{
+    char kind[VALUE_BYTES], nodes[VALUE_BYTES], name[VALUE_BYTES];
+    if (!find_number(line, "moment", &moment->number) || moment->number == 0 ||
+        moment->number > UINT32_MAX || !find_number(line, "time_ms", &moment->time_ms) ||
+        !find_number(line, "takes", &moment->bytes) || !find_value(line, "kind", kind) ||
+        !find_value(line, "nodes", nodes) || !find_value(line, "name", name)) {
+        return false;
+    }
+    moment->kind = MOMENT_SCHEDULED; /* a kind of a later release goes by itself, too */
+    for (enum moment_kind known = MOMENT_NAMED; known <= MOMENT_BEFORE_REWIND; known++) {
+        moment->kind = strcmp(kind, moment_kind_word(known)) == 0 ? known : moment->kind;
+    }
+    moment->disks = strcmp(nodes, "-") != 0;
+    for (const char *at = nodes; *at != 0; at++) {
+        moment->disks += *at == ',';
+    }
+    if (moment->kind != MOMENT_NAMED) {
+        return true;
+    }
+    text_copy(moment->name, sizeof moment->name, name);
+    return moment_name_valid(name);
+}
+
+bool past_parse(struct past *past, const char *answer)
+{
+    static const char head[] = "moments ";
+    uint64_t count, format, older, counting;
+    *past = (struct past){.is_measured = true};
+    if (strncmp(answer, head, sizeof head - 1) != 0) {
+        return false;
+    }
+    const char *pairs = answer + sizeof head - 1;
+    if (!find_number(pairs, "count", &count) || !find_number(pairs, "takes", &past->bytes) ||
+        !find_number(pairs, "room", &past->bytes_max) ||
+        !find_number(pairs, "short_ms", &past->short_ms) ||
+        !find_number(pairs, "format", &format) || !find_number(pairs, "older", &older) ||
+        older > COMMAND_NODES_MAX) {
+        return false;
+    }
+    past->is_counting = find_number(pairs, "counting", &counting) && counting != 0;
+    past->is_new_format = format > 2;
+    past->older = (unsigned)older;
+    for (const char *line = answer; (line = strstr(line, "\nmoment ")) != NULL;) {
+        if (past->count == MOMENTS_MAX || !parse_moment(++line, &past->moments[past->count++])) {
+            return false;
+        }
+    }
+    return past->count == count;
+}
+
+void past_take_list(struct past *past, const struct moment_list *list)
+{
+    *past = (struct past){
+        .is_new_format = list->count > 0, .short_ms = list->short_ms, .count = list->count};
+    for (unsigned at = 0; at < past->count; at++) {
+        const struct moment *from = &list->moments[at];
+        past->moments[at] = (struct past_moment){
+            .number = from->number, .time_ms = from->time_ms, .kind = (enum moment_kind)from->kind};
+        memcpy(past->moments[at].name, from->name, sizeof from->name);
+    }
+}
+
+/* --- Names --- */
+
+bool past_is_name(const char *text)
+{
+    return moment_name_valid(text) && strcmp(text, "last") != 0 && strcmp(text, "yesterday") != 0;
+}
+
+static enum status find_one(const struct past *past, uint64_t number, const char *name,
+                            const struct past_moment **found)
+{
+    for (unsigned at = 0; at < past->count; at++) {
+        const struct past_moment *moment = &past->moments[at];
+        if (name == NULL ? moment->number == number : strcmp(moment->name, name) == 0) {
+            *found = moment;
+            return STATUS_OK;
+        }
+    }
+    return STATUS_NOT_FOUND;
+}
+
+static enum status find_newest(const struct past *past, int64_t until_s,
+                               const struct past_moment **found)
+{
+    for (unsigned at = past->count; at > 0; at--) {
+        if ((int64_t)(past->moments[at - 1].time_ms / 1000) <= until_s) {
+            *found = &past->moments[at - 1];
+            return STATUS_OK;
+        }
+    }
+    return STATUS_EMPTY;
+}
+
+enum status past_find(const struct past *past, const char *text, time_t now,
+                      const struct past_moment **found)
+{
+    uint64_t number;
+    struct when when;
+    if (parse_number(text, 0, UINT64_MAX, &number)) {
+        return find_one(past, number, NULL, found);
+    }
+    if (past_is_name(text)) {
+        return find_one(past, 0, text, found);
+    }
+    if (strcmp(text, "last") == 0) {
+        return find_newest(past, INT64_MAX, found);
+    }
+    return when_parse(strcmp(text, "yesterday") == 0 ? "1d" : text, now, &when)
+               ? find_newest(past, when.last, found)
+               : STATUS_INVALID;
+}
+
+const char *past_moment_label(const struct past_moment *moment)
+{
+    switch (moment->kind) {
+    case MOMENT_BEFORE_REWIND:
+        return "before a rewind";
+    case MOMENT_BEFORE_UPGRADE:
+        return "before an upgrade";
+    default:
+        return moment->name;
+    }
+}
+
+const char *past_moment_text(const struct past_moment *moment, char text[PAST_TEXT_BYTES])
+{
+    char when[MOMENT_BYTES];
+    const char *label = past_moment_label(moment);
+    (void)snprintf(text, PAST_TEXT_BYTES, "moment %llu%s%s%s of %s",
+                   (unsigned long long)moment->number, *label != 0 ? " (" : "", label,
+                   *label != 0 ? ")" : "", moment_text(moment->time_ms / 1000, when));
+    return text;
+}

@@ -1,0 +1,120 @@
+#include "cluster-sim/command/past/releases.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster-sim/command/past/nodes.h"
+#include "cluster-sim/command/system/file.h"
+
+static struct past past;
+static struct background_call call;
+
+static bool has_text(const char *data, size_t bytes, const char *text)
+{
+    return memmem(data, bytes, text, strlen(text)) != NULL;
+}
+
+/* By what it would answer on its management port. A file that is no kernel of ours is not older: no
+ * moment goes for its sake. */
+static bool is_older(const char *kernel)
+{
+    char *data;
+    size_t bytes;
+    if (file_load(kernel, COMMAND_KERNEL_BYTES_MAX, &data, &bytes) != 0) {
+        return false;
+    }
+    bool older =
+        has_text(data, bytes, "raft role ") && !has_text(data, bytes, "moments keep TOKEN");
+    free(data);
+    return older;
+}
+
+bool releases_may_run(const struct cluster *cluster, const char *kernel)
+{
+    static struct cluster_status status;
+    if (!is_older(kernel)) {
+        return true;
+    }
+    status_collect(cluster, &status);
+    return nodes_look(cluster, &status, &past) != STATUS_OK || past.count == 0;
+}
+
+static void keep_present(const struct cluster *cluster)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    unsigned number;
+    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_draw_token());
+    if (nodes_change(cluster, line, &call) != STATUS_OK) {
+        progress("no moment is kept before this upgrade: %s", call.sentence);
+    } else if (sscanf(call.text, "kept 1 number %u", &number) == 1) {
+        progress("the world as it is now is kept as moment %u", number);
+    }
+}
+
+static enum outcome check_names(const struct cluster *cluster)
+{
+    char names[MOMENTS_MAX * (MOMENT_NAME_BYTES + 2)] = "";
+    size_t bytes = 0;
+    for (unsigned at = 0; at < past.count; at++) {
+        if (past.moments[at].kind == MOMENT_NAMED) {
+            bytes += (size_t)snprintf(names + bytes, sizeof names - bytes, "%s%s",
+                                      bytes > 0 ? ", " : "", past.moments[at].name);
+        }
+    }
+    return bytes == 0 ? OUTCOME_OK
+                      : outcome_fail(OUTCOME_FAILED,
+                                     "upgrade refused: that release keeps no moments, and these "
+                                     "have names: %s; nothing was changed; save what you need with "
+                                     "`%s backup %s FILE --at NAME`, then: %s history drop %s NAME",
+                                     names, command_name(), cluster->shown, command_name(),
+                                     cluster->shown);
+}
+
+static enum outcome drop_all(const struct cluster *cluster, const struct cluster_status *status)
+{
+    if (past.count == 0 && !past.is_new_format) {
+        /* So that none keeps itself before the first older node is there. */
+        enum status result = background_request(
+            &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+            "manage %u %d moments drop all", status->leader, COMMAND_MANAGEMENT_DEADLINE_MS);
+        (void)result; /* a node that then stands aside takes all back to this kernel */
+        return OUTCOME_OK;
+    }
+    enum outcome outcome = check_names(cluster);
+    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
+        if (status->nodes[node].state != NODE_UP) {
+            outcome =
+                outcome_fail(OUTCOME_DEGRADED,
+                             "upgrade refused: that release keeps no moments, and node %u "
+                             "cannot clear its disk of them: %s; nothing was changed; look "
+                             "at: %s status %s",
+                             node, status->nodes[node].reason, command_name(), cluster->shown);
+        }
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    enum status result = nodes_change(cluster, "moments drop all", &call);
+    if (result != STATUS_OK) {
+        return nodes_fail(cluster, "upgrade", result, &call);
+    }
+    progress("that release keeps no moments: %u %s dropped", past.count,
+             past.count == 1 ? "is" : "are");
+    return OUTCOME_OK;
+}
+
+enum outcome releases_prepare(const struct cluster *cluster, const struct cluster_status *status,
+                              const char *kernel)
+{
+    if (nodes_look(cluster, status, &past) != STATUS_OK) {
+        return OUTCOME_OK; /* the nodes are older ones, or `upgrade` tells what is wrong with them */
+    }
+    if (is_older(kernel)) {
+        return drop_all(cluster, status);
+    }
+    if (status->leader != 0 && past.older == 0) {
+        keep_present(cluster);
+    }
+    return OUTCOME_OK;
+}

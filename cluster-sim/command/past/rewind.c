@@ -1,0 +1,109 @@
+#include "cluster-sim/command/past/rewind.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/past/history.h"
+#include "cluster-sim/command/past/nodes.h"
+#include "cluster-sim/command/system/file.h"
+
+static struct cluster_status status;
+static struct background_call call;
+
+/* Such a world refuses the first line of `put` as a session's name. One that says nothing in time is
+ * taken for a later one: it may be why the user is here. */
+static bool is_of_first_release(const struct cluster *cluster)
+{
+    static const char first[] = "exec /files 1\n";
+    char heard[512] = "";
+    size_t bytes = 0;
+    uint64_t deadline_ms = clock_ms() + COMMAND_STATUS_DEADLINE_MS;
+    if (cluster->world_program == BOOT_WORLD_LINUX || strcmp(status.world_state, "running") != 0) {
+        return false;
+    }
+    int world = local_connect((uint16_t)status.attach_port);
+    if (world < 0) {
+        return false;
+    }
+    ssize_t got = write(world, first, sizeof first - 1);
+    while (got > 0 && strstr(heard, "files 1\n") == NULL && strstr(heard, "\nx ") == NULL &&
+           descriptor_wait(world, POLLIN, deadline_ms)) {
+        got = read(world, heard + bytes, sizeof heard - 1 - bytes);
+        bytes += got > 0 ? (size_t)got : 0;
+    }
+    close(world);
+    return strstr(heard, "session's name") != NULL;
+}
+
+static enum outcome ask_user(const struct cluster *cluster, const struct past_moment *moment)
+{
+    char which[PAST_TEXT_BYTES], answer[16] = "";
+    progress("the world of %s goes back to %s", cluster->shown, past_moment_text(moment, which));
+    progress("files, objects and programs are as they were then, and connections end; the present "
+             "is kept as a moment first");
+    (void)fputs("Rewind? [y/N] ", stderr);
+    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
+        return outcome_fail(OUTCOME_FAILED, "not rewound: the world goes on as it was%s",
+                            answer[0] == 0 ? "; without a terminal, say --yes" : "");
+    }
+    return OUTCOME_OK;
+}
+
+/* A world that has grown since is as small as it was. */
+static void tell_memory(const struct cluster *cluster)
+{
+    status_collect(cluster, &status);
+    uint64_t mib = status.nodes[status.leader].past.memory_bytes >> 20;
+    if (mib != 0 && mib < cluster->world_memory_mib) {
+        progress("it has %llu MiB of memory, as then; all of it again: %s resize %s --world-memory "
+                 "%u",
+                 (unsigned long long)mib, command_name(), cluster->shown,
+                 cluster->world_memory_mib);
+    }
+}
+
+static enum outcome go_back(const struct cluster *cluster, const struct past_moment *moment)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
+    unsigned present = 0;
+    (void)snprintf(line, sizeof line, "rewind %llu %llu", nodes_draw_token(),
+                   (unsigned long long)moment->number);
+    enum status result = nodes_change(cluster, line, &call);
+    if (result != STATUS_OK) {
+        return nodes_fail(cluster, "rewind", result, &call);
+    }
+    printf("the world is back at %s\n", past_moment_text(moment, which));
+    if (sscanf(call.text, "rewound 1 present %u", &present) == 1) {
+        printf("to take that back: %s rewind %s %u\n", command_name(), cluster->shown, present);
+    }
+    (void)fflush(stdout);
+    if (background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "rewound") != STATUS_OK) {
+        progress("clients that were connected find that out when they send next");
+    }
+    if (cluster->world_program == BOOT_WORLD_LINUX) {
+        tell_memory(cluster);
+    }
+    return OUTCOME_OK;
+}
+
+enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct past_moment moment = {.number = 0};
+    enum outcome outcome = history_find(cluster, "rewind", arguments_word(arguments, 1), &moment);
+    if (outcome == OUTCOME_OK) {
+        outcome = nodes_await_leader(cluster, "rewind", &status);
+    }
+    if (outcome == OUTCOME_OK && is_of_first_release(cluster)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "rewind refused: this world was born under release 0.1 and would go on "
+                            "with connections of then; it goes back as a new cluster: %s restore "
+                            "%s NEW_DIR --at %llu",
+                            command_name(), cluster->shown, (unsigned long long)moment.number);
+    }
+    if (outcome == OUTCOME_OK && !arguments_has(arguments, "--yes")) {
+        outcome = ask_user(cluster, &moment);
+    }
+    return outcome == OUTCOME_OK ? go_back(cluster, &moment) : outcome;
+}

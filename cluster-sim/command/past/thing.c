@@ -1,0 +1,129 @@
+#include "cluster-sim/command/past/thing.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/past/history.h"
+#include "cluster-sim/command/world/transfer.h"
+
+/* What the world says to `verb` about `path`; *things: how many it names. */
+static enum outcome ask(const struct cluster *cluster, const char *verb, const char *path,
+                        enum status *status, uint64_t *things)
+{
+    static struct remote remote;
+    static struct remote_thing thing;
+    bool over = false;
+    enum outcome outcome = remote_open(&remote, cluster, "get");
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    outcome = remote_ask(&remote, verb, path);
+    for (*things = 0; outcome == OUTCOME_OK && !over && *things < 2; *things += !over) {
+        outcome = remote_take(&remote, &thing, &over, status);
+    }
+    remote_close(&remote);
+    return outcome;
+}
+
+static enum outcome check_free(const struct cluster *cluster, const char *to)
+{
+    enum status status = STATUS_OK;
+    uint64_t things;
+    enum outcome outcome = ask(cluster, "list", to, &status, &things);
+    if (outcome != OUTCOME_OK || status == STATUS_NOT_FOUND ||
+        (status == STATUS_OK && things == 0)) {
+        return outcome;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s%s is taken, and the present stays as it is; give --to another name, "
+                        "or move that away first",
+                        remote_top(cluster), to);
+}
+
+static enum outcome carry(const struct thing_way *way)
+{
+    enum status status = STATUS_OK;
+    uint64_t things;
+    enum outcome outcome = ask(way->then, "look", way->from, &status, &things);
+    if (outcome == OUTCOME_OK && (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s%s was not there at that moment; others: %s history %s",
+                            remote_top(way->now), way->from, command_name(), way->now->shown);
+    }
+    if (outcome == OUTCOME_OK) {
+        outcome = remote_is_system(way->now) ? thing_carry_files(way) : thing_carry_object(way);
+    }
+    if (outcome == OUTCOME_OK) {
+        printf("%s%s of then is %s%s now\n", remote_top(way->now), way->from, remote_top(way->now),
+               way->to);
+    }
+    return outcome;
+}
+
+static bool is_plain_path(const char *path)
+{
+    for (const char *name = path;; name++) {
+        size_t bytes = strcspn(name, "/");
+        if (bytes <= 2 && strspn(name, ".") >= bytes) {
+            return false;
+        }
+        name += bytes;
+        if (*name == 0) {
+            return true;
+        }
+    }
+}
+
+static enum outcome take_names(const struct arguments *arguments, char from[REMOTE_NAME_BYTES_MAX],
+                               char to[REMOTE_NAME_BYTES_MAX])
+{
+    if (arguments_word(arguments, 2) != NULL) {
+        return outcome_fail(OUTCOME_USAGE, "--to names a place in the world, PATH one on this "
+                                           "machine: give one of them");
+    }
+    enum outcome outcome = transfer_name(arguments_word(arguments, 1), from);
+    if (outcome == OUTCOME_OK) {
+        outcome = transfer_name(arguments_option(arguments, "--to"), to);
+    }
+    if (outcome == OUTCOME_OK && (!is_plain_path(from) || !is_plain_path(to))) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "with --to both are paths below the top, without `.` and `..`; all of "
+                            "the world goes back by: %s rewind DIR MOMENT",
+                            command_name());
+    }
+    return outcome;
+}
+
+enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments)
+{
+    static struct copy copy;
+    char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];
+    struct past_moment moment;
+    bool into_world = arguments_has(arguments, "--to");
+    if (!arguments_has(arguments, "--at")) {
+        return into_world ? outcome_fail(OUTCOME_USAGE, "--to brings back what was there at a "
+                                                        "moment: it goes with --at MOMENT")
+                          : transfer_get(cluster, arguments);
+    }
+    enum outcome outcome = into_world ? take_names(arguments, from, to)
+                                      : transfer_name(arguments_word(arguments, 1), from);
+    if (outcome == OUTCOME_OK) {
+        outcome = history_find(cluster, "get", arguments_option(arguments, "--at"), &moment);
+    }
+    if (outcome == OUTCOME_OK && into_world) {
+        outcome = check_free(cluster, to);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    progress("reading %s", past_moment_text(&moment, which));
+    outcome = copy_open(&copy, cluster, &moment);
+    if (outcome == OUTCOME_OK) {
+        const struct thing_way way = {
+            .then = &copy.cluster, .now = cluster, .from = from, .to = to};
+        outcome = into_world ? carry(&way) : transfer_get(&copy.cluster, arguments);
+    }
+    copy_close(&copy);
+    return outcome;
+}

@@ -1,0 +1,130 @@
+/* Files of a Linux system, from then to now: an archive is made there, given its new name here, and
+ * unpacked by the present world. Nothing of it touches this machine's files. */
+#include <archive_entry.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/world/shell.h"
+#include "cluster-sim/command/world/system.h"
+
+static enum outcome pack(const struct thing_way *way, struct stretch *packed)
+{
+    char path[REMOTE_NAME_BYTES_MAX + 2], tar[] = "tar", create[] = "-cf", output[] = "-";
+    char *words[] = {tar, create, output, path};
+    struct stat facts;
+    (void)snprintf(path, sizeof path, "./%s", way->from);
+    const struct shell_program program = {.cluster = way->then,
+                                          .what = "get",
+                                          .folder = "/",
+                                          .words = words,
+                                          .count = 4,
+                                          .output = packed->file};
+    int result = shell_run(&program);
+    if (result == 0 && fstat(packed->file, &facts) == 0) {
+        packed->bytes = (uint64_t)facts.st_size;
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "/%s was not brought, and nothing was changed: %s; without --to files come "
+                        "to this machine, and `put` stores them; other moments: %s history %s",
+                        way->from,
+                        result == 126 || result == 127 ? "the system had no `tar` at that moment"
+                                                       : "`tar` could not pack it at that moment",
+                        command_name(), way->now->shown);
+}
+
+/* False: `name` is not at or below what was asked for, or too long. */
+static bool rename_path(const struct thing_way *way, const char *name, char renamed[PATH_MAX])
+{
+    size_t bytes = strlen(way->from);
+    if (name == NULL) {
+        return false;
+    }
+    name += strncmp(name, "./", 2) == 0 ? 2 : 0;
+    return strncmp(name, way->from, bytes) == 0 && (name[bytes] == 0 || name[bytes] == '/') &&
+           strstr(name, "/../") == NULL &&
+           snprintf(renamed, PATH_MAX, "%s%s", way->to, name + bytes) < PATH_MAX;
+}
+
+static const char *copy_member(const struct thing_way *way, struct archive *from,
+                               struct archive_entry *entry, struct archive *to)
+{
+    static char piece[BRING_PIECE_BYTES];
+    char path[PATH_MAX], link[PATH_MAX];
+    const char *other = archive_entry_hardlink(entry);
+    if (!rename_path(way, archive_entry_pathname(entry), path) ||
+        (other != NULL && !rename_path(way, other, link))) {
+        return fault("its archive has a path that was not asked for, or is too long");
+    }
+    archive_entry_copy_pathname(entry, path);
+    if (other != NULL) {
+        archive_entry_copy_hardlink(entry, link);
+    }
+    if (archive_write_header(to, entry) < ARCHIVE_WARN) {
+        return fault_of_archive(to);
+    }
+    la_ssize_t got;
+    while ((got = archive_read_data(from, piece, sizeof piece)) > 0) {
+        if (archive_write_data(to, piece, (size_t)got) != got) {
+            return fault_of_archive(to);
+        }
+    }
+    return got < 0 ? fault_of_archive(from) : NULL;
+}
+
+static const char *rename_all(const struct thing_way *way, struct stretch *packed,
+                              struct stretch *renamed)
+{
+    struct archive *from = stretch_read_tar(packed), *to = scratch_write_tar(renamed);
+    struct archive_entry *entry;
+    const char *wrong = NULL;
+    for (int result;
+         wrong == NULL && (result = archive_read_next_header(from, &entry)) != ARCHIVE_EOF;) {
+        wrong = result == ARCHIVE_OK || result == ARCHIVE_WARN ? copy_member(way, from, entry, to)
+                                                               : fault_of_archive(from);
+    }
+    archive_read_free(from);
+    return scratch_end_tar(to, wrong);
+}
+
+static enum outcome unpack(const struct thing_way *way, int tar)
+{
+    enum outcome outcome = system_add(way->now, "get", tar);
+    if (outcome != OUTCOME_OK) {
+        progress("whole files that have come stay in /%s; remove that before you try again",
+                 way->to);
+    }
+    return outcome;
+}
+
+enum outcome thing_carry_files(const struct thing_way *way)
+{
+    struct stretch packed = {.file = -1}, renamed = {.file = -1};
+    scratch_choose(way->then->directory);
+    const char *wrong = scratch_new(&packed);
+    wrong = wrong == NULL ? scratch_new(&renamed) : wrong;
+    enum outcome outcome = wrong == NULL ? pack(way, &packed) : OUTCOME_OK;
+    if (outcome == OUTCOME_OK && wrong == NULL) {
+        wrong = rename_all(way, &packed, &renamed);
+    }
+    if (wrong != NULL) {
+        outcome = outcome_fail(OUTCOME_FAILED, "/%s was not brought, and nothing was changed: %s",
+                               way->from, wrong);
+    }
+    outcome = outcome == OUTCOME_OK ? copy_turn_to(way->now) : outcome;
+    outcome = outcome == OUTCOME_OK ? unpack(way, renamed.file) : outcome;
+    if (packed.file >= 0) {
+        close(packed.file);
+    }
+    if (renamed.file >= 0) {
+        close(renamed.file);
+    }
+    return outcome;
+}

@@ -1,0 +1,87 @@
+/* An object of a Python world, from then to now. The copy is thrown away afterwards, so all else is
+ * removed from it, and what is left goes over as in a renewal. It has a name that nobody can type
+ * until it is whole. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/keep/renewal_objects.h"
+#include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/world/remote.h"
+
+enum { LISTED_MAX = 10 };
+
+/* Both have `names` before them: those of a path. */
+static const char single_out[] = "thing = root\n"
+                                 "for name in names:\n"
+                                 "    thing = thing[name]\n"
+                                 "for name in list(root.keys()):\n"
+                                 "    del root[name]\n"
+                                 "root['\\0back'] = thing\n";
+static const char give_name[] =
+    "folder = root\n"
+    "for name in names[:-1]:\n"
+    "    if name not in folder:\n"
+    "        folder[name] = Directory()\n"
+    "    folder = folder[name]\n"
+    "there = folder[names[-1]] if names[-1] in folder else Directory()\n"
+    "if type(there) is not Directory or len(there) > 0:\n"
+    "    raise ValueError('something else has taken that name meanwhile')\n"
+    "folder[names[-1]] = root['\\0back']\n";
+static const char tidy[] = "import eidolon\n"
+                           "for name in '\\0back', '\\0renewal':\n"
+                           "    if name in root:\n"
+                           "        del root[name]\n"
+                           "if '" RENEWAL_SESSION "' in eidolon.sessions():\n"
+                           "    eidolon.stop('" RENEWAL_SESSION "')\n";
+
+static enum outcome run_with_path(const struct cluster *cluster, const char *path,
+                                  const char *source)
+{
+    char hex[2 * REMOTE_NAME_BYTES_MAX + 1], all[sizeof hex + sizeof give_name + 80];
+    format_hex((const uint8_t *)path, strlen(path), hex);
+    (void)snprintf(all, sizeof all,
+                   "names = __import__('binascii').unhexlify('%s').decode().split('/')\n%s", hex,
+                   source);
+    return renewal_ask(cluster, RENEWAL_SESSION, all, "get failed: the world said");
+}
+
+/* The session that does it is one of its own, and leaves no name in another. */
+static enum outcome tidy_up(const struct cluster *cluster)
+{
+    char source[sizeof tidy + 32];
+    (void)snprintf(source, sizeof source, "exec(r'''%s''', {})", tidy);
+    return renewal_ask(cluster, "main", source, "get failed: the world said");
+}
+
+static enum outcome write_now(const struct thing_way *way, struct renewal_objects *objects)
+{
+    enum outcome outcome = renewal_objects_write(way->now, objects);
+    if (outcome == OUTCOME_OK) {
+        outcome = run_with_path(way->now, way->to, give_name);
+    }
+    enum outcome tidied = tidy_up(way->now);
+    if (outcome == OUTCOME_OK && objects->left_out > 0) {
+        progress("%u objects in it live only in a running program, and are None:",
+                 objects->left_out);
+        renewal_objects_tell(objects, LISTED_MAX);
+    }
+    return outcome == OUTCOME_OK ? tidied : outcome;
+}
+
+enum outcome thing_carry_object(const struct thing_way *way)
+{
+    static struct renewal_objects objects;
+    enum outcome outcome = run_with_path(way->then, way->from, single_out);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    outcome = renewal_objects_read(way->then, RENEWAL_READ_ROOT, &objects);
+    outcome = outcome == OUTCOME_OK ? copy_turn_to(way->now) : outcome;
+    outcome = outcome == OUTCOME_OK ? write_now(way, &objects) : outcome;
+    enum outcome turned = copy_turn_to(way->then); /* its file is there */
+    renewal_objects_free(&objects);
+    return outcome == OUTCOME_OK ? turned : outcome;
+}

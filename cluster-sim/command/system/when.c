@@ -1,0 +1,67 @@
+#include "cluster-sim/command/system/when.h"
+
+#include <string.h>
+
+#include "cluster-sim/command/system/file.h"
+
+static bool parse_age(const char *text, time_t now, struct when *when)
+{
+    static const struct {
+        char unit;
+        unsigned seconds;
+    } units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
+    char number[16];
+    uint64_t count;
+    size_t bytes = strlen(text);
+    if (bytes < 2 || bytes >= sizeof number) {
+        return false;
+    }
+    text_copy(number, bytes, text);
+    for (unsigned at = 0; at < sizeof units / sizeof units[0]; at++) {
+        if (text[bytes - 1] == units[at].unit && parse_number(number, 0, 100000000, &count)) {
+            when->first = when->last = now - (time_t)(count * units[at].seconds);
+            return true;
+        }
+    }
+    return false;
+}
+
+static time_t seconds_of(struct tm parts)
+{
+    parts.tm_isdst = -1;
+    return mktime(&parts);
+}
+
+static bool parse_clock(const char *text, time_t now, struct when *when)
+{
+    static const struct {
+        const char *form;
+        bool has_day;
+        int seconds; /* that it is long; 0: a day, whatever the clocks do then */
+    } forms[] = {{"%Y-%m-%d", true, 0},          {"%Y-%m-%d %H:%M", true, 60},
+                 {"%Y-%m-%d %H:%M:%S", true, 1}, {"%Y-%m-%dT%H:%M:%S", true, 1},
+                 {"%H:%M", false, 60},           {"%H:%M:%S", false, 1}};
+    for (unsigned at = 0; at < sizeof forms / sizeof forms[0]; at++) {
+        struct tm parts;
+        if (localtime_r(&now, &parts) == NULL) {
+            return false;
+        }
+        parts.tm_hour = parts.tm_min = parts.tm_sec = 0;
+        const char *end = strptime(text, forms[at].form, &parts);
+        if (end == NULL || *end != 0) {
+            continue;
+        }
+        parts.tm_mday -= !forms[at].has_day && seconds_of(parts) > now;
+        when->first = seconds_of(parts);
+        parts.tm_mday++;
+        when->last =
+            (forms[at].seconds == 0 ? seconds_of(parts) : when->first + forms[at].seconds) - 1;
+        return when->first >= 0;
+    }
+    return false;
+}
+
+bool when_parse(const char *text, time_t now, struct when *when)
+{
+    return parse_age(text, now, when) || parse_clock(text, now, when);
+}

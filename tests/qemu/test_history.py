@@ -1,0 +1,264 @@
+"""The past of a world: moments are kept, listed and dropped, and all or one thing comes back."""
+
+import glob
+import json
+import os
+import signal
+import subprocess
+import time
+
+import lab
+from lab import EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE, Cluster, eidolon, wait_until
+from scenario import Scenario
+from test_backup import SMALL, passphrase_file
+from test_stopped_world import CORRUPT
+
+REWINDS = int(os.environ.get("EIDOLON_REWINDS", "1"))
+
+THINGS = """
+class Account:
+    def __init__(self, balance): self.balance = balance
+    def owed(self): return self.balance * rate
+rate = 2
+root.site = Directory()
+root.site['index.html'] = 'grün'
+root.site['logo'] = b'\\0\\xff' * 5000
+root.books = {'account': Account(41), 'numbers': list(range(1000))}
+"""
+# It writes as soon as it finds that it lives a second time.
+WIPER = """
+import eidolon, time, _thread
+root.note = 'as it was'
+def wipe(first):
+    while eidolon.restored() == first:
+        time.sleep(0.2)
+    root.note = 'wiped'
+_thread.start_new_thread(wipe, (eidolon.restored(),))
+"""
+
+
+def read(*path):
+    with open(os.path.join(*path), "rb") as file:
+        return file.read()
+
+
+class Moments(Scenario):
+    """Each test begins without moments."""
+
+    assertExit = lab.TestCase.assertExit
+    folder = lab.TestCase.folder
+
+    def tearDown(self):
+        for moment in self.cluster.moments():
+            self.cluster.command("history", "drop", moment["number"])
+
+    def value(self, source):
+        return self.cluster.evaluate(source)
+
+    def begin(self, *words):
+        """The command, not waited for; `words` have DIR."""
+        words = [self.cluster.directory if word == "DIR" else word for word in words]
+        command = subprocess.Popen([EIDOLON, *words], stdin=subprocess.DEVNULL, text=True,
+                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.addCleanup(command.communicate)
+        self.addCleanup(command.kill)
+        return command
+
+
+class WholeWorld(Moments):
+    OPTIONS = SMALL
+
+    def test_world_goes_back_on_all_nodes_and_that_is_taken_back(self):
+        cluster = self.cluster
+        cluster.execute("import eidolon, time; root.day = 'monday'")
+        cluster.command("history", "keep", "monday")
+        cluster.execute("root.day = 'tuesday'")
+        clocks = self.value("time.time(), time.monotonic()")
+        watcher = cluster.connect("session watcher")
+        self.addCleanup(watcher.close)
+        watcher.wait_for(">>> ")
+
+        self.assertExit(cluster.try_command("rewind", "monday"), FAILED, "say --yes")
+        self.assertExit(cluster.try_command("rewind", "monday", stdin="n\n"), FAILED, "as it was")
+        self.assertEqual(self.value("root.day"), "tuesday")
+        said = cluster.command("rewind", "monday", stdin="y\n")
+        self.assertEqual(self.value("root.day"), "monday")
+        cluster.wait_equal_digests()
+        for before, after in zip(clocks, self.value("time.time(), time.monotonic()")):
+            self.assertGreaterEqual(after, before)
+        with self.assertRaises(ConnectionResetError):  # though it sends nothing
+            watcher.wait_for("nothing more comes")
+
+        monday, present = cluster.moments()
+        self.assertEqual((monday["name"], present["kind"]), ("monday", "rewind"))
+        seen = self.value("eidolon.moments()")
+        self.assertEqual([(one["number"], one["kind"], one["name"]) for one in seen],
+                         [(one["number"], one["kind"], one["name"]) for one in (monday, present)])
+        self.assertAlmostEqual(self.value("eidolon.restored()"), seen[0]["time"], delta=60)
+        self.assertIn(f"rewind {cluster.directory} {present['number']}\n", said)
+        cluster.command("rewind", "last", "--yes")
+        self.assertEqual(self.value("root.day"), "tuesday")
+
+    def amid_a_kill(self, pause_s, of_host, *words):
+        """A node dies `pause_s` after the command began, which succeeds all the same."""
+        cluster = self.cluster
+        host = cluster.wait_host()
+        node = host if of_host else cluster.others(host)[0]
+        pid = cluster.pids()[node]
+        command = self.begin(*words)
+        time.sleep(pause_s)  # aims the fault; any instant must do
+        os.kill(pid, signal.SIGKILL)
+        said = command.communicate(timeout=400)[0]
+        self.assertEqual(command.returncode, OK, f"node {node} died after {pause_s} s: {said}")
+        wait_until(lambda: node not in cluster.pids(), f"node {node} is gone")
+        cluster.start_node(node)
+        cluster.wait_ok()
+
+    def test_keep_and_rewind_are_done_once_whoever_dies(self):
+        cluster = self.cluster
+        cluster.command("history", "keep", "first")  # this one needs all nodes
+        for turn in range(REWINDS):
+            pause_s, of_host = 0.05 + 0.037 * (turn % 11), turn % 3 != 2
+            cluster.execute(f"root.data = bytes([{turn % 200 + 1}]) * 2_000_000")
+            self.amid_a_kill(pause_s, of_host, "history", "keep", "DIR", "then")
+            cluster.execute("root.data = b'\\xff' * 2_000_000")
+            self.amid_a_kill(pause_s, of_host, "rewind", "DIR", "then", "--yes")
+            self.assertEqual(self.value("list(set(root.data))"), [turn % 200 + 1])
+            cluster.wait_equal_digests()
+            asked = [moment for moment in cluster.moments()[1:] if moment["kind"] != "scheduled"]
+            self.assertEqual([moment["kind"] for moment in asked], ["named", "rewind"])
+            for moment in asked:
+                cluster.command("history", "drop", moment["number"])
+        cluster.execute("del root.data")
+
+
+class OneNode(Moments):
+    OPTIONS = {**SMALL, "nodes": 1}
+
+    def test_what_names_no_moment_is_refused_with_the_way_on(self):
+        cluster = self.cluster
+        self.assertIn("history keep", cluster.command("history"))
+        self.assertExit(cluster.try_command("rewind", "last"), NOT_FOUND, "no moment yet")
+        cluster.command("history", "keep", "one")
+        for words, code, said in (
+                (("history", "keep", "one"), FAILED, "nothing was changed"),
+                (("history", "keep", "10m"), USAGE, "a letter"),
+                (("history", "drop", "two"), NOT_FOUND, "no moment `two`"),
+                (("history", "drop", "0s"), USAGE, "number or its name"),
+                (("rewind", "1h", "--yes"), NOT_FOUND, "the oldest is moment"),
+                (("rewind", "an hour", "--yes"), USAGE, "as 10m"),
+                (("get", "x", "--to", "y"), USAGE, "--at"),
+                (("get", "x", "here", "--at", "one", "--to", "y"), USAGE, "one of them"),
+                (("get", "/", "--at", "one", "--to", "y"), USAGE, "rewind"),
+                (("restore", "elsewhere"), FAILED, "--at MOMENT")):
+            with self.subTest(words):
+                self.assertExit(cluster.try_command(*words), code, said)
+        self.assertRegex(cluster.command("history"), r"\d:\d\d:\d\d, .* ago .* MiB  one\n")
+
+    def test_one_thing_comes_back_and_the_present_stays(self):
+        cluster, here = self.cluster, self.folder()
+        cluster.execute(THINGS)
+        cluster.command("history", "keep", "then")
+        cluster.execute("del root.site; root.books = 'other'; rate = 3")
+        cluster.command("get", "site", here, "--at", "then")
+        self.assertEqual(read(here, "site", "index.html").decode(), "grün")
+        self.assertEqual(read(here, "site", "logo"), b"\0\xff" * 5000)
+        taken = cluster.try_command("get", "books", "--at", "then", "--to", "books")
+        self.assertExit(taken, FAILED, "root/books is taken")
+        cluster.command("get", "books", "--at", "then", "--to", "old/books")
+        self.assertEqual(self.value("root.old.books['account'].owed(), root.books, 'site' in root, "
+                                    "root.old.books['numbers'] == list(range(1000))"),
+                         [41 * 3, "other", False, True])
+        self.assertEqual(self.value("[name for name in root.keys() if name < ' ']"), [])
+        self.assertFalse(os.path.exists(os.path.join(cluster.directory, "moment-copy")))
+
+    def test_programs_of_then_do_not_touch_what_is_read(self):
+        self.cluster.execute(WIPER, session="wiper")
+        self.cluster.command("history", "keep", "then")
+        self.cluster.command("session", "end", "wiper")
+        self.assertEqual(self.cluster.command("get", "note", "-", "--at", "then"), "as it was")
+
+    def test_copy_goes_when_the_command_is_killed(self):
+        self.cluster.command("history", "keep", "then")
+        copy = os.path.join(self.cluster.directory, "moment-copy")
+        command = self.begin("get", "DIR", "/", self.folder(), "--at", "then")
+        wait_until(lambda: glob.glob(f"{copy}/node1/qemu.pid"), "the copy runs", pause_s=0.005)
+        command.kill()
+        wait_until(lambda: not os.path.exists(copy), "the copy is gone")
+
+    def test_clone_and_backup_are_of_then_also_of_a_stopped_cluster(self):
+        cluster, here = self.cluster, self.folder()
+        secret = ("--passphrase-file", passphrase_file(here))
+        cluster.execute("root.day = 'monday'")
+        cluster.command("history", "keep", "monday")
+        cluster.execute("root.day = 'tuesday'")
+        self.assertExit(eidolon("restore", cluster.directory, "clone", "--at", "monday",
+                                folder=here), OK, "start clone")
+        cluster.stop()
+        self.assertEqual([moment["name"] for moment in cluster.moments()], ["monday"])
+        self.assertExit(cluster.try_command("rewind", "monday", "--yes"), NO_QUORUM, "start")
+        cluster.command("backup", f"{here}/saved", "--at", "monday", *secret)
+        self.assertExit(eidolon("restore", "saved", "heir", "--clone", *secret, folder=here), OK)
+        cluster.start()
+        for name in "clone", "heir":
+            other = Cluster(os.path.join(here, name))
+            self.addCleanup(other.try_command, "destroy")
+            other.start()
+            self.assertEqual(other.execute("print(root.day)"), "monday\n")
+        self.assertEqual(self.value("root.day"), "tuesday")
+
+    def test_world_that_was_stopped_by_a_fault_goes_back(self):
+        cluster = self.cluster
+        cluster.execute("root.kept = 7")
+        cluster.command("history", "keep", "well")
+        faulty = self.begin("exec", "DIR", CORRUPT)
+        wait_until(lambda: cluster.status()["worlds"][0]["state"] == "stopped", "the fault")
+        faulty.kill()
+        self.assertIn(f"history {cluster.directory}", cluster.summary())
+        cluster.command("rewind", "well", "--yes")
+        self.assertEqual(self.value("root.kept"), 7)
+
+
+class SmallDisk(lab.TestCase):
+    def test_moments_keep_themselves_and_a_small_disk_says_that_it_has_fewer(self):
+        cluster = self.cluster(1, **{**SMALL, "disk": 97})
+        cluster.command("node", "manage", 1, "moments every 400")
+        cluster.execute("data = bytearray(6_000_000)")
+        turns = iter(range(1, 256))
+
+        def newest():
+            return max((moment["number"] for moment in cluster.moments()), default=0)
+
+        def is_short():
+            cluster.execute(f"for at in range(0, len(data), 4096): data[at] = {next(turns)}")
+            wait_until(lambda: newest() > seen[-1], "the change has its moment")
+            seen.append(newest())
+            return json.loads(cluster.command("history", "-o", "json"))["short_of_room"]
+        seen = [0]
+        wait_until(is_short, "moments make room", 300)
+        self.assertEqual({moment["kind"] for moment in cluster.moments()}, {"scheduled"})
+        self.assertIn("the disks are small for this world", cluster.command("history"))
+
+
+class LinuxSystem(lab.TestCase):
+    LOOK = "cd /srv/site; stat -c '%N %a %u:%g %h' . * */*; stat -c %Y index; cat index log"
+
+    def test_folder_that_was_removed_comes_back_as_it_was(self):
+        cluster = self.cluster(1, system="small")
+
+        def shell(line):
+            return cluster.command("shell", "--", "sh", "-c", line)
+        first, = cluster.moments()  # there is one from the start
+        shell("mkdir -p /srv/site/secret; cd /srv/site; echo hello >index; ln index again; "
+              "ln -s index link; echo x >secret/key; chown -R 77:88 secret; chmod 700 secret; "
+              "touch -d '2020-02-02 02:02' index; echo first >log")
+        then = shell(self.LOOK)
+        cluster.command("history", "keep", "then")
+        shell("rm -rf /srv/site/* /etc; echo new >/srv/new")
+        missing = cluster.try_command("get", "/srv/new", "--at", "then", "--to", "/srv/other")
+        self.assertExit(missing, FAILED, "was not there")
+        cluster.command("get", "/srv/site", "--at", "then", "--to", "/srv/site")
+        self.assertEqual(shell(self.LOOK), then)
+        self.assertEqual(shell("ls /srv; ls -d /etc 2>/dev/null || true"), "new\nsite\n")
+        cluster.command("rewind", first["number"], "--yes")
+        self.assertEqual(shell("ls /srv /etc/passwd"), "/etc/passwd\n\n/srv:\n")

@@ -1,0 +1,98 @@
+"""Moments and the releases that know none: clusters that they wrote, their nodes, the way back."""
+
+import json
+import os
+import unittest
+
+import compat
+import lab
+from compat import StoredCluster
+from lab import FAILED, OK, wait_until
+
+
+class Releases:
+    RELEASE = NAME = NODES = None
+    assertExit = lab.TestCase.assertExit
+
+    def stored(self):
+        cluster = StoredCluster(self.NAME, self.NODES, self.RELEASE)
+        self.addCleanup(cluster.remove)
+        self.older = {"EIDOLON_KERNEL": cluster.old_kernel}
+        return cluster
+
+    def assertWhole(self, cluster):
+        found = json.loads(cluster.execute(compat.CHECK))
+        self.assertTrue(all(found.values()), found)
+
+    def go_back(self, cluster, moment):
+        cluster.command("rewind", moment, "--yes")
+        self.assertWhole(cluster)
+
+    def test_upgrade_keeps_a_moment_and_the_older_release_is_gone_back_to(self):
+        cluster = self.stored()
+        cluster.start()
+        cluster.wait_ok()
+        cluster.command("history", "keep", "mine")
+        cluster.execute("root.lab.text = 'broken'")
+        self.go_back(cluster, "mine")
+
+        back = ("upgrade", "--to", cluster.old_kernel)
+        count = len(cluster.moments())
+        self.assertExit(cluster.try_command(*back), FAILED, "have names: mine;", "history drop")
+        self.assertEqual(len(cluster.moments()), count)
+        self.before_going_back(cluster)
+        cluster.command("history", "drop", "mine")
+        self.assertExit(cluster.try_command(*back, timeout_s=600), OK)
+        self.assertExit(cluster.try_command("history"), FAILED, "keeps no moments", "upgrade")
+        self.assertWhole(cluster)
+
+    def before_going_back(self, cluster):
+        pass
+
+
+@unittest.skipUnless(os.path.isdir(compat.RELEASE_0_2), "shared/compat is not beside the clone")
+class OneOfSecondRelease(Releases, unittest.TestCase):
+    RELEASE, NAME, NODES = compat.RELEASE_0_2, "one", 1
+
+    def before_going_back(self, cluster):
+        """A kernel that knows moments: the same one, and a byte."""
+        other = os.path.join(cluster.parent, "other.elf")
+        with open(os.path.join(lab.ROOT, "build", "kernel.elf"), "rb") as file:
+            kernel = file.read()
+        with open(other, "wb") as file:
+            file.write(kernel + b"\0")
+        self.assertExit(cluster.try_command("upgrade", "--to", other), OK, "is kept as moment")
+        self.assertEqual([moment["kind"] for moment in cluster.moments()],
+                         ["named", "rewind", "upgrade"])
+
+
+class Mixed(Releases):
+    NAME, NODES = "three", 3
+
+    def restart(self, cluster, node, environment=None):
+        cluster.stop_node(node)
+        started = lab.eidolon("node", "start", cluster.directory, node, environment=environment)
+        self.assertExit(started, OK)
+
+    def test_older_node_hinders_the_first_moment_and_stands_aside_at_a_later_one(self):
+        cluster = self.stored()
+        cluster.start()
+        cluster.wait_ok()
+        self.restart(cluster, 3, self.older)
+        cluster.wait_host()
+        wait_until(lambda: "node 3 runs a release" in cluster.try_command("history").stdout,
+                   "the older node is named")
+        self.assertExit(cluster.try_command("history", "keep", "mine"), FAILED, "3")
+        cluster.command("upgrade", timeout_s=600)
+        cluster.command("history", "keep", "mine")
+        wait_until(lambda: cluster.moments()[-1]["disks"] == 3, "all disks have it")
+
+        self.restart(cluster, 3, self.older)
+        wait_until(lambda: "upgrade" in cluster.summary() and cluster.node(3)["state"] != "up"
+                   and "release" in (cluster.node(3)["reason"] or ""), "node 3 stands aside")
+        self.assertNotIn("destroy", cluster.summary())
+        self.assertWhole(cluster)
+        cluster.command("upgrade", timeout_s=600)
+        cluster.wait_ok()
+        self.assertEqual(cluster.moments()[0]["disks"], 3)
+        cluster.wait_equal_digests()
