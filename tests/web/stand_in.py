@@ -282,6 +282,7 @@ class World:
         self.thread_sessions = {}
         self.node, self.up = 1, {1, 2, 3}
         self.resumed, self.stood_ms = 0, 0
+        self.moments, self.restored = [], None
         self.memory = 1 << 30  # that is free
         self.browser = Browser(self, deliver)
 
@@ -352,6 +353,7 @@ class World:
         module._notice, module.schedule = lambda *notice: None, lambda: None
         for name in ("nodes", "threads", "end", "move", "run", "tell"):
             setattr(module, name, getattr(self, name))
+        module.moments, module.restored = lambda: self.moments, lambda: self.restored
         module.release = "development"
         module.memory = lambda: (self.memory, 0, 0, 0, 0)
         sys.modules["eidolon"] = module

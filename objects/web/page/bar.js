@@ -51,6 +51,7 @@ function mainMenu(event, surface) {
     ['Python prompt', 'terminal', () => actions.openTerminal()],
     ['Sessions', 'terminal', () => sessionMenu(box.left, box.top - 6)],
     ['The cluster', 'cluster', () => openWindow('cluster')],
+    ['History', 'history', () => openWindow('history')],
     ['Control', 'control', () => openWindow('control')],
     ['What went wrong', 'wrong', () => openWindow('failures')],
     null,

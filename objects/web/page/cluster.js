@@ -30,7 +30,7 @@ export const cluster = {
       list.replaceChildren(...nodes.map(nodeRow));
       story.replaceChildren(h('h3', {}, 'What happened'), ...events.map((event) => {
         const [title] = eventText(event, event.asked ? [] : [{ node: event.from, up: false }]);
-        return h('div.event', {}, h('time', {}, clockText(event.at)), h('span', {}, event.asked ? title : `Node ${event.from} was lost, node ${event.to} went on.`),
+        return h('div.event', {}, h('time', {}, clockText(event.at)), h('span', {}, event.asked || event.back ? title : `Node ${event.from} was lost, node ${event.to} went on.`),
           h('b', { title: 'for so long the world stood still' }, pauseOf(event) === null ? '' : secondsText(pauseOf(event))));
       }), events.length ? '' : h('p', {}, 'No node was ever lost.'));
       const host = nodes.find((node) => node.host), down = nodes.find((node) => !node.up);

@@ -2,7 +2,7 @@
  *
  * The mark is the cluster itself: a dot for each node, the one that runs the world is full. */
 
-import { button, h, secondsText, shape } from './dom.js';
+import { button, dayText, h, secondsText, shape } from './dom.js';
 import { ask, lateness, on, state } from './link.js';
 import { watch } from './store.js';
 import { openWindow } from './windows.js';
@@ -35,6 +35,7 @@ export const pauseOf = (event) => event.ms ?? (event.waited || null);
 /* What a change of the node was, in two sentences. */
 export function eventText(event, nodes) {
   const pause = pauseOf(event), after = pause === null ? '' : ` after ${secondsText(pause)}`;
+  if (event.back) return ['The world went back.', `All is as it was on ${dayText(event.back)}.`];
   if (event.asked) return [`The world moved to node ${event.to}.`, `It went on there${after}.`];
   if (event.from === event.to) return ['The cluster was started again.', 'All is as it was.'];
   const old = nodes.find((node) => node.node === event.from);
@@ -84,10 +85,12 @@ export function corner() {
     const events = thing.items.get('events') || [], event = events.at(-1);
     // After a reload only what has just happened is news.
     const isNews = event && event.at > last && (last || Date.now() - event.at < RECENT_MS);
+    // What this page holds of texts and terminals is of a present that is no more.
+    if (last && events.some((one) => one.back && one.at > last)) location.reload();
     if (isNews || (event && event.at === told && !story.hidden)) {
       told = event.at;
       const [what, then] = eventText(event, nodes);
-      tell(what, `${then} Nothing was lost.`);
+      tell(what, event.back ? then : `${then} Nothing was lost.`);
     }
     if (isNews) setTimeout(() => tellWaiting(event), ANSWER_MS);
     last = event ? event.at : message.all ? 1 : last;

@@ -41,6 +41,7 @@ const SHAPES = {
   keys: 'M1.5 4.5h13v7h-13zM4 7h.01M6.7 7h.01M9.3 7h.01M12 7h.01M5 9.3h6',
   steps: 'M2.5 4l1.2 1.2L6 3M2.5 8.5l1.2 1.2L6 7.5M2.5 13l1.2 1.2L6 12M8.5 4.5h5M8.5 9h5M8.5 13.5h5',
   undo: 'M5.5 3L2.5 6l3 3M2.5 6h7a3.5 3.5 0 0 1 0 7H6',
+  history: 'M2.7 6a5.5 5.5 0 1 1-.1 3.2M2.5 2.8V6h3.2M8 5v3.2l2.2 1.3',
   desktop: 'M2.5 3.5h11v7.5h-11zM5.5 13.5h5',
 };
 
@@ -84,3 +85,6 @@ export function secondsText(ms) {
 
 export const clockText = (at) =>
   new Date(at).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
+
+export const dayText = (at) =>
+  new Date(at).toLocaleDateString([], { weekday: 'short', day: 'numeric', month: 'short' }) + ', ' + clockText(at);

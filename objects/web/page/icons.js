@@ -390,6 +390,7 @@ export class Icons {
     if (one) items.push(['Rename', null, () => this.rename(name), 'F2']);
     items.push(['Copy', null, () => { clipboard.paths = this.paths; }, 'Ctrl+C']);
     if (one && kind !== 'folder') items.push(['Save to this computer', 'save', () => actions.takeOut(path, kind)]);
+    if (one) items.push(['As it was earlier', 'history', () => openWindow('history', { path })]);
     items.push(['Delete', null, () => this.remove(), 'Del']);
     return items;
   }

@@ -9,6 +9,7 @@ import { h } from './dom.js';
 import { editor } from './editor.js';
 import { failures } from './failures.js';
 import { folder } from './folder.js';
+import { past } from './history.js';
 import { Icons } from './icons.js';
 import { inspector } from './inspector.js';
 import { keys } from './keys.js';
@@ -23,7 +24,7 @@ import { beginWindows, closeTop, nextWindow, openWindow, registerKind, showDeskt
 
 beginTheme();
 beginCommand();
-const kinds = { folder, editor, terminal, inspector, plot, cluster, control, failures, keys, welcome };
+const kinds = { folder, editor, terminal, inspector, plot, cluster, history: past, control, failures, keys, welcome };
 for (const [name, kind] of Object.entries(kinds)) registerKind(name, kind);
 
 const empty = h('div.empty', { hidden: true }, h('p', {}, 'Nothing is here yet.'),

@@ -47,6 +47,7 @@ class Desktop:
         self.readings: dict[tuple, texts.Reading] = {}  # by browser and editor
         self.calls = 0
         self.node, self.resumed = eidolon.node(), browser.resumed()[0]
+        self.restored = eidolon.restored()
         self.moving: Any = None  # the node that a user chose
         self.events: list[Any] = []
 
@@ -93,11 +94,14 @@ class Desktop:
 
     def _notice_moves(self) -> None:
         count, stood_ms = self.browser.resumed()
-        if count == self.resumed:
+        if count == self.resumed and eidolon.restored() == self.restored:
             return
         self.resumed, before, self.node = count, self.node, eidolon.node()
         event = {"at": now_ms(), "from": before, "to": self.node, "ms": stood_ms}
         event["asked"], event["waited"] = self.moving == self.node, 0
+        if eidolon.restored() != self.restored:
+            self.restored = eidolon.restored()
+            event["back"] = int(self.restored * 1000)
         self.moving = None
         self.events = (self.events + [event])[-EVENTS_MAX:]
 
@@ -211,6 +215,7 @@ class Desktop:
         )
 
     def op_hello(self, client: int, request: dict) -> Any:
+        self._notice_moves()  # one that comes back after a rewind is to hear of it first
         return {"release": eidolon.release, "client": client, "clients": CLIENTS_MAX}
 
     def op_watch(self, client: int, request: dict) -> None:
@@ -426,6 +431,10 @@ class Desktop:
             if event["at"] == at:
                 event["waited"] = max(event["waited"], waited)
         self._refresh_topic("@cluster")
+
+    def op_moments(self, client: int, request: dict) -> Any:
+        """Asked for and not watched: a new one does not wake the world."""
+        return eidolon.moments()
 
     def op_node(self, client: int, request: dict) -> Any:
         """Moves the world to a node; answers from there."""

@@ -1,0 +1,86 @@
+/* The moments of the world's past, and both ways back: all of it, or one thing.
+ *
+ * This page is the world's, and no program there is to take the world back or drop its past. So the
+ * ways are commands, which work only where the cluster's folder is. */
+
+import { command, commandLine } from './command.js';
+import { dayText, h } from './dom.js';
+import { ask, on } from './link.js';
+import { watch } from './store.js';
+
+const LABELS = { upgrade: 'before an upgrade', rewind: 'before a rewind' };
+
+/* As one word of a shell. What a terminal would obey when it is pasted is left out. */
+function word(text) {
+  const plain = text.replace(/[\u0000-\u001f\u007f-\u009f]/g, '').replace(/^-/, '/-');
+  return /^[\w./-]+$/.test(plain) ? plain : `'${plain.replaceAll("'", "'\\''")}'`;
+}
+
+/* The present stays: a thing comes back beside the one that has its name now. */
+function freeName(path, number, top) {
+  if (!top.has(path.split('/')[0])) return path;
+  return path.replace(/(?<=[^/])(\.[^./]+)?$/, `-${number}$1`);
+}
+
+function row(moment, isChosen, choose) {
+  return h('button.moment', { type: 'button', ariaPressed: String(isChosen), onclick: choose },
+    h('small', {}, String(moment.number)), h('time', {}, dayText(moment.time * 1000)),
+    h(moment.name ? 'span.named' : 'span', {}, moment.name ?? LABELS[moment.kind] ?? ''));
+}
+
+function nothing(moments) {
+  if (!moments) return h('div.empty', {}, h('p', {}, 'These nodes keep no moments yet:'), commandLine(command('upgrade')));
+  return h('div.empty', {}, h('p', {}, 'No moment yet.'),
+    h('p.faint', {}, 'While the world changes, one keeps itself each ten minutes.'));
+}
+
+export const past = {
+  size: [480, 560],
+  icon: 'history',
+  title: (value) => (value.path ? `History of ${value.path.at(-1)}` : 'History'),
+  open(window, body) {
+    let moments = [], chosen = null, top = new Map();
+    const list = h('div.moments'), all = h('div'), one = h('div');
+    const thing = h('input', { value: window.value.path?.join('/') ?? '', placeholder: 'its name, as notes.txt or site/index.html',
+      ariaLabel: 'The thing to bring back', spellcheck: 'false', oninput: () => showWays() });
+    const back = h('div', { hidden: true },
+      h('h3', {}, 'One thing of then; the present stays'), thing, one,
+      h('h3', {}, 'The whole world as it was then; that can be undone'), all);
+    body.append(list, h('div.ways', {}, back, h('h3', {}, 'Keep the present'), commandLine(command('history keep', 'NAME')),
+      h('p', {}, 'For your terminal: only the owner of the cluster can do these, and no program in the world.')));
+
+    function showWays() {
+      const path = thing.value.trim().replace(/^\/+|\/+$/g, '');
+      back.hidden = chosen === null;
+      all.replaceChildren(commandLine(command('rewind', chosen)));
+      one.replaceChildren(path ? commandLine(command('get', word(path), '--at', chosen, '--to', word(freeName(path, chosen, top)))) : '');
+    }
+
+    function showList() {
+      const choose = (moment) => () => {
+        chosen = moment.number;
+        showList();
+        list.querySelector('[aria-pressed="true"]').focus();
+      };
+      if (!moments?.some((moment) => moment.number === chosen)) chosen = moments?.at(-1)?.number ?? null;
+      list.replaceChildren(...(chosen === null ? [nothing(moments)]
+        : [...moments].reverse().map((moment) => row(moment, moment.number === chosen, choose(moment)))));
+      showWays();
+    }
+
+    /* Nothing polls: who has kept one in a terminal comes back to this page. */
+    const look = () => ask('moments').then((told) => {
+      if (list.firstChild && JSON.stringify(told) === JSON.stringify(moments)) return;
+      moments = told;
+      showList();
+    }, () => {});
+    addEventListener('focus', look);
+    body.addEventListener('pointerenter', look);
+    look();
+    const ends = [on('open', look), () => removeEventListener('focus', look), watch([], (root) => {
+      top = root.items;
+      showWays();
+    })];
+    return { close: () => ends.forEach((end) => end()) };
+  },
+};
