@@ -85,6 +85,7 @@ seed("log", "torn", [0, 0, 2], batch(0, 0x40, 1, 0, members), batch(1, 0x40, 2, 
 
 for number, text in enumerate(["status", "metrics", "ping some words", "move 2", "move", "move 99999999999999999999", "reset", "x" * 300, "a\tb", ""]):
     seed("management", f"line_{number}", [7], text.encode() + b"\n")
+seed("management", "moments", [63], b"moments\nmoments every 100\nmoments keep 1 a\nrewind 2 1\nmoments drop all\n")
 seed("management", "several", [63], b"ping a\nstatus\n\nmove 1\nping b\n")
 
 for side in (0, 1):
@@ -105,6 +106,10 @@ seed("catchup", "serve", [3], [3, 0, 0, 3, 0, 5, 10], [3, 0, 1, 2, 1, 1], [0x34]
 seed("store", "two_pages", [2], [5, 1], [1, 0, 2, 3, 5, 0, 4, 9, 6, 0, 7, 10], [8, 1, 0, 9])
 seed("store", "empty", [2], [0, 1])
 seed("store", "two_superblocks", [3], [1, 1, 1, 0, 9], [1, 2, 1, 0, 10])
+
+seed("table", "goes_back", [6])
+seed("table", "other_page", [7], [1, 0, 0, 9])
+seed("table", "part", [0x14], [0], [1, 128, 0, 2])
 
 seed("group", "follower", [3], [1, 1, 1, 0, 0], [2, 1, 1, 0, 0], [0x80, 0, 2, 1, 1, 1, 0], [0x85, 0, 3, 3, 3, 3, 1, 2, 3, 0])
 seed("group", "votes", [3], [1, 1, 1, 0, 0], [2, 1, 1, 0, 0], [0, 0, 2, 1, 1, 1, 0], [5, 2, 4, 3, 3, 1, 0, 0], [0xf9])
