@@ -167,6 +167,11 @@ void group_applied(const struct group *group, uint64_t *index, uint64_t *term, u
     *count = group->member_count;
 }
 
+bool group_applied_whole(const struct group *group)
+{
+    return !group->apply_again;
+}
+
 /* -- checkpoints -- */
 
 void group_checkpoint_done(struct group *group, uint64_t index, uint64_t term)

@@ -123,7 +123,7 @@ enum {
     MOMENTS_EVERY_MS_MIN = 100,
     /* They take one part in so many of the page store. */
     MOMENTS_STORE_SHARE = 4,
-    /* Blocks of a moment that are read and verified in one step: about 3 ms under software emulation. */
+    /* Reads of a moment's blocks in one step: about 3 ms under software emulation. */
     MOMENTS_STEP_BLOCKS = 16,
     /* Slots whose flags one step of a survey looks at: as long. */
     MOMENTS_STEP_SLOTS = 65536,

@@ -34,7 +34,7 @@ enum status node_checkpoint_begin(struct node *node, struct checkpoint *checkpoi
 bool node_make_room(struct node *node)
 {
     if (store_pinned(node->store) == NULL) {
-        return store_moment_sacrifice(node->store);
+        return keeper_sacrifice(node);
     }
     catchup_yield_pin(node->catchup);
     node_log(node, LOG_WARNING, "the page store is full: a checkpoint that was kept for a peer is given up");
@@ -58,7 +58,7 @@ static void begin_checkpoint(struct node *node)
         group_applied(node->group, &checkpoint.raft_index, &checkpoint.raft_term, &checkpoint.configuration_index, checkpoint.members,
                       &checkpoint.member_count);
     }
-    if (checkpoint.configuration_index > checkpoint.raft_index) {
+    if (checkpoint.configuration_index > checkpoint.raft_index || !group_applied_whole(node->group)) {
         /* Applying has gone back behind a change of members that stays in force: a disk that says so could not be started from. What follows soon, a
          * barrier at the latest, ends that. */
         return;

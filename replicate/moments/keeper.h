@@ -48,6 +48,7 @@ struct keeper {
     struct moment_list list;
     uint64_t list_index;     /* of the entry that brought it; 0: it came with a checkpoint */
     uint64_t empty_since_ns; /* machine time */
+    uint64_t short_ms;       /* as the list's, of this disk alone */
     struct moment_list draft;
     uint8_t sealed[sizeof(struct moment_list)];
 
@@ -85,6 +86,10 @@ MUST_CHECK enum status keeper_apply(struct node *node, uint64_t index, uint64_t 
                                     const struct group_entry *entry, const uint8_t *body);
 /* Must any other committed entry wait, as it would cost a moment its checkpoint? */
 bool keeper_delays(const struct node *node, const struct group_entry *entry);
+/* What the moments take is not known yet: the list has changed lately. */
+bool keeper_counts(const struct node *node);
+/* As store_moment_sacrifice; the management port tells of it. */
+bool keeper_sacrifice(struct node *node);
 /* No other checkpoint may begin now. */
 bool keeper_needs_store(const struct node *node);
 /* Somebody waits for the checkpoint under way. */

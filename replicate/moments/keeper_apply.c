@@ -209,6 +209,22 @@ enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
 
 /* -- the loop -- */
 
+bool keeper_counts(const struct node *node)
+{
+    return store_survey_deadline_ns(node->store) != UINT64_MAX ||
+           node->keeper.list_index > store_checkpoint(node->store)->raft_index;
+}
+
+bool keeper_sacrifice(struct node *node)
+{
+    uint64_t changes = store_moments_changes(node->store);
+    bool makes_room = store_moment_sacrifice(node->store);
+    if (store_moments_changes(node->store) != changes) {
+        node->keeper.short_ms = node_clock_own_ns(node) / MS;
+    }
+    return makes_room;
+}
+
 bool keeper_needs_store(const struct node *node)
 {
     const struct keeper *keeper = &node->keeper;
@@ -218,7 +234,8 @@ bool keeper_needs_store(const struct node *node)
 bool keeper_hurries(const struct node *node)
 {
     const struct keeper *keeper = &node->keeper;
-    const struct moment *moment = moment_list_find(&keeper->list, keeper->keeping);
+    const struct moment *moment =
+        keeper->keeping != 0 ? moment_list_find(&keeper->list, keeper->keeping) : NULL;
     return keeper->waits || keeper->request.token != 0 ||
            (moment != NULL &&
             (moment->kind != MOMENT_SCHEDULED || store_copies_short(node->store)));

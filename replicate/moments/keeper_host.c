@@ -337,9 +337,7 @@ static bool moment_is_due(const struct node *node, const struct world_facts *wor
 static bool trim_is_due(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
-    if (store_moments_slots(node->store) <= store_moments_slots_max(node->store) ||
-        keeper->list_index > store_checkpoint(node->store)->raft_index ||
-        store_survey_deadline_ns(node->store) != UINT64_MAX) {
+    if (store_moments_slots(node->store) <= store_moments_slots_max(node->store)) {
         return false;
     }
     keeper->draft = keeper->list;
@@ -351,6 +349,9 @@ static void look(struct node *node, const struct world_facts *world)
 {
     struct keeper_request *request = &node->keeper.request;
     node->keeper.look_ns = node_now_ns(node) + (uint64_t)LOOK_MS * MS;
+    if (keeper_counts(node)) {
+        return; /* room comes before the next moment, however often that is due */
+    }
     if (trim_is_due(node)) {
         request->kind = REQUEST_TRIM;
     } else if (moment_is_due(node, world)) {

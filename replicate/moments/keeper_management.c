@@ -34,16 +34,16 @@ static void say_moment(const struct node *node, const struct node_answer *answer
 static void command_list(const struct node *node, const struct node_answer *answer)
 {
     const struct keeper *keeper = &node->keeper;
-    bool counting = store_survey_deadline_ns(node->store) != UINT64_MAX ||
-                    keeper->list_index > store_checkpoint(node->store)->raft_index;
-    node_say(
-        answer,
-        "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format %d older %u "
-        "counting %d",
-        (unsigned)keeper->list.count, (ull)store_moments_slots(node->store) * STORE_BLOCK_BYTES,
-        (ull)store_moments_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)keeper->list.short_ms,
-        (ull)(keeper->every_ms != 0 ? keeper->every_ms : MOMENTS_EVERY_MS),
-        keeper_disk_plain(node) ? 2 : 3, keeper_older_node(node), counting ? 1 : 0);
+    uint64_t short_ms =
+        keeper->short_ms > keeper->list.short_ms ? keeper->short_ms : keeper->list.short_ms;
+    node_say(answer,
+             "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format %d older %u "
+             "counting %d",
+             (unsigned)keeper->list.count,
+             (ull)store_moments_slots(node->store) * STORE_BLOCK_BYTES,
+             (ull)store_moments_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)short_ms,
+             (ull)(keeper->every_ms != 0 ? keeper->every_ms : MOMENTS_EVERY_MS),
+             keeper_disk_plain(node) ? 2 : 3, keeper_older_node(node), keeper_counts(node) ? 1 : 0);
     for (uint32_t row = 0; row < keeper->list.count; row++) {
         say_moment(node, answer, &keeper->list.moments[row]);
     }

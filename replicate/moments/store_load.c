@@ -206,29 +206,63 @@ void store_moment_pin(struct store *store)
     commit_abort(store);
 }
 
+/* Would going back make the checkpoint depend on this page's slot anew, or read it? */
+static bool is_needed(const struct store *store, const struct image *image, uint32_t page)
+{
+    const struct store_page_reference *reference = &store->next.pages[page];
+    return reference->slot != 0 && (reference->slot != store->current.pages[page].slot ||
+                                    reference->hash != image_page_hash(image, page));
+}
+
+/* The needed pages from the next one on that stand in consecutive slots, by one read. */
+static enum status verify_run(struct store *store, const struct image *image)
+{
+    struct load *load = &store->past.load;
+    const struct store_page_reference *pages = &store->next.pages[load->page];
+    uint32_t run = 1;
+    while (run < STORE_FILL_PAGES && load->page + run < store->pages_max &&
+           pages[run].slot == pages[0].slot + run && is_needed(store, image, load->page + run)) {
+        run++;
+    }
+    enum status status = store->machine->block_fetch(
+        store->machine->context, store_slot_offset(store, pages[0].slot), store->read_buffer,
+        (size_t)run * STORE_BLOCK_BYTES);
+    for (uint32_t i = 0; i < run && status == STATUS_OK; i++) {
+        struct seal_context context = seal_context_page(WORLD_NUMBER, load->page);
+        status = seal_verify_body(store->config.keys, &context, pages[i].nonce,
+                                  store->read_buffer + (size_t)i * STORE_BLOCK_BYTES,
+                                  STORE_BLOCK_BYTES, pages[i].tag);
+        load->page += status == STATUS_OK;
+    }
+    return status;
+}
+
 enum status store_moment_verify(struct store *store, const struct image *image)
 {
     struct load *load = &store->past.load;
     CHECK(store->phase == PHASE_LOADED);
-    for (uint32_t read = 0, scanned = 0; load->page < store->pages_max; load->page++, scanned++) {
-        const struct store_page_reference *page = &store->next.pages[load->page];
-        if (read == MOMENTS_STEP_BLOCKS || scanned == MOMENTS_STEP_SLOTS) {
+    uint32_t reads = 0, verified = 0;
+    for (uint32_t scanned = 0; load->page < store->pages_max; scanned++) {
+        uint32_t first = load->page;
+        if (reads == MOMENTS_STEP_BLOCKS || verified >= STORE_FILL_PAGES ||
+            scanned == MOMENTS_STEP_SLOTS) {
             return STATUS_BUSY;
         }
-        if (page->slot == 0 || (page->slot == store->current.pages[load->page].slot &&
-                                page->hash == image_page_hash(image, load->page))) {
+        if (!is_needed(store, image, first)) {
+            load->page++;
             continue;
         }
-        enum status status = store_fetch_page(store, load->page, page);
+        enum status status = verify_run(store, image);
         if (status == STATUS_BUSY) {
             return status;
         }
         if (status != STATUS_OK) {
             store->past.rotten_page = load->page;
-            store->past.rotten_slot = page->slot;
+            store->past.rotten_slot = store->next.pages[load->page].slot;
             return give_up(store, status);
         }
-        read++;
+        reads++;
+        verified += load->page - first;
     }
     return STATUS_OK;
 }

@@ -475,6 +475,24 @@ static void test_oldest_moments_without_a_name_go_for_room(void **state)
     assert_int_not_equal(node->keeper.list.short_ms, 0);
 }
 
+static void test_room_is_made_though_a_moment_is_always_due(void **state)
+{
+    (void)state;
+    struct nodes_node *host = nodes_host(nodes);
+    assert_string_equal(ask(host, "moments every 100"), "ok\n");
+    for (uint8_t i = 0; i < 12; i++) {
+        fill_pages(1500, i + 1);
+        uint32_t number = host->node->keeper.list.last_number;
+        for (unsigned turn = 0; host->node->keeper.list.last_number == number; turn++) {
+            assert_true(turn < TURNS);
+            nodes_turn(nodes);
+        }
+        assert_true(store_moments_slots(host->node->store) <=
+                    2 * store_moments_slots_max(host->node->store));
+    }
+    assert_int_equal(host->node->keeper.short_ms, 0);
+}
+
 static void test_checkpoints_come_before_named_moments(void **state)
 {
     (void)state;
@@ -490,6 +508,7 @@ static void test_checkpoints_come_before_named_moments(void **state)
     assert_false(store_moment_held(node->store, first));
     assert_true(store_moment_held(node->store, last - 1));
     assert_true(nodes_said(nodes_host(nodes), "it does without moment"));
+    assert_null(strstr(ask(nodes_host(nodes), "moments"), "short_ms 0 "));
 }
 
 /* -- releases, and what is refused -- */
@@ -582,6 +601,7 @@ int main(void)
         OF_THREE(test_node_that_was_off_keeps_and_goes_back_from_the_log),
         OF_THREE(test_moments_keep_themselves_but_not_at_rest),
         OF_ONE(test_oldest_moments_without_a_name_go_for_room),
+        OF_ONE(test_room_is_made_though_a_moment_is_always_due),
         OF_ONE(test_checkpoints_come_before_named_moments),
         OF_THREE(test_disks_are_of_the_older_format_before_and_after),
         OF_THREE(test_first_moment_waits_for_all_nodes_and_their_release),
