@@ -32,7 +32,8 @@ static const struct threads_hooks *hooks;
 static uint64_t resumed_seen;
 
 uint64_t threads_commit_epoch;
-const char threads_commit_event = 0, threads_resume_event = 0, threads_any_event = 0, threads_exit_event = 0;
+const char threads_commit_event = 0, threads_resume_event = 0, threads_exit_event = 0;
+char threads_any_event; /* no constant: files point to it while new code comes */
 
 static const uint32_t kind_max[THREAD_KINDS] = {THREADS_SESSION_MAX, THREADS_EXEC_MAX, THREADS_PROGRAM_MAX};
 

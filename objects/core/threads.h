@@ -152,7 +152,7 @@ extern const char threads_commit_event, threads_resume_event;
 /* What threads are parked for that wait for any of several things (select). Others may run while such a thread looks
  * at them one after another: where this event came since it last parked for it, thread_park returns
  * at once. */
-extern const char threads_any_event;
+extern char threads_any_event;
 /* What threads are parked for that wait until another one has ended. */
 extern const char threads_exit_event;
 

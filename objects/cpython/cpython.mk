@@ -24,8 +24,8 @@ $(build)/cpython/library.zip: objects/cpython/pack $(wildcard $(cpython_library)
 	$(quiet)$< library $@
 
 python_archive := $(build)/python.tar
-$(python_archive): objects/cpython/pack $(build)/cpython/python3 $(build)/cpython/library.zip $(cpython_modules)
+$(python_archive): objects/cpython/pack $(build)/cpython/python3 $(build)/cpython/library.zip $(cpython_modules) $(page)
 	$(call say,MAKE,'$@')
-	$(quiet)$< all $@ $(build)/cpython/python3 $(build)/cpython/library.zip
+	$(quiet)$< all $@ $(build)/cpython/python3 $(build)/cpython/library.zip $(dir $(page))
 
 $(build)/eidolon: | $(python_archive)

@@ -11,13 +11,14 @@ $(linux_include)/linux:
 	@ln -sfn /usr/include/asm-generic $(@D)/asm-generic
 	@ln -sfn /usr/include/$(shell $(CC) -print-multiarch)/asm $(@D)/asm
 
-# Sessions, and of ssh all that objects/linux/login/ does not have in another form.
+# Sessions, the server for browsers, and of ssh all that objects/linux/login/ does not have in another form.
 linux_session_sources := $(sort $(wildcard objects/session/*.c)) \
 	$(addprefix objects/ssh/,authorized_line.c cipher.c kem.c key_exchange.c login.c owner.c port_ssh.c settings.c \
-		signature.c ssh_channels.c ssh_memory.c transport.c typed_lines.c way_command.c way_port.c way_shell.c wire.c)
+		signature.c ssh_channels.c ssh_memory.c transport.c typed_lines.c way_command.c way_port.c way_shell.c wire.c) \
+	$(filter-out objects/web/embedded.c,$(sort $(wildcard objects/web/*.c)))
 $(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/linux/login/ssh_keys.c): \
 	| $(sodium_world_include)/sodium/version.h
-linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhashes.a libkem.a libbearssl.a libsodium.a)
+linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhttp.a libhashes.a libkem.a libbearssl.a libsodium.a)
 own_flags_linux += -isystem $(sodium_world_include) -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include
 linux_library_sources := $(filter-out objects/network/ipv4_only.c, \
 	$(sort $(wildcard $(addsuffix /*.c,objects/core objects/network objects/network/ipv6))))
@@ -110,7 +111,7 @@ $(build)/tests/linux-alone/%: tests/linux/alone/%.c
 	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static $< -o $@
 
 .PHONY: test-linux-programs
-test-linux-programs: $(build)/small.tar $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
+test-linux-programs: $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
 	@BUILD=$(abspath $(build)) tests/linux/run
 
 # Others' tests, too: of Linux's calls (tests/linux/calls) and of programs (tests/linux/suites).

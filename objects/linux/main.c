@@ -15,6 +15,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/python/desktop.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/renewal.h"
 #include "objects/linux/services/arrival.h"
@@ -25,6 +26,7 @@
 #include "objects/session/port.h"
 #include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
+#include "objects/web/port_web.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */
 
@@ -49,16 +51,31 @@ _Noreturn void __assert_func(const char *file, int line, const char *function, c
 extern const struct port_service port_greeting, port_program, port_plain, port_system,
     port_more_files, port_tar, port_session, port_terminal, port_exec, port_calls, port_trace,
     port_renew, port_sessions, port_new_session, port_system_files, port_no_exec;
-const struct port_service *const port_services[] = {
-    &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
-    &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
-    &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
-    &port_ssh,          &port_no_exec, NULL};
+const struct port_service *const port_services[] = {&port_greeting,
+                                                    &port_program,
+                                                    &port_plain,
+                                                    &port_system,
+                                                    &port_more_files,
+                                                    &port_tar,
+                                                    &port_session,
+                                                    &port_terminal,
+                                                    &port_sessions,
+                                                    &port_new_session,
+                                                    &port_system_files,
+                                                    &port_exec,
+                                                    &port_calls,
+                                                    &port_trace,
+                                                    &port_renew,
+                                                    &port_ssh,
+                                                    &port_no_exec,
+                                                    &port_web,
+                                                    NULL};
 
 static bool poll_is_due(void)
 {
-    return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() || port_poll_is_due() ||
-           port_ssh_poll_is_due() || network_poll_is_due() || dues_poll_is_due();
+    return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() ||
+           port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
+           dues_poll_is_due() || desktop_poll_is_due();
 }
 
 static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
@@ -81,6 +98,7 @@ static uint64_t poll(uint64_t now_ns)
     uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();
     port_ssh_poll();
+    python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);
     if (poll_is_due())
@@ -88,10 +106,16 @@ static uint64_t poll(uint64_t now_ns)
     return earlier(earlier(signals_due_ns, network_due_ns), earlier(port_due_ns, python_due_ns));
 }
 
+static void enter(struct thread *thread)
+{
+    desktop_note_turn(thread);
+    task_enter(thread);
+}
+
 KEPT(001)
 const struct threads_hooks world_hooks = {.poll = poll,
                                           .poll_is_due = poll_is_due,
-                                          .enter = task_enter,
+                                          .enter = enter,
                                           .leave = task_leave,
                                           .event = observers_note_event};
 

@@ -28,6 +28,7 @@
 #include "objects/web/browsers.h"
 #include "objects/web/port_web.h"
 #include "objects/web/socket.h"
+#include "objects/web/state.h"
 
 /* start.S has these numbers. */
 _Static_assert(ABI_INFO_ADDRESS == 0x10000000, "start.S");
@@ -143,7 +144,9 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     network_init();
     port_init();
     port_ssh_init();
-    port_web_init();
+    static struct web web_state;
+    web = &web_state;
+    CHECK(port_web_open());
     sessions_init(&language_python);
     char line[80];
     (void)snprintf(line, sizeof line, "world %u begins: %u KiB of heap", (unsigned)info->world_number,

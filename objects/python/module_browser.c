@@ -22,6 +22,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/limits.h"
+#include "objects/core/threads.h"
 #include "objects/python/language.h"
 #include "objects/python/waiting.h"
 #include "objects/session/exec.h"
@@ -55,8 +56,9 @@ static mp_obj_t browser_receive(size_t count, const mp_obj_t *arguments)
     uint64_t pause_ns = ABI_NEVER;
     if (count > 0 && arguments[0] != mp_const_none)
         pause_ns = (uint64_t)mp_obj_get_int(arguments[0]) * NS_PER_MS;
+    threads_observer = thread_current();
     while (!browsers_next(pause_ns, &event))
-        (void)world_park(&browsers_event, ABI_NEVER);
+        (void)world_park(browsers_event(), ABI_NEVER);
     mp_obj_t items[] = {MP_OBJ_NEW_SMALL_INT(event.number), content_of(&event)};
     return mp_obj_new_tuple(2, items);
 }

@@ -439,15 +439,25 @@ static err_t port_accepted(void *argument, struct tcp_pcb *tcp, err_t error)
 
 GATE(023, port_accepted);
 
-void port_open(unsigned number, const struct port_service *service)
+bool port_try_open(unsigned number, const struct port_service *service)
 {
-    struct tcp_pcb *port = tcp_new();
-    CHECK(port != NULL);
-    CHECK(tcp_bind(port, IP_ADDR_ANY, (u16_t)number) == ERR_OK);
-    port = tcp_listen_with_backlog(port, VIEWERS_MAX);
-    CHECK(port != NULL);
+    struct tcp_pcb *bound = tcp_new(), *port = NULL;
+    if (bound == NULL)
+        return false;
+    if (tcp_bind(bound, IP_ADDR_ANY, (u16_t)number) == ERR_OK)
+        port = tcp_listen_with_backlog(bound, VIEWERS_MAX);
+    if (port == NULL) {
+        (void)tcp_close(bound);
+        return false;
+    }
     tcp_arg(port, (void *)(uintptr_t)(service == NULL ? 0 : number_of(service)));
     tcp_accept(port, gate_port_accepted);
+    return true;
+}
+
+void port_open(unsigned number, const struct port_service *service)
+{
+    CHECK(port_try_open(number, service));
 }
 
 void port_init(void)

@@ -63,6 +63,8 @@ void port_init(void);
 /* Open another port, whose connections are the service's, one of port_services, from their beginning.
  * Once, at birth. */
 void port_open(unsigned number, const struct port_service *service);
+/* Likewise at any time. False: a program has that port, or there is no room for one more. */
+bool port_try_open(unsigned number, const struct port_service *service);
 
 /* One connection of the service gives way, as if all places were taken, but not `but`. False: there is
  * none. */

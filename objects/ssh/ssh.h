@@ -49,7 +49,7 @@ struct ssh_grant {
      * take variables of the environment. */
     const struct ssh_service *user_shell;
     bool no_terminal, no_ways;
-    bool no_world_port; /* no way leads to WORLD_PORT, where everybody is root */
+    bool no_world_port; /* no way leads to WORLD_PORT and WEB_PORT, where everybody is root */
     bool has_command;   /* which runs in place of whatever the client asks for */
     char command[SSH_COMMAND_BYTES_MAX + 1];
 };

@@ -79,7 +79,8 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
         refuse_open(ssh, peer, FAILURE_KIND, "there are no channels of this kind");
         return;
     }
-    if (is_way && (ssh->grant.no_ways || (ssh->grant.no_world_port && port == WORLD_PORT))) {
+    bool is_owners = port == WORLD_PORT || port == WEB_PORT;
+    if (is_way && (ssh->grant.no_ways || (ssh->grant.no_world_port && is_owners))) {
         refuse_open(ssh, peer, FAILURE_PROHIBITED, "your key opens no way to this port");
         return;
     }

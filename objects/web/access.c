@@ -7,19 +7,9 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/limits.h"
+#include "objects/web/state.h"
 
 #define NS_PER_S 1000000000ull
-
-/* Of both the oldest gives way. */
-static struct link {
-    char key[ACCESS_KEY_BYTES];
-    uint64_t until_ns; /* 0: free */
-} links[WEB_LINKS_MAX];
-static struct cookie {
-    char key[ACCESS_KEY_BYTES];
-    uint64_t used_ns; /* 0: free */
-} cookies[WEB_COOKIES_MAX];
-static char name[ACCESS_NAME_BYTES];
 
 static void draw(char *text, size_t letters)
 {
@@ -37,8 +27,8 @@ static bool is_key(const char *key, struct http_text text)
 
 void access_new_link(char key[ACCESS_KEY_BYTES + 1])
 {
-    struct link *place = links;
-    for (struct link *link = links; link < links + WEB_LINKS_MAX; link++)
+    struct web_link *place = web->links;
+    for (struct web_link *link = web->links; link < web->links + WEB_LINKS_MAX; link++)
         place = link->until_ns < place->until_ns ? link : place;
     draw(place->key, ACCESS_KEY_BYTES);
     place->until_ns = abi_clock() + WEB_LINK_S * NS_PER_S;
@@ -49,16 +39,16 @@ void access_new_link(char key[ACCESS_KEY_BYTES + 1])
 bool access_take_link(struct http_text key, char cookie[ACCESS_KEY_BYTES + 1])
 {
     uint64_t now_ns = abi_clock();
-    struct link *found = NULL;
-    for (struct link *link = links; link < links + WEB_LINKS_MAX; link++) {
+    struct web_link *found = NULL;
+    for (struct web_link *link = web->links; link < web->links + WEB_LINKS_MAX; link++) {
         if (link->until_ns > now_ns && is_key(link->key, key))
             found = link;
     }
     if (found == NULL)
         return false;
-    *found = (struct link){.until_ns = 0};
-    struct cookie *place = cookies;
-    for (struct cookie *other = cookies; other < cookies + WEB_COOKIES_MAX; other++)
+    *found = (struct web_link){.until_ns = 0};
+    struct web_cookie *place = web->cookies;
+    for (struct web_cookie *other = web->cookies; other < web->cookies + WEB_COOKIES_MAX; other++)
         place = other->used_ns < place->used_ns ? other : place;
     draw(place->key, ACCESS_KEY_BYTES);
     place->used_ns = now_ns;
@@ -69,10 +59,11 @@ bool access_take_link(struct http_text key, char cookie[ACCESS_KEY_BYTES + 1])
 
 const char *access_cookie_name(void)
 {
+    char *name = web->cookie_name;
     if (name[0] == 0) {
         char letters[6];
         draw(letters, sizeof letters);
-        (void)snprintf(name, sizeof name, "eidolon-%.6s", letters);
+        (void)snprintf(name, sizeof web->cookie_name, "eidolon-%.6s", letters);
     }
     return name;
 }
@@ -80,7 +71,8 @@ const char *access_cookie_name(void)
 bool access_is_known(const struct http_request *request)
 {
     struct http_text key = http_cookie(request->cookies, access_cookie_name());
-    for (struct cookie *cookie = cookies; cookie < cookies + WEB_COOKIES_MAX; cookie++) {
+    for (struct web_cookie *cookie = web->cookies; cookie < web->cookies + WEB_COOKIES_MAX;
+         cookie++) {
         if (cookie->used_ns != 0 && is_key(cookie->key, key)) {
             cookie->used_ns = abi_clock();
             return true;

@@ -15,7 +15,7 @@ enum browser_event_kind {
     BROWSER_GONE,
     BROWSER_MESSAGE,
     BROWSER_READY, /* it takes messages again */
-    BROWSERS_POKED /* by browsers_poke, or others have run */
+    BROWSERS_POKED /* by browsers_poke, or there are news */
 };
 
 struct browser_event {
@@ -25,12 +25,13 @@ struct browser_event {
     size_t bytes;
 };
 
-/* The next event. False: there is none; the thread may park for &browsers_event.
+/* The next event. False: there is none; the thread may park for browsers_event().
  *
- * What pages show changes when programs run. So once other threads have run since the last event, the
- * next one is BROWSERS_POKED, `pause_ns` after this call (ABI_NEVER: nobody looks at anything). A world at rest has no such event, and no deadline. */
+ * What pages show changes when programs run. So once there are news since the last BROWSERS_POKED
+ * (provided.h), the next one comes `pause_ns` after this call (ABI_NEVER: nobody looks at
+ * anything). A world at rest has no such event, and no deadline. */
 bool browsers_next(uint64_t pause_ns, struct browser_event *event);
-extern const char browsers_event;
+const void *browsers_event(void);
 
 /* Send a message, whole. False: it has gone, or takes nothing now; then BROWSER_READY follows. */
 bool browsers_send(unsigned number, const char *text, size_t bytes);
@@ -38,7 +39,7 @@ bool browsers_send(unsigned number, const char *text, size_t bytes);
 /* Wake the program. */
 void browsers_poke(void);
 
-/* Look whether others have run. For the scheduler's poll; returns when it needs to look again. */
+/* Look whether there are news. For the scheduler's poll; returns when it needs to look again. */
 uint64_t browsers_poll(uint64_t now_ns);
 
 #endif

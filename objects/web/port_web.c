@@ -4,22 +4,27 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "objects/core/gates.h"
 #include "objects/core/limits.h"
 #include "objects/session/port.h"
 #include "objects/web/access.h"
-#include "objects/web/assets.h"
 #include "objects/web/http.h"
+#include "objects/web/provided.h"
+#include "objects/web/state.h"
 #include "objects/web/ways.h"
 
 #define ANSWER_BYTES_MAX 900u
+#define PIECE_BYTES 4096u
 
 /* A connection's state. */
 struct client {
     struct socket *socket; /* it has become a WebSocket's */
-    const uint8_t *at;     /* content that is still to be sent */
-    size_t left;
+    void *content;         /* of the asset that is being sent; NULL: none is */
+    size_t at, left;
     bool closes; /* behind it */
 };
+
+struct web *web;
 
 /* What every answer says: the page is nobody else's, and runs no script but its own. */
 static const char rules[] =
@@ -65,33 +70,23 @@ static void give_cookie(struct connection *connection, struct http_text link)
                rules);
 }
 
-static const struct asset *find_asset(struct http_text path)
-{
-    for (const struct asset *asset = assets; asset->path != NULL; asset++) {
-        if (http_text_is(path, asset->path))
-            return asset;
-    }
-    return NULL;
-}
-
 static void serve_asset(struct connection *connection, const struct http_request *request)
 {
     struct client *client = connection_state(connection);
-    const struct asset *asset = find_asset(request->path);
-    if (asset == NULL) {
+    struct asset asset;
+    if (!asset_open(request->path, &asset)) {
         refuse(connection, "404 Not Found", "There is no such page here.");
         return;
     }
-    bool known = http_text_is(request->known_tag, asset->tag);
+    bool known = http_text_is(request->known_tag, asset.tag);
     answer(connection,
            "HTTP/1.1 %s\r\n%sETag: %s\r\nContent-Type: %s\r\nContent-Encoding: gzip\r\n"
            "Content-Length: %u\r\n\r\n",
-           known ? "304 Not Modified" : "200 OK", rules, asset->tag, asset->type,
-           (unsigned)asset->bytes);
-    if (!known && request->method == HTTP_GET) {
-        client->at = asset->at;
-        client->left = (size_t)asset->bytes;
-    }
+           known ? "304 Not Modified" : "200 OK", rules, asset.tag, asset.type,
+           (unsigned)asset.bytes);
+    client->content = asset.content;
+    client->at = 0;
+    client->left = !known && request->method == HTTP_GET ? (size_t)asset.bytes : 0;
     client->closes = request->closes;
 }
 
@@ -109,6 +104,7 @@ static void forget_stranger(struct socket *socket)
     (void)socket;
 }
 
+KEPT(174)
 static const struct socket_way way_stranger = {.begin = begin_stranger, .gone = forget_stranger};
 
 static void begin_socket(struct connection *connection, const struct http_request *request)
@@ -165,17 +161,38 @@ static bool take_request(struct connection *connection)
 
 /* --- What the connection tells ---------------------------------------------------------------- */
 
-/* Content goes out as TCP takes it; the next request waits for its end. */
+static void drop_content(struct client *client)
+{
+    if (client->content != NULL)
+        asset_close(client->content);
+    client->content = NULL;
+}
+
+/* As much as TCP takes. False: some is left. */
+static bool send_content(struct connection *connection)
+{
+    struct client *client = connection_state(connection);
+    uint8_t piece[PIECE_BYTES];
+    while (client->left > 0) {
+        size_t bytes = client->left < sizeof piece ? client->left : sizeof piece;
+        if (asset_read(client->content, client->at, piece, bytes) < bytes)
+            connection_close(connection); /* its length was promised */
+        size_t sent = connection_write(connection, piece, bytes);
+        client->at += sent;
+        client->left -= sent;
+        if (sent < bytes)
+            return false;
+    }
+    drop_content(client);
+    return true;
+}
+
+/* The next request waits for the end of the content. */
 static void carry(struct connection *connection)
 {
     struct client *client = connection_state(connection);
     bool more = true;
-    while (more && client->socket == NULL) {
-        size_t sent = connection_write(connection, client->at, client->left);
-        client->at += sent;
-        client->left -= sent;
-        if (client->left > 0)
-            break;
+    while (more && client->socket == NULL && send_content(connection)) {
         if (client->closes)
             connection_close(connection);
         more = !client->closes && take_request(connection);
@@ -219,6 +236,7 @@ static void say(struct connection *connection, const char *sentence)
 static void gone(struct connection *connection)
 {
     struct client *client = connection_state(connection);
+    drop_content(client);
     if (client->socket != NULL)
         socket_forget(client->socket);
 }
@@ -230,7 +248,8 @@ const struct port_service port_web = {.begin = begin,
                                       .say = say,
                                       .gone = gone};
 
-void port_web_init(void)
+bool port_web_open(void)
 {
-    port_open(WEB_PORT, &port_web);
+    web->listens = web->listens || port_try_open(WEB_PORT, &port_web);
+    return web->listens;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "objects/ssh/ssh_memory.h"
+#include "objects/web/state.h"
 
 #define PIECE_BYTES 1460u
 
@@ -13,11 +14,9 @@ struct socket {
     struct socket *next;
     struct websocket_reader reader;
     bool due, ended;
+    uint64_t reserved[4];
     _Alignas(16) unsigned char state[];
 };
-
-static struct socket *sockets;
-static bool work_waits;
 
 void *socket_state(const struct socket *socket)
 {
@@ -37,7 +36,8 @@ size_t socket_room(const struct socket *socket)
     return room > WEBSOCKET_HEAD_BYTES_MAX ? room - WEBSOCKET_HEAD_BYTES_MAX : 0;
 }
 
-bool socket_send(struct socket *socket, enum websocket_kind kind, const void *data, size_t bytes)
+bool socket_send_message(struct socket *socket, enum websocket_kind kind, const void *data,
+                         size_t bytes)
 {
     uint8_t head[WEBSOCKET_HEAD_BYTES_MAX];
     if (socket_room(socket) < bytes ||
@@ -64,7 +64,8 @@ void socket_close(struct socket *socket, unsigned code, const char *sentence)
     reason[0] = (char)(code >> 8);
     reason[1] = (char)code;
     int bytes = snprintf(reason + 2, 101, "%s", sentence);
-    (void)socket_send(socket, WEBSOCKET_CLOSE, reason, 2 + (size_t)(bytes < 100 ? bytes : 100));
+    (void)socket_send_message(socket, WEBSOCKET_CLOSE, reason,
+                              2 + (size_t)(bytes < 100 ? bytes : 100));
     socket->ended = true;
     connection_close(socket->connection);
 }
@@ -79,7 +80,7 @@ static void take_piece(struct socket *socket, const struct websocket_piece *piec
         socket->way->take(socket, piece);
         break;
     case WEBSOCKET_PING:
-        (void)socket_send(socket, WEBSOCKET_PONG, piece->data, piece->bytes);
+        (void)socket_send_message(socket, WEBSOCKET_PONG, piece->data, piece->bytes);
         break;
     case WEBSOCKET_CLOSE:
         socket_close(socket, WEBSOCKET_DONE, "");
@@ -132,15 +133,15 @@ void socket_writable(struct socket *socket)
 void socket_resume(struct socket *socket)
 {
     socket->due = true;
-    work_waits = true;
+    web->sockets_are_due = true;
 }
 
 void sockets_poll(void)
 {
-    if (!work_waits)
+    if (!web->sockets_are_due)
         return;
-    work_waits = false;
-    for (struct socket *socket = sockets; socket != NULL; socket = socket->next) {
+    web->sockets_are_due = false;
+    for (struct socket *socket = web->sockets; socket != NULL; socket = socket->next) {
         if (socket->due) {
             socket->due = false;
             receive(socket);
@@ -150,7 +151,7 @@ void sockets_poll(void)
 
 bool sockets_poll_is_due(void)
 {
-    return work_waits;
+    return web->sockets_are_due;
 }
 
 /* --- Beginning and end ------------------------------------------------------------------------ */
@@ -179,8 +180,8 @@ struct socket *socket_begin(struct connection *connection, const struct socket_w
     memset(socket, 0, bytes);
     socket->connection = connection;
     socket->way = way;
-    socket->next = sockets;
-    sockets = socket;
+    socket->next = web->sockets;
+    web->sockets = socket;
     way->begin(socket, request->query);
     connection_send(connection);
     return socket;
@@ -188,7 +189,7 @@ struct socket *socket_begin(struct connection *connection, const struct socket_w
 
 void socket_forget(struct socket *socket)
 {
-    struct socket **link = &sockets;
+    struct socket **link = &web->sockets;
     while (*link != socket)
         link = &(*link)->next;
     *link = socket->next;

@@ -24,7 +24,7 @@ struct socket_way {
     /* How many bytes of messages it takes now. Once it takes more after 0: socket_resume. */
     size_t (*room)(const struct socket *socket);
     void (*take)(struct socket *socket, const struct websocket_piece *piece);
-    /* socket_send takes more. */
+    /* socket_send_message takes more. */
     void (*writable)(struct socket *socket);
     /* Forget it. */
     void (*gone)(struct socket *socket);
@@ -35,7 +35,8 @@ void *socket_state(const struct socket *socket);
 struct socket *socket_of_state(const void *state);
 
 /* A whole message. False: not now, and `writable` follows. */
-bool socket_send(struct socket *socket, enum websocket_kind kind, const void *data, size_t bytes);
+bool socket_send_message(struct socket *socket, enum websocket_kind kind, const void *data,
+                         size_t bytes);
 /* The largest message that would be taken now. */
 size_t socket_room(const struct socket *socket);
 /* Let what was sent leave. */

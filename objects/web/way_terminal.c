@@ -3,6 +3,7 @@
  * size. */
 #include <string.h>
 
+#include "objects/core/gates.h"
 #include "objects/core/limits.h"
 #include "objects/session/session.h"
 #include "objects/session/viewer.h"
@@ -44,7 +45,7 @@ static size_t show(struct viewer *viewer, const char *text, size_t bytes)
     size_t room = socket_room(socket);
     bytes = bytes < room ? bytes : room;
     bytes = bytes < WEB_MESSAGE_BYTES_MAX ? bytes : WEB_MESSAGE_BYTES_MAX;
-    return bytes > 0 && socket_send(socket, WEBSOCKET_BINARY, text, bytes) ? bytes : 0;
+    return bytes > 0 && socket_send_message(socket, WEBSOCKET_BINARY, text, bytes) ? bytes : 0;
 }
 
 static void send_shown(struct viewer *viewer)
@@ -57,6 +58,7 @@ static void end(struct viewer *viewer)
     socket_close(socket_of_state(viewer), WEBSOCKET_DONE, "the session has ended");
 }
 
+KEPT(172)
 static const struct viewer_way way = {
     .typed = typed, .take = take, .show = show, .send = send_shown, .end = end};
 
@@ -129,6 +131,7 @@ static void gone(struct socket *socket)
     viewer_detach(socket_state(socket));
 }
 
+KEPT(173)
 const struct socket_way way_terminal = {.path = "/terminal",
                                         .state_bytes = sizeof(struct terminal),
                                         .message_bytes_max = WEB_MESSAGE_BYTES_MAX,

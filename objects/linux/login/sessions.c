@@ -279,6 +279,13 @@ const char *sessions_begin_program(const char *name, size_t name_bytes, char *wi
     return program->run == NULL ? RUN_NO_PLACE : NULL;
 }
 
+int sessions_program_process(struct session *session)
+{
+    const struct run *run =
+        session_language(session) == &language ? program_of(session)->run : NULL;
+    return run == NULL ? 0 : run_process(run);
+}
+
 bool sessions_program_is_over(struct session *session)
 {
     return session_language(session) == &language && program_of(session)->run == NULL;

@@ -21,6 +21,9 @@ struct session;
  * Returns why not, as a sentence; NULL: it has begun. */
 const char *sessions_begin_program(const char *name, size_t name_bytes, char *wish, size_t bytes);
 
+/* The first process of one of these; 0: it has none, or is none of them. */
+int sessions_program_process(struct session *session);
+
 /* Is it one of these, and only its last screen is left? */
 bool sessions_program_is_over(struct session *session);
 

@@ -6,6 +6,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/python/desktop.h"
 #include "objects/linux/python/jobs.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/python/seats.h"
@@ -289,6 +290,14 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
         return 0;
     case PYTHON_NOTICE:
         return put_notice(&asked);
+    case PYTHON_LINK:
+    case PYTHON_RECEIVE:
+    case PYTHON_SEND:
+    case PYTHON_POKE:
+    case PYTHON_STATES:
+    case PYTHON_FAILURES:
+    case PYTHON_BEGIN:
+        return desktop_answer(asked.request, number, buffer, bytes);
     default:
         return answer_about_cluster(&asked);
     }

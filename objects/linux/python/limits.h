@@ -7,6 +7,7 @@
 #define PYTHON_JOBS_MAX (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_EXEC_MORE_MAX)
 #define PYTHON_STALL_MS 1000u   /* for which a viewer that takes nothing holds up who prints */
 #define PYTHON_PIECE_BYTES 1024u /* that are said to a screen at once */
+#define PYTHON_BEGIN_BYTES_MAX 32768u /* of a program that the desktop begins: a path in quotes */
 
 /* An eighth of the frames is for sessions that have taken little, and for prompts. */
 #define PYTHON_RESERVE_SHARE 8

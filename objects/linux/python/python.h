@@ -4,6 +4,7 @@
  *   jobs.c      the language: a session's thread posts a job and waits until it is done
  *   seats.c     which session a task works for; interrupts; memory
  *   streams.c   what such a task says and reads
+ *   desktop.c   the server for browsers, and what the desktop's program asks; page.c: its files
  *   answers.c   all else that the interpreter asks (requests.h)
  *
  * Promises:

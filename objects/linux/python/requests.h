@@ -52,7 +52,14 @@
     X(MOVE)       /* asks for node `number`; returns 1 if the world is there */                    \
     X(RESUME)     /* waits until RESUMED is not `number`, `bytes` milliseconds at most */          \
     X(RELEASE)    /* of the personality, as a text */                                              \
-    X(MOMENT)     /* a struct abi_moment, that at the place `number`; ENOENT behind the last */
+    X(MOMENT)     /* a struct abi_moment, that at the place `number`; ENOENT behind the last */    \
+    X(LINK)       /* the key of a new one to the desktop. EADDRINUSE: a program has its port */    \
+    X(RECEIVE)    /* waits for browsers: struct python_browsers, and room for a message */         \
+    X(SEND)       /* a message to the browser `number`; returns 0 if it takes none now */          \
+    X(POKE)       /* RECEIVE returns */                                                            \
+    X(STATES)     /* of sessions: name, is busy, viewers, process (-1: Python), charge, runs */    \
+    X(FAILURES)   /* for each: session, thread, ms since 1970, bytes, a line end, the text */      \
+    X(BEGIN)      /* a name, a zero, a text: as enum python_beginning `number` says */
 
 #define PYTHON_FACTS(X)                                                                     \
     X(THREAD)       /* the caller's number, as `eidolon session` shows it */                \
@@ -85,6 +92,24 @@ struct python_job {
     uint32_t session; /* as the fact SESSION */
     uint32_t source_bytes;
     uint32_t is_own; /* the session was made for this program */
+    uint32_t reserved[3];
+};
+
+/* What BEGIN makes of its text. Returns 0 and puts the session's name there, or 1 and why not; each
+ * with a zero behind it. */
+enum python_beginning {
+    PYTHON_BEGIN_OWN,    /* a program in a session of its own, which stays */
+    PYTHON_BEGIN_BESIDE, /* a program in the session of that name */
+    PYTHON_BEGIN_WISH    /* a session of a Linux program (objects/linux/ways/run.h) */
+};
+
+/* RECEIVE returns the bytes of the message. */
+struct python_browsers {
+    int32_t pause_ms;   /* as objects/web/browsers.h has it; negative: for ever */
+    int32_t changes;    /* a file: it is news when that can be read; negative: none */
+    uint32_t heeds_all; /* it is news when any program runs, not only one of a session */
+    uint32_t kind;      /* told: enum browser_event_kind, */
+    uint32_t number;    /* ... of which browser */
     uint32_t reserved[3];
 };
 

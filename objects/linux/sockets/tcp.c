@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "objects/linux/process/task.h"
+#include "objects/linux/python/desktop.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
@@ -48,6 +49,12 @@ static int64_t tcp_listen(struct socket *socket, int backlog)
     return error_of(status);
 }
 
+/* The desktop's wants a key besides; but who comes there takes places from the owner. */
+static bool is_owners_port(unsigned port)
+{
+    return port == WORLD_PORT || (port == WEB_PORT && desktop_listens());
+}
+
 static int64_t tcp_connect(struct socket *socket, const struct address *address)
 {
     struct ip_socket *ip = ip_of(socket);
@@ -57,7 +64,7 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return error;
     if (socket->listens)
         return -EISCONN;
-    if (remote.port == WORLD_PORT && routes_is_own(&remote) &&
+    if (is_owners_port(remote.port) && routes_is_own(&remote) &&
         !identity_can(identity_current(), CAN_ADMINISTER))
         return -EACCES; /* whoever comes there is root */
     enum network_status status;

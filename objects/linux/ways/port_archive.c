@@ -21,6 +21,7 @@
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
+#include "objects/linux/python/desktop.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/ways/answer.h"
@@ -91,6 +92,7 @@ static void finish(struct connection *connection, struct request *request)
     }
     arrival_take_settings();
     python_look_for_interpreter();
+    desktop_look_for_page();
     say_line(connection, request->left == 0 ? "x %llu\n" : "%llu members\n", made);
     connection_close(connection);
 }

@@ -47,7 +47,7 @@ static void take_request(struct file_request *request)
     size_t verb_bytes = strcspn(request->verb, " ");
     const char *at = request->verb + verb_bytes;
     request->path_bytes = UINT64_MAX;
-    request->bytes = 0;
+    request->bytes = UINT64_MAX;
     request->rights = USUAL_RIGHTS;
     take_number(&at, &request->path_bytes);
     take_number(&at, &request->bytes);
@@ -55,6 +55,8 @@ static void take_request(struct file_request *request)
     if (*at != 0 || request->path_bytes > PATH_MAX)
         system_exit(1);
     request->verb[verb_bytes] = 0;
+    if ((strcmp(request->verb, "put") == 0) != (request->bytes != UINT64_MAX))
+        system_exit(1);
     request->path[0] = '/';
     client_hear(request->path + 1, request->path_bytes);
     request->path[1 + request->path_bytes] = 0;

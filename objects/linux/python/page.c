@@ -1,0 +1,71 @@
+/* The page's files (objects/web/provided.h) come with Python: `index` has a line PATH TYPE FILE for
+ * each. Root may have changed any of it. */
+#include <linux/stat.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/linux/files/tree.h"
+#include "objects/linux/python/desktop.h"
+#include "objects/linux/services/own_text.h"
+#include "objects/web/provided.h"
+
+/* `*rest` begins behind it then. Empty: there is none. */
+static struct http_text take_word(const char **rest)
+{
+    const char *start = *rest + strspn(*rest, " \n");
+    size_t bytes = strcspn(start, " \n");
+    *rest = start + bytes;
+    return (struct http_text){start, bytes};
+}
+
+static struct node *find(const char *index, struct http_text wanted, struct asset *asset)
+{
+    char name[sizeof DESKTOP_PAGE + NAME_BYTES_MAX];
+    for (;;) {
+        struct http_text path = take_word(&index), type = take_word(&index);
+        struct http_text file = take_word(&index);
+        if (file.bytes == 0)
+            return NULL;
+        if (path.bytes != wanted.bytes || memcmp(path.at, wanted.at, path.bytes) != 0)
+            continue;
+        (void)snprintf(asset->type, sizeof asset->type, "%.*s", (int)type.bytes, type.at);
+        (void)snprintf(name, sizeof name, DESKTOP_PAGE "%.*s", (int)file.bytes, file.at);
+        return own_node(name, true);
+    }
+}
+
+/* By its checksum and its length, with which gzip ends: the same in all worlds of a release. */
+static void make_tag(const struct node *node, struct asset *asset)
+{
+    uint64_t end = 0;
+    if (node->bytes >= sizeof end)
+        (void)node_read(node, node->bytes - sizeof end, &end, sizeof end);
+    (void)snprintf(asset->tag, sizeof asset->tag, "\"%016llx\"", (unsigned long long)end);
+}
+
+bool asset_open(struct http_text path, struct asset *asset)
+{
+    char *index = own_text_read(DESKTOP_PAGE "index", NULL);
+    struct node *node = index == NULL ? NULL : find(index, path, asset);
+    free(index);
+    if (node == NULL || !S_ISREG(node->mode))
+        return false;
+    make_tag(node, asset);
+    node->opened++;
+    asset->content = node;
+    asset->bytes = node->bytes;
+    return true;
+}
+
+size_t asset_read(void *content, uint64_t at, void *to, size_t bytes)
+{
+    return node_read(content, at, to, bytes);
+}
+
+void asset_close(void *content)
+{
+    struct node *node = content;
+    node->opened--;
+    node_release(node);
+}
