@@ -2,6 +2,7 @@
 #include "objects/cpython/module.h"
 
 #include <stdbool.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 
 #include "objects/cpython/ask.h"
@@ -92,16 +93,47 @@ static PyObject *show(PyObject *module, PyObject *content)
 }
 
 /* Asked at each step through `root`: os.stat would give the lock away, and make twenty objects. */
-static PyObject *number_of(PyObject *module, PyObject *path)
+static PyObject *find_number(PyObject *path, bool of_folder)
 {
     PyObject *bytes;
     struct stat facts;
-    (void)module;
     if (!PyUnicode_FSConverter(path, &bytes))
         return NULL;
-    bool is_folder = stat(PyBytes_AS_STRING(bytes), &facts) == 0 && S_ISDIR(facts.st_mode);
+    const char *name = PyBytes_AS_STRING(bytes);
+    bool is_there =
+        of_folder ? stat(name, &facts) == 0 && S_ISDIR(facts.st_mode) : lstat(name, &facts) == 0;
     Py_DECREF(bytes);
-    return PyLong_FromUnsignedLong(is_folder ? facts.st_ino : 0);
+    return PyLong_FromUnsignedLong(is_there ? facts.st_ino : 0);
+}
+
+/* Of the folder to which the path leads; 0: to none. */
+static PyObject *number_of(PyObject *module, PyObject *path)
+{
+    (void)module;
+    return find_number(path, true);
+}
+
+/* Of whatever has that name, also a link; 0: nothing has. */
+static PyObject *node_of(PyObject *module, PyObject *path)
+{
+    (void)module;
+    return find_number(path, false);
+}
+
+/* watch(file, path, events) -> file: inotify. A negative `file`: a new one. */
+static PyObject *watch(PyObject *module, PyObject *arguments)
+{
+    int file;
+    PyObject *path;
+    unsigned events;
+    (void)module;
+    if (!PyArg_ParseTuple(arguments, "iO&I", &file, PyUnicode_FSConverter, &path, &events))
+        return NULL;
+    file = file < 0 ? inotify_init1(IN_CLOEXEC | IN_NONBLOCK) : file;
+    if (file >= 0) /* what has gone meanwhile is seen by the watch of its folder */
+        (void)inotify_add_watch(file, PyBytes_AS_STRING(path), events);
+    Py_DECREF(path);
+    return PyLong_FromLong(file);
 }
 
 static PyMethodDef functions[] = {
@@ -111,6 +143,8 @@ static PyMethodDef functions[] = {
     {"write_errors", write_errors, METH_O, NULL},
     {"show", show, METH_O, NULL},
     {"number_of", number_of, METH_O, NULL},
+    {"node_of", node_of, METH_O, NULL},
+    {"watch", watch, METH_VARARGS, NULL},
     {"slots", contexts_name_slots, METH_O, NULL},
     {"enter", contexts_enter, METH_O, NULL},
     {"install", interrupts_install, METH_O, NULL},
@@ -126,7 +160,8 @@ static PyMethodDef functions[] = {
 static const struct {
     const char *name;
     long value;
-} constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET)
+} constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET) REQUEST(BEGIN_OWN)
+                     REQUEST(BEGIN_BESIDE) REQUEST(BEGIN_WISH)
                      PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
 
 PyObject *module_make(void)

@@ -3,7 +3,7 @@
 import os
 import unittest
 
-from world import WorldTest, wait_until
+from world import CPYTHON, WorldTest, wait_until
 
 
 class Files:
@@ -31,8 +31,10 @@ class Files:
         return self.end().decode()
 
     def thing(self):
-        kind, size, name_bytes = self.client.expect(r"is (\w+) (\d+) (\d+)\n").groups()
-        return kind.decode(), int(size), self.take(int(name_bytes)).decode()
+        """Where there is a system, rights follow, and folders have a size."""
+        kind, size, name_bytes = self.client.expect(r"is (\w+) (\d+) (\d+)(?: \d+)?\n").groups()
+        size = 0 if kind == b"folder" else int(size)
+        return kind.decode(), size, self.take(int(name_bytes)).decode()
 
     def take(self, count):
         while len(self.client.received) < self.client.taken + count:
@@ -93,8 +95,9 @@ class FilesTest(WorldTest):
         self.assertEqual(self.world.value("root['a'].b['c.txt']"), "'1'")
         self.world.exec("root.a.n = 5; root.a.d = Directory(); root.a.t = 'four'")
         self.assertEqual(
-            self.files.list("a"),
-            [("folder", 0, "b"), ("folder", 0, "d"), ("other", 0, "n"), ("text", 4, "t")],
+            sorted(self.files.list("a"), key=lambda thing: thing[2]),
+            [("folder", 0, "b"), ("folder", 0, "d"), ("other", 0, "n"),
+             ("bytes" if CPYTHON else "text", 4, "t")],
         )
 
     def test_what_is_no_file_is_not_replaced(self):
@@ -102,8 +105,8 @@ class FilesTest(WorldTest):
         self.assertEqual(self.files.put("number", b"1"), "EXISTS")
         self.assertEqual(self.files.put("folder", b"1"), "FOLDER")
         self.assertEqual(self.files.put("text/below", b"1"), "NOT_FOLDER")
-        self.assertEqual(self.files.put(b"\xff", b"1"), "INVALID")
-        self.assertEqual(self.files.put("d/" * 40, b"1"), "INVALID")
+        for path in ("n" * 300,) if CPYTHON else (b"\xff", "d/" * 40):
+            self.assertEqual(self.files.put(path, b"1"), "INVALID")
         self.assertEqual(self.files.folder("text"), "EXISTS")
         self.assertEqual(self.files.refusal("get", "nothing"), "NOT_FOUND")
         self.assertEqual(self.files.refusal("get", "number"), "EXISTS")
@@ -121,6 +124,8 @@ class FilesTest(WorldTest):
             broken.client.send(f"put {len(path)} 100000\n{path}".encode() + b"x" * 50000)
             broken.client.close()
         kinds = "import eidolon; print([t['kind'] for t in eidolon.threads()].count('exec'))"
+        if CPYTHON:  # each has a process, beside the interpreter
+            kinds = "import os; print(sum(map(str.isdecimal, os.listdir('/proc'))))"
         wait_until(lambda: self.world.value(kinds) == "2", "their connections have ended")
         self.assertEqual(self.files.get("kept"), b"old")
         self.assertEqual(self.files.refusal("get", "new"), "NOT_FOUND")
@@ -170,38 +175,40 @@ class OpenTest(WorldTest):
             "print(len(open('a', newline='').read()), len(open('a', 'rb').read()))", "14 16"
         )
         self.prints("print(open('b', 'rb').read())", "b'\\x00\\xff'")
-        self.raises("UnicodeError", "open('b').read()")
+        self.raises("UnicodeDecodeError" if CPYTHON else "UnicodeError", "open('b').read()")
         self.raises("can't decode byte 0xff in position 1", "open('b').read()")
         self.raises("LookupError", "open('a', encoding='klingon')")
 
     def test_what_is_written_is_an_ordinary_value(self):
         self.prints("with open('t', 'w') as f: f.write('one ')\nprint(repr(root.t))", "'one '")
         self.prints("with open('t', 'a') as f: f.write('two')\nprint({root.t: 1}['one two'])", 1)
+
+    def test_what_is_written_as_bytes_is_bytes_at_once(self):
         self.prints(
             "f = open('b', 'wb'); f.write(b'1'); print(root.b, type(root.b) is bytes)", "b'1' True"
         )
 
     def test_a_value_that_somebody_has_does_not_change_with_its_file(self):
         self.prints(
-            "root.t = 'old'; kept = root.t; f = open('t', 'a'); f.write(' new'); again = root.t\n"
-            "f.write('er'); f.seek(0); g = open('t', 'r+'); g.write('X'); print(kept, "
-            "again, root.t, sep='|')",
+            "root.t = 'old'; kept = root.t; f = open('t', 'a'); f.write(' new'); f.flush()\n"
+            "again = root.t; f.write('er'); f.seek(0); g = open('t', 'r+'); g.write('X')\n"
+            "g.flush(); print(kept, again, root.t, sep='|')",
             "old|old new|Xld newer",
         )
 
     def test_seek_tell_truncate_and_modes(self):
         self.prints(
-            "f = open('x', 'w+b'); f.write(b'0123456789'); f.seek(-3, 2); print(f.read(), "
+            "f = open('x', 'w+b'); f.write(b'\\xff123456789'); f.seek(-3, 2); print(f.read(), "
             "f.tell())\n"
             "f.seek(12); f.write(b'!'); f.truncate(2); f.seek(0); print(f.read(), root.x)",
             "b'789' 10",
-            "b'01' b'01'",
+            "b'\\xff1' b'\\xff1'",
         )
         self.raises("FileExistsError", "open('x', 'x')")
         self.raises("FileNotFoundError", "open('nothing')")
         self.raises("FileNotFoundError", "open('no/folder', 'w')")
         self.raises("IsADirectoryError", "root.d = Directory(); open('d')")
-        self.raises("OSError", "open('x').write('a')")
+        self.raises("not writable" if CPYTHON else "OSError", "open('x').write('a')")
         self.raises("ValueError", "f = open('x'); f.close(); f.read()")
         self.raises("ValueError", "open('x', 'rw')")
 
@@ -223,7 +230,7 @@ class OpenTest(WorldTest):
             "True 1 False",
             "[] /a/y",
         )
-        self.prints("print(list(os.walk('/')))", "[('/', ['a'], []), ('/a', [], [])]")
+        self.prints("print(list(os.walk('/a')), list(root))", "[('/a', [], [])] ['a']")
         for error, call in (
             ("FileExistsError", "os.mkdir('a')"),
             ("OSError", "os.mkdir('a/b'); os.rmdir('a')"),
@@ -252,7 +259,7 @@ class OpenTest(WorldTest):
         pages = {}
         for name in ("g", "f"):
             self.world.command("watch")
-            self.world.exec(f"{name}.write('end')")
+            self.world.exec(f"{name}.write('end'); {name}.flush()")
             pages[name] = self.world.stats()["pages_written"]
         self.assertLess(pages["f"], pages["g"] + 50, "the file has more than 700 pages")
         self.prints("print(root.log.endswith('xend'), len(root.log))", "True 3000003")

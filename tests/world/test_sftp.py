@@ -6,7 +6,7 @@ import unittest
 
 import ssh_clients
 import test_ssh
-from world import DEADLINE_S
+from world import CPYTHON, DEADLINE_S
 
 LARGE = os.urandom(1000) * 3000
 
@@ -75,7 +75,8 @@ class SftpTest(unittest.TestCase):
         self.world.exec("root.shop = Directory(); root.shop.n = 3; root.shop['a b'] = 'text'")
         listed = self.sftp("cd shop", "pwd", "ls -la").splitlines()
         self.assertEqual(listed[0], "Remote working directory: /shop")
-        kinds = {line.split(" 1970 ")[1]: (line[:10], line.split()[4]) for line in listed[1:]}
+        each = [line.split(maxsplit=8) for line in listed[1:]]
+        kinds = {words[8]: (words[0], words[4]) for words in each if words[8] not in (".", "..")}
         self.assertEqual(kinds, {"a b": ("-rw-r--r--", "4"), "n": ("s---------", "0")})
 
     def test_sftp_changes_the_tree(self):
@@ -94,7 +95,7 @@ class SftpTest(unittest.TestCase):
             ("mkdir a", "Failure"),
             ("cd a", "not a directory"),
             ("get n", "not a regular file"),
-            ("ln -s a b", "Operation unsupported"),
+            ("ln -s a f/x", "Failure") if CPYTHON else ("ln -s a b", "Operation unsupported"),
         ):
             with self.subTest(command=command):
                 self.assertIn(text, self.sftp("lcd " + self.folder, command, status=1))

@@ -11,8 +11,8 @@ import sys
 
 import _world
 
-from _sessions import (STARTED_WITH, former, imports, listing, process, programs, prompt, session,
-                       threads, tree)
+from _sessions import (STARTED_WITH, folders, former, imports, listing, process, programs, prompt,
+                       session, threads, tree)
 
 JOB_WORDS = 8  # struct python_job
 FORGETTING_S = 1  # for which new jobs wait until an ended session's sockets are closed
@@ -98,8 +98,7 @@ def install() -> None:
     leave = programs.Exit()
     vars(builtins).update(root=tree.root, Directory=tree.Directory, ls=listing.ls, exit=leave,
                           quit=leave, input=prompt.read_input)
-    if os.path.isdir(tree.LOOSE):  # of an interpreter that has ended
-        tree.remove_folder(tree.LOOSE[:-1])
+    folders.install()
     process.install()
     threads.install()
     former.install()

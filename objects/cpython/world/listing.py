@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import os
 
-from _sessions import tree
+from _sessions import nodes, tree
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
 LINES_MAX, ENTRIES_MAX, DEPTH_MAX, VALUE_MAX = 2000, 200, 16, 60
+CUT = (str, bytes, bytearray, list, tuple)
 
 
 def shown(value: object) -> str:
-    if isinstance(value, (str, bytes, bytearray, list, tuple)) and type(value).__module__ == "builtins":
+    if isinstance(value, CUT) and type(value) in CUT:
         value = value[:VALUE_MAX + 1]  # it may be as large as memory
     try:
         text = repr(value)
@@ -29,7 +30,7 @@ def beginning_of(directory: tree.Directory, name: str) -> object:
     place = None if name in directory._objects else tree.place_of(directory, name)
     if place is None or not os.path.isfile(place):
         return tree.look(directory, name)
-    return tree.read(directory, name, place, 4 * VALUE_MAX + 4)
+    return nodes.read(place, 4 * VALUE_MAX + 4)
 
 
 def lines_of(directory: tree.Directory, above: tuple[tree.Directory, ...]) -> Iterator[str]:
@@ -37,6 +38,8 @@ def lines_of(directory: tree.Directory, above: tuple[tree.Directory, ...]) -> It
     names, indent = tree.names_in(directory), "  " * len(above)
     for name in names[:ENTRIES_MAX]:
         value = beginning_of(directory, name)
+        if value is nodes.NOTHING:  # it has just gone
+            continue
         if type(value) is not tree.Directory:
             yield f"{indent}{name} = {shown(value)}"
         elif len(above) >= DEPTH_MAX or any(value is one for one in above):

@@ -1,95 +1,73 @@
 """`root` and Directory: one tree for objects and files.
 
-A Directory that hangs from `root` *is* a folder, and its texts and bytes are that folder's files. It
-holds only its other objects itself. One that never hung there holds everything.
-
-Others rename and remove folders by their paths. So a Directory knows its folder by the number of the
-node, and looks for it when the path leads elsewhere."""
+A Directory that hangs from `root` *is* a folder, and its texts and bytes are that folder's files.
+It holds only its other objects itself; in the folder a *mark* has the name of each, so that no file
+can hide behind it. One that never hung there holds everything. One that is taken out is *loose*:
+its folder stands aside for as long as it lives. One that hangs in several places is the folder in
+one of them, and an object in the others."""
 
 from __future__ import annotations
 
-import _thread
 import _weakref
-import codecs
-import itertools
 import os
-import stat
 
 import _world
 
+from _sessions import folders, nodes
+from _sessions.folders import (bind, change, folder_in, forget_folders, forget_mark, is_marked,
+                               is_stray, path_of, place_of, set_mark)
+from _sessions.nodes import LOOSE, NOTHING
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
     from typing import Any
 
-# The system's own, directly below `root`. An object may have such a name; the folder stays apart.
-SYSTEM = frozenset("bin boot dev etc home lib32 lib64 libx32 media mnt opt proc root run sbin srv "
-                   "sys tmp usr var".split())
-SYSTEM_LIBRARIES = ("/lib/x86_64-linux-gnu", "/lib/apk")  # else `lib` is for a user's modules
-LOOSE = "/usr/lib/eidolon/loose/"  # folders of those that were taken out of the tree, and live on
-NAME_BYTES_MAX = 255
-NOTHING: Any = object()
+DEPTH_MAX = 64  # of folders that Directories get; those below hold everything
 
-changing = _thread.RLock()  # the tree's form
-by_number: dict[int, _weakref.ReferenceType[Directory]] = {}
-new_names = itertools.count()
-set_own = object.__setattr__
+kept: dict[int, _weakref.ReferenceType[Kept]] = {}  # by the numbers of their nodes
 
 
-def is_of_system(name: str) -> bool:
-    if name == "lib":
-        return os.path.islink("/lib") or any(map(os.path.exists, SYSTEM_LIBRARIES))
-    return name in SYSTEM
+class Kept:
+    """A text or bytes that is assigned as the file which it is (the module `_kept`)."""
 
+    def value(self) -> Any:
+        raise NotImplementedError
 
-def is_file_name(name: str) -> bool:
-    try:
-        fits = 0 < len(os.fsencode(name)) <= NAME_BYTES_MAX
-    except UnicodeEncodeError:
-        return False
-    return fits and "/" not in name and "\0" not in name and name not in (".", "..")
+    def give(self) -> str:
+        """A loose file with its content, which the caller takes."""
+        raise NotImplementedError
 
-
-def remove_folder(path: str) -> None:
-    for folder, folders, files in os.walk(path, topdown=False):
-        for name in files + [name for name in folders if os.path.islink(f"{folder}/{name}")]:
-            os.unlink(f"{folder}/{name}")
-        os.rmdir(folder)
-
-
-def find_folder(number: int) -> str | None:
-    """Its path, with a slash behind it."""
-    for folder, folders, _ in os.walk("/"):
-        if folder == "/":
-            folders[:] = [name for name in folders if not is_of_system(name)]
-        elif _world.number_of(folder) == number:
-            return folder + "/"
-    return None
+    def take(self, place: str) -> None:
+        """Its node stands there, and is about to lose that name."""
+        raise NotImplementedError
 
 
 class Directory:
     """Named things, by attribute or by key."""
 
-    __slots__ = ("_objects", "_folders", "_bytes", "_path", "_number", "_aliases", "__weakref__")
+    __slots__ = ("_objects", "_folders", "_marks", "_path", "_number", "_above", "_aliases",
+                 "__weakref__")
     _objects: dict[str, Any]
     _folders: dict[str, Directory]  # of its folders those that were asked for
-    _bytes: dict[str, int]  # nodes of files assigned as bytes; negative: as a text with zeros
+    _marks: dict[str, int]
     _path: str | None  # with a slash behind it
     _number: int
-    _aliases: list[tuple[_weakref.ReferenceType[Directory], str]]  # where it may hang, too
+    _above: tuple[_weakref.ReferenceType[Directory], str] | None  # which has it as a folder
+    _aliases: list[tuple[_weakref.ReferenceType[Directory], str]]  # where it may be an object
 
-    def __init__(self) -> None:
-        for name, value in zip(self.__slots__, ({}, {}, {}, None, 0, [])):
-            set_own(self, name, value)
+    def __new__(cls, *arguments: object, **keywords: object) -> Directory:
+        if cls is Directory and (arguments or keywords):
+            raise TypeError("Directory() takes no arguments")
+        made = object.__new__(cls)
+        values: tuple[object, ...] = ({}, {}, {}, None, 0, None, [])
+        for name, value in zip(Directory.__slots__, values):
+            object.__setattr__(made, name, value)
+        return made
 
     def __del__(self) -> None:
-        known = by_number.get(self._number)
-        if known is not None and known() in (None, self):
-            del by_number[self._number]
-        if self._path is not None and os.path.dirname(self._path[:-1]) + "/" == LOOSE:
-            for name in list(self._folders):
-                take_out(self, name)
-            remove_folder(self._path[:-1])
+        if self._number:
+            change(folders.end, self)
 
     def __getattr__(self, name: str) -> Any:
         value = NOTHING if name in Directory.__slots__ else look(self, name)
@@ -118,10 +96,7 @@ class Directory:
             raise KeyError(name)
 
     def __contains__(self, name: object) -> bool:
-        if not isinstance(name, str) or name in self._objects:
-            return isinstance(name, str)
-        place = place_of(self, name)
-        return place is not None and os.path.lexists(place)
+        return isinstance(name, str) and look(self, name, False) is not NOTHING
 
     def __dir__(self) -> list[str]:
         return ["get", "items", "keys", "values", *names_in(self)]
@@ -159,187 +134,56 @@ class Directory:
     del Method
 
 
-# --- Folders
-
-
-def settle(directory: Directory, path: str | None) -> None:
-    """Its folder stands there now, with those in it."""
-    waiting = [(directory, path)]
-    while waiting:
-        one, at = waiting.pop()
-        set_own(one, "_path", at)
-        waiting += [(below, at and f"{at}{name}/") for name, below in one._folders.items()]
-
-
-def bind(directory: Directory, path: str) -> Directory:
-    set_own(directory, "_path", path)
-    set_own(directory, "_number", _world.number_of(path))
-    by_number[directory._number] = _weakref.ref(directory)
-    return directory
-
-
-def path_of(directory: Directory) -> str | None:
-    """None: it has no folder, or that was removed."""
-    path = directory._path
-    if path is None or _world.number_of(path) == directory._number:
-        return path
-    with changing:
-        settle(directory, find_folder(directory._number))
-        if directory._path is None:
-            directory._folders.clear()
-        else:
-            above = root
-            for name in directory._path.strip("/").split("/"):
-                above = folder_in(above, name, f"{above._path}{name}")
-    return directory._path
-
-
-def place_of(directory: Directory, name: str) -> str | None:
-    """The path that a file of this name has; None: there can be none."""
-    if not isinstance(name, str):
-        raise TypeError("names in a Directory are strings")
-    if not is_file_name(name) or directory is root and is_of_system(name):
-        return None
-    path = path_of(directory)
-    return path and path + name
-
-
-def forget_folder(directory: Directory, name: str) -> None:
-    """It is not there any more: if it was moved, its objects hang where it is now."""
-    gone = directory._folders.pop(name, None)
-    if gone is not None:
-        path_of(gone)
-
-
-def folder_in(directory: Directory, name: str, place: str) -> Directory:
-    with changing:
-        number = _world.number_of(place)
-        known = by_number.get(number)
-        found = known and known()
-        if found is not directory._folders.get(name):
-            forget_folder(directory, name)
-        if found is None:
-            forget_folder(directory, name)
-            found = bind(Directory(), place + "/")
-        if not os.path.islink(place):
-            settle(found, place + "/")
-            directory._folders[name] = found
-        elif found._path == place + "/":  # it is kept, but stays where it is
-            settle(found, os.path.realpath(place) + "/")
-            directory._folders.pop(name, None)
-        return found
-
-
-def take_out(directory: Directory, name: str) -> None:
-    """A folder goes where its Directory hangs, too; or it lives on for as long as that does."""
-    place = f"{directory._path}{name}"
-    leaving = folder_in(directory, name, place)
-    del directory._folders[name]
-    while leaving._aliases:
-        other, other_name = leaving._aliases.pop()
-        above = other()
-        if above is None or above._objects.get(other_name) is not leaving:
-            continue
-        to = place_of(above, other_name)
-        if to is not None and not to.startswith(place + "/") and not os.path.lexists(to):
-            move_in(leaving, above, other_name, to)
-            return
-    os.makedirs(LOOSE, 0o700, exist_ok=True)
-    os.rename(place, f"{LOOSE}{leaving._number}")
-    settle(leaving, f"{LOOSE}{leaving._number}/")
-
-
-def move_in(coming: Directory, directory: Directory, name: str, place: str) -> None:
-    os.rename(str(coming._path)[:-1], place)
-    settle(coming, place + "/")
-    directory._folders[name] = coming
-    directory._objects.pop(name, None)
-
-
-def hang(directory: Directory, name: str, place: str, coming: Directory) -> None:
-    path = path_of(coming)
-    if path is not None and os.path.dirname(path[:-1]) + "/" == LOOSE and not place.startswith(path):
-        move_in(coming, directory, name, place)
-    elif path is not None:
-        coming._aliases[:] = [(other, there) for other, there in coming._aliases
-                              if (above := other()) and above._objects.get(there) is coming]
-        if (_weakref.ref(directory), name) not in coming._aliases:
-            coming._aliases.append((_weakref.ref(directory), name))
-    else:
-        os.mkdir(place)
-        directory._folders[name] = bind(coming, place + "/")
-        for below, value in list(coming._objects.items()):
-            store(coming, below, value)
-
-
 # --- Entries
 
 
-def read(directory: Directory, name: str, place: str, most: int = -1) -> Any:
-    """A text, if it is one and was not assigned as bytes. `most`: of its bytes."""
-    try:
-        facts = os.stat(place)
-        if not stat.S_ISREG(facts.st_mode):
-            return None  # a pipe or a device: reading could wait for ever
-        with open(place, "rb", buffering=0) as file:
-            content = file.read(most)
-    except (FileNotFoundError, NotADirectoryError):
-        return None if os.path.islink(place) else NOTHING
-    kind = directory._bytes.get(name)
-    try:
-        is_bytes = kind == facts.st_ino or kind != -facts.st_ino and b"\0" in content
-        return content if is_bytes else codecs.utf_8_decode(content, None, len(content) != most)[0]
-    except UnicodeDecodeError:
-        return content
-
-
-def write(directory: Directory, name: str, place: str, value: str | bytes) -> None:
-    """Whole, or not at all."""
-    content = value if isinstance(value, bytes) else value.encode()
-    os.makedirs(LOOSE, 0o700, exist_ok=True)
-    new = f"{LOOSE}new-{os.getpid()}-{next(new_names)}"
-    try:
-        with open(new, "wb") as file:
-            file.write(content)
-        if os.path.isfile(place):
-            os.chmod(new, os.stat(place).st_mode)
-        number = os.stat(new).st_ino
-        with changing:
-            if os.path.isdir(place):
-                drop_file(directory, name, place)
-            os.rename(new, place)
-    except BaseException:
-        if os.path.exists(new):
-            os.unlink(new)
-        raise
-    directory._objects.pop(name, None)
-    if isinstance(value, bytes) or b"\0" in content:
-        directory._bytes[name] = number if isinstance(value, bytes) else -number
-
-
-def look(directory: Directory, name: str) -> Any:
+def look(directory: Directory, name: str, reads: bool = True) -> Any:
+    """NOTHING: there is no such entry. Unless it `reads`, each file is None."""
     value = directory._objects.get(name, NOTHING)
-    if value is not NOTHING:
-        return value
+    if value is not NOTHING and is_marked(directory, name):
+        return directory._objects.get(name, value)
     known = directory._folders.get(name)
-    if known is not None and _world.number_of(f"{directory._path}{name}") == known._number:
-        return known
+    if known is not None and _world.node_of(f"{directory._path}{name}") == known._number:
+        return NOTHING if directory is root and nodes.is_of_system(name) else known
     place = place_of(directory, name)
     if place is None:
-        is_asked_for = directory is root and name[:1] == "/" and is_of_system(name[1:])
-        return folder_in(root, name[1:], name) if is_asked_for and os.path.isdir(name) else NOTHING
-    if _world.number_of(place):
+        is_asked_for = directory is root and name[:1] == "/" and nodes.is_of_system(name[1:])
+        is_there = is_asked_for and _world.number_of(name)
+        return change(folder_in, root, name[1:], name) if is_there else NOTHING
+    if known is None and reads and (value := nodes.read(place)) is not None:
+        return value
+    if known is None and not reads and os.path.isfile(place):
+        return None
+    return change(look_closely, directory, name, reads)
+
+
+def look_closely(directory: Directory, name: str, reads: bool) -> Any:
+    place = place_of(directory, name)
+    if place is not None and _world.number_of(place):
         return folder_in(directory, name, place)
-    forget_folder(directory, name)
-    return read(directory, name, place)
+    forget_folders(directory, [name])
+    if place is not None and name not in directory._objects and is_stray(place):
+        folders.follow_stray(place)
+    if place is None or name in directory._objects or is_stray(place):
+        return directory._objects.get(name, NOTHING)
+    return nodes.read(place) if reads else None if _world.node_of(place) else NOTHING
 
 
-def drop_file(directory: Directory, name: str, place: str) -> bool:
-    directory._bytes.pop(name, None)
+def spare(place: str) -> None:
+    """A file that somebody has as such lives on, whatever becomes of that name."""
+    known = kept.get(_world.node_of(place)) if kept else None
+    file = None if known is None else known()
+    if file is not None:
+        file.take(place)
+
+
+def clear_place(directory: Directory, name: str, place: str) -> bool:
+    """False: no file or folder was there."""
     if os.path.isdir(place) and not os.path.islink(place):
-        take_out(directory, name)
+        folders.take_out(directory, name, folder_in(directory, name, place))
         return True
-    forget_folder(directory, name)
+    forget_folders(directory, [name])
+    spare(place)
     try:
         os.unlink(place)
     except FileNotFoundError:
@@ -347,50 +191,114 @@ def drop_file(directory: Directory, name: str, place: str) -> bool:
     return True
 
 
+def drop_entry(directory: Directory, name: str) -> bool:
+    place = place_of(directory, name)
+    if place is not None and look(directory, name, False) is NOTHING:
+        return False
+    had_object = folders.drop_object(directory, name)
+    return had_object or place is not None and clear_place(directory, name, place)
+
+
+def change_entry(function: Callable[..., Any], directory: Directory, name: str, *rest: Any) -> Any:
+    """The end of what was there may run a user's code: that is not to be sheltered."""
+    before = directory._objects.get(name), directory._folders.get(name)
+    result = change(function, directory, name, *rest)
+    del before
+    return result
+
+
 def drop(directory: Directory, name: str) -> bool:
-    with changing:
-        place = place_of(directory, name)
-        had_object = directory._objects.pop(name, NOTHING) is not NOTHING
-        return had_object or place is not None and drop_file(directory, name, place)
+    return bool(change_entry(drop_entry, directory, name))
 
 
 def is_content(value: object) -> bool:
     """A text with half a character is none."""
     if type(value) is not str:
-        return type(value) is bytes
+        return type(value) is bytes or isinstance(value, Kept)
     return value.isascii() or not any("\ud800" <= letter <= "\udfff" for letter in set(value))
 
 
-def store(directory: Directory, name: str, value: Any) -> None:
-    is_file = type(value) is Directory or is_content(value)
-    if not is_file and name in directory._objects:
-        directory._objects[name] = value
+def put_file(directory: Directory, name: str, place: str, value: str | bytes | Kept) -> None:
+    """Whole, or not at all."""
+    new = value.give() if isinstance(value, Kept) else nodes.write_loose(value, type(value) is str)
+    try:
+        if os.path.isdir(place):
+            clear_place(directory, name, place)
+        if not os.path.islink(new):
+            place = nodes.succeed(new, place)
+        spare(place)
+        nodes.move(new, place)
+    except BaseException:
+        spare(new)
+        nodes.remove(new)
+        raise
+    forget_mark(directory, name)
+    directory._objects.pop(name, None)
+
+
+def hang(directory: Directory, name: str, place: str, coming: Directory) -> None:
+    """It is an object there already."""
+    if path_of(coming) is not None or place.count("/") > DEPTH_MAX:
+        folders.note_alias(directory, name, coming)
+        set_mark(directory, name, place)
+        if str(coming._path).startswith(LOOSE):
+            folders.bring_back(coming)
         return
+    os.mkdir(place)
+    folders.join(directory, name, bind(coming, place + "/"))
+    del directory._objects[name]
+    for below, value in list(coming._objects.items()):
+        put(coming, below, value)
+
+
+def put(directory: Directory, name: str, value: Any) -> None:
     place = place_of(directory, name)
+    if place is not None and is_marked(directory, name) and is_stray(place):
+        folders.follow_stray(place)
     if place is None:
+        directory._objects[name] = value.value() if isinstance(value, Kept) else value
+    elif is_content(value):
+        put_file(directory, name, place, value)
+    elif type(value) is not Directory or path_of(value) != place + "/":
+        directory._objects[name] = value  # the entry is never missing
+        try:
+            forget_mark(directory, name)
+            clear_place(directory, name, place)
+        except BaseException:
+            del directory._objects[name]
+            raise
+        if type(value) is not Directory:
+            set_mark(directory, name, place)
+        elif directory._objects.get(name) is value:
+            hang(directory, name, place, value)
+
+
+def store(directory: Directory, name: str, value: Any) -> None:
+    is_object = type(value) is not Directory and not is_content(value)
+    if is_object and name in directory._objects and is_marked(directory, name):
         directory._objects[name] = value
-    elif is_file and type(value) is not Directory:
-        write(directory, name, place, value)
     else:
-        with changing:
-            if type(value) is Directory and path_of(value) == place + "/":
-                return
-            directory._objects[name] = value  # the entry is never missing
-            drop_file(directory, name, place)
-            if type(value) is Directory and directory._objects.get(name) is value:
-                hang(directory, name, place, value)
-                if directory._folders.get(name) is value:
-                    directory._objects.pop(name, None)
+        change_entry(put, directory, name, value)
+
+
+def list_names(directory: Directory) -> list[str]:
+    folders.follow_marks(directory)
+    files = set()
+    for entry in nodes.entries_of(directory._path) if directory._path else ():
+        if entry.name in directory._marks or directory is root and nodes.is_of_system(entry.name):
+            continue
+        if nodes.is_mark(entry):
+            folders.follow_stray(entry.path)
+        else:
+            files.add(entry.name)
+    forget_folders(directory, [name for name in directory._folders.keys() - files
+                               if directory is not root or not nodes.is_of_system(name)])
+    return sorted(files | directory._objects.keys())
 
 
 def names_in(directory: Directory) -> list[str]:
-    path = path_of(directory)
-    files = set() if path is None else set(os.listdir(path))
-    for name in directory._folders.keys() - files:
-        forget_folder(directory, name)
-    if directory is root:
-        files = {name for name in files if not is_of_system(name)}
-    return sorted(files | directory._objects.keys())
+    names: list[str] = change(list_names, directory)
+    return names
 
 
 def items_of(directory: Directory) -> list[tuple[str, Any]]:
@@ -398,4 +306,4 @@ def items_of(directory: Directory) -> list[tuple[str, Any]]:
     return [(name, value) for name, value in found if value is not NOTHING]
 
 
-root = bind(Directory(), "/")
+root = folders.root = bind(Directory(), "/")
