@@ -16,7 +16,7 @@ $(build)/world/libpage.a: $(build)/page/assets.S
 .PHONY: page test-web
 page: $(page)
 
-# The page in a real Chromium, against tests/web/server.py: no world is built for it.
-test-web: $(page)
+# The page in a real Chromium, against tests/web/server.py and against a world with a system.
+test-web: $(page) $(addprefix $(build)/,linux.elf python.tar world_run)
 	@third-party/setup.sh packages-browser
 	@BUILD=$(abspath $(build)) tests/web/run

@@ -1,4 +1,4 @@
-"""Texts as folders keep them, changed in the middle (objects/python/module_kept.c)."""
+"""Texts as folders keep them, changed in the middle (the module `_kept`)."""
 
 import os
 import random
@@ -8,11 +8,10 @@ from world import WorldTest
 
 # A file and a plain model of it, changed alike. Pieces are cut everywhere, also amid letters.
 FUZZ = """
-from _kept import file
+from _kept import file, held
 import random
-def fuzz(seed, rounds):
+def fuzz(seed, rounds, text):
     random.seed(seed)
-    text = file("")
     model, copies = b"", []
     for number in range(rounds):
         at = random.randrange(len(model) + 1)
@@ -38,7 +37,10 @@ class KeptTest(WorldTest):
     def test_any_changes_leave_what_a_plain_text_would_have(self):
         seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
         self.assertEqual(self.world.exec(FUZZ), ("", False))
-        self.assertEqual(self.world.exec(f"fuzz({seed}, 800)"), ("", False), f"SEED={seed}")
+        self.world.exec("root.text = file('')")
+        for text in "file('')", "held(root, 'text')":
+            self.assertEqual(self.world.exec(f"fuzz({seed}, 800, {text})"), ("", False),
+                             f"SEED={seed}")
 
     def test_text_stays_one_when_letters_are_cut_by_pieces(self):
         self.world.exec("from _kept import file\n"
@@ -57,6 +59,16 @@ class KeptTest(WorldTest):
         self.world.exec("for place in range(0, 9000000, 1000000): book.replace(place, 1, 'yz')")
         self.assertLess(self.world.stats()["pages_written"], 200)  # of 2,250
         self.assertEqual(self.world.value("len(root.book), root.book[:3]"), "(9200010, 'yz ')")
+
+    def test_change_at_the_end_of_a_long_text_and_one_that_keeps_its_length_write_little(self):
+        self.run_source("import _kept\n"
+                        "root.book = _kept.file('A line of a long book.\\n' * 200000)\n"
+                        "book = _kept.held(root, 'book')\nbook.replace(0, 1, 'x')")
+        self.world.command("watch")
+        self.run_source("book.replace(2000000, 1, 'y'); book.replace(4599999, 0, 'yz')")
+        self.assertLess(self.world.stats()["pages_written"], 700)  # of 1,120; any program has 400
+        self.assertEqual(self.world.value("len(book), book.read(4599998, 9)"),
+                         "(4600002, b'.yz\\n')")
 
     def test_place_that_is_not_there_is_refused(self):
         self.world.exec("from _kept import file\nt = file('abc')")

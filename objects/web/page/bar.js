@@ -6,6 +6,7 @@ import { button, h, icon, isNarrow } from './dom.js';
 import { showMenu } from './menu.js';
 import { notices, undoButton } from './notice.js';
 import { programs } from './sessions.js';
+import { systemMenu } from './system.js';
 import { iconOf, onWindows, openWindow, show, showDesktop, topWindow, windowMenu } from './windows.js';
 
 const THEMES = ['', 'light', 'dark'], THEME_NAMES = ['as this computer', 'light', 'dark'];
@@ -49,6 +50,7 @@ function mainMenu(event, surface) {
     ['Bring files of this computer', 'bring', () => actions.chooseFiles([])],
     null,
     ['Python prompt', 'terminal', () => actions.openTerminal()],
+    ...systemMenu(),
     ['Sessions', 'terminal', () => sessionMenu(box.left, box.top - 6)],
     ['The cluster', 'cluster', () => openWindow('cluster')],
     ['History', 'history', () => openWindow('history')],

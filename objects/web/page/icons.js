@@ -15,8 +15,9 @@ const CELL = { width: 96, height: 104 }, MARGIN = 12, LONG_PRESS_MS = 500;
 const clipboard = { paths: [] };
 
 export class Icons {
-  /* `places`: {read(): Map of names to [column, row], write(places)}, or null: lined up. */
-  constructor(path, { places = null, empty = null, showEmpty = () => {} } = {}) {
+  /* `places`: {read(): Map of names to [column, row], write(places)}, or null: lined up.
+   * `topic`: what tells of the things, if not their folder. */
+  constructor(path, { places = null, empty = null, showEmpty = () => {}, topic = null } = {}) {
     Object.assign(this, { path, places, empty, showEmpty, items: new Map(), elements: new Map(), chosen: new Set(), current: null });
     this.element = h('div.icons', {
       tabIndex: 0, role: 'listbox', ariaLabel: path.length ? String(path.at(-1)) : 'Desktop', ariaMultiSelectable: 'true',
@@ -28,7 +29,7 @@ export class Icons {
     this.element.icons = this;
     this.field = h('div.field');
     this.element.append(this.field);
-    this.unwatch = watch(path, (thing) => this.update(thing));
+    this.unwatch = watch(topic ?? path, (thing) => this.update(thing));
     this.unwatchPrograms = programs.on(() => this.show());
     this.resized = new ResizeObserver(() => this.place());
     this.resized.observe(this.element);

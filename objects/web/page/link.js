@@ -26,6 +26,9 @@ export let state = 'new';
 /* For how long the last late answer was waited for, and when it came. */
 export const lateness = { ms: 0, at: 0 };
 
+/* What the world has said of itself: the answer to `hello`. */
+export const world = {};
+
 /* Returns what ends it. */
 export function on(event, listener) {
   listeners[event].push(listener);
@@ -102,7 +105,7 @@ export function connect() {
   socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/ws`);
   socket.onopen = () => {
     // 'open' only now: a server that does not want us says so after this.
-    ask('hello').then(() => { tries = 0; }, () => {});
+    ask('hello').then((facts) => { tries = 0; Object.assign(world, facts); }, () => {});
     turn('open');
     tell('open');
   };

@@ -18,6 +18,7 @@ import { attempt } from './notice.js';
 import { plot } from './plot.js';
 import { begin as beginSessions } from './sessions.js';
 import { watch } from './store.js';
+import { processes, system } from './system.js';
 import { terminal } from './terminal.js';
 import { welcome } from './welcome.js';
 import { beginWindows, closeTop, nextWindow, openWindow, registerKind, showDesktop } from './windows.js';
@@ -25,7 +26,7 @@ import { beginWindows, closeTop, nextWindow, openWindow, registerKind, showDeskt
 beginTheme();
 beginCommand();
 const kinds = { folder, editor, terminal, inspector, plot, cluster, history: past, control, failures, keys, welcome };
-for (const [name, kind] of Object.entries(kinds)) registerKind(name, kind);
+for (const [name, kind] of Object.entries({ ...kinds, processes, system })) registerKind(name, kind);
 
 const empty = h('div.empty', { hidden: true }, h('p', {}, 'Nothing is here yet.'),
   h('p.faint', {}, '\u201cNew\u201d, below, makes things. Or drop a file of this computer here.'));

@@ -18,6 +18,18 @@ own. `browser` offers:
     resumed()           (how often the world went on on a node, ms that it last stood still or
                         None if it cannot tell)
 
+and in a world with a system:
+
+    system()            the names by which `root` gives that system's own folders
+    programs()          sessions as {name, runs, leader, bytes} and processes as {process, leader,
+                        user, runs, bytes, ms, is_python}. `leader`: the process that a shell's have
+                        in common; None: the session speaks Python
+    shell(name)         begins a login shell as a session, and returns its name. OSError: why not
+    end(process, force) SIGTERM, or SIGKILL
+
+There `receive` heeds only programs of sessions; others by files that were looked at since it last
+gave (0, None), and all if `programs` was called since.
+
 All but `receive` return at once, and may be called from other threads. Bounds: `limits`."""
 
 from __future__ import annotations

@@ -25,6 +25,8 @@ EVENTS_MAX = 20  # moves and deaths of nodes that are remembered
 WAITED_MS_MAX = 600000  # that a browser says it waited: longer ones slept
 CALLS_MAX = 4  # methods that browsers called and that run still
 ARGUMENTS_MAX = 16
+RUNS_MAX = 200  # characters of a program's command line
+BYTES_STEP, MS_STEP = 100000, 100  # of what a program uses: a smaller change is worth no push
 
 PAUSE_MS = 200  # between two looks at what programs changed: each push costs some 8 KB of log
 PAUSE_SHARE = 10  # and ten times what the last look took, so that looking costs a tenth at most

@@ -9,7 +9,7 @@ import time
 
 import eidolon
 
-from . import example, layout, plant, texts
+from . import example, layout, plant, system, texts
 from .files import file_of, is_text, state
 from .limits import (
     ARGUMENTS_MAX,
@@ -139,6 +139,10 @@ class Desktop:
             return [("what", steps[-1][0])] if steps else []
         if name == "@control":
             return plant.show(self.browser)
+        if name == "@system":
+            return system.folders(self.browser, self.things)
+        if name == "@programs":
+            return system.programs(self.browser)
         if name.startswith("@trend/"):
             return self.trends.show(self.browser, name[7:])
         if name.startswith("@plot/"):
@@ -216,7 +220,8 @@ class Desktop:
 
     def op_hello(self, client: int, request: dict) -> Any:
         self._notice_moves()  # one that comes back after a rewind is to hear of it first
-        return {"release": eidolon.release, "client": client, "clients": CLIENTS_MAX}
+        facts = {"release": eidolon.release, "client": client, "clients": CLIENTS_MAX}
+        return dict(facts, system=system.is_there(self.browser))
 
     def op_watch(self, client: int, request: dict) -> None:
         path = request.get("path")
@@ -289,6 +294,9 @@ class Desktop:
             raise Refused("That cannot be called.")
         if not isinstance(arguments, list) or len(arguments) > ARGUMENTS_MAX:
             raise Refused("Those are no arguments.")
+        return self._call_beside(client, request, function, arguments)
+
+    def _call_beside(self, client: int, request: dict, function: Any, arguments: list) -> Any:
         if self.calls >= CALLS_MAX:
             raise Refused("%d calls run still. Wait for one of them to end." % self.calls)
         self.calls += 1
@@ -416,6 +424,16 @@ class Desktop:
             if thread["session"] == session and ends:
                 eidolon.end(thread["thread"])
         self._refresh_topic("@sessions")
+
+    def op_shell(self, client: int, request: dict) -> str:
+        return system.begin_shell(self.browser)
+
+    def op_end(self, client: int, request: dict) -> Any:
+        """A process is sent its signal; a session has ended when the answer comes."""
+        if "session" not in request:
+            by_force = request.get("force") is True
+            return system.end_process(self.browser, request.get("process"), by_force)
+        return self._call_beside(client, request, eidolon.stop, [request["session"]])
 
     def op_control(self, client: int, request: dict) -> None:
         plant.act(self.browser, request)

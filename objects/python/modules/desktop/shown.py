@@ -65,7 +65,7 @@ def bytes_of(text: Any) -> Any:
     try:
         return memoryview(text)
     except TypeError:
-        return memoryview(text.encode())
+        return memoryview(text.encode("utf-8", "surrogatepass"))
 
 
 def size_of(kind: str, value: Any) -> int:

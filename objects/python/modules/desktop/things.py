@@ -95,6 +95,9 @@ class Things:
     def change(self, what: str, steps: list, moved: Any = None) -> None:
         """Carry out steps (folder, name, value or GONE), which one undo takes back together.
         `moved`: the old path and the new one, where a thing only went elsewhere."""
+        for holder, name, _ in steps:
+            if holder is self.root and name[:1] == "/" and name not in holder.keys():
+                raise Refused("%s is a folder of the system, and stays where it is." % name)
         record = []
         for holder, name, value in steps:
             before = self.look(holder, name)

@@ -1,0 +1,76 @@
+"""The page in a headless Chromium, served by a real world with a system and CPython."""
+
+import os
+import sys
+import unittest
+
+from chromium import Browser, Page, find_browser, wait
+from test_page import SAYS, TEXT
+
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path += [TESTS, os.path.join(TESTS, "linux"), os.path.join(TESTS, "world")]
+import with_python  # noqa: E402
+
+
+@unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
+class SystemPageTest(with_python.PythonTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.browser = Browser()
+        cls.addClassCleanup(cls.browser.stop)
+
+    def setUp(self):
+        super().setUp()
+        port = self.world.forwards[with_python.DESKTOP_PORT]
+        self.page = Page(self.browser, f"http://127.0.0.1:{port}/?link={self.link()}")
+        self.addCleanup(self.page.close)
+        self.page.find(".lead", "nothing to save")
+
+    def tearDown(self):
+        self.assertEqual(self.page.errors(), [])
+
+    def choose(self, entry):
+        self.page.click(".bar .new")
+        self.page.click(".menu button", entry)
+
+    def test_a_note_is_a_file_and_what_a_program_adds_to_it_appears(self):
+        self.page.click(".first", "note")
+        self.page.find(".CodeMirror")
+        self.page.type("milk")
+        wait(lambda: self.shell("cat note.txt") == "milk", "the note")
+        self.shell("printf ', eggs' >> note.txt; mkdir made")
+        self.page.wait(TEXT + " === 'milk, eggs'")
+        self.page.find(".thing", "made")
+
+    def test_the_example_runs_and_is_stopped(self):
+        self.page.click(".first", "lighthouse")
+        self.page.find(".window.plot canvas")
+        wait(lambda: self.value("root.lighthouse.angle > 0") == "True", "the program")
+        self.choose("Programs that run")
+        self.page.find("tr.is-prompt", "lighthouse.py")
+        self.page.js("[...document.querySelectorAll('tr.is-prompt')].find((row) => "
+                     "row.textContent.includes('lighthouse')).querySelector('.button:last-child')"
+                     ".click()")
+        wait(lambda: "lighthouse" not in self.value("__import__('eidolon').sessions()"), "its end")
+
+    def test_a_shell_and_its_program_are_listed(self):
+        self.choose("Shell")
+        self.page.wait(SAYS, "# ")
+        self.page.type("sleep 1000")
+        self.page.type("Enter")
+        self.choose("Programs that run")
+        self.page.find("tr.is-shell", "sleep 1000")
+        self.page.click("tr.is-program:last-child .button", "End")
+        self.page.wait(SAYS, "Terminated")
+
+    def test_the_systems_folders_are_shown_when_asked_for(self):
+        self.assertEqual(self.page.js("return document.querySelectorAll('.thing').length"), 0)
+        self.choose("folders")
+        self.page.double_click(".window.system .thing", "/etc")
+        self.page.double_click(".window.folder .thing", "passwd")
+        self.page.wait(TEXT + "?.startsWith('root:x:0')")
+
+
+if __name__ == "__main__":
+    unittest.main()
