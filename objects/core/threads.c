@@ -26,6 +26,7 @@ static unsigned threads_used; /* no thread stands behind so many */
 static uint64_t parked_due_ns; /* no parked thread's deadline is before it */
 static uint32_t any_events;   /* how often threads_any_event came. Wraps */
 static unsigned urgent_turns; /* in a row, while others could run */
+static uint64_t first_due_ns; /* the nearest deadline of parked ones that come first; 0: not known */
 static uintptr_t scheduler_stack_pointer;
 static uint64_t next_deadline_ns = ABI_NEVER; /* of parked threads and of the poll hook, as of the last scheduling round */
 static const struct threads_hooks *hooks;
@@ -123,6 +124,8 @@ static struct queue *parked_for(const void *awaited)
 static void take_parked(struct thread *thread)
 {
     struct queue *queue = parked_for(thread->awaited);
+    if (thread->comes_first)
+        first_due_ns = 0;
     *(thread->previous != NULL ? &thread->previous->next : &queue->first) = thread->next;
     *(thread->next != NULL ? &thread->next->previous : &queue->last) = thread->previous;
 }
@@ -303,6 +306,8 @@ bool thread_park(const void *awaited, uint64_t deadline_ns)
         append(parked_for(awaited), thread);
         if (deadline_ns < parked_due_ns)
             parked_due_ns = deadline_ns;
+        if (thread->comes_first && deadline_ns < first_due_ns)
+            first_due_ns = deadline_ns;
         to_scheduler(thread);
         thread->awaited = NULL;
     }
@@ -367,13 +372,42 @@ void threads_hold_programs(void)
 
 uint64_t threads_first_due_ns(void)
 {
-    uint64_t nearest = urgent.first != NULL ? 0 : ABI_NEVER;
+    if (urgent.first != NULL || first_due_ns != 0)
+        return urgent.first != NULL ? 0 : first_due_ns;
+    uint64_t nearest = ABI_NEVER;
     for (unsigned i = 0; i < threads_used; i++) {
         const struct thread *thread = &threads[i];
         if (thread->state == THREAD_PARKED && thread->comes_first && thread->deadline_ns < nearest)
             nearest = thread->deadline_ns;
     }
+    first_due_ns = nearest;
     return nearest;
+}
+
+bool threads_first_can_run(void)
+{
+    return urgent.first != NULL;
+}
+
+void threads_let_others_lead(bool lead)
+{
+    unsigned turns = lead ? THREAD_FIRST_TURNS_MAX : 0;
+    if (urgent_turns != turns)
+        urgent_turns = turns;
+}
+
+void thread_run_next(struct thread *thread)
+{
+    struct thread *before = others.first;
+    while (before != NULL && before->next != thread)
+        before = before->next;
+    if (before == NULL)
+        return;
+    before->next = thread->next;
+    if (others.last == thread)
+        others.last = before;
+    thread->next = others.first;
+    others.first = thread;
 }
 
 struct thread *threads_next(const struct thread *previous)

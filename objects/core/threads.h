@@ -131,6 +131,13 @@ _Noreturn void threads_run(void);
 
 /* When the next thread that comes first wants to run, the running one left out: 0: it can run now; ABI_NEVER: none waits for a time. */
 uint64_t threads_first_due_ns(void);
+bool threads_first_can_run(void);
+
+/* For a poll hook that shares out time, not turns: who gets the next one, where both kinds can run. */
+void threads_let_others_lead(bool lead);
+
+/* Of those that do not come first this one runs next, if it can run. */
+void thread_run_next(struct thread *thread);
 
 /* Iterate over living threads: pass NULL first; NULL at the end. */
 struct thread *threads_next(const struct thread *previous);

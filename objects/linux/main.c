@@ -15,6 +15,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/process/turns.h"
 #include "objects/linux/python/desktop.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/renewal.h"
@@ -85,6 +86,7 @@ static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
 
 static uint64_t poll(uint64_t now_ns)
 {
+    turns_poll(now_ns);
     renewal_poll();
     renewals_tell();
     if (history_is_new()) {
@@ -122,7 +124,7 @@ const struct threads_hooks world_hooks = {.poll = poll,
 void world_tell_places(void)
 {
     (void)abi_call(ABI_CALL_FAULT, (uint64_t)&entry_fault, (uint64_t)&entry_fault_words, 0);
-    (void)abi_call(ABI_CALL_TICK, (uint64_t)&entry_tick, TURN_NS, (uint64_t)entry_tick_words);
+    turns_init();
     if (abi_call(ABI_CALL_FOREIGN, (uint64_t)&entry_call, (uint64_t)&world_code_first,
                  (uint64_t)&world_code_end) != 0)
         world_stop("this kernel cannot run Linux programs");

@@ -7,6 +7,7 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/process/turns.h"
 
 /* A task that asks again and again for what another one has to do first lets it run after so many
  * calls; the kernel's tick would come much later. */
@@ -19,7 +20,7 @@ bool calls_traced;
 static void take_turns(void)
 {
     static unsigned calls_in_turn;
-    if (++calls_in_turn % CALLS_A_TURN == 0 && thread_yield_is_due())
+    if ((++calls_in_turn % CALLS_A_TURN == 0 && thread_yield_is_due()) || turns_is_over())
         thread_yield();
 }
 

@@ -18,6 +18,7 @@
 #define GROUPS_MAX 32         /* of a task, besides its own: they are copied with each fork */
 #define ROBUST_LOCKS_MAX 2048 /* that an ended thread held: Linux looks at so many, too */
 #define TURN_NS 10000000ull   /* for which a task computes while others want to */
+#define TURN_FIRST_NS 1000000ull /* likewise, among those that come first */
 
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");
 

@@ -11,6 +11,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/turns.h"
 
 static struct task tasks[THREADS_PROGRAM_MAX];
 static unsigned tasks_used;           /* no task stands behind so many */
@@ -58,6 +59,7 @@ void task_enter(struct thread *thread)
     if (task == NULL)
         return;
     entered_ns = abi_clock();
+    turns_begin(thread, entered_ns);
     space_enter(task->process->space);
     task_load_bases(task);
 }
@@ -80,6 +82,7 @@ void task_leave(struct thread *thread)
     if (task == NULL)
         return;
     uint64_t now_ns = abi_clock();
+    turns_end(thread, entered_ns, now_ns);
     task->cpu_ns += now_ns - entered_ns;
     entered_ns = now_ns;
     timers_note_computing(task->process);

@@ -67,6 +67,17 @@ static int64_t interrupt(const struct asked *asked)
     return 0;
 }
 
+static int64_t run_next(uint64_t id)
+{
+    struct task *task = process_current()->first;
+    while (task != NULL && (uint64_t)task->id != id)
+        task = task->next;
+    if (task == NULL)
+        return -ESRCH;
+    thread_run_next(task->thread);
+    return 0;
+}
+
 static int64_t put_notice(const struct asked *asked)
 {
     struct {
@@ -288,6 +299,8 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
     case PYTHON_FIRST:
         thread_current()->comes_first = true;
         return 0;
+    case PYTHON_RUN_NEXT:
+        return run_next(number);
     case PYTHON_NOTICE:
         return put_notice(&asked);
     case PYTHON_LINK:

@@ -45,6 +45,7 @@
     X(END_THREAD) /* ... at every step */                                                          \
     X(PRESS)      /* to end the session `number`; returns 1 while it is there */                   \
     X(FIRST)      /* the caller runs before others from now on */                                  \
+    X(RUN_NEXT)   /* of those that do not, its process's thread with the native id `number` */     \
     X(NOTICE)     /* a struct python_notice and its text, for the session `number` */              \
     X(STATUS)     /* a struct abi_status */                                                        \
     X(COMMITTED)  /* is the epoch `number`? */                                                     \

@@ -1,0 +1,63 @@
+#include "objects/linux/process/turns.h"
+
+#include "objects/core/abi_calls.h"
+#include "objects/core/threads.h"
+#include "objects/linux/entry/registers.h"
+#include "objects/linux/process/limits.h"
+
+static struct {
+    bool is_short;            /* the kernel's tick comes sooner than after TURN_NS */
+    bool others_lead;         /* in this round */
+    uint64_t ahead_ns;        /* by which the first ones have computed more than their share */
+    uint64_t left_ns;         /* when the last of them stopped */
+    uint64_t others_until_ns; /* so long they do not come first */
+} turns;
+
+static void set_tick(uint64_t ns)
+{
+    turns.is_short = ns < TURN_NS;
+    (void)abi_call(ABI_CALL_TICK, (uint64_t)&entry_tick, ns, (uint64_t)entry_tick_words);
+}
+
+void turns_init(void)
+{
+    set_tick(TURN_NS);
+}
+
+void turns_poll(uint64_t now_ns)
+{
+    if (turns.others_lead != (now_ns < turns.others_until_ns))
+        turns.others_lead = !turns.others_lead;
+    threads_let_others_lead(turns.others_lead);
+}
+
+void turns_begin(const struct thread *thread, uint64_t now_ns)
+{
+    uint64_t due_ns = threads_first_due_ns();
+    if (due_ns == 0 && thread->comes_first)
+        due_ns = now_ns + TURN_FIRST_NS;
+    if (!thread->comes_first && due_ns < turns.others_until_ns)
+        due_ns = turns.others_until_ns;
+    uint64_t ns = due_ns < now_ns + ABI_TICK_NS_MIN ? ABI_TICK_NS_MIN : due_ns - now_ns;
+    if (ns < TURN_NS || turns.is_short)
+        set_tick(ns < TURN_NS ? ns : TURN_NS);
+}
+
+void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns)
+{
+    if (!thread->comes_first)
+        return;
+    uint64_t made_up_ns = (entered_ns - turns.left_ns) * THREAD_FIRST_TURNS_MAX;
+    turns.ahead_ns -= made_up_ns < turns.ahead_ns ? made_up_ns : turns.ahead_ns;
+    turns.ahead_ns += now_ns - entered_ns;
+    turns.left_ns = now_ns;
+    if (turns.ahead_ns > 2 * TURN_NS) /* nobody else wanted to run */
+        turns.ahead_ns = 2 * TURN_NS;
+    if (turns.ahead_ns >= TURN_NS)
+        turns.others_until_ns = now_ns + turns.ahead_ns / THREAD_FIRST_TURNS_MAX;
+}
+
+bool turns_is_over(void)
+{
+    return threads_first_can_run() && !turns.others_lead && !thread_current()->comes_first;
+}

@@ -1,0 +1,29 @@
+/* How long a task has the processor, where some come first (objects/core/threads.h).
+ *
+ * Promises:
+ * - One that comes first runs at its deadline, or at the end of the call that wakes it: the turn of
+ *   who computes ends then.
+ * - Others keep an eighth of the time, and take it only once the first ones have computed for long.
+ * - Where none comes first, turns are TURN_NS, and the kernel is not called for them. */
+#ifndef OBJECTS_LINUX_PROCESS_TURNS_H
+#define OBJECTS_LINUX_PROCESS_TURNS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct thread;
+
+/* The kernel learns where ticks lead: at birth, and with new code. */
+void turns_init(void);
+
+/* In each round of the scheduler, before it chooses. */
+void turns_poll(uint64_t now_ns);
+
+/* The thread of a task begins to run; it has run since `entered_ns`. */
+void turns_begin(const struct thread *thread, uint64_t now_ns);
+void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns);
+
+/* Is the running thread to make way for one that comes first? Cheap. */
+bool turns_is_over(void);
+
+#endif
