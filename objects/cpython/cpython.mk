@@ -6,7 +6,8 @@ cpython_library := /usr/lib/python$(cpython_version)/config-$(cpython_version)-x
 cpython_place := /usr/lib/eidolon/python
 cpython_sources := $(sort $(wildcard objects/cpython/*.c))
 cpython_flags := -std=gnu17 $(own_warnings) -I. -isystem /usr/include/python$(cpython_version) -DNDEBUG
-cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals
+cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
+	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after
 cpython_modules := $(shell find objects/cpython objects/python/modules/control objects/python/modules/desktop -name '*.py')
 
 $(build)/cpython/python3: $(cpython_sources) $(wildcard objects/cpython/*.h) objects/linux/python/requests.h \

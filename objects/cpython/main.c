@@ -1,6 +1,7 @@
 /* The world's interpreter. With PYTHON_SERVES it is that of all sessions; else it is `python3`.
  *
- * The linker leads three of CPython's own calls here (cpython.mk). That is all that is changed. */
+ * The linker leads three of CPython's own calls here, and four to lock.c (cpython.mk). That is
+ * all that is changed. */
 #define Py_BUILD_CORE
 #include <Python.h>
 
@@ -13,6 +14,7 @@
 
 #include "objects/cpython/contexts.h"
 #include "objects/cpython/interrupts.h"
+#include "objects/cpython/lock.h"
 #include "objects/cpython/module.h"
 #include "objects/linux/python/requests.h"
 
@@ -35,6 +37,7 @@ PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, 
     if (to != NULL && serves) {
         int error = errno;
         _PyRuntime.main_thread = to->thread_id;
+        lock_note_taken();
         contexts_load();
         interrupts_look();
         errno = error;
@@ -46,11 +49,7 @@ PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, 
  * call of the system: an answer would take twenty turns of each session that computes. */
 void __wrap_PyEval_RestoreThread(PyThreadState *thread)
 {
-    struct _ceval_state *steps = &thread->interp->ceval;
-    if (serves && _Py_atomic_load_relaxed(&_PyRuntime.ceval.gil.locked) == 1) {
-        _Py_atomic_store_relaxed(&steps->gil_drop_request, 1);
-        _Py_atomic_store_relaxed(&steps->eval_breaker, 1);
-    }
+    lock_note_return();
     __real_PyEval_RestoreThread(thread);
 }
 
@@ -73,6 +72,7 @@ int main(int count, char **arguments)
     if (count != 2 || strcmp(arguments[1], PYTHON_SERVES) != 0)
         return Py_BytesMain(count, arguments);
     serves = true;
+    lock_install();
     (void)prctl(PR_SET_NAME, "eidolon"); /* `killall python3` is not meant for it */
     (void)mallopt(M_ARENA_MAX, 1);       /* others grow by mprotect, which promises nothing */
     (void)mallopt(M_TOP_PAD, HEAP_STEP_BYTES);

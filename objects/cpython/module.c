@@ -7,7 +7,10 @@
 
 #include "objects/cpython/ask.h"
 #include "objects/cpython/contexts.h"
+#include "objects/cpython/deadlines.h"
+#include "objects/cpython/garbage.h"
 #include "objects/cpython/interrupts.h"
+#include "objects/cpython/lock.h"
 
 /* -1: an exception is set. */
 static long ask_waiting(enum python_request request, uint64_t number, void *buffer, size_t bytes)
@@ -152,6 +155,11 @@ static PyMethodDef functions[] = {
     {"sheltered", _PyCFunction_CAST(interrupts_call_sheltered), METH_FASTCALL, NULL},
     {"forget_interrupts", interrupts_forget, METH_NOARGS, NULL},
     {"send", interrupts_send, METH_VARARGS, NULL},
+    {"come_first", lock_come_first, METH_NOARGS, NULL},
+    {"call_within", deadlines_call, METH_VARARGS, NULL},
+    {"hurry", deadlines_bring_forward, METH_VARARGS, NULL},
+    {"watch_garbage", garbage_watch, METH_NOARGS, NULL},
+    {"tidy", garbage_tidy, METH_NOARGS, NULL},
     {NULL, NULL, 0, NULL}};
 
 #define REQUEST(name) {#name, PYTHON_##name},

@@ -1,6 +1,9 @@
 """Scans come before what else the world does, and leave others a share."""
 
-from world import WorldTest
+import json
+import unittest
+
+from world import CPYTHON, WorldTest
 
 GREEDY = """
 import _thread
@@ -21,12 +24,38 @@ shares = []
 @control.task(20)
 def scan(t):
     own, before = 0, sum(counts)
-    while own < 20000: own += 1
-    shares.append((sum(counts) - before) / own)
+    while sum(counts) == before:  # until others have had their share
+        end = own + 20000
+        while own < end: own += 1
+    shares.append((sum(counts) - before, own))
 """
         )
         self.wait_value("len(shares) > 20")
-        self.assertEqual(self.world.value("max(shares) < 1, max(shares) > 0"), "(True, True)")
+        theirs, own = json.loads(self.world.value("[sum(one) for one in zip(*shares[:20])]"))
+        self.assertLess(theirs, own)
+
+    @unittest.skipUnless(CPYTHON, "it needs processes")
+    def test_scans_do_not_wait_for_the_turns_of_other_processes_and_sessions(self):
+        """A turn of each is two periods: who waited for them would miss most cycles."""
+        self.run_source("import control", "plant")
+        self.run_source(
+            "import _thread, os\ndef work():\n    while True: pass\n"
+            "if os.fork() == 0: work()\n_thread.start_new_thread(work, ())"
+        )
+        told = self.run_source(
+            "import time\n@control.task(5)\ndef scan(t): pass\n"
+            "while scan.runs < 60: time.sleep(0.1)\nprint(scan.missed < scan.runs / 4)",
+            "plant",
+        )
+        self.assertEqual(told, "True\n")
+
+    def test_scans_that_overrun_leave_other_tasks_their_turn(self):
+        self.run_source(
+            "import control, time\n@control.task(1)\ndef slow(t): time.sleep(0.01)\n"
+            "@control.task(1)\ndef other(t): pass"
+        )
+        self.wait_value("slow.runs > 30")
+        self.assertEqual(self.world.value("other.runs > slow.runs / 2"), "True")
 
     def test_scan_that_does_not_return_leaves_others_a_share(self):
         self.run_source("import control\n@control.task(20)\ndef scan(t):\n    while True: pass")

@@ -81,8 +81,8 @@ class HangTest(ControlTest):
 
     def test_time_in_which_the_world_stood_is_not_the_scans(self):
         self.run_source(
-            TANK + LOCK + "@control.task(60000, limit_ms=50000)\n"
-            "def scan(t):\n    begun.append(1)\n    lock.acquire()\nbegun = []"
+            TANK + LOCK + "begun = []\n@control.task(60000, limit_ms=50000)\n"
+            "def scan(t):\n    begun.append(1)\n    lock.acquire()"
         )
         self.wait_value("len(begun) > 0")
         self.world.rest()

@@ -6,13 +6,12 @@ import struct
 
 from test_control import COPIES, ControlTest
 
-PAGE = "import uctypes; print(bytes(uctypes.bytearray_at(0x10003000, 4096)).hex())"  # include/abi.h
-
 
 class NoticeTest(ControlTest):
     def notices(self):
         """{text: until when it holds, by the world's clock}"""
-        page = bytes.fromhex(self.world.value(PAGE))
+        self.world.value("0")  # what was due has had its turn
+        page = bytes.fromhex(self.world.command("notices"))  # include/abi.h
         self.assertEqual(page[0] % 2, 0)
         entries = struct.iter_unpack("<Q120s", page[128:])
         return {text.rstrip(b"\0").decode(): until for until, text in entries if text[0]}

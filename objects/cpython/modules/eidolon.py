@@ -206,7 +206,7 @@ def end(number: int) -> None:
 
 def schedule() -> None:
     """The calling thread runs before others from now on."""
-    _world.ask(_world.FIRST)
+    _world.come_first()
 
 
 def tell(exception: BaseException) -> None:

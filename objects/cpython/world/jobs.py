@@ -56,6 +56,7 @@ def do(own: session.Session, kind: int, number: int, source: bytearray, is_own: 
             _world.ask(_world.DONE, status)
         except ProcessLookupError:
             pass  # its session has ended
+        _world.tidy()
 
 
 def begin(kind: int, number: int, of_session: int, source_bytes: int, is_own: int) -> None:
@@ -105,6 +106,7 @@ def install() -> None:
     imports.install(_world.slots(session.SLOTS), STARTED_WITH)
     gc.collect()
     gc.freeze()
+    _world.watch_garbage()
 
 
 def serve() -> None:

@@ -96,6 +96,7 @@ def serve_statement(compiler: codeop.CommandCompiler) -> BaseException | None:
     own = session.current().session
     _world.ask(_world.HAS_NAMES, own.has_names())
     _world.ask(_world.BUSY, False)
+    _world.tidy()
     _world.forget_interrupts()
     try:
         source, code = _world.exposed(read, compiler)

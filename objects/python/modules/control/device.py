@@ -21,6 +21,7 @@ import eidolon
 from .client import Client
 from .clock import Standstill, now_ms
 from .image import Table, bit, images, word
+from .interpreter import start_thread
 from .limits import (
     DEVICES_MAX,
     FIRST_ANSWER_MS,
@@ -84,7 +85,7 @@ class Device:
     def start(self) -> None:
         """Does nothing while its thread runs; that may have been ended from outside."""
         if self._thread not in [thread["thread"] for thread in eidolon.threads()]:
-            self._thread = _thread.start_new_thread(self._main, ())
+            self._thread = start_thread(self._main, ())
 
     def wait_first(self) -> None:
         """Until there are inputs for the next scan, or it is known why not, or for so long."""

@@ -27,11 +27,11 @@ def tell_dropped(place: str, command: Any) -> None:
 
 def dropped() -> "dict[str, Any]":
     """The last command of each place that nobody has acknowledged."""
-    return {place: told[1] for place, told in _dropped.items() if told[0].state()}
+    return {place: told[1] for place, told in list(_dropped.items()) if told[0].state()}
 
 
 def _newest() -> str:
-    alarms = [alarm for alarm, _ in _dropped.values() if alarm.state()]
+    alarms = [alarm for alarm, _ in list(_dropped.values()) if alarm.state()]
     newest = max(alarms, key=lambda alarm: alarm.since, default=None)
     return newest.name[len("dropped command of ") :] if newest else ""
 

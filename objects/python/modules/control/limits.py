@@ -9,6 +9,8 @@ STATUS_REGISTERS = 8  # of a task
 
 HANGS_MS = 1000  # longer than a takeover takes; a scan as late as that is told as overdue
 
+HAND_ON_US = 100  # that a task pauses which is due again at once: others that wait get their turn
+
 FIRST_SCAN_LOOK_MS = 10  # who waits for the first scans of new tasks looks so often
 
 # A new program ends a scan that does not return: one that runs for its period, but between these.

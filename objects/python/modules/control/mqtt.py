@@ -16,6 +16,7 @@ import eidolon
 
 from .clock import Standstill, now_ms
 from .image import images
+from .interpreter import Bell, start_thread
 from .limits import (
     BROKERS_MAX,
     MESSAGE_BYTES_MAX,
@@ -24,7 +25,7 @@ from .limits import (
     TOPIC_BYTES_MAX,
     TOPICS_READ_MAX,
 )
-from .mqtt_connection import Bell, Connection
+from .mqtt_connection import Connection
 from .mqtt_outbox import Outbox, message_bytes, topic_bytes
 from .mqtt_topics import TopicCommands, Value
 
@@ -70,7 +71,7 @@ class Broker:
     def start(self) -> None:
         """Does nothing while its thread runs; that may have been ended from outside."""
         if self._thread not in [thread["thread"] for thread in eidolon.threads()]:
-            self._thread = _thread.start_new_thread(self._main, ())
+            self._thread = start_thread(self._main, ())
 
     # --- what programs call
 

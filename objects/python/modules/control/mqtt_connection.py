@@ -4,11 +4,11 @@ A connection whose broker owes an answer and says nothing for too long is given 
 whose broker sends what is not MQTT. What was said and read stays with the Broker (mqtt.py).
 """
 
-import io
 import select
 import socket
 
 from .clock import now_ms
+from .interpreter import RINGS, Poll
 from .limits import BROKER_RECEIVE_BYTES_MAX, LEAVE_S
 from .mqtt_protocol import (
     CONNACK,
@@ -32,34 +32,13 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-STREAM_POLL = 3  # what an object that is polled is asked
-
-
-class Bell(io.IOBase):
-    """Tells the connection's thread that there is something to do."""
-
-    def __init__(self) -> None:
-        self._rings = False
-
-    def ring(self) -> None:
-        self._rings = True
-        select.wake()
-
-    def hush(self) -> None:
-        self._rings = False
-
-    def ioctl(self, request: int, flags: int) -> int:
-        if request != STREAM_POLL:
-            return -1
-        return flags if self._rings else 0
-
 
 class Connection:
     def __init__(self, broker: Any) -> None:
         self._broker, self._settings = broker, broker.settings
         self._user, self._password, self._will, self._keep_alive_s, self._bad_ms = self._settings
         self._socket = socket.socket()
-        self._poll = select.poll()
+        self._poll = Poll()
         self._reader = Reader()
         self._unsent = b""
         self._acknowledgements: "list[bytes]" = []
@@ -75,7 +54,7 @@ class Connection:
             self._socket.connect(self._broker.address)
             self._socket.setblocking(False)
             self._poll.register(self._socket, select.POLLIN)
-            self._poll.register(self._broker.bell, select.POLLIN | select.WAKES)
+            self._poll.register(self._broker.bell, RINGS)
             self._begun_ms = now_ms()
             self._unsent = connect(
                 self._broker.client_name(),

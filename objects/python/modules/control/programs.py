@@ -12,13 +12,13 @@ the plant. Where both write the same, that is said. What a module has defined th
 imports, or a line at a prompt, is left alone.
 """
 
-import _thread
 import sys
 import time
 
 import eidolon
 
 from .clock import now_ms
+from .interpreter import thread_number
 from .limits import FIRST_SCAN_LOOK_MS, FIRST_SCANS_MS
 
 TYPE_CHECKING = False
@@ -63,7 +63,7 @@ class _Program:
 def defines(task: Any, scan: Any) -> None:
     """The program that the running thread runs has defined this task by this function."""
     if getattr(scan, "__module__", None) == "__main__":
-        _defined.setdefault(_thread.get_ident(), []).append(task)
+        _defined.setdefault(thread_number(), []).append(task)
 
 
 def _tell(tasks: "list[Any]", what: str) -> None:
@@ -94,14 +94,14 @@ def _end_what_lacks(new: _Program) -> None:
 def program(file: Any, text: Any) -> None:
     """The program in `file`, or that was sent as `text` (bytes), has run through; neither: one
     begins."""
-    tasks = _defined.pop(_thread.get_ident(), [])
+    tasks = _defined.pop(thread_number(), [])
     if file is not None:
         with open(file, "rb") as source:
             text = source.read()
     elif not tasks or text is None:
         return
     alive = [thread["thread"] for thread in eidolon.threads()]
-    for thread in [thread for thread in _defined if thread not in alive]:
+    for thread in [thread for thread in list(_defined) if thread not in alive]:
         del _defined[thread]
     new = _Program(file, text.decode("utf-8", "replace"), tasks)
     _end_what_lacks(new)

@@ -1,6 +1,5 @@
 """A Modbus TCP server: many clients in one thread."""
 
-import _thread
 import select
 import socket
 import struct
@@ -10,6 +9,7 @@ import _control
 import eidolon
 
 from .image import Image, images
+from .interpreter import Poll, start_thread
 from .limits import CLIENTS_MAX, RECEIVE_BYTES_MAX, SERVERS_MAX
 from .protocol import answer
 
@@ -97,7 +97,7 @@ class _Server:
         if self._thread in [thread["thread"] for thread in eidolon.threads()]:
             return
         self._close()
-        self._poll = select.poll()
+        self._poll = Poll()
         self._listener = socket.socket()
         try:
             self._listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -105,7 +105,7 @@ class _Server:
             self._listener.listen(CLIENTS_MAX)
             self._listener.setblocking(False)
             self._poll.register(self._listener, select.POLLIN)
-            self._thread = _thread.start_new_thread(self._main, ())
+            self._thread = start_thread(self._main, ())
         except BaseException:
             self._close()
             raise

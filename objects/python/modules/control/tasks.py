@@ -24,9 +24,11 @@ import eidolon
 from .clock import now_ms
 from .dropped import dropped
 from .image import images, writer
+from .interpreter import start_thread, thread_number
 from .limits import (
     ERROR_BYTES_MAX,
     FIRST_SCAN_LOOK_MS,
+    HAND_ON_US,
     PERIOD_MS_MAX,
     TASKS_MAX,
     UNRETURNED_MS_MAX,
@@ -140,10 +142,10 @@ class Task:
         _end_what_hangs()
         if self.state() == "stopped":
             self._is_new = True
-            self._thread = None
+            self._thread, self._due_ms = None, now_ms()
             self._run = run = object()
             try:
-                self._thread = _thread.start_new_thread(self._main, (run,))
+                self._thread = start_thread(self._main, (run,))
             except BaseException:
                 self._run = None
                 raise
@@ -152,7 +154,7 @@ class Task:
         eidolon.schedule()
         _control.name("task " + self.name)
         if self._run is run:
-            self._thread, self._due_ms = _thread.get_ident(), now_ms()
+            self._thread, self._due_ms = thread_number(), now_ms()
             self._place = eidolon.node(), eidolon.time_off()
             self._notice.renew("runs", self._due_ms)
         try:
@@ -169,6 +171,8 @@ class Task:
                         self._notice.renew(self.state((self._thread,)), self._due_ms)
                 if error is not None:
                     eidolon.tell(error)
+                if self._due_ms <= now_ms():
+                    time.sleep_us(HAND_ON_US)
         except SystemExit:
             pass
         finally:
@@ -263,7 +267,7 @@ class Task:
             (image.name, table.name, at)
             for image in images
             for table in image.tables
-            for at in table._set
+            for at in list(table._set)
         ]
 
     def _run_safe(self) -> None:

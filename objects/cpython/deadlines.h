@@ -1,0 +1,19 @@
+/* Calls that end: past its time a call raises at every step until it is through, whatever it catches,
+ * and out of any wait (interrupts.h).
+ *
+ * Time in which the world stood does not count: a call whose time is over when the world has gone on
+ * on a node meanwhile gets all of it anew. A call without a time has no timer. */
+#ifndef OBJECTS_CPYTHON_DEADLINES_H
+#define OBJECTS_CPYTHON_DEADLINES_H
+
+#include <Python.h>
+
+/* call_within(function, argument, ms): function(argument), which may take so long (None: any time).
+ * Returns and raises what it does; TimeoutError, with the place where it stood, when it was ended. */
+PyObject *deadlines_call(PyObject *module, PyObject *arguments);
+
+/* hurry(thread, ms): what runs so in the thread of this number (the fact THREAD) has so long left, if
+ * it had more. */
+PyObject *deadlines_bring_forward(PyObject *module, PyObject *arguments);
+
+#endif

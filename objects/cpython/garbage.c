@@ -1,0 +1,248 @@
+#define Py_BUILD_CORE
+#include "objects/cpython/garbage.h"
+
+#include <internal/pycore_interp.h>
+#include <stdbool.h>
+
+#include "objects/cpython/ask.h"
+#include "objects/cpython/limits.h"
+#include "objects/cpython/lock.h"
+
+#define STATE (&PyInterpreterState_Main()->gc)
+#define IN_SLICE ((uintptr_t)_PyGC_PREV_MASK_COLLECTING) /* while it is put together */
+
+enum { NEW, YOUNG, OLD };
+
+static PyObject *collect;    /* gc.collect */
+static Py_ssize_t owed;      /* old objects that slices are to begin with */
+static Py_ssize_t grown_old; /* since the last whole collection */
+static Py_ssize_t slice_weight;
+static bool is_slicing, is_whole_due;
+static long room_before;     /* the most that was free since the last whole collection */
+static size_t unseen_bytes;  /* allocated since the last look at that */
+static _PyTime_t calm_until; /* so long refusals cause no whole collection */
+static PyMemAllocatorEx blocks;
+static PyObjectArenaAllocator arenas;
+
+/* --- CPython's lists -------------------------------------------------------------------------- */
+
+static PyGC_Head *list_of(int generation)
+{
+    return &STATE->generations[generation].head;
+}
+
+static void link_up(PyGC_Head *before, PyGC_Head *behind)
+{
+    before->_gc_next = (uintptr_t)behind;
+    behind->_gc_prev = (behind->_gc_prev & ~_PyGC_PREV_MASK) | (uintptr_t)before;
+}
+
+/* From `first` to `last`, to the end of `list`. */
+static void move(PyGC_Head *first, PyGC_Head *last, PyGC_Head *list)
+{
+    link_up(_PyGCHead_PREV(first), _PyGCHead_NEXT(last));
+    link_up(_PyGCHead_PREV(list), first);
+    link_up(last, list);
+}
+
+static void move_all(PyGC_Head *from, PyGC_Head *list)
+{
+    if (_PyGCHead_NEXT(from) != from)
+        move(_PyGCHead_NEXT(from), _PyGCHead_PREV(from), list);
+}
+
+/* --- Slices ----------------------------------------------------------------------------------- */
+
+/* What it costs to look at it. */
+static Py_ssize_t weight_of(PyObject *object)
+{
+    Py_ssize_t entries = 0;
+    if (PyDict_Check(object))
+        entries = PyDict_GET_SIZE(object);
+    else if (PyAnySet_Check(object))
+        entries = PySet_GET_SIZE(object);
+    else if (PyList_Check(object) || PyTuple_Check(object) ||
+             strcmp(Py_TYPE(object)->tp_name, "collections.deque") == 0)
+        entries = Py_SIZE(object);
+    return 1 + entries / SLICE_ENTRIES_A_WEIGHT;
+}
+
+/* False: it is too large. */
+static bool take(PyGC_Head *head, PyGC_Head *slice)
+{
+    Py_ssize_t weight = weight_of((PyObject *)(head + 1));
+    if (weight > SLICE_WEIGHT_MAX / 2)
+        return false;
+    slice_weight += weight;
+    move(head, head, slice);
+    head->_gc_prev |= IN_SLICE;
+    return true;
+}
+
+/* Modules, classes and functions lead to everything. */
+static int follow(PyObject *object, void *slice)
+{
+    if (PyObject_GC_IsTracked(object) && (_Py_AS_GC(object)->_gc_prev & IN_SLICE) == 0 &&
+        !PyType_Check(object) && !PyFunction_Check(object) && !PyModule_Check(object))
+        (void)take(_Py_AS_GC(object), slice);
+    return slice_weight >= SLICE_WEIGHT_MAX;
+}
+
+static void cut(PyGC_Head *slice)
+{
+    PyGC_Head *old = list_of(OLD), *head;
+    slice_weight = 0;
+    while (slice_weight < SLICE_WEIGHT_MAX / 2 && _PyGCHead_NEXT(old) != old) {
+        head = _PyGCHead_NEXT(old);
+        owed--;
+        if (!take(head, slice)) {
+            move(head, head, old);
+            slice_weight++;
+        }
+    }
+    for (head = _PyGCHead_NEXT(slice); head != slice && slice_weight < SLICE_WEIGHT_MAX;
+         head = _PyGCHead_NEXT(head)) {
+        PyObject *object = (PyObject *)(head + 1);
+        (void)Py_TYPE(object)->tp_traverse(object, follow, slice);
+    }
+    for (head = _PyGCHead_NEXT(slice); head != slice; head = _PyGCHead_NEXT(head))
+        head->_gc_prev &= ~IN_SLICE;
+}
+
+/* At the end of a collection. The slice passes for new objects, while the young ones stand aside. */
+static PyObject *collect_slice(void)
+{
+    static PyGC_Head slice, aside;
+    int count = STATE->generations[YOUNG].count;
+    link_up(&slice, &slice);
+    link_up(&aside, &aside);
+    cut(&slice);
+    move_all(&slice, list_of(NEW));
+    move_all(list_of(YOUNG), &aside);
+    is_slicing = true;
+    STATE->collecting = false;
+    PyObject *result = PyObject_CallFunction(collect, "i", NEW);
+    STATE->collecting = true;
+    is_slicing = false;
+    move_all(list_of(YOUNG), list_of(OLD));
+    move_all(&aside, list_of(YOUNG));
+    STATE->generations[YOUNG].count = count;
+    return result;
+}
+
+/* --- Whole collections ------------------------------------------------------------------------ */
+
+static long fact(enum python_fact which)
+{
+    return ask(PYTHON_FACT, which, NULL, 0);
+}
+
+static long room(void)
+{
+    return fact(PYTHON_FACT_MEMORY) - fact(PYTHON_FACT_MEMORY_USED) - fact(PYTHON_FACT_RESERVE);
+}
+
+static int collect_whole(void *none)
+{
+    _PyTime_t begun = _PyTime_GetMonotonicClock();
+    (void)none;
+    PyObject *result = PyObject_CallNoArgs(collect);
+    _PyTime_t ended = _PyTime_GetMonotonicClock();
+    calm_until = ended + WHOLE_CALM_TIMES * (ended - begun);
+    is_whole_due = false;
+    Py_XDECREF(result);
+    PyErr_Clear();
+    return 0;
+}
+
+/* Amid an allocation nothing can be collected: it is, at the next step of Python. */
+static void *note(void *given, size_t bytes)
+{
+    unseen_bytes += bytes;
+    if ((given != NULL && unseen_bytes < WHOLE_LOOK_BYTES) || is_whole_due || !PyGILState_Check())
+        return given;
+    long now = room();
+    unseen_bytes = 0;
+    room_before = now > room_before ? now : room_before;
+    bool is_short = now < room_before / 4 && room_before - now >= WHOLE_GROWTH_BYTES_MIN;
+    if (is_short || (given == NULL && _PyTime_GetMonotonicClock() >= calm_until))
+        is_whole_due = Py_AddPendingCall(collect_whole, NULL) == 0;
+    return given;
+}
+
+static void *new_block(void *context, size_t bytes)
+{
+    return note(blocks.malloc(context, bytes), bytes);
+}
+
+static void *new_zeros(void *context, size_t count, size_t bytes)
+{
+    return note(blocks.calloc(context, count, bytes), count * bytes);
+}
+
+static void *resize_block(void *context, void *block, size_t bytes)
+{
+    return note(blocks.realloc(context, block, bytes), bytes);
+}
+
+static void *new_arena(void *context, size_t bytes)
+{
+    return note(arenas.alloc(context, bytes), bytes);
+}
+
+PyObject *garbage_tidy(PyObject *module, PyObject *none)
+{
+    long now = room();
+    bool has_changed = grown_old > WHOLE_OBJECTS_MIN && grown_old > STATE->long_lived_total / 4;
+    (void)module, (void)none;
+    if (now < WHOLE_ROOM_BYTES_MIN ||
+        (!lock_is_wanted() && (has_changed || now < fact(PYTHON_FACT_MEMORY) / 8)))
+        (void)collect_whole(NULL);
+    Py_RETURN_NONE;
+}
+
+/* --- Each collection -------------------------------------------------------------------------- */
+
+/* Among gc.callbacks. CPython makes no whole collection while it finds that nothing has grown old. */
+static PyObject *after_collection(PyObject *module, PyObject *arguments)
+{
+    const char *phase;
+    PyObject *facts;
+    (void)module;
+    if (!PyArg_ParseTuple(arguments, "sO!", &phase, &PyDict_Type, &facts))
+        return NULL;
+    PyObject *generation = PyDict_GetItemString(facts, "generation");
+    if (is_slicing || !STATE->collecting || strcmp(phase, "stop") != 0 || generation == NULL)
+        Py_RETURN_NONE;
+    owed += SLICE_OBJECTS_FOR_ONE * STATE->long_lived_pending;
+    grown_old += STATE->long_lived_pending;
+    STATE->long_lived_pending = 0;
+    if (STATE->long_lived_total < WHOLE_OBJECTS_MIN)
+        STATE->long_lived_total = WHOLE_OBJECTS_MIN;
+    if (PyLong_AsLong(generation) == OLD) {
+        owed = grown_old = 0;
+        room_before = room();
+    }
+    return owed > 0 && PyLong_AsLong(generation) == NEW ? collect_slice() : Py_NewRef(Py_None);
+}
+
+PyObject *garbage_watch(PyObject *module, PyObject *none)
+{
+    static PyMethodDef told = {"collect_old_objects", after_collection, METH_VARARGS, NULL};
+    (void)none;
+    if (collect != NULL)
+        return PyErr_Format(PyExc_RuntimeError, "garbage is watched already");
+    PyObject *gc = PyImport_ImportModule("gc"), *callback = PyCFunction_New(&told, module);
+    collect = gc == NULL || callback == NULL ? NULL : PyObject_GetAttrString(gc, "collect");
+    bool is_told = collect != NULL && PyList_Append(STATE->callbacks, callback) == 0;
+    Py_XDECREF(gc);
+    Py_XDECREF(callback);
+    if (!is_told)
+        return NULL;
+    PyMem_GetAllocator(PYMEM_DOMAIN_RAW, &blocks);
+    PyMem_SetAllocator(PYMEM_DOMAIN_RAW, &(PyMemAllocatorEx){blocks.ctx, new_block, new_zeros,
+                                                             resize_block, blocks.free});
+    PyObject_GetArenaAllocator(&arenas);
+    PyObject_SetArenaAllocator(&(PyObjectArenaAllocator){arenas.ctx, new_arena, arenas.free});
+    Py_RETURN_NONE;
+}

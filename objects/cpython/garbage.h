@@ -1,0 +1,25 @@
+/* Garbage among old objects, without the stop for which CPython looks at all of them at once.
+ *
+ * CPython's collector is right about any set of objects that it is given. So for each object that
+ * grows old, two of the oldest are given to it again, in *slices*: a few from the head of their list,
+ * with what they lead to. That finds cycles which fit into a slice. The others take a *whole*
+ * collection, which is made
+ *
+ *   - when three quarters of the memory are gone that was free after the last one, and so on;
+ *   - after memory was refused;
+ *   - when a program has ended and much has changed, unless that would hold up a plant, or a
+ *     session that computes.
+ *
+ * Nothing is done while nothing is allocated. Bounds: limits.h. */
+#ifndef OBJECTS_CPYTHON_GARBAGE_H
+#define OBJECTS_CPYTHON_GARBAGE_H
+
+#include <Python.h>
+
+/* watch_garbage(): from now on it is so. Once. */
+PyObject *garbage_watch(PyObject *module, PyObject *none);
+
+/* tidy(): a program has ended, and its session waits. */
+PyObject *garbage_tidy(PyObject *module, PyObject *none);
+
+#endif

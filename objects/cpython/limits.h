@@ -1,0 +1,21 @@
+/* Bounds of the interpreter, with their reasons. */
+#ifndef OBJECTS_CPYTHON_LIMITS_H
+#define OBJECTS_CPYTHON_LIMITS_H
+
+#define LOCK_TURN_NS \
+    1000000               /* for which a thread that computes waits before it asks for the lock */
+#define LOCK_PASSES_MAX 8 /* in a row, by those that wait often: else two could keep it for ever */
+
+/* Slices of old objects (garbage.h). An object weighs one, and one more for so many entries. */
+#define SLICE_ENTRIES_A_WEIGHT 4
+#define SLICE_WEIGHT_MAX 3000   /* takes less than CPython's own look at young objects */
+#define SLICE_OBJECTS_FOR_ONE 2 /* that has grown old: garbage stays about as much as what lives */
+
+/* Whole collections. */
+#define WHOLE_LOOK_BYTES (256 << 10)     /* are allocated between two looks at free memory */
+#define WHOLE_GROWTH_BYTES_MIN (1 << 20) /* an arena: less is not worth one */
+#define WHOLE_ROOM_BYTES_MIN (2 << 20)   /* with less the next program would hardly begin */
+#define WHOLE_OBJECTS_MIN 10000          /* that have grown old: fewer are not worth one */
+#define WHOLE_CALM_TIMES 10 /* who is refused memory again and again takes a tenth of the time */
+
+#endif

@@ -1,0 +1,58 @@
+"""CPython's old garbage goes without a look at all objects at once, and before memory ends."""
+
+import unittest
+
+from world import CPYTHON, WorldTest
+
+WATCHED = """
+import gc
+class Node:
+    ended = 0
+    def __init__(self, other=None): self.other = other or self
+    def __del__(self): Node.ended += 1
+def wholes(): return gc.get_stats()[2]["collections"]
+def ring(count):
+    first = last = Node()
+    for _ in range(count - 1): last = Node(last)
+    first.other = last
+    return first
+gc.collect()
+before = wholes()
+"""
+
+
+@unittest.skipUnless(CPYTHON, "MicroPython has one kind of collection")
+class GarbageTest(WorldTest):
+    def test_old_cycles_go_while_a_program_computes_and_nothing_else_does(self):
+        told = self.run_source(
+            WATCHED
+            + """
+kept = [[number] for number in range(50000)]
+recent = [None] * 2000
+for number in range(40000): recent[number % 2000] = ring(10)
+print(wholes() - before, Node.ended > 250000, Node.ended <= 380000)
+print(all(one == [number] for number, one in enumerate(kept)))
+"""
+        )
+        self.assertEqual(told, "0 True True\nTrue\n")
+
+    def test_cycle_that_is_too_large_for_that_goes_while_its_session_waits(self):
+        self.assertEqual(self.run_source(WATCHED + "ring(60000)\nprint(Node.ended)"), "0\n")
+        self.wait_value("Node.ended", "60000")
+
+    def test_it_waits_while_a_plant_runs(self):
+        self.run_source("import control\n@control.task(60000)\ndef scan(t): pass", "plant")
+        self.run_source(WATCHED + "ring(60000)")
+        self.world.rest()
+        self.assertEqual(self.world.value("wholes() - before, Node.ended"), "(0, 0)")
+
+    def test_old_cycles_that_hold_much_go_before_memory_ends(self):
+        self.run_source(
+            """
+import eidolon, gc
+for _ in range(2 * eidolon.memory()[0] >> 20):
+    cycle = [bytearray(1 << 20)]
+    cycle.append(cycle)
+    gc.collect(1)
+"""
+        )
