@@ -24,33 +24,40 @@ static bool claim(struct store *store, uint32_t slot, uint32_t current_slot)
 }
 
 /* The children of the plain node in scratch into `next`, where they are still those of `current`. */
-static bool take_children(struct store *store, uint32_t level, uint32_t index)
+static bool take_pages(struct store *store, uint32_t index)
 {
-    uint32_t children = level == 1 ? store->pages_max : store->node_count[level - 2];
-    for (uint32_t i = 0; i < STORE_FANOUT; i++) {
-        uint32_t child = index * STORE_FANOUT + i, slot;
-        size_t bytes =
-            level == 1 ? sizeof(struct store_page_reference) : sizeof(struct disk_block_reference);
-        const uint8_t *entry = store->scratch + i * bytes;
-        memcpy(&slot, entry, sizeof slot); /* both kinds begin with it */
-        if (child >= children) {
-            if (slot != 0) {
-                return false;
-            }
+    for (uint32_t i = 0, page = index * STORE_FANOUT; i < STORE_FANOUT; i++, page++) {
+        struct store_page_reference taken;
+        memcpy(&taken, store->scratch + i * sizeof taken, sizeof taken);
+        uint32_t before = page < store->pages_max ? store->current.pages[page].slot : 0;
+        if (taken.slot == before) {
             continue;
         }
-        uint32_t before = level == 1 ? store->current.pages[child].slot
-                                     : store->current.nodes[level - 2][child].slot;
-        void *to = level == 1 ? (void *)&store->next.pages[child]
-                              : (void *)&store->next.nodes[level - 2][child];
-        if (!claim(store, slot, before)) {
+        if (page >= store->pages_max || (taken.slot != 0 && taken.hash == 0) ||
+            !claim(store, taken.slot, before)) {
             return false;
         }
-        if (slot != before && slot != 0) {
-            memcpy(to, entry, bytes);
-        } else if (slot != before) {
-            memset(to, 0, bytes);
+        map_set_next(store, page, taken.slot != 0 ? &taken : NULL);
+        store->past.load.digest += store->next.pages[page].hash - store->current.pages[page].hash;
+    }
+    return true;
+}
+
+static bool take_nodes(struct store *store, uint32_t level, uint32_t index)
+{
+    for (uint32_t i = 0, child = index * STORE_FANOUT; i < STORE_FANOUT; i++, child++) {
+        struct disk_block_reference taken;
+        memcpy(&taken, store->scratch + i * sizeof taken, sizeof taken);
+        bool exists = child < store->node_count[level - 2];
+        uint32_t before = exists ? store->current.nodes[level - 2][child].slot : 0;
+        if (taken.slot == before) {
+            continue;
         }
+        if (!exists || !claim(store, taken.slot, before)) {
+            return false;
+        }
+        store->next.nodes[level - 2][child] =
+            taken.slot != 0 ? taken : (struct disk_block_reference){0};
     }
     return true;
 }
@@ -67,7 +74,11 @@ static enum status load_node(struct store *store, uint32_t level, uint32_t index
         /* The map was made for less memory: its root has no nodes above it. */
         memcpy(store->scratch, &image->map_root, sizeof image->map_root);
     }
-    return status != STATUS_OK || take_children(store, level, index) ? status : STATUS_CORRUPT;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    bool taken = level == 1 ? take_pages(store, index) : take_nodes(store, level, index);
+    return taken ? STATUS_OK : STATUS_CORRUPT;
 }
 
 static enum status load_record(struct store *store)
@@ -92,6 +103,8 @@ static enum status load_record(struct store *store)
     }
     *top = root.slot != top->slot ? root : *top;
     load->has_record = true;
+    load->digest = store->checkpoint.digest - world_record_hash(&store->checkpoint.record) +
+                   world_record_hash(record);
     return STATUS_OK;
 }
 
@@ -119,24 +132,36 @@ static enum status load_nodes(struct store *store)
     return STATUS_OK;
 }
 
-/* Is a whole image the one that the list names? */
-static bool has_its_digest(const struct store *store)
+/* As commit_abort, at the cost of what was loaded: the world may be running. */
+static void unload(struct store *store)
 {
-    const struct load *load = &store->past.load;
-    uint64_t digest = world_record_hash(&load->checkpoint.record);
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        const struct store_page_reference *reference = &store->next.pages[page];
-        if (reference->slot != 0 && reference->hash == 0) {
-            return false;
+    for (uint32_t leaf = 0; leaf < store->node_count[0]; leaf++) {
+        bool loaded =
+            leaf == 0 || store->next.nodes[0][leaf].slot != store->current.nodes[0][leaf].slot;
+        uint32_t page = leaf * STORE_FANOUT;
+        for (; loaded && page < (leaf + 1) * STORE_FANOUT && page < store->pages_max; page++) {
+            if (store->next.pages[page].slot != store->current.pages[page].slot) {
+                map_set_next(store, page, &store->current.pages[page]);
+            }
         }
-        digest += reference->hash;
     }
-    return load->image.state != TABLE_WHOLE || digest == load->checkpoint.digest;
+    for (uint32_t level = 0; level < store->levels; level++) {
+        for (uint32_t index = 0; index < store->node_count[level]; index++) {
+            struct disk_block_reference *node = &store->next.nodes[level][index];
+            if (node->slot != store->current.nodes[level][index].slot) {
+                if (node->slot != 0) {
+                    slot_unmark(store, node->slot, SLOT_NEXT);
+                }
+                *node = store->current.nodes[level][index];
+            }
+        }
+    }
+    store->phase = PHASE_IDLE;
 }
 
 static enum status give_up(struct store *store, enum status status)
 {
-    commit_abort(store);
+    unload(store);
     survey_lose(store, store->past.load.number, status);
     return STATUS_CORRUPT;
 }
@@ -152,7 +177,7 @@ static enum status load_step(struct store *store, const void *who, uint32_t numb
 {
     struct load *load = &store->past.load;
     if (is_loading(store, who) && load->number != number) {
-        commit_abort(store);
+        unload(store);
     }
     if (store->phase == PHASE_IDLE) {
         const struct moment *moment = moment_list_find(store_moments(store), number);
@@ -173,7 +198,8 @@ static enum status load_step(struct store *store, const void *who, uint32_t numb
     if (status == STATUS_BUSY) {
         return status;
     }
-    if (status != STATUS_OK || !has_its_digest(store)) {
+    if (status != STATUS_OK ||
+        (load->image.state == TABLE_WHOLE && load->digest != load->checkpoint.digest)) {
         return give_up(store, status != STATUS_OK ? status : STATUS_CORRUPT);
     }
     store->phase = PHASE_LOADED;
@@ -192,7 +218,7 @@ enum status store_moment_load(struct store *store, const void *who, uint32_t num
 void store_moment_unload(struct store *store, const void *who)
 {
     if (is_loading(store, who)) {
-        commit_abort(store);
+        unload(store);
     }
 }
 
@@ -203,7 +229,7 @@ void store_moment_pin(struct store *store)
     CHECK(store->phase == PHASE_LOADED);
     store_pin_pages(store, store->next.pages, &store->past.load.checkpoint);
     moment_list_clear(&store->past.pinned);
-    commit_abort(store);
+    unload(store);
 }
 
 /* Would going back make the checkpoint depend on this page's slot anew, or read it? */

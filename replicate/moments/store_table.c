@@ -266,8 +266,13 @@ static void keep_slot(struct store *store, uint32_t slot)
 
 static void keep_next(struct store *store)
 {
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        keep_slot(store, store->next.pages[page].slot);
+    for (uint32_t leaf = 0; leaf < store->node_count[0]; leaf++) {
+        uint32_t slot = store->next.nodes[0][leaf].slot, page = leaf * STORE_FANOUT;
+        bool known = slot == 0 || (store->past.survey.phase == SURVEY_OVER &&
+                                   (store->slot_flags[slot] & SLOT_SEEN) != 0);
+        for (; !known && page < (leaf + 1) * STORE_FANOUT && page < store->pages_max; page++) {
+            keep_slot(store, store->next.pages[page].slot);
+        }
     }
     for (uint32_t level = 0; level < store->levels; level++) {
         for (uint32_t index = 0; index < store->node_count[level]; index++) {

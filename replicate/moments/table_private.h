@@ -31,6 +31,7 @@ struct load {
     uint32_t number;
     struct table_image image;
     bool has_record;
+    uint64_t digest;       /* of what `next` is so far, with the record */
     uint32_t level, index; /* the next node; level 0: all are there */
     uint32_t page;         /* the next one to verify */
     struct checkpoint checkpoint;

@@ -112,11 +112,9 @@ DEFECTS = [
     # -- moments --
     own("rewound_image_not_filled", "replicate/moments/keeper_apply.c",
         "    node_begin_filling(node);\n", "", "moments"),
-    own("rewind_keeps_a_page_of_the_present", "replicate/moments/store_load.c",
-        "    build_upon(store, load->image.map_levels);\n",
-        "    build_upon(store, load->image.map_levels);\n"
-        "    checkpoint->digest += store->current.pages[2].hash - store->next.pages[2].hash;\n"
-        "    map_set_next(store, 2, &store->current.pages[2]);\n", "moments"),
+    own("rewind_to_another_moment", "replicate/moments/keeper_apply.c",
+        "store_moment_load(node->store, &keeper->back, rewind->number);",
+        "store_moment_load(node->store, &keeper->back, rewind->present);", "moments"),
     own("rewind_keeps_the_registers", "replicate/moments/store_load.c",
         "    checkpoint->record = load->checkpoint.record;\n",
         "    checkpoint->record = store->checkpoint.record;\n"
