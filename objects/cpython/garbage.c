@@ -16,6 +16,7 @@ enum { NEW, YOUNG, OLD };
 static PyObject *collect;    /* gc.collect */
 static Py_ssize_t owed;      /* old objects that slices are to begin with */
 static Py_ssize_t grown_old; /* since the last whole collection */
+static PyGC_Head slice;
 static Py_ssize_t slice_weight;
 static bool is_slicing, is_whole_due;
 static long room_before;     /* the most that was free since the last whole collection */
@@ -68,66 +69,116 @@ static Py_ssize_t weight_of(PyObject *object)
 }
 
 /* False: it is too large. */
-static bool take(PyGC_Head *head, PyGC_Head *slice)
+static bool take(PyGC_Head *head)
 {
     Py_ssize_t weight = weight_of((PyObject *)(head + 1));
     if (weight > SLICE_WEIGHT_MAX / 2)
         return false;
     slice_weight += weight;
-    move(head, head, slice);
+    move(head, head, &slice);
     head->_gc_prev |= IN_SLICE;
     return true;
 }
 
-/* Modules, classes and functions lead to everything. */
-static int follow(PyObject *object, void *slice)
+static int follow_all(PyObject *object, void *limit)
 {
     if (PyObject_GC_IsTracked(object) && (_Py_AS_GC(object)->_gc_prev & IN_SLICE) == 0 &&
-        !PyType_Check(object) && !PyFunction_Check(object) && !PyModule_Check(object))
-        (void)take(_Py_AS_GC(object), slice);
-    return slice_weight >= SLICE_WEIGHT_MAX;
+        !PyModule_Check(object))
+        (void)take(_Py_AS_GC(object));
+    return slice_weight >= *(Py_ssize_t *)limit;
 }
 
-static void cut(PyGC_Head *slice)
+/* Classes and functions lead to everything, as modules do. */
+static int follow_data(PyObject *object, void *limit)
 {
-    PyGC_Head *old = list_of(OLD), *head;
+    return PyType_Check(object) || PyFunction_Check(object) ? 0 : follow_all(object, limit);
+}
+
+static void begin_slice(void)
+{
+    link_up(&slice, &slice);
     slice_weight = 0;
+}
+
+static void end_slice(visitproc follow, Py_ssize_t limit)
+{
+    PyGC_Head *head;
+    for (head = _PyGCHead_NEXT(&slice); head != &slice && slice_weight < limit;
+         head = _PyGCHead_NEXT(head)) {
+        PyObject *object = (PyObject *)(head + 1);
+        (void)Py_TYPE(object)->tp_traverse(object, follow, &limit);
+    }
+    for (head = _PyGCHead_NEXT(&slice); head != &slice; head = _PyGCHead_NEXT(head))
+        head->_gc_prev &= ~IN_SLICE;
+}
+
+static void cut_oldest(void)
+{
+    PyGC_Head *old = list_of(OLD);
+    begin_slice();
     while (slice_weight < SLICE_WEIGHT_MAX / 2 && _PyGCHead_NEXT(old) != old) {
-        head = _PyGCHead_NEXT(old);
+        PyGC_Head *head = _PyGCHead_NEXT(old);
         owed--;
-        if (!take(head, slice)) {
+        if (!take(head)) {
             move(head, head, old);
             slice_weight++;
         }
     }
-    for (head = _PyGCHead_NEXT(slice); head != slice && slice_weight < SLICE_WEIGHT_MAX;
-         head = _PyGCHead_NEXT(head)) {
-        PyObject *object = (PyObject *)(head + 1);
-        (void)Py_TYPE(object)->tp_traverse(object, follow, slice);
-    }
-    for (head = _PyGCHead_NEXT(slice); head != slice; head = _PyGCHead_NEXT(head))
-        head->_gc_prev &= ~IN_SLICE;
+    owed = _PyGCHead_NEXT(old) == old ? 0 : owed;
+    end_slice(follow_data, SLICE_WEIGHT_MAX);
 }
 
-/* At the end of a collection. The slice passes for new objects, while the young ones stand aside. */
-static PyObject *collect_slice(void)
+/* While STATE->collecting keeps all others away. The slice passes for new objects, and the young ones
+ * stand aside. Returns whether `watched` is among what has survived. */
+static bool collect_slice(const PyGC_Head *watched)
 {
-    static PyGC_Head slice, aside;
+    static PyGC_Head aside;
     int count = STATE->generations[YOUNG].count;
-    link_up(&slice, &slice);
+    PyGC_Head *young = list_of(YOUNG), *head;
     link_up(&aside, &aside);
-    cut(&slice);
     move_all(&slice, list_of(NEW));
-    move_all(list_of(YOUNG), &aside);
+    move_all(young, &aside);
     is_slicing = true;
     STATE->collecting = false;
     PyObject *result = PyObject_CallFunction(collect, "i", NEW);
     STATE->collecting = true;
     is_slicing = false;
-    move_all(list_of(YOUNG), list_of(OLD));
-    move_all(&aside, list_of(YOUNG));
+    Py_XDECREF(result);
+    PyErr_Clear();
+    for (head = watched == NULL ? young : _PyGCHead_NEXT(young); head != young && head != watched;)
+        head = _PyGCHead_NEXT(head);
+    move_all(young, list_of(OLD));
+    move_all(&aside, young);
     STATE->generations[YOUNG].count = count;
-    return result;
+    return head == watched;
+}
+
+PyObject *garbage_collect_from(PyObject *module, PyObject *objects)
+{
+    Py_ssize_t old = STATE->long_lived_total + grown_old, limit = SLICE_SESSION_WEIGHT_MAX;
+    (void)module;
+    if (!PyList_CheckExact(objects) || PyList_GET_SIZE(objects) == 0)
+        return PyErr_Format(PyExc_TypeError, "a list is collected, with a session's names first");
+    PyObject *names = PyList_GET_ITEM(objects, 0);
+    if (STATE->collecting || !lock_has_first() || old < WHOLE_OBJECTS_MAX ||
+        !PyObject_GC_IsTracked(names) || weight_of(names) > SLICE_WEIGHT_MAX / 2)
+        return PyList_SetSlice(objects, 0, PY_SSIZE_T_MAX, NULL) == 0 ? Py_NewRef(Py_False) : NULL;
+    STATE->collecting = true;
+    begin_slice();
+    (void)PyList_Type.tp_traverse(objects, follow_all, &limit);
+    end_slice(follow_all, limit);
+    (void)PyList_SetSlice(objects, 0, PY_SSIZE_T_MAX, NULL);
+    bool has_survived = collect_slice(_Py_AS_GC(names));
+    STATE->collecting = false;
+    for (owed = has_survived ? owed : old; !has_survived && owed > 0 && !STATE->collecting;) {
+        STATE->collecting = true;
+        cut_oldest();
+        (void)collect_slice(NULL);
+        STATE->collecting = false;
+        if (PyErr_CheckSignals() != 0) /* where others get the lock (main.c) */
+            return NULL;
+    }
+    return PyBool_FromLong(!has_survived);
 }
 
 /* --- Whole collections ------------------------------------------------------------------------ */
@@ -223,7 +274,11 @@ static PyObject *after_collection(PyObject *module, PyObject *arguments)
         owed = grown_old = 0;
         room_before = room();
     }
-    return owed > 0 && PyLong_AsLong(generation) == NEW ? collect_slice() : Py_NewRef(Py_None);
+    if (owed > 0 && PyLong_AsLong(generation) == NEW) {
+        cut_oldest();
+        (void)collect_slice(NULL);
+    }
+    Py_RETURN_NONE;
 }
 
 PyObject *garbage_watch(PyObject *module, PyObject *none)

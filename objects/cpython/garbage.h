@@ -19,6 +19,11 @@
 /* watch_garbage(): from now on it is so. Once. */
 PyObject *garbage_watch(PyObject *module, PyObject *none);
 
+/* collect_from(objects) -> bool: a session has ended. The list has its names first, then what else was
+ * its own, and is emptied. Where a whole collection would hold up a plant, what these lead to is
+ * collected, and then all else in slices. False: a whole one is still to be made. */
+PyObject *garbage_collect_from(PyObject *module, PyObject *objects);
+
 /* tidy(): a program has ended, and its session waits. */
 PyObject *garbage_tidy(PyObject *module, PyObject *none);
 

@@ -10,12 +10,14 @@
 #define SLICE_ENTRIES_A_WEIGHT 4
 #define SLICE_WEIGHT_MAX 3000   /* takes less than CPython's own look at young objects */
 #define SLICE_OBJECTS_FOR_ONE 2 /* that has grown old: garbage stays about as much as what lives */
+#define SLICE_SESSION_WEIGHT_MAX 20000 /* around the names of one that has ended: some 3 ms */
 
 /* Whole collections. */
 #define WHOLE_LOOK_BYTES (256 << 10)     /* are allocated between two looks at free memory */
 #define WHOLE_GROWTH_BYTES_MIN (1 << 20) /* an arena: less is not worth one */
 #define WHOLE_ROOM_BYTES_MIN (2 << 20)   /* with less the next program would hardly begin */
 #define WHOLE_OBJECTS_MIN 10000          /* that have grown old: fewer are not worth one */
+#define WHOLE_OBJECTS_MAX 50000 /* of more it takes over 8 ms, which a scan of 20 ms would feel */
 #define WHOLE_CALM_TIMES 10 /* who is refused memory again and again takes a tenth of the time */
 
 #endif

@@ -229,9 +229,14 @@ PyObject *lock_come_first(PyObject *module, PyObject *none)
     Py_RETURN_NONE;
 }
 
+bool lock_has_first(void)
+{
+    return is_installed && first_count > 0;
+}
+
 bool lock_is_wanted(void)
 {
-    return is_installed && (first_count > 0 || head != NULL);
+    return lock_has_first() || (is_installed && head != NULL);
 }
 
 static void after_fork(void)

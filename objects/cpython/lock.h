@@ -24,7 +24,9 @@ void lock_install(void);
 
 /* come_first(): the calling thread does from now on, for the lock and for the processor. */
 PyObject *lock_come_first(PyObject *module, PyObject *none);
-/* Would it hold somebody up to keep the lock for long: one waits, or one lives that comes first? */
+/* Does one live that does? */
+bool lock_has_first(void);
+/* Would it hold somebody up to keep the lock for long: such a one, or one that waits? */
 bool lock_is_wanted(void);
 
 /* The calling thread had given the lock away by itself, and is about to ask for it. */

@@ -159,6 +159,7 @@ static PyMethodDef functions[] = {
     {"call_within", deadlines_call, METH_VARARGS, NULL},
     {"hurry", deadlines_bring_forward, METH_VARARGS, NULL},
     {"watch_garbage", garbage_watch, METH_NOARGS, NULL},
+    {"collect_from", garbage_collect_from, METH_O, NULL},
     {"tidy", garbage_tidy, METH_NOARGS, NULL},
     {NULL, NULL, 0, NULL}};
 

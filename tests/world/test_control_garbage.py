@@ -20,6 +20,11 @@ gc.collect()
 before = wholes()
 """
 
+LISTEN = """
+import socket
+def listen(port): return socket.create_server(("", port))
+"""
+
 
 @unittest.skipUnless(CPYTHON, "MicroPython has one kind of collection")
 class GarbageTest(WorldTest):
@@ -45,6 +50,28 @@ print(all(one == [number] for number, one in enumerate(kept)))
         self.run_source(WATCHED + "ring(60000)")
         self.world.rest()
         self.assertEqual(self.world.value("wholes() - before, Node.ended"), "(0, 0)")
+
+    def test_session_that_ends_beside_a_plant_leaves_its_ports_without_a_look_at_all(self):
+        self.run_source("import control\n@control.task(60000)\ndef scan(t): pass", "plant")
+        self.run_source(WATCHED + "root.kept = [[number] for number in range(60000)]")
+        self.run_source(
+            LISTEN
+            + """
+import gc
+class Server:
+    def serve(self): pass
+server, lost = Server(), [listen(8002)]
+server.socket = listen(8001)
+lost.append(lost)
+gc.collect(1)
+del lost
+""",
+            "other",
+        )
+        self.run_source("import eidolon; eidolon.stop('other')")
+        self.world.rest()
+        told = self.run_source(LISTEN + "listen(8001), listen(8002)\nprint(wholes() - before)")
+        self.assertEqual(told, "0\n")
 
     def test_old_cycles_that_hold_much_go_before_memory_ends(self):
         self.run_source(

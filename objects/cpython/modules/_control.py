@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import _thread
+import builtins
 import os
 import select
 import time
@@ -46,6 +47,9 @@ def thread_number() -> int:
 
 def start_thread(function: Callable[..., object], arguments: tuple[Any, ...]) -> int:
     """Returns its number."""
+    if not hasattr(builtins, "Directory"):
+        raise RuntimeError("control steers from a session, not from a process of its own: run the "
+                           "program without --alone")
     numbers = []
     has_begun = _thread.allocate_lock()
     has_begun.acquire()

@@ -71,12 +71,22 @@ def begin(kind: int, number: int, of_session: int, source_bytes: int, is_own: in
         _world.ask(_world.DONE, 1)
 
 
+def objects_of(own: session.Session) -> list[object]:
+    """Its names, those of its own modules, and itself."""
+    modules = own.context[0] if isinstance(own.context[0], dict) else {}
+    of_modules = [vars(module) for name, module in list(modules.items())
+                  if type(module) is type(sys) and module is not imports.shared.get(name)]
+    return [own.names, *of_modules, own]
+
+
 def collect(of_session: int, done: _thread.LockType) -> None:
     """What is collected may run a user's code, which may never return."""
     try:
         if of_session in sessions:
             sessions[of_session].prompt_runs.acquire()
-            del sessions[of_session]
+            gc.collect(1)
+            if _world.collect_from(objects_of(sessions.pop(of_session))):
+                return
         gc.collect()
     finally:
         done.release()
