@@ -1,10 +1,56 @@
 """`/` is `root` (objects/cpython/world/tree.py): what Python and a shell see of each other."""
 
+import os
+import random
 import unittest
 
 from with_python import PythonTest
 
 LOOSE = "import os; print(os.listdir('/usr/lib/eidolon/loose'))"
+
+# Python and a shell's calls change the tree; dictionaries are its model. Several steps pass unseen.
+FUZZ = """
+import os, random, shutil
+def at(path):
+    directory, model = root, whole
+    for name in path: directory, model = directory[name], model[name]
+    return directory, model
+def anywhere():
+    path, model = [], whole
+    while type(model.get(name := random.choice("abc"))) is dict and random.random() < 0.7:
+        path, model = path + [name], model[name]
+    return path, name, model, "/" + "/".join(path + [name])
+def seen(thing):
+    return {n: seen(v) for n, v in thing.items()} if type(thing) is Directory else thing
+def step(number):
+    (path, name, model, place), (path2, name2, model2, place2) = anywhere(), anywhere()
+    kind = random.choice(("set", "set", "set", "del", "move", "rm", "mv", "mv", "mv", "mkdir"))
+    steps.append((kind, place, place2))
+    can_move = name in model and not (place2 + "/").startswith(place + "/")
+    if kind == "set":
+        model[name] = value = random.choice((number, str(number), {}, {}))
+        at(path)[0][name] = Directory() if value == {} else value
+    elif kind == "mkdir" and name not in model:
+        model[name] = {}; os.mkdir(place)
+    elif kind == "del" and name in model:
+        del at(path)[0][name], model[name]
+    elif kind == "rm" and name in model:
+        (shutil.rmtree if type(model.pop(name)) is dict else os.unlink)(place)
+    elif kind == "move" and can_move:
+        source, target = at(path)[0], at(path2)[0]
+        value = source[name]; del source[name]; target[name2] = value
+        model2[name2] = model.pop(name)
+    elif kind == "mv" and can_move and name2 not in model2:
+        os.rename(place, place2); model2[name2] = model.pop(name)
+def fuzz(seed, rounds):
+    global whole, steps
+    random.seed(seed); whole, steps = {}, []
+    for number in range(rounds):
+        step(number)
+        if random.random() < 0.1:
+            assert seen(root) == whole, (seen(root), whole, steps[-25:])
+    for name in root.keys(): del root[name]
+"""
 
 
 class Contents(PythonTest):
@@ -114,6 +160,12 @@ class Shells(PythonTest):
 
 
 class Places(PythonTest):
+    def test_any_changes_leave_what_dictionaries_would_have(self):
+        seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
+        self.value(FUZZ)
+        self.assertEqual(self.world.exec(f"fuzz({seed}, 1000)", "test"), ("", False), f"{seed=}")
+        self.prints(LOOSE, "[]")
+
     def test_a_directory_gets_its_files_when_it_hangs(self):
         self.value("d = Directory(); d.e = Directory(); d.e.t = 'text'; d.e.up = d; root.d = d")
         self.assertEqual(self.shell("cat d/e/t"), "text")
@@ -172,7 +224,7 @@ class Places(PythonTest):
 
     def test_threads_change_one_directory_at_once(self):
         self.prints("from concurrent.futures import ThreadPoolExecutor as Pool\n"
-                    "def change(value):\n for _ in range(20):\n"
+                    "def change(value):\n for _ in range(150):\n"
                     "  root.x = value(); assert 'x' in root and root.x is not None\n"
                     "root.x = 0\nlist(Pool(3).map(change, (int, str, Directory)))\n"
                     "print(list(root))", "['x']")

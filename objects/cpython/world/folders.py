@@ -26,6 +26,7 @@ MARKS_MAX = 2000  # each takes memory of the personality; further objects have n
 
 root: Directory  # `tree` sets it
 changing = _thread.RLock()
+begun = ended = 0  # changes: who finds a name missing knows by them that it is not amid one
 by_number: dict[int, _weakref.ReferenceType[Directory]] = {}  # of its folder, and of its marks
 marks: set[int] = set()
 has_marks = True  # not in a fork, whose objects are copies
@@ -34,12 +35,17 @@ set_own = object.__setattr__
 
 def change(function: Callable[..., Any], *arguments: Any) -> Any:
     """Call it alone, and to its end whatever interrupts."""
+    global begun, ended
     with changing:
+        is_first = begun == ended
         try:
+            begun += 1
             return _world.sheltered(function, *arguments)
         except OSError as error:
             if error.errno not in (errno.ENOSPC, errno.ENOMEM):
                 raise
+        finally:
+            ended = begun if is_first else ended
     raise MemoryError("the world has no room for it")
 
 
@@ -323,6 +329,9 @@ def move_to(coming: Directory, directory: Directory, name: str, place: str) -> N
 
 
 def take_out(directory: Directory, name: str, leaving: Directory) -> None:
+    for one in known_below(leaving):  # what others have moved out of it is not to end with it
+        forget_folders(one, [name for name, below in one._folders.items() if is_lost(below)])
+        follow_marks(one)
     carry(leaving, nodes.loose_place())
     directory._folders.pop(name, None)
     bring_back(leaving)
@@ -346,8 +355,8 @@ def end(directory: Directory) -> None:
 
 
 def begin_fork() -> None:
-    global has_marks
-    has_marks = False
+    global has_marks, ended
+    has_marks, ended = False, begun
     changing._at_fork_reinit()  # type: ignore[attr-defined]
 
 

@@ -177,11 +177,15 @@ def open_regular(place: str, flags: int = os.O_RDONLY) -> int:
     """Negative: it is none. To open a pipe or a device could wait for ever, or do harm."""
     try:
         is_regular = stat.S_ISREG(os.stat(place).st_mode)
-        return os.open(place, flags | os.O_NONBLOCK) if is_regular else -1
+        number = os.open(place, flags | os.O_NONBLOCK) if is_regular else -1
     except OSError as error:
-        if error.errno not in (errno.ENOENT, errno.ENOTDIR, errno.ELOOP):
+        if error.errno not in (errno.ENOENT, errno.ENOTDIR, errno.ELOOP, errno.ENXIO, errno.EISDIR):
             raise
         return -1
+    if number >= 0 and not stat.S_ISREG(os.fstat(number).st_mode):  # it has just been replaced
+        os.close(number)
+        return -1
+    return number
 
 
 def read(place: str, most: int = -1) -> Any:

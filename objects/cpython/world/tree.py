@@ -139,6 +139,7 @@ class Directory:
 
 def look(directory: Directory, name: str, reads: bool = True) -> Any:
     """NOTHING: there is no such entry. Unless it `reads`, each file is None."""
+    ended = folders.ended
     value = directory._objects.get(name, NOTHING)
     if value is not NOTHING and is_marked(directory, name):
         return directory._objects.get(name, value)
@@ -151,7 +152,8 @@ def look(directory: Directory, name: str, reads: bool = True) -> Any:
         is_there = is_asked_for and _world.number_of(name)
         return change(folder_in, root, name[1:], name) if is_there else NOTHING
     if known is None and reads and (value := nodes.read(place)) is not None:
-        return value
+        if value is not NOTHING or folders.begun == ended:
+            return value
     if known is None and not reads and os.path.isfile(place):
         return None
     return change(look_closely, directory, name, reads)
