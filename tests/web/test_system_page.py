@@ -54,6 +54,13 @@ class SystemPageTest(with_python.PythonTest):
                      ".click()")
         wait(lambda: "lighthouse" not in self.value("__import__('eidolon').sessions()"), "its end")
 
+    def test_the_tank_is_steered_and_its_tasks_are_shown(self):
+        self.addCleanup(self.value, "__import__('eidolon').stop('tank')")
+        self.choose("tank")
+        self.page.find(".control .task[data-state=runs]", "scan")
+        self.page.find(".thing", "tank.py")
+        self.page.find(".plate.is-text", "of 500 mm")
+
     def test_a_shell_and_its_program_are_listed(self):
         self.choose("Shell")
         self.page.wait(SAYS, "# ")

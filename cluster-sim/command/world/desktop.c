@@ -17,6 +17,8 @@ enum { KEY_BYTES = 32, LINK_BYTES = 2 * PATH_MAX };
 static enum outcome ask_key(const struct cluster *cluster, char key[KEY_BYTES + 1])
 {
     static const char source[] = "print(__import__('_browser').link())";
+    static const char refused[] = "\nOSError: ";
+    const char *reason;
     char *answer = NULL;
     size_t bytes = 0;
     struct exec_request request = {.cluster = cluster,
@@ -27,6 +29,10 @@ static enum outcome ask_key(const struct cluster *cluster, char key[KEY_BYTES + 
     enum outcome outcome = exec_ask(&request, &answer, &bytes);
     if (outcome == OUTCOME_OK && bytes > KEY_BYTES) {
         (void)snprintf(key, KEY_BYTES + 1, "%s", answer);
+    } else if (answer != NULL && (reason = strstr(answer, refused)) != NULL) {
+        reason += sizeof refused - 1;
+        outcome = outcome_fail(OUTCOME_FAILED, "the world of %s gives no link: %.*s",
+                               cluster->shown, (int)strcspn(reason, "\n"), reason);
     } else if (answer != NULL) {
         outcome = outcome_fail(OUTCOME_FAILED,
                                "the world of %s has no desktop: it was born under an older release "

@@ -87,7 +87,7 @@ def link() -> str:
     except OSError as error:
         reasons = {errno.EADDRINUSE: "a program of the world has the desktop's port, 7080: end it",
                    errno.ENOENT: "the files of the desktop's page are missing in this world"}
-        raise OSError(error.errno, reasons.get(error.errno, error.strerror)) from None
+        raise OSError(reasons.get(error.errno, error.strerror)) from None  # the command tells it
     return key.decode()
 
 
