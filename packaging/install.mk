@@ -3,6 +3,7 @@
 #
 #   bin/eidolon                    the command
 #   lib/eidolon/kernel.elf         the kernel, with the world in it
+#   lib/eidolon/python.tar         the Python of worlds with a system
 #   lib/eidolon/small.tar          the system of `create --system small`
 #   lib/eidolon/demo/              `eidolon demo`
 #   share/man, share/bash-completion, share/zsh     made of `eidolon help`
@@ -42,6 +43,7 @@ install: $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/packaging/co
 	$(quiet)install -d "$(prefix)"/{share/bash-completion/completions,$(ZSH_FUNCTIONS)}
 	$(quiet)install -s $(build)/eidolon "$(prefix)/bin/eidolon"
 	$(quiet)install -m 644 $(build)/kernel.elf "$(prefix)/lib/eidolon/kernel.elf"
+	$(quiet)install -m 644 $(build)/python.tar "$(prefix)/lib/eidolon/python.tar"
 	$(quiet)[ ! -f $(build)/small.tar ] || install -m 644 $(build)/small.tar "$(prefix)/lib/eidolon/small.tar"
 	$(quiet)install -m 644 $(demo_files) "$(prefix)/lib/eidolon/demo"
 	$(quiet)install -m 644 $(build)/packaging/eidolon.1 "$(prefix)/share/man/man1/eidolon.1"

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/cluster/monitor.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/table.h"
+#include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 #include "include/check.h"
 
@@ -120,11 +121,7 @@ static enum outcome do_command(const struct command *command, int count, char **
         return monitor_refuse(&cluster);
     }
     if (outcome == OUTCOME_OK && command->prompt && cluster.world_program == BOOT_WORLD_LINUX) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "the world of %s runs Linux programs and has no Python prompt yet, which "
-            "`%s` needs; use: %s shell %s -- PROGRAM",
-            cluster.shown, command->name, command_name(), cluster.shown);
+        outcome = system_need_python(&cluster, command->name);
     }
     if (outcome == OUTCOME_OK && (command->on_node != NULL || command->ask_node != NULL)) {
         outcome = cluster_parse_node(&cluster, arguments_word(&arguments, 1), &node);

@@ -271,6 +271,12 @@ static enum outcome resize(struct cluster *cluster, const struct arguments *argu
 
 static enum outcome renew(struct cluster *cluster, const struct arguments *arguments)
 {
+    if (cluster->world_program == BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s runs Linux programs, and is not made anew: it takes "
+                            "new code while they run, by: %s upgrade %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
     return arguments_has(arguments, "--back")
                ? renewal_back(cluster)
                : renewal_command(cluster, arguments_number(arguments, "--memory", 0),
@@ -398,9 +404,9 @@ const struct command commands[] = {
      .with = ssh_command},
     {"exec", "DIR [--session NAME] [--timeout S] SOURCE",
      "run Python in a session; SOURCE - is standard input", .prompt = true, .with = exec},
-    {"run", "DIR [--watch] FILE [ARGUMENT...]",
+    {"run", "DIR [--watch] [--alone] FILE [ARGUMENT...]",
      "run a program with the modules beside it, in a session of its own\n"
-     "--watch: again when a file changes",
+     "--watch: again when a file changes; --alone: Python in a process of its own",
      .with = run_program},
     {"session list", "DIR [-o table|json]", "what each session runs, and the last exception in it",
      .with = session_list},
@@ -445,7 +451,7 @@ const struct command commands[] = {
     {"world renew", "DIR [--memory MIB] [--yes] [--back]",
      "a world of this release in place of an older one, with its objects;\n"
      "--back: the older one again",
-     .prompt = true, .with = renew},
+     .with = renew},
     {"node stop", "DIR NODE", "end a node in order", .on_node = lifecycle_node_stop},
     {"node start", "DIR NODE", "boot it", .on_node = lifecycle_node_start},
     {"node kill", "DIR NODE", "pull its plug", .on_node = lifecycle_node_kill},

@@ -14,7 +14,7 @@ struct command {
     const char *form; /* what stands behind the name: arguments.h */
     const char *text; /* for the help, in lines; NULL: the command is not for users */
 
-    bool prompt; /* it needs the Python of the world, which one of Linux programs has not */
+    bool prompt; /* it needs the Python of the world, which not each of Linux programs has */
     bool looks;  /* it changes nothing, so it goes with a key that may only look (monitor.h) */
 
     /* One of these does it. All but the first get the cluster that the form's DIR names, and those

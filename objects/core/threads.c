@@ -86,15 +86,31 @@ bool threads_lack_stack(void)
     return threads[THREADS_MAX - 1].stack == NULL;
 }
 
-void threads_give_stack(uint8_t *stack)
+bool threads_lack_session_stack(void)
 {
-    struct thread *thread = &threads[THREADS_SESSION_MAX + THREADS_EXEC_MAX];
-    CHECK(threads_lack_stack());
+    return threads[THREADS_SESSION_MAX + THREADS_EXEC_MAX - 1].stack == NULL;
+}
+
+/* To the first one from `thread` on that has none. */
+static void give_stack(struct thread *thread, enum thread_kind kind, uint8_t *stack)
+{
     while (thread->stack != NULL)
         thread++;
     thread->stack = stack;
     thread->stack_bytes = THREAD_PROGRAM_STACK_BYTES;
-    kind_count[THREAD_PROGRAM]--;
+    kind_count[kind]--;
+}
+
+void threads_give_stack(uint8_t *stack)
+{
+    CHECK(threads_lack_stack());
+    give_stack(&threads[THREADS_SESSION_MAX + THREADS_EXEC_MAX], THREAD_PROGRAM, stack);
+}
+
+void threads_give_session_stack(uint8_t *stack)
+{
+    CHECK(threads_lack_session_stack());
+    give_stack(threads, THREAD_SESSION, stack);
 }
 
 /* --- Run queue ------------------------------------------------------------------------------------------ */

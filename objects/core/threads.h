@@ -87,6 +87,9 @@ size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions, con
 /* Could programs have more threads, with more stacks? One more: THREAD_PROGRAM_STACK_BYTES, for ever. */
 bool threads_lack_stack(void);
 void threads_give_stack(uint8_t *stack);
+/* Likewise for sessions. */
+bool threads_lack_session_stack(void);
+void threads_give_session_stack(uint8_t *stack);
 
 /* Bytes that threads_init takes. */
 size_t threads_stack_bytes(void);

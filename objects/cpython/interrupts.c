@@ -7,8 +7,8 @@
 
 #include "objects/cpython/ask.h"
 
-#define SIGNAL_SENT 61       /* by `send`, with the number as its value; 0: only to end a wait */
-#define AGAIN_NS 10000000    /* between two signals for a mark that was not seen */
+#define SIGNAL_SENT 61    /* by `send`, with the number as its value; 0: only to end a wait */
+#define AGAIN_NS 10000000 /* between two signals for a mark that was not seen */
 #define SIGNAL_NUMBERS 64
 
 static PyObject *handle;

@@ -18,8 +18,8 @@
 #include "objects/cpython/module.h"
 #include "objects/linux/python/requests.h"
 
-#define HEAP_STEP_BYTES (64 << 10)   /* by which malloc grows: little, when memory is short */
-#define OWN_PAGES_BYTES (256 << 10)  /* from which a block has pages of its own, to give back */
+#define HEAP_STEP_BYTES (64 << 10)  /* by which malloc grows: little, when memory is short */
+#define OWN_PAGES_BYTES (256 << 10) /* from which a block has pages of its own, to give back */
 
 PyThreadState *__real__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to);
 PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to);
@@ -62,6 +62,22 @@ int __wrap_PyErr_CheckSignals(void)
     return __real_PyErr_CheckSignals();
 }
 
+/* As Py_BytesMain, which would look for the library above the link that the program was called by. */
+static int run(int count, char **arguments)
+{
+    PyConfig config;
+    PyConfig_InitPythonConfig(&config);
+    PyStatus status = PyConfig_SetBytesArgv(&config, count, arguments);
+    if (!PyStatus_Exception(status))
+        status = PyConfig_SetBytesString(&config, &config.home, PYTHON_PLACE);
+    if (!PyStatus_Exception(status))
+        status = Py_InitializeFromConfig(&config);
+    PyConfig_Clear(&config);
+    if (PyStatus_Exception(status))
+        Py_ExitStatusException(status);
+    return Py_RunMain();
+}
+
 int main(int count, char **arguments)
 {
     /* What a system says of its own Python, as PYTHONHOME, is not meant for this one. */
@@ -70,12 +86,12 @@ int main(int count, char **arguments)
     if (PyImport_AppendInittab("_world", module_make) != 0)
         return EXIT_FAILURE;
     if (count != 2 || strcmp(arguments[1], PYTHON_SERVES) != 0)
-        return Py_BytesMain(count, arguments);
+        return run(count, arguments);
     serves = true;
     lock_install();
     (void)prctl(PR_SET_NAME, "eidolon"); /* `killall python3` is not meant for it */
     (void)mallopt(M_ARENA_MAX, 1);       /* others grow by mprotect, which promises nothing */
     (void)mallopt(M_TOP_PAD, HEAP_STEP_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
-    return Py_BytesMain(sizeof serving / sizeof *serving, serving);
+    return run(sizeof serving / sizeof *serving, serving);
 }

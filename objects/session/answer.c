@@ -6,21 +6,38 @@
 #include "objects/core/limits.h"
 #include "objects/session/port.h"
 
-bool answer_output(struct connection *connection, const char *text, size_t bytes)
+static bool write_piece(struct connection *connection, char kind, const char *text, size_t bytes)
 {
     /* In one piece: behind a head alone the connection may have room for nothing more. */
     static char piece[24 + ANSWER_OUTPUT_BYTES_MAX];
-    int head_bytes = snprintf(piece, sizeof piece, "o %u\n", (unsigned)bytes);
+    int head_bytes = snprintf(piece, sizeof piece, "%c %u\n", kind, (unsigned)bytes);
     memcpy(piece + head_bytes, text, bytes);
     return connection_write_whole(connection, piece, (size_t)head_bytes + bytes);
 }
 
-bool answer_end(struct connection *connection, int status)
+bool answer_output(struct connection *connection, const char *text, size_t bytes)
 {
-    if (!connection_write_whole(connection, status == 0 ? "x 0\n" : "x 1\n", 4))
+    return write_piece(connection, 'o', text, bytes);
+}
+
+bool answer_errors(struct connection *connection, const char *text, size_t bytes)
+{
+    return write_piece(connection, 'e', text, bytes);
+}
+
+bool answer_status(struct connection *connection, int status)
+{
+    char line[16];
+    if (!connection_write_whole(connection, line,
+                                (size_t)snprintf(line, sizeof line, "x %d\n", status)))
         return false;
     connection_close(connection);
     return true;
+}
+
+bool answer_end(struct connection *connection, int status)
+{
+    return answer_status(connection, status != 0);
 }
 
 void answer_refusal(struct connection *connection, const char *reason)

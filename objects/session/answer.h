@@ -15,6 +15,9 @@ enum { ANSWER_OUTPUT_BYTES_MAX = 4096 };
 bool answer_output(struct connection *connection, const char *text, size_t bytes);
 /* The end; the connection closes behind it. False: not now. */
 bool answer_end(struct connection *connection, int status);
+/* For a client that has asked for them: standard error as `e LENGTH`, and the whole exit status. */
+bool answer_errors(struct connection *connection, const char *text, size_t bytes);
+bool answer_status(struct connection *connection, int status);
 /* It is refused, for this reason: to be closed by the caller. */
 void answer_refusal(struct connection *connection, const char *reason);
 

@@ -11,7 +11,10 @@
  * have input for the program. They are answered `input 1` first, and also the former have gone when
  * they close their end. When the program reads, the world says `i MOST`, once; the client sends
  * `i BYTES` and so many bytes, at most MOST, as soon as it has some, or `i 0` when there are none any
- * more. So a client takes nothing from its own input of which a program wants nothing. */
+ * more. So a client takes nothing from its own input of which a program wants nothing.
+ *
+ * `exec /run-as-command/NAME BYTES` is as `/run-with-input/`, with standard error apart and the whole
+ * exit status. */
 #include <stdio.h>
 #include <string.h>
 
@@ -29,6 +32,7 @@ struct request {
     struct exec *exec;  /* NULL: over */
     bool own;           /* the program has a session of its own */
     bool feeds;         /* the client has input for it */
+    bool apart;         /* it takes errors apart, and the whole exit status */
     bool asked;         /* for input that has not come */
     bool input_ended;   /* there will be none any more */
     size_t input_bytes; /* of input that comes next: some of it may still be on its way */
@@ -37,12 +41,13 @@ struct request {
 static const struct form {
     const char *prefix; /* of the name */
     const char *greeting;
-    bool own, feeds;
+    bool own, feeds, apart;
 } forms[] = {
-    {"/run/", "run 1\n", true, false},
-    {"/with-input/", "input 1\n", false, true},
-    {"/run-with-input/", "input 1\n", true, true},
-    {"", "", false, false},
+    {"/run/", "run 1\n", true, false, false},
+    {"/with-input/", "input 1\n", false, true, false},
+    {"/run-with-input/", "input 1\n", true, true, false},
+    {"/run-as-command/", "input 1\n", true, true, true},
+    {"", "", false, false, false},
 };
 
 /* --- What the program says -------------------------------------------------------------------- */
@@ -56,8 +61,9 @@ static void named(void *client, const char *session)
 
 static bool write_output(void *client, enum exec_stream stream, const char *text, size_t bytes)
 {
-    (void)stream; /* both are output here */
-    if (!answer_output(client, text, bytes))
+    const struct request *request = connection_state(client);
+    bool is_apart = request->apart && stream == EXEC_ERRORS;
+    if (!(is_apart ? answer_errors : answer_output)(client, text, bytes))
         return false;
     connection_send(client);
     return true;
@@ -66,7 +72,7 @@ static bool write_output(void *client, enum exec_stream stream, const char *text
 static bool ended(void *client, int status)
 {
     struct request *request = connection_state(client);
-    if (!answer_end(client, status))
+    if (!(request->apart ? answer_status : answer_end)(client, status))
         return false;
     request->exec = NULL;
     return true;
@@ -264,6 +270,7 @@ static void begin(struct connection *connection, struct words words)
         form++;
     request->own = form->own;
     request->feeds = form->feeds;
+    request->apart = form->apart;
     (void)connection_write_whole(connection, form->greeting, strlen(form->greeting));
     request->exec = (form->own ? exec_open_own : open_beside)(
         name, bytes, form->feeds ? &feeding : &plain, connection, &refusal);

@@ -43,12 +43,7 @@ void sessions_init(const struct language *spoken)
 {
     const char *refusal;
     language = spoken;
-    CHECK(session_find_or_create("main", 4, &refusal) != NULL);
-}
-
-void sessions_speak(const struct language *spoken)
-{
-    language = spoken;
+    (void)session_find_or_create("main", 4, &refusal); /* else when it is asked for */
 }
 
 const char session_name_rule[] =

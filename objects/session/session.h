@@ -20,11 +20,9 @@ struct session;
 struct thread;
 struct viewer;
 
-/* Sessions that are made for whoever asks speak this language. Makes session `main`. Once, at birth.
+/* Sessions that are made for whoever asks speak this language. Makes session `main`. Once.
  * In a world that does not call it there are only those of session_create_in. */
 void sessions_init(const struct language *language);
-/* In its place, at any time: `main` is made when it is first asked for. */
-void sessions_speak(const struct language *language);
 
 /* What a name is, as a sentence for the user. */
 extern const char session_name_rule[];

@@ -10,8 +10,8 @@ import lab
 from lab import ROOT
 
 # What `make install` needs of a build folder.
-BUILT = ("eidolon", "guest", "host", "include", "kernel.elf", "linux", "linux.elf", "page",
-         "setup.stamp", "small.tar", "third-party", "world", "world.elf")
+BUILT = ("cpython", "eidolon", "guest", "host", "include", "kernel.elf", "linux", "linux.elf",
+         "page", "python.tar", "setup.stamp", "small.tar", "third-party", "world", "world.elf")
 
 
 def run(*command, folder=ROOT, **variables):

@@ -4,7 +4,7 @@ import re
 import signal
 import subprocess
 
-from lab import EIDOLON, FAILED, NO_QUORUM, USAGE, TestCase, wait_until
+from lab import EIDOLON, FAILED, NO_QUORUM, OK, USAGE, TestCase, wait_until
 
 FILL = "head -c 40000000 /dev/zero | tr '\\0' x >/large"  # more than a world of 64 MiB has left
 PARTS = ("files", "programs", "own", "free")
@@ -20,7 +20,7 @@ def memory_of(cluster):
 
 class Resize(TestCase):
     def test_a_running_world_gets_more_though_the_command_and_all_power_are_lost(self):
-        cluster = self.cluster(system="small")
+        cluster = self.cluster(system="small", world_memory=64)
         echo = subprocess.Popen([EIDOLON, "shell", cluster.directory, "--", "cat"], bufsize=0,
                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.addCleanup(echo.communicate)
@@ -30,6 +30,8 @@ class Resize(TestCase):
             echo.stdin.write(b"on\n")
             self.assertEqual(echo.stdout.readline(), b"on\n")
         goes_on()
+        self.assertExit(cluster.try_command("exec", "1"), FAILED, "no Python prompt", "upgrade")
+        self.assertExit(cluster.try_command("upgrade"), OK, "gets no Python", "--world-memory 128")
         world = memory_of(cluster)
         self.assertLess(world["memory_free"], 40_000_000)
         self.assertIn("cat", [process["name"] for process in world["processes"]])
@@ -50,6 +52,9 @@ class Resize(TestCase):
         self.assertAlmostEqual(grown["memory_files"] - world["memory_files"], 40e6, delta=4096)
         wait_until(lambda: re.search(r"(?s)memory: files 4\d MiB, .* MiB  cat \(",
                                      cluster.try_command("status").stdout), "people are told, too")
+        cluster.command("upgrade")
+        self.assertEqual(cluster.command("exec", "__import__('os').path.getsize('/large')"),
+                         "40000000\n")
         cluster.wait_equal_digests()
 
     def test_what_cannot_be_is_said_and_changes_nothing(self):

@@ -197,7 +197,7 @@ class System(TestCase):
         self.assertEqual([int(line) for line in said.split()],
                          [binascii.crc32(content) for content in contents.values()])
         with open(os.path.join(cluster.directory, "system.tar"), "rb") as kept:
-            self.assertEqual(kept.read(), system_files.archive(files))
+            self.assertTrue(kept.read().startswith(system_files.archive(files).rstrip(b"\0")))
         self.assertFalse([name for name in os.listdir(cluster.directory) if "birth" in name])
 
     def test_programs_logins_and_sessions_go_on_over_an_upgrade_and_a_kill(self):

@@ -38,7 +38,8 @@ class Sources(TestCase):
         self.assertExit(self.create(system), OK)
         self.assertEqual(os.listdir(self.beside), ["c"])
         with tarfile.open(os.path.join(self.place, "system.tar")) as kept:
-            self.facts = {os.path.normpath(entry.name): entry for entry in kept}
+            self.facts = {os.path.normpath(entry.name): entry for entry in kept
+                          if not entry.name.startswith("usr/lib/eidolon/python/")}
             return {name: None if entry.isdir() else entry.linkname if entry.issym()
                     else kept.extractfile(entry).read()
                     for name, entry in self.facts.items() if name != "."}
@@ -136,11 +137,11 @@ class Living(TestCase):
     def shell(self, cluster, source):
         return cluster.command("shell", "--", "sh", "-c", source)
 
-    def test_the_small_system_has_the_sizes_of_any_cluster(self):
+    def test_the_small_system_fits_the_nodes_of_any_cluster(self):
         place = os.path.join(self.folder(), "My_Box")
         said = eidolon("create", place, "--nodes", 1, "--system", "small", "--env", "A=b c",
                        environment={"TZ": "Asia/Tokyo"})
-        self.assertExit(said, OK, "has 64 MiB of memory, each node 256, and a disk of 512")
+        self.assertExit(said, OK, "has 128 MiB of memory, each node 256, and a disk of 512")
         cluster = Cluster(place)
         self.addCleanup(self.remove_cluster, cluster)
         cluster.start()

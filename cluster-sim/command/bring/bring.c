@@ -116,7 +116,7 @@ static unsigned usual_world_mib(enum source source, unsigned system_mib)
 
 /* What the user does not say follows from the system. The small one does with what any cluster has. */
 static enum outcome fit(const struct arguments *arguments, enum source source, uint64_t bytes,
-                        struct create_options *options)
+                        struct create_options *options, bool *has_python)
 {
     struct cluster least = {.lock = -1, .world_program = BOOT_WORLD_LINUX};
     if (bytes >> 20 > COMMAND_WORLD_MEMORY_MIB_MAX - COMMAND_WORLD_MIB_BESIDE_SYSTEM) {
@@ -128,9 +128,15 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     unsigned mib = (unsigned)(bytes >> 20);
     unsigned world_least =
         source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB : mib + COMMAND_WORLD_MIB_BESIDE_SYSTEM;
-    if (source != SOURCE_SMALL && !arguments_has(arguments, "--world-memory")) {
+    unsigned python_least = world_least + BRING_PYTHON_WORLD_MIB;
+    bool is_free = !arguments_has(arguments, "--world-memory");
+    if (is_free && source != SOURCE_SMALL) {
         options->world_memory_mib = usual_world_mib(source, mib);
+    } else if (is_free && !arguments_has(arguments, "--memory") &&
+               !arguments_has(arguments, "--disk")) {
+        options->world_memory_mib = python_least;
     }
+    *has_python = options->world_memory_mib >= python_least;
     if (options->world_memory_mib < world_least) {
         return outcome_fail(OUTCOME_USAGE,
                             "a world of %u MiB is too small for a system of %u MiB, which it keeps "
@@ -149,7 +155,26 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of %u; "
              "others: --world-memory, --memory, --disk",
              mib, options->world_memory_mib, options->memory_mib, options->disk_mib);
+    if (!*has_python) {
+        progress("it has no Python prompt, which needs --world-memory %u or more", python_least);
+    }
     return OUTCOME_OK;
+}
+
+static enum outcome add_python(struct stretch *tar)
+{
+    char path[PATH_MAX];
+    struct stretch python;
+    enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    const char *wrong = open_named(path, &python);
+    wrong = wrong == NULL ? system_file_join(tar, python) : wrong;
+    close(python.file);
+    return wrong == NULL
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "%s cannot be added to the system: %s", path, wrong);
 }
 
 /* --- All of it --- */
@@ -207,8 +232,11 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     if (wrong != NULL) {
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be a world's system: %s", named, wrong);
     }
+    bool has_python = false;
+    outcome = fit(arguments, source, bytes, options, &has_python);
+    outcome = outcome == OUTCOME_OK && has_python ? add_python(&tar) : outcome;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;
     options->world_program = BOOT_WORLD_LINUX;
-    return fit(arguments, source, bytes, options);
+    return outcome;
 }

@@ -29,6 +29,9 @@ enum {
 
     BRING_FILE_BYTES = 384,     /* that a world needs for each file beside its pages */
     BRING_SMALL_WORLD_MIB = 64, /* leaves some 10 MiB to files and programs */
+    BRING_PYTHON_WORLD_MIB =
+        64,                     /* that a world has more with Python: 30 of files, 8 when it runs */
+    BRING_PYTHON_FREE_MIB = 52, /* of one that runs, to get it: these, and its reserve */
     BRING_DEBIAN_MIB_MORE =
         768, /* for apt's lists and for packages, which is what it is taken for */
 };

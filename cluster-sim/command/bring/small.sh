@@ -13,6 +13,7 @@ chmod 1777 "$root"/{tmp,var/tmp}
 ln -s usr/bin "$root/bin"
 ln -s usr/bin "$root/sbin"
 ln -s bin "$root/usr/sbin"
+ln -s ../lib/eidolon/python/bin/python3 "$root/usr/bin/python3"
 ln -s ../run "$root/var/run"
 cp "$package/usr/bin/busybox" "$root/usr/bin"
 cp "$package/usr/share/doc/busybox-static/copyright" "$root/usr/share/doc/busybox"

@@ -56,6 +56,48 @@ const char *system_file_check(struct stretch tar, uint64_t *bytes)
     return at == 0 ? "it is no tar archive" : "it ends too early";
 }
 
+/* Where its last member ends. */
+static uint64_t end_of(struct stretch tar)
+{
+    struct tar_head head;
+    uint64_t size, at = 0;
+    while (pread(tar.file, &head, sizeof head, (off_t)at) == sizeof head && head.name[0] != 0 &&
+           tar_head_read(&head, &size)) {
+        at += sizeof head + rounded_up(size, TAR_BLOCK_BYTES);
+    }
+    return at;
+}
+
+static const char *add_beginning(struct stretch *to, int from, uint64_t bytes)
+{
+    static char piece[BRING_PIECE_BYTES];
+    const char *wrong = NULL;
+    for (uint64_t at = 0; at < bytes && wrong == NULL; at += sizeof piece) {
+        size_t part = bytes - at < sizeof piece ? (size_t)(bytes - at) : sizeof piece;
+        wrong = pread(from, piece, part, (off_t)at) == (ssize_t)part
+                    ? scratch_add(to, piece, part)
+                    : fault("it cannot be read to its end");
+    }
+    return wrong;
+}
+
+/* One that has no name is ours, and goes on where it is. */
+const char *system_file_join(struct stretch *tar, struct stretch more)
+{
+    struct stat facts;
+    struct stretch joined = {.file = tar->file, .bytes = end_of(*tar)};
+    const char *wrong = NULL;
+    if (fstat(tar->file, &facts) != 0 || facts.st_nlink > 0 ||
+        ftruncate(joined.file, (off_t)joined.bytes) != 0 || lseek(joined.file, 0, SEEK_END) < 0) {
+        wrong = scratch_new(&joined);
+        wrong = wrong == NULL ? add_beginning(&joined, tar->file, end_of(*tar)) : wrong;
+        close(tar->file);
+    }
+    wrong = wrong == NULL ? add_beginning(&joined, more.file, more.bytes) : wrong;
+    *tar = joined;
+    return wrong;
+}
+
 static int copy(int from)
 {
     ssize_t done;

@@ -19,6 +19,10 @@ bool system_is_of_root(const char *name);
  * memory. Returns a text of scratch.h. */
 const char *system_file_check(struct stretch tar, uint64_t *bytes);
 
+/* `tar`, which was checked, is closed, and is one with the members of `more` behind its own from now
+ * on. Returns a text of scratch.h. */
+const char *system_file_join(struct stretch *tar, struct stretch more);
+
 /* Let the file `path` be SYSTEM_FILE in the working directory, too. Returns 0 or an errno value. */
 MUST_CHECK int system_file_keep(const char *path);
 

@@ -14,6 +14,7 @@ static const struct {
     [OWN_FILE_KERNEL] = {"kernel", "kernel.elf", "../lib/eidolon/kernel.elf"},
     [OWN_FILE_DEMO] = {"demonstration", "../cluster-sim/demo", "../lib/eidolon/demo/demo"},
     [OWN_FILE_SMALL_SYSTEM] = {"small system", "small.tar", "../lib/eidolon/small.tar"},
+    [OWN_FILE_PYTHON] = {"Python", "python.tar", "../lib/eidolon/python.tar"},
 };
 
 enum outcome own_file_find(enum own_file file, char path[PATH_MAX])

@@ -1,4 +1,5 @@
-/* Where the files stand that belong to this command: the kernel, the small system, the demonstration.
+/* Where the files stand that belong to this command: the kernel, the small system, Python, the
+ * demonstration.
  *
  * They are found from the command itself, as it stands in a build folder or below the prefix that it
  * was installed to. So an installed tree can be moved as a whole, and the command of a build folder
@@ -15,6 +16,7 @@ enum own_file {
     OWN_FILE_KERNEL,
     OWN_FILE_DEMO,
     OWN_FILE_SMALL_SYSTEM,
+    OWN_FILE_PYTHON,
 };
 
 /* FAILED: it is not where it should be; said, with what to do. */

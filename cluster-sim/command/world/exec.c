@@ -39,6 +39,7 @@ struct answer {
     uint64_t output_left; /* of a piece */
     uint64_t output_most; /* of one that may come */
     char strange[256];    /* the first line that is no answer; empty: none */
+    bool is_errors;       /* the piece is of standard error */
     bool begun;
     bool over;
     bool raised;
@@ -71,14 +72,18 @@ static bool take_session(const struct answer *answer)
 
 static bool take_end(struct answer *answer)
 {
-    answer->over = strcmp(answer->head, "x 0") == 0 || strcmp(answer->head, "x 1") == 0;
-    answer->raised = answer->over && answer->head[2] == '1';
+    uint64_t ended = 0;
+    answer->over =
+        strncmp(answer->head, "x ", 2) == 0 && parse_number(answer->head + 2, 0, 255, &ended);
+    answer->raised = ended != 0;
+    answer->request->status = (int)ended;
     return answer->over;
 }
 
 static bool take_output(struct answer *answer)
 {
-    if (answer->head[0] != 'o' || answer->head[1] != ' ' ||
+    answer->is_errors = answer->head[0] == 'e' && answer->begun && answer->request->feeds;
+    if ((answer->head[0] != 'o' && !answer->is_errors) || answer->head[1] != ' ' ||
         !parse_number(answer->head + 2, 0, answer->output_most, &answer->output_left)) {
         return false;
     }
@@ -124,7 +129,10 @@ static void take_answer(struct answer *answer, const char *bytes, size_t count)
         if (answer->output_left > 0) {
             size_t part =
                 count - at < answer->output_left ? count - at : (size_t)answer->output_left;
-            fwrite(bytes + at, 1, part, answer->output);
+            if (answer->is_errors) {
+                (void)fflush(answer->output); /* both may be one terminal */
+            }
+            fwrite(bytes + at, 1, part, answer->is_errors ? stderr : answer->output);
             answer->output_left -= part;
             at += part;
         } else if (bytes[at] == '\n') {
@@ -318,6 +326,7 @@ enum outcome exec_send_with_input(struct exec_request *request, const char *targ
     feeding.greeting = "input 1";
     feeding.feeds = true;
     enum outcome outcome = exec_send(&feeding);
+    request->status = feeding.status;
     return feeding.unknown ? exec_send(request) : outcome;
 }
 

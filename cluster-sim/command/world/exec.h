@@ -1,7 +1,8 @@
 /* Python that the world runs for a command: plain TCP to the world's port 7000 through the forward.
  *
  * The first line is `exec TARGET BYTES`, then comes the source. The answer is frames `o LENGTH` with
- * that many bytes of output, and last `x 0` or `x 1`. A target is a session's name, or a word with
+ * that many bytes of output, and last `x 0` or `x 1`; for some targets also `e LENGTH`, which is
+ * standard error, and any exit status. A target is a session's name, or a word with
  * slashes that only newer worlds know: those say so first (objects/session/port_exec.c,
  * port_sessions.c), and older ones refuse it as a name. A takeover does not end the connection. */
 #ifndef EIDOLON_COMMAND_EXEC_H
@@ -28,6 +29,7 @@ struct exec_request {
 
     bool
         feeds; /* standard input is the program's; the target and its greeting say so to the world */
+    int status;   /* said by the world: how the program ended */
     bool unknown; /* said by the world: it does not know the target, and did nothing */
 };
 

@@ -20,6 +20,7 @@
 #include "cluster-sim/command/world/run_folder.h"
 #include "cluster-sim/command/world/run_linux.h"
 #include "cluster-sim/command/world/sessions.h"
+#include "cluster-sim/command/world/system.h"
 #include "cluster-sim/command/world/transfer.h"
 #include "include/boot_config.h"
 
@@ -47,7 +48,9 @@ struct program {
     char **arguments;
     int argument_count;
     bool sources_only;
-    bool watched; /* it begins anew when a file changes */
+    bool watched;  /* it begins anew when a file changes */
+    bool is_linux; /* a program of the system runs it, and no session's Python */
+    bool alone;    /* the world's Python, but in a process of its own */
 };
 
 static uint64_t mark_of(const struct program *program)
@@ -57,9 +60,14 @@ static uint64_t mark_of(const struct program *program)
     return extent.mark;
 }
 
-static bool is_linux(const struct program *program)
+static bool has_system(const struct program *program)
 {
     return program->cluster->world_program == BOOT_WORLD_LINUX;
+}
+
+static bool is_linux(const struct program *program)
+{
+    return program->is_linux;
 }
 
 static struct run_linux for_linux(const struct program *program)
@@ -77,7 +85,7 @@ static struct run_linux for_linux(const struct program *program)
 static enum outcome bring(const struct program *program)
 {
     static struct remote remote;
-    if (is_linux(program)) {
+    if (has_system(program)) {
         const struct run_linux same = for_linux(program);
         return run_linux_bring(&same);
     }
@@ -124,14 +132,15 @@ static void write_literal(FILE *source, const char *text)
 /* What runs the program, as Python; to be freed. NULL: no memory. */
 static char *write_source(const struct program *program)
 {
-    char *text = NULL, path[sizeof program->place + NAME_MAX + 2];
+    char *text = NULL, path[sizeof program->place + NAME_MAX + 8];
     size_t bytes = 0;
     FILE *source = open_memstream(&text, &bytes);
     if (source == NULL) {
         return NULL;
     }
-    (void)snprintf(path, sizeof path, "/%s/%s", program->place, program->name);
-    fputs("__import__('eidolon').run(", source);
+    (void)snprintf(path, sizeof path, "/%s%s/%s", has_system(program) ? RUN_LINUX_HOME : "",
+                   program->place, program->name);
+    fprintf(source, "__import__('eidolon').%s(", program->alone ? "run_alone" : "run");
     write_literal(source, path);
     for (int at = 0; at < program->argument_count; at++) {
         fputs(", ", source);
@@ -203,7 +212,8 @@ static enum outcome execute(const struct program *program)
     char target[sizeof program->session + 8], feeding[sizeof program->session + 24];
     char *source = write_source(program);
     (void)snprintf(target, sizeof target, "/run/%s", program->session);
-    (void)snprintf(feeding, sizeof feeding, "/run-with-input/%s", program->session);
+    (void)snprintf(feeding, sizeof feeding, "/run-%s/%s", has_system(program) ? "as-command" : "with-input",
+                   program->session);
     if (source == NULL) {
         return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
     }
@@ -220,7 +230,7 @@ static enum outcome execute(const struct program *program)
         outcome = execute_beside(program, &request);
     }
     free(source);
-    return outcome;
+    return has_system(program) && request.status != 0 ? (enum outcome)request.status : outcome;
 }
 
 /* --- Once, or again and again --- */
@@ -398,12 +408,31 @@ static void choose_extent(struct program *program)
     }
 }
 
+/* Python is the sessions', unless the system has one of another version: that has its packages. */
+static enum outcome choose_runner(struct program *program)
+{
+    struct system_look look = {.python = PYTHON_UNTOLD};
+    if (!has_system(program) && program->alone) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "--alone needs a world with processes, which `%s create --system` makes",
+            command_name());
+    }
+    enum outcome outcome = has_system(program) && run_linux_is_python(program->file)
+                               ? system_ask(program->cluster, "run", &look)
+                               : OUTCOME_OK;
+    program->is_linux = has_system(program) && look.python != PYTHON_THERE;
+    return outcome;
+}
+
 enum outcome run_program(struct cluster *cluster, const struct arguments *arguments)
 {
     static struct program program;
     program = (struct program){
         .cluster = cluster, .arguments = arguments->rest, .argument_count = arguments->rest_count};
     enum outcome outcome = find_program(&program, arguments_word(arguments, 1));
+    program.alone = arguments_has(arguments, "--alone");
+    outcome = outcome == OUTCOME_OK ? choose_runner(&program) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -413,7 +442,7 @@ enum outcome run_program(struct cluster *cluster, const struct arguments *argume
         return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
     }
     program.watched = arguments_has(arguments, "--watch");
-    if (!is_linux(&program)) {
+    if (!has_system(&program)) {
         choose_extent(&program);
     }
     return program.watched ? run_and_watch(&program) : run_once(&program);

@@ -12,16 +12,14 @@
 #include "cluster-sim/command/world/system.h"
 #include "cluster-sim/command/world/tar_write.h"
 
-#define HOME "srv/"
-
 /* --- Its files -------------------------------------------------------------------------------- */
 
 static int write_archive(const struct run_linux *program, FILE *tar)
 {
     char place[PATH_MAX], name[PATH_MAX];
     struct run_extent extent = {.filter = run_comes_along};
-    if (snprintf(place, sizeof place, HOME "%s", program->place) >= PATH_MAX ||
-        snprintf(name, sizeof name, HOME "%s/%s", program->place, program->name) >= PATH_MAX) {
+    if (snprintf(place, sizeof place, RUN_LINUX_HOME "%s", program->place) >= PATH_MAX ||
+        snprintf(name, sizeof name, RUN_LINUX_HOME "%s/%s", program->place, program->name) >= PATH_MAX) {
         return ENAMETOOLONG;
     }
     run_measure(&extent, program->folder, 1);
@@ -83,6 +81,24 @@ static const char *find_language(const struct run_linux *program)
     return NULL;
 }
 
+/* A first line that names a place of its own, as that of a venv, is meant as it is. */
+bool run_linux_is_python(const char *file)
+{
+    static const char *const usual[] = {"#!/usr/bin/env python", "#!/usr/bin/python"};
+    char begin[32] = "";
+    int descriptor = open(file, O_RDONLY | O_CLOEXEC);
+    ssize_t got = descriptor < 0 ? 0 : read(descriptor, begin, sizeof begin - 1);
+    const char *end = strrchr(file, '.');
+    if (descriptor >= 0) {
+        close(descriptor);
+    }
+    if (got < 2 || strncmp(begin, "#!", 2) != 0) {
+        return end != NULL && strcmp(end, ".py") == 0;
+    }
+    return strncmp(begin, usual[0], strlen(usual[0])) == 0 ||
+           strncmp(begin, usual[1], strlen(usual[1])) == 0;
+}
+
 int run_linux_execute(const struct run_linux *program)
 {
     char folder[PATH_MAX], path[PATH_MAX];
@@ -92,7 +108,7 @@ int run_linux_execute(const struct run_linux *program)
         (void)outcome_fail(OUTCOME_FAILED, "run failed: no memory");
         return SHELL_FAILED;
     }
-    (void)snprintf(folder, sizeof folder, "/" HOME "%s", program->place);
+    (void)snprintf(folder, sizeof folder, "/" RUN_LINUX_HOME "%s", program->place);
     (void)snprintf(path, sizeof path, "./%s", program->name);
     int count = 0;
     if (language != NULL) {

@@ -8,6 +8,8 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 
+#define RUN_LINUX_HOME "srv/"
+
 struct run_linux {
     const struct cluster *cluster;
     const char *file, *folder; /* absolute */
@@ -17,6 +19,9 @@ struct run_linux {
     int argument_count;
     bool stays; /* it goes on when its client has gone */
 };
+
+/* Is it Python, by the end of its name or by its first line? */
+bool run_linux_is_python(const char *file);
 
 /* Bring the files. FAILED: said. */
 MUST_CHECK enum outcome run_linux_bring(const struct run_linux *program);

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/system/own_files.h"
 #include "cluster-sim/command/system/plain.h"
 #include "cluster-sim/command/world/remote.h"
 
@@ -150,6 +151,65 @@ enum outcome system_add(const struct cluster *cluster, const char *what, int tar
     return outcome;
 }
 
+enum outcome system_ask(const struct cluster *cluster, const char *what, struct system_look *look)
+{
+    static struct remote remote;
+    char line[REMOTE_LINE_BYTES_MAX];
+    *look = (struct system_look){.state = SYSTEM_UNKNOWN};
+    enum outcome outcome = remote_greet(&remote, cluster, what, "system 0\n", "p 1", "p ", line);
+    while (outcome == OUTCOME_OK && remote_goes_on(&remote)) {
+        outcome = remote_read_line(&remote, line);
+        if (outcome == OUTCOME_OK) {
+            system_look_take_line(look, line);
+        }
+    }
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    return outcome;
+}
+
+enum outcome system_need_python(const struct cluster *cluster, const char *what)
+{
+    struct system_look look;
+    enum outcome outcome = system_ask(cluster, what, &look);
+    if (outcome != OUTCOME_OK || look.python >= PYTHON_THERE) {
+        return outcome;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "the world of %s runs Linux programs and has no Python prompt, which `%s` "
+                        "needs; `%s upgrade %s` brings one, or use: %s shell %s -- PROGRAM",
+                        cluster->shown, what, command_name(), cluster->shown, command_name(),
+                        cluster->shown);
+}
+
+static enum outcome add_python(const struct cluster *cluster)
+{
+    char path[PATH_MAX];
+    struct system_look look;
+    enum outcome outcome = system_ask(cluster, "upgrade", &look);
+    if (outcome != OUTCOME_OK || look.python != PYTHON_MISSING || look.state != SYSTEM_THERE) {
+        return outcome;
+    }
+    if (look.free_bytes >> 20 < BRING_PYTHON_FREE_MIB) {
+        progress(
+            "the world gets no Python prompt: that needs %d MiB, and %llu are free; `%s resize "
+            "%s --world-memory %u` makes room, then `upgrade` brings it",
+            BRING_PYTHON_FREE_MIB, (unsigned long long)(look.free_bytes >> 20), command_name(),
+            cluster->shown, cluster->world_memory_mib + BRING_PYTHON_WORLD_MIB);
+        return OUTCOME_OK;
+    }
+    outcome = own_file_find(OWN_FILE_PYTHON, path);
+    int tar = outcome == OUTCOME_OK ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (tar < 0) {
+        return outcome == OUTCOME_OK ? fail_read(errno) : outcome;
+    }
+    progress("bringing Python into the world");
+    outcome = system_add(cluster, "upgrade", tar);
+    close(tar);
+    return outcome;
+}
+
 enum outcome system_renew(const struct cluster *cluster)
 {
     static struct remote remote;
@@ -166,5 +226,5 @@ enum outcome system_renew(const struct cluster *cluster)
     if (remote.descriptor >= 0) {
         remote_close(&remote);
     }
-    return outcome;
+    return outcome == OUTCOME_OK ? add_python(cluster) : outcome;
 }

@@ -3,6 +3,7 @@
 #define EIDOLON_COMMAND_SYSTEM_H
 
 #include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/world/system_look.h"
 
 /* Bring it if the world has none, with progress. It may be interrupted, and called again.
  * FAILED: said, with what to do. */
@@ -12,8 +13,16 @@ MUST_CHECK enum outcome system_bring(const struct cluster *cluster);
  * those of the same name. `what`: the command, for messages. FAILED: said. */
 MUST_CHECK enum outcome system_add(const struct cluster *cluster, const char *what, int tar);
 
+/* As system_look, for a command that needs the answer: it waits as any does. FAILED: said. */
+MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *what,
+                                   struct system_look *look);
+
+/* FAILED: the world has no Python, which `what` needs; said, with how it gets one. */
+MUST_CHECK enum outcome system_need_python(const struct cluster *cluster, const char *what);
+
 /* Ask the world for the code of its nodes' release, in place of the older one that it runs: programs go
- * on. Says how it ended; a world that keeps the older code goes on with it, and that is no failure. */
+ * on. Says how it ended; a world that keeps the older code goes on with it, and that is no failure.
+ * One that has no Python gets it, if its memory allows. */
 MUST_CHECK enum outcome system_renew(const struct cluster *cluster);
 
 #endif

@@ -12,11 +12,15 @@
 
 enum { ANSWER_BYTES = 4096 };
 
-static void take_line(struct system_look *look, const char *line)
+void system_look_take_line(struct system_look *look, const char *line)
 {
     struct system_program program;
     if (strncmp(line, "h ", 2) == 0) {
         look->state = line[2] == '1' ? SYSTEM_THERE : SYSTEM_MISSING;
+    } else if (strncmp(line, "y ", 2) == 0) {
+        look->python = line[2] == '0'   ? PYTHON_MISSING
+                       : line[2] == '1' ? PYTHON_THERE
+                                        : PYTHON_RIVALLED;
     } else if (sscanf(line, "m %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %u",
                       &look->files_bytes, &look->programs_bytes, &look->own_bytes,
                       &look->free_bytes, &look->processes) == 5) {
@@ -48,7 +52,7 @@ void system_look(unsigned port, unsigned within_ms, struct system_look *out)
     char *line = answer, *end;
     for (; (end = memchr(line, '\n', (size_t)(answer + bytes - line))) != NULL; line = end + 1) {
         *end = 0;
-        take_line(out, line);
+        system_look_take_line(out, line);
     }
 }
 

@@ -7,11 +7,14 @@
 #include <stdint.h>
 
 enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
+/* UNTOLD: the world's code is older than Python's coming; RIVALLED: its system has another version. */
+enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLED };
 enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16 };
 
 struct system_look {
     enum system_state state; /* UNKNOWN: the world did not answer in time */
-    bool memory_told;        /* not by the code of release 0.2.0 */
+    enum system_python python;
+    bool memory_told; /* not by the code of release 0.2.0 */
     uint64_t files_bytes, programs_bytes, own_bytes, free_bytes;
     unsigned processes, count; /* all, and the largest ones below */
     struct system_program {
@@ -23,6 +26,9 @@ struct system_look {
 
 /* Ask the world behind this port of 127.0.0.1; 0: there is none. */
 void system_look(unsigned port, unsigned within_ms, struct system_look *out);
+
+/* One line of its answer, without the newline. */
+void system_look_take_line(struct system_look *look, const char *line);
 
 /* Lines for people; members of the world's object. */
 void system_look_print(const struct system_look *look);

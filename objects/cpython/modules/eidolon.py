@@ -125,7 +125,7 @@ def entropy(count: int) -> bytes:
 
 
 def memory() -> tuple[int, ...]:
-    """Bytes for files and programs, in use, the reserve, this session's, its share of the reserve."""
+    """Bytes: for files and programs, in use, the reserve, this session's, its share of that."""
     return tuple(map(_fact, (_world.FACT_MEMORY, _world.FACT_MEMORY_USED, _world.FACT_RESERVE,
                              _world.FACT_CHARGE, _world.FACT_SHARE)))
 
@@ -228,8 +228,7 @@ def run_alone(path: str, *arguments: str) -> None:
     path = _os.path.abspath(path)
     _sessions_part("programs").say_runs(" ".join([_os.path.basename(path), *arguments]))
     child = subprocess.Popen([_sys.executable, "-uB", path, *arguments], cwd=_os.path.dirname(path))
-    status = _world.sheltered(child.wait)  # Ctrl-C is the child's to answer
-    _world.forget_interrupts()
+    status, _ = _world.sheltered(lambda: (child.wait(), _world.forget_interrupts()))  # the child's
     if status != 0:
         raise SystemExit(status if status > 0 else 128 - status)
 

@@ -1,7 +1,7 @@
 """The line editor: keys of terminals, whole lines of other viewers.
 
 It knows characters, their widths, and lines that are longer than the terminal is wide. A *place* is
-a count of characters behind the prompt, a *position* a row and a column from the prompt's beginning."""
+a count of characters behind the prompt, a *position* a row and a column from its beginning."""
 
 from __future__ import annotations
 
@@ -126,7 +126,6 @@ class Editor(Line):
         self.back = 0  # lines of the history
         self.begun = ""  # an escape sequence
         self.decoder = codecs.getincrementaldecoder("utf-8")("ignore")
-        self.draw_anew("")
         self.replace(0, 0, indent)
         self.is_indented = bool(indent)  # by us, and no key has come since
         self.indents_itself = False
@@ -220,7 +219,7 @@ ACTIONS: dict[str, Callable[[Editor], object]] = {
 KEYS = {key: action for keys, action in ACTIONS.items() for key in keys.split(" ")}
 
 
-def read_line(prompt: str, indent: str = "") -> tuple[str, bool]:
+def read_line(prompt: str, indent: str = "", is_shown: bool = False) -> tuple[str, bool]:
     """With whether the next line of a block is to be indented for who types it. Raises Ended.
 
     Threads of a session read in the order in which they come: the prompt, which comes back again
@@ -231,12 +230,12 @@ def read_line(prompt: str, indent: str = "") -> tuple[str, bool]:
         readers.append(turn)
         if readers[0] is not turn:
             turn.acquire()
-        is_typed = session.fact(_world.FACT_HAS_TERMINAL) and not session.fact(_world.FACT_TYPED_AHEAD)
+        if not is_shown:
+            show(prompt)
+        is_pasted = session.fact(_world.FACT_TYPED_AHEAD)
+        is_typed = session.fact(_world.FACT_HAS_TERMINAL) and not is_pasted
         editor = Editor(prompt, indent if is_typed else "")
-        text = editor.read()
-        if is_typed and indent and text.isspace():
-            text = ""
-        return text, bool(is_typed) and not editor.indents_itself
+        return editor.read(), bool(is_typed) and not editor.indents_itself
     finally:
         _world.sheltered(hand_on, readers, turn)
 

@@ -13,6 +13,8 @@ import _frozen_importlib
 import _world
 from sitecustomize import installed_path
 
+from _sessions import STARTED_WITH
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -76,11 +78,19 @@ def names_of_users() -> set[str]:
     return found
 
 
+def make_way() -> None:
+    """For modules of the user's that have the names of shared ones."""
+    hidden = names_of_users() - STARTED_WITH - {"warnings"}
+    for name, module in list(sys.modules.items()) if hidden else ():
+        if name.partition(".")[0] in hidden and module is shared.get(name):
+            del sys.modules[name]
+
+
 def adopt(wanted: str) -> None:
     """Code looks for modules in `sys.modules` that others have imported for it."""
     own = sys.modules
     missing = shared.keys() - own.keys()
-    hidden = names_of_users() - {wanted} if len(missing) > 1 else set()
+    hidden = names_of_users() - {wanted}
     for name in sorted(missing):
         top = name.partition(".")[0]
         module = shared.get(name)
@@ -120,16 +130,18 @@ def forward_records(logging: Any) -> None:
 
     def emit(record: Any) -> None:
         own = sys.modules.get("logging", logging)
+        if record.exc_info and record.exc_info[1] is not None:  # as of a task that nobody awaited
+            shared["_sessions.programs"].keep(record.exc_info[1])
         (last_resort if own is logging else own.getLogger(record.name)).handle(record)
 
     logging.lastResort = logging.Handler()
     logging.lastResort.handle = emit
 
 
-def install(context: list[object], started_with: set[str]) -> None:
+def install(context: list[object]) -> None:
     global first_context
     first_context = context
-    first_modules.update((name, shared[name]) for name in started_with)
+    first_modules.update(shared)
     after_import["logging"] = forward_records
     # Tracebacks and warnings leave out the frames of this name.
     load.__code__ = load.__code__.replace(co_filename="<frozen importlib._bootstrap>")

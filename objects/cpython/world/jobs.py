@@ -11,8 +11,8 @@ import sys
 
 import _world
 
-from _sessions import (STARTED_WITH, folders, former, imports, listing, process, programs, prompt,
-                       session, threads, tree)
+from _sessions import (folders, former, imports, listing, process, programs, prompt, session,
+                       threads, tree)
 
 JOB_WORDS = 8  # struct python_job
 FORGETTING_S = 1  # for which new jobs wait until an ended session's sockets are closed
@@ -42,6 +42,9 @@ def do(own: session.Session, kind: int, number: int, source: bytearray, is_own: 
         _world.ask(_world.JOIN, number, source)
         threads.become_main()
         threads.enter(session.Job(own))
+        if own.is_new:
+            own.is_new = False
+            imports.make_way()
         status = work(own, kind, bytes(source), is_own)
     except SystemExit as leaving:  # of a forked prompt
         status = programs.status_of(leaving)
@@ -113,7 +116,7 @@ def install() -> None:
     process.install()
     threads.install()
     former.install()
-    imports.install(_world.slots(session.SLOTS), STARTED_WITH)
+    imports.install(_world.slots(session.SLOTS))
     gc.collect()
     gc.freeze()
     _world.watch_garbage()

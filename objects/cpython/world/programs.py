@@ -63,6 +63,12 @@ def say_failure(text: str) -> None:
     _world.write_errors(content)
 
 
+def keep(error: BaseException) -> None:
+    """For `eidolon session`; somebody else prints it."""
+    if session.job_here() is not None:
+        _world.ask(_world.FAILURE, 0, words_of(error).encode("utf-8", "backslashreplace"))
+
+
 def tell(error: BaseException, before: str = "") -> None:
     """Print it, and keep it for `eidolon session`."""
     try:
@@ -156,6 +162,7 @@ def run_file(path: str, arguments: tuple[Any, ...]) -> None:
     folder, name = os.path.split(path)
     os.chdir(folder)
     sys.path[:1] = [folder]
+    imports.make_way()
     sys.argv[:] = [path, *arguments]
     names = session.current().session.names
     names.update(__file__=path, __doc__=None)

@@ -25,7 +25,8 @@ def read_input(prompt: object = "", /) -> str:
         return plain_input(prompt)
     while True:
         try:
-            return editor.read_line(str(prompt))[0]
+            editor.show(str(prompt).replace("\n", "\r\n"))
+            return editor.read_line(str(prompt), is_shown=True)[0]
         except editor.Ended as ended:
             key = ended.args[0]
         if key != editor.PASTE:
@@ -59,10 +60,11 @@ def indent_behind(line: str) -> str:
 
 def read_statement(compiler: codeop.CommandCompiler) -> tuple[str, CodeType | None]:
     line, indents = editor.read_line(">>> ")
-    source = line
-    while (code := _world.sheltered(compiler, source, "<stdin>", "single")) is None:
+    source, blanks = line, 0  # lines in a row with nothing but our indentation: the third has none
+    while blanks or (code := _world.sheltered(compiler, source, "<stdin>", "single")) is None:
+        indent = indent_behind(line) if indents and blanks < 2 else ""
         try:
-            line, goes_on = editor.read_line("... ", indent_behind(line) if indents else "")
+            line, goes_on = editor.read_line("... ", indent)
         except editor.Ended as ended:
             if ended.args[0] == editor.END:
                 return source, compile(source + "\n", "<stdin>", "single", dont_inherit=True)
@@ -70,6 +72,7 @@ def read_statement(compiler: codeop.CommandCompiler) -> tuple[str, CodeType | No
                 return source, None
             continue
         indents = indents and goes_on
+        blanks = blanks + 1 if indent and line.isspace() else 0
         source += "\n" + line
     return source, code
 

@@ -41,6 +41,7 @@ class Session:
         values = (own.get(key, names[key]) for names, key in SLOTS)
         self.context = [value.copy() if isinstance(value, (list, dict)) else value
                         for value in values]
+        self.is_new = True
         self.last_result: object = None  # of its prompt
         self.history: list[str] = []
         self.readers: list[_thread.LockType] = []  # who wants the line editor; the first has it

@@ -5,9 +5,9 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/capabilities.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/python/requests.h"
-#include "objects/linux/process/capabilities.h"
 
 #define SLACK_USUAL_NS 50000
 

@@ -37,7 +37,7 @@ int64_t linux_kill(int id, int number)
          process = processes_next(process)) {
         bool meant = id > 0     ? process == only
                      : id == -1 ? process != process_current() && process->id != 1 &&
- !process->is_interpreter
+                                      !process->is_interpreter
                                 : process->group == group;
         if (!meant)
             continue;

@@ -9,8 +9,9 @@
 
 #define PROCESSES_MAX 512 /* a database with some hundred clients; each has a thread at least */
 #define PLACES_KEPT 8     /* of both: programs leave them to who comes from outside to help */
-#define PLACES_KEPT_BY_SESSIONS 24 /* of threads: what Python's sessions start leaves some to new ones */
-#define FILES_MAX 4096    /* of a process: as many connections as the world has */
+#define PLACES_KEPT_BY_SESSIONS \
+    24                 /* of threads: what Python's sessions start leaves some to new ones */
+#define FILES_MAX 4096 /* of a process: as many connections as the world has */
 /* Up to here a program may raise its limit, as some do not begin otherwise. It does not get more. */
 #define FILES_TOLD_MAX 1048576
 #define SIGNALS_QUEUED_MAX \

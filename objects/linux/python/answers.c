@@ -221,8 +221,8 @@ static int64_t wait_for_resume(uint64_t resumed, uint32_t ms)
     uint64_t deadline_ns = abi_clock() + ms * NS_PER_MS;
     int64_t error = 0;
     while (error == 0 && abi_info()->resumed == resumed)
-        error = abi_clock() >= deadline_ns ? -ETIMEDOUT
-                                           : task_wait(&threads_resume_event, deadline_ns);
+        error =
+            abi_clock() >= deadline_ns ? -ETIMEDOUT : task_wait(&threads_resume_event, deadline_ns);
     return error;
 }
 

@@ -399,10 +399,19 @@ void python_look_for_interpreter(void)
         return;
     python = calloc(1, sizeof *python);
     if (python != NULL)
-        sessions_speak(&language_python);
+        sessions_init(&language_python);
 }
 
 bool python_is_there(void)
 {
     return python != NULL;
+}
+
+bool python_has_rival(void)
+{
+    const struct node *first = own_node("/usr/local/bin/python3", true);
+    const struct node *found = first != NULL ? first : own_node("/usr/bin/python3", true);
+    return found != NULL && found != own_node(PYTHON_PROGRAM, true) &&
+           found != own_node("/usr/local/bin/python" PYTHON_VERSION, true) &&
+           found != own_node("/usr/bin/python" PYTHON_VERSION, true);
 }

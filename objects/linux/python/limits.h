@@ -5,16 +5,18 @@
 #include "objects/core/limits.h"
 
 #define PYTHON_JOBS_MAX (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_EXEC_MORE_MAX)
-#define PYTHON_STALL_MS 1000u   /* for which a viewer that takes nothing holds up who prints */
+#define PYTHON_STALL_MS 1000u    /* for which a viewer that takes nothing holds up who prints */
 #define PYTHON_PIECE_BYTES 1024u /* that are said to a screen at once */
 #define PYTHON_BEGIN_BYTES_MAX 32768u /* of a program that the desktop begins: a path in quotes */
 
 /* An eighth of the frames is for sessions that have taken little, and for prompts. */
 #define PYTHON_RESERVE_SHARE 8
 #define PYTHON_RESERVE_BYTES_MAX (32ull << 20)
-#define PYTHON_SESSION_SHARE 3            /* a session may take a third of that: asyncio fits */
-#define PYTHON_LAST_BYTES (768ull << 10)  /* are never promised: stacks and tables need them */
-#define PYTHON_ARENA_BYTES (1ull << 20)   /* of the interpreter: too much to come from the reserve,
+#define PYTHON_SESSION_SHARE 3           /* a session may take a third of that: asyncio fits */
+#define PYTHON_LAST_BYTES (768ull << 10) /* are never promised: stacks and tables need them */
+#define PYTHON_CALLS_BYTES (16ull << 10) /* a piece of its stack of calls: it cannot do without */
+#define PYTHON_ARENA_BYTES \
+    (1ull << 20) /* of the interpreter: too much to come from the reserve,
                                            * as whoever takes all could fill it */
 
 #endif

@@ -24,6 +24,8 @@ struct task;
 /* Files have come: if the interpreter is among them, sessions speak Python from now on. */
 void python_look_for_interpreter(void);
 bool python_is_there(void);
+/* Has the system a `python3` of another version, whose packages ours does not see? */
+bool python_has_rival(void);
 
 /* In each round of the scheduler. Returns when something is due next. */
 uint64_t python_poll(uint64_t now_ns);

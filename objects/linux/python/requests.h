@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #define PYTHON_CONTROL 0x4549444f /* "EIDO" */
+#define PYTHON_VERSION "3.11"
 #define PYTHON_PLACE "/usr/lib/eidolon/python"
 #define PYTHON_PROGRAM PYTHON_PLACE "/bin/python3"
 #define PYTHON_SERVES "--serve-sessions" /* its only argument when the personality starts it */
@@ -62,23 +63,23 @@
     X(FAILURES)   /* for each: session, thread, ms since 1970, bytes, a line end, the text */      \
     X(BEGIN)      /* a name, a zero, a text: as enum python_beginning `number` says */
 
-#define PYTHON_FACTS(X)                                                                     \
-    X(THREAD)       /* the caller's number, as `eidolon session` shows it */                \
-    X(SESSION)      /* its session's: that of the session's first thread */                 \
-    X(COLUMNS)      /* of its session */                                                    \
-    X(ROWS)                                                                                 \
-    X(HAS_TERMINAL) /* one watches it */                                                    \
-    X(TYPED_AHEAD)  /* TYPED would not wait */                                              \
-    X(READS_CLIENT) /* standard input is a client's, not the viewers' */                    \
-    X(RESUMED)      /* how often the world went on on a node */                             \
-    X(EPOCH)        /* the one that holds all that was done until now */                    \
-    X(OFF_NS)       /* in which no node was on */                                           \
+#define PYTHON_FACTS(X)                                                                      \
+    X(THREAD)  /* the caller's number, as `eidolon session` shows it */                      \
+    X(SESSION) /* its session's: that of the session's first thread */                       \
+    X(COLUMNS) /* of its session */                                                          \
+    X(ROWS)                                                                                  \
+    X(HAS_TERMINAL) /* one watches it */                                                     \
+    X(TYPED_AHEAD)  /* TYPED would not wait */                                               \
+    X(READS_CLIENT) /* standard input is a client's, not the viewers' */                     \
+    X(RESUMED)      /* how often the world went on on a node */                              \
+    X(EPOCH)        /* the one that holds all that was done until now */                     \
+    X(OFF_NS)       /* in which no node was on */                                            \
     X(RESTORED_NS)  /* since 1970, of the moment from which the world goes on; 0: of none */ \
-    X(MEMORY)       /* bytes for files and programs, */                                     \
-    X(MEMORY_USED)                                                                          \
-    X(RESERVE)      /* ... of them for sessions that have taken little */                   \
-    X(CHARGE)       /* ... what its session has taken, */                                   \
-    X(SHARE)        /* ... and what is little */
+    X(MEMORY)       /* bytes for files and programs, */                                      \
+    X(MEMORY_USED)                                                                           \
+    X(RESERVE) /* ... of them for sessions that have taken little */                         \
+    X(CHARGE)  /* ... what its session has taken, */                                         \
+    X(SHARE)   /* ... and what is little */
 
 #define PYTHON_AS_REQUEST(name) PYTHON_##name,
 #define PYTHON_AS_FACT(name) PYTHON_FACT_##name,

@@ -8,7 +8,8 @@
  * The world says `p 1`, the number of these rules, and to `system` also `h 0`: it has none, or `h 1`: then
  * it takes no other. At last it says `x MEMBERS`, or `r BYTES` with a sentence why not. Who only asks
  * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h), and then
- * who has the memory (../memory/budget.h).
+ * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
+ * and its system has one of another version.
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
@@ -196,8 +197,10 @@ static void begin_system(struct connection *connection, struct words words)
         (void)connection_write_whole(connection, arrival_ports(), strlen(arrival_ports()));
         (void)connection_write_whole(connection, "\n", 1);
     }
-    if (bytes == 0)
+    if (bytes == 0) {
         tell_memory(connection);
+        say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
+    }
     if (bytes == 0 || state == THERE)
         connection_close(connection);
     else if (state == COMES)

@@ -72,13 +72,13 @@ const struct port_service port_greeting = {.matches = matches,
 /* In the form that its clients read. */
 KEPT(023)
 const struct port_service port_no_exec = {.word = "exec",
-                                       .for_programs = true,
-                                       .matches = matches,
-                                       .begin = refuse,
-                                       .arrived = nothing,
-                                       .writable = nothing,
-                                       .say = answer_refusal,
-                                       .gone = nothing};
+                                          .for_programs = true,
+                                          .matches = matches,
+                                          .begin = refuse,
+                                          .arrived = nothing,
+                                          .writable = nothing,
+                                          .say = answer_refusal,
+                                          .gone = nothing};
 
 /* --- For tests ---------------------------------------------------------------------------------- */
 

@@ -269,6 +269,8 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
     /* Some are constants: their addresses must not stay in memory that is used again. */
     for (const char *volatile *at = wish.environment; at != NULL && *at != NULL; at++)
         *at = NULL;
+    for (const char *volatile *at = wish.arguments; at != NULL && *at != NULL; at++)
+        *at = NULL;
     free(wish.arguments);
     free(wish.of_system);
     return process;

@@ -1,0 +1,39 @@
+"""The Python of a world with a system, on real nodes and by the command."""
+
+import os
+
+from lab import OK, TestCase, eidolon
+
+PROGRAM = """#!/usr/bin/env python3
+import helper, sqlite3, sys
+print(sqlite3.connect(":memory:").execute("select ?", [helper.WORD]).fetchone()[0], input())
+print("root" in dir(__builtins__), sys.argv[1:], file=sys.stderr)
+sys.exit(7)
+"""
+
+
+class SystemPython(TestCase):
+    def test_prompt_programs_and_objects_go_on_when_their_node_dies(self):
+        cluster = self.cluster(system="small")
+        prompt = cluster.connect("session main")
+        self.addCleanup(prompt.close)
+        prompt.send("import eidolon, fractions; root.part = fractions.Fraction(1, 3); root.a = 'b'\n"
+                    "eidolon.commit(); print('on', eidolon.node()); print(input() * 2)\n")
+        host = cluster.wait_host()
+        prompt.wait_for(f"on {host}\n")
+        cluster.kill(host)
+        prompt.send("again\n")
+        prompt.wait_for("againagain\n")
+        self.assertEqual(cluster.command("ssh", "other", "--", "root.part * 3"), "Fraction(1, 1)\n")
+        self.assertEqual(cluster.command("shell", "--", "cat", "/a"), "b")
+        self.assertExit(cluster.try_command("exec", "eidolon.move(eidolon.node())"), OK)
+
+        folder = self.folder()
+        for name, text in ("main", PROGRAM), ("helper.py", "WORD = 'said'"):
+            with open(os.path.join(folder, name), "w") as file:
+                file.write(text)
+        for options, has_root in ((), True), (("--alone",), False):
+            result = eidolon("run", cluster.directory, *options, os.path.join(folder, "main"), "x",
+                             stdin="typed\n")
+            self.assertEqual((result.returncode, result.stdout, result.stderr),
+                             (7, "said typed\n", f"{has_root} ['x']\n"))
