@@ -37,7 +37,7 @@ struct catchup_config {
     const struct machine *machine;
     struct peers *peers;
     struct store *store;
-    struct image *image;           /* the server's fallback for a page that its disk cannot give any more */
+    struct image *image;           /* the server gives from it what has not changed since the checkpoint */
     struct group *group;
     const struct seal_keys *keys;
     uint32_t world_pages_max;

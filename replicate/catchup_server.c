@@ -342,28 +342,23 @@ enum status server_ended(struct catchup *catchup, unsigned peer, const struct pe
     return STATUS_OK;
 }
 
-/* The sealed page into scratch; from memory, sealed anew, if the disk cannot give it any more.
- * BUSY: it has not answered yet. */
-static enum status read_page(struct catchup *catchup, uint32_t page)
+/* The page into scratch, sealed anew. False: it has changed since the checkpoint. The disk has it
+ * sealed, but to wait for a read takes ten times as long. */
+static bool seal_from_memory(struct catchup *catchup, uint32_t page)
 {
-    enum status status = store_pinned_page(catchup->config.store, page, catchup->page);
-    if (status == STATUS_OK || status == STATUS_NOT_FOUND || status == STATUS_BUSY) {
-        return status;
-    }
     const struct image *image = catchup->config.image;
-    const uint8_t *content = image_captured(image, page);
     uint64_t hash = store_pinned_hash(catchup->config.store, page);
-    bool same = image_page_hash(image, page) == hash &&
+    bool same = hash != 0 && image_page_hash(image, page) == hash &&
                 image_page_check(image, page) == store_pinned_check(catchup->config.store, page);
-    if (content == NULL || !same || image_scrub_page(image, page) != STATUS_OK) {
-        return status;
+    const uint8_t *content = same ? image_captured(image, page) : NULL;
+    if (content == NULL || image_scrub_page(image, page) != STATUS_OK) {
+        return false;
     }
-    catchup_log(catchup, LOG_WARNING, "catch-up: page %u is bad on this node's disk and is given from memory", (unsigned)page);
     *catchup->page = (struct sealed_page){.page = page, .hash = hash};
     catchup->config.machine->entropy(catchup->config.machine->context, catchup->page->nonce, sizeof catchup->page->nonce);
     struct seal_context context = seal_context_page(catchup->config.world_number, page);
     seal_body(catchup->config.keys, &context, catchup->page->nonce, content, STORE_BLOCK_BYTES, catchup->page->cipher, catchup->page->tag);
-    return STATUS_OK;
+    return true;
 }
 
 static void add_to_answer(struct catchup *catchup)
@@ -376,16 +371,20 @@ static void add_to_answer(struct catchup *catchup)
     memcpy(catchup->answer_body + (size_t)at * STORE_BLOCK_BYTES, catchup->page->cipher, STORE_BLOCK_BYTES);
 }
 
-/* Read a few pages of the request under assembly; send the answer when it is whole. False: the
+/* Gather the pages of the request under assembly, few of them from the disk; send the answer when it is whole. False: the
  * queue has no room, or the disk takes its time. */
 static bool assemble_step(struct catchup *catchup)
 {
     unsigned peer = catchup->assembling;
     struct transfer *transfer = &catchup->transfers[peer];
     const struct catchup_want *want = &transfer->wants[0];
-    for (uint32_t i = 0; i < CATCHUP_SERVE_STEP && catchup->answer.count < want->count; i++) {
+    for (uint32_t reads = 0; reads < CATCHUP_SERVE_READS && catchup->answer.count < want->count;) {
         uint32_t page = want->pages[catchup->answer.count];
-        enum status status = read_page(catchup, page);
+        enum status status = STATUS_OK;
+        if (!seal_from_memory(catchup, page)) {
+            status = store_pinned_page(catchup->config.store, page, catchup->page);
+            reads++;
+        }
         if (status == STATUS_BUSY) {
             return false;
         }
@@ -463,7 +462,7 @@ void server_tick(struct catchup *catchup)
     if (!any_transfer(catchup) || now < catchup->serve_ns) {
         return;
     }
-    catchup->serve_ns = now + CATCHUP_SERVE_STEP * 1000000ull / CATCHUP_SERVE_PAGES;
+    catchup->serve_ns = now + CATCHUP_PAGES_MAX * 1000000ull / CATCHUP_SERVE_PAGES;
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         for (unsigned i = 0; i < CATCHUP_MANIFEST_STEP && manifest_step(catchup, peer); i++) {
         }

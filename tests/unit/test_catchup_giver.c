@@ -213,18 +213,33 @@ static void test_catchup_slow_disk_takes_a_third_of_the_servers_time(void **stat
     quick_read = leader->fake.machine.block_fetch;
     leader->fake.machine.block_fetch = slow_read;
     reading_ns = 0;
+    image_clear(leader->image); /* as if all pages had changed since */
     uint64_t began_ns = leader->fake.now_ns;
     catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
     assert_true(run(50000) < 50000);
     assert_int_equal(follower->installed_calls, 1);
     assert_true(reading_ns >= 600 * 2 * MS);
-    uint64_t step_ns = CATCHUP_SERVE_STEP * 2 * MS;
+    uint64_t step_ns = CATCHUP_SERVE_READS * 2 * MS;
     assert_true((reading_ns - step_ns) * CATCHUP_PACE <= leader->fake.now_ns - began_ns);
+}
+
+static void test_catchup_reads_no_page_that_memory_still_has(void **state)
+{
+    (void)state;
+    quick_read = leader->fake.machine.block_fetch;
+    leader->fake.machine.block_fetch = slow_read;
+    reading_ns = 0;
+    catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
+    assert_true(run(5000) < 5000);
+    assert_int_equal(reading_ns, 0);
+    fill_and_compare();
 }
 
 static void test_catchup_waits_for_a_silent_disk_and_goes_on(void **state)
 {
     (void)state;
+    uint64_t digest = image_digest(leader->image);
+    image_clear(leader->image);
     begin_transfer(100);
     leader->fake.disk.silent = true;
     run(CATCHUP_IDLE_MS / 2);
@@ -236,7 +251,12 @@ static void test_catchup_waits_for_a_silent_disk_and_goes_on(void **state)
     struct catchup_facts facts;
     catchup_facts(leader->catchup, &facts);
     assert_int_equal(facts.manifests_sent, 1);
-    fill_and_compare();
+    uint32_t page;
+    store_fill_restart(follower->store);
+    for (bool done = false; !done;) {
+        assert_int_equal(store_fill_step(follower->store, follower->image, 50, &done, &page), STATUS_OK);
+    }
+    assert_int_equal(image_digest(follower->image), digest);
 }
 
 static void test_catchup_page_that_the_disk_lost_comes_from_memory(void **state)
@@ -363,6 +383,7 @@ int main(void)
         TEST(test_catchup_yielded_pin_lets_the_next_manifest_continue),
         TEST(test_catchup_slow_disk_takes_a_third_of_the_servers_time),
         TEST(test_catchup_waits_for_a_silent_disk_and_goes_on),
+        TEST(test_catchup_reads_no_page_that_memory_still_has),
         TEST(test_catchup_page_that_the_disk_lost_comes_from_memory),
         TEST(test_catchup_page_that_is_nowhere_ends_the_transfer),
         TEST(test_catchup_page_that_rotted_and_has_changed_asks_for_a_new_checkpoint_and_waits_for_it),
