@@ -12,6 +12,8 @@
 #include "objects/cpython/interrupts.h"
 #include "objects/cpython/lock.h"
 
+#define GATHERED_BYTES_MAX 1024 /* of a line */
+
 /* -1: an exception is set. */
 static long ask_waiting(enum python_request request, uint64_t number, void *buffer, size_t bytes)
 {
@@ -58,41 +60,105 @@ static PyObject *world_wait(PyObject *module, PyObject *arguments)
     return ask_as_told(arguments, true);
 }
 
-/* The lock is kept while there is room: a line that is printed in pieces stays one, and does not wait
- * for those who compute. */
-static PyObject *write_all(enum python_request request, uint64_t stream, PyObject *content)
+/* The lock is kept while there is room: who prints does not wait for those who compute. False: an
+ * exception is set. */
+static bool write_all(enum python_request request, uint64_t stream, const char *text, size_t bytes)
 {
-    Py_buffer buffer;
-    if (PyObject_GetBuffer(content, &buffer, PyBUF_SIMPLE) != 0)
-        return NULL;
     long result = 0;
-    for (Py_ssize_t done = 0; done < buffer.len && result >= 0; done += result) {
-        result = ask(request, stream, (char *)buffer.buf + done, (size_t)(buffer.len - done));
+    for (size_t done = 0; done < bytes && result >= 0; done += (size_t)result) {
+        result = ask(request, stream, text + done, bytes - done);
         if (result < 0 && errno == EAGAIN)
             result = ask_waiting(PYTHON_WAIT_ROOM, 0, NULL, 0);
         else if (result < 0)
             (void)PyErr_SetFromErrno(PyExc_OSError);
     }
+    return result >= 0;
+}
+
+/* `print` writes each value, and the line's end, apart: a client would get as many pieces. */
+static PyObject *plain_print;
+static __thread struct {
+    bool is_on;
+    uint64_t stream;
+    size_t bytes;
+    char text[GATHERED_BYTES_MAX];
+} gathered;
+
+static bool write_gathered(void)
+{
+    char text[GATHERED_BYTES_MAX]; /* a handler of a signal may print while this waits */
+    size_t bytes = gathered.bytes;
+    memcpy(text, gathered.text, bytes);
+    gathered.bytes = 0;
+    return write_all(PYTHON_WRITE, gathered.stream, text, bytes);
+}
+
+static PyObject *print(PyObject *module, PyObject *values, PyObject *options)
+{
+    PyObject *type, *error, *traceback;
+    bool was_on = gathered.is_on;
+    (void)module;
+    gathered.is_on = !was_on; /* what a value prints while it is shown goes at once */
+    PyObject *result = PyObject_Call(plain_print, values, options);
+    gathered.is_on = was_on;
+    PyErr_Fetch(&type, &error, &traceback);
+    if (!write_gathered())
+        Py_CLEAR(result);
+    if (type != NULL)
+        PyErr_Restore(type, error, traceback);
+    return result;
+}
+
+/* gathering(print) -> one to stand in its place. */
+static PyObject *gathering(PyObject *module, PyObject *plain)
+{
+    static PyMethodDef definition = {"print", _PyCFunction_CAST(print),
+                                     METH_VARARGS | METH_KEYWORDS, NULL};
+    (void)module;
+    if (!PyCFunction_Check(plain))
+        return PyErr_Format(PyExc_TypeError, "it stands in for the built-in print");
+    PyCFunctionObject *theirs = (PyCFunctionObject *)Py_NewRef(plain);
+    plain_print = plain;
+    definition.ml_doc = theirs->m_ml->ml_doc;
+    return PyCFunction_NewEx(&definition, theirs->m_self, theirs->m_module);
+}
+
+static PyObject *write_content(enum python_request request, uint64_t stream, PyObject *content)
+{
+    Py_buffer buffer;
+    if (PyObject_GetBuffer(content, &buffer, PyBUF_SIMPLE) != 0)
+        return NULL;
+    size_t bytes = (size_t)buffer.len;
+    bool gathers = gathered.is_on && request == PYTHON_WRITE && bytes <= GATHERED_BYTES_MAX;
+    bool fits =
+        gathers && stream == gathered.stream && gathered.bytes + bytes <= GATHERED_BYTES_MAX;
+    bool is_good =
+        (fits || write_gathered()) && (gathers || write_all(request, stream, buffer.buf, bytes));
+    if (is_good && gathers) {
+        memcpy(gathered.text + gathered.bytes, buffer.buf, bytes);
+        gathered.bytes += bytes;
+        gathered.stream = stream;
+    }
     PyBuffer_Release(&buffer);
-    return result < 0 ? NULL : PyLong_FromSsize_t(buffer.len);
+    return is_good ? PyLong_FromSize_t(bytes) : NULL;
 }
 
 static PyObject *write_output(PyObject *module, PyObject *content)
 {
     (void)module;
-    return write_all(PYTHON_WRITE, STDOUT_FILENO, content);
+    return write_content(PYTHON_WRITE, STDOUT_FILENO, content);
 }
 
 static PyObject *write_errors(PyObject *module, PyObject *content)
 {
     (void)module;
-    return write_all(PYTHON_WRITE, STDERR_FILENO, content);
+    return write_content(PYTHON_WRITE, STDERR_FILENO, content);
 }
 
 static PyObject *show(PyObject *module, PyObject *content)
 {
     (void)module;
-    return write_all(PYTHON_SHOW, 0, content);
+    return write_content(PYTHON_SHOW, 0, content);
 }
 
 /* Asked at each step through `root`: os.stat would give the lock away, and make twenty objects. */
@@ -145,6 +211,7 @@ static PyMethodDef functions[] = {
     {"write_output", write_output, METH_O, NULL},
     {"write_errors", write_errors, METH_O, NULL},
     {"show", show, METH_O, NULL},
+    {"gathering", gathering, METH_O, NULL},
     {"number_of", number_of, METH_O, NULL},
     {"node_of", node_of, METH_O, NULL},
     {"watch", watch, METH_VARARGS, NULL},
@@ -169,7 +236,7 @@ static PyMethodDef functions[] = {
 static const struct {
     const char *name;
     long value;
-} constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET) REQUEST(BEGIN_OWN)
+} constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET) REQUEST(JOB_HISTORY) REQUEST(BEGIN_OWN)
                      REQUEST(BEGIN_BESIDE) REQUEST(BEGIN_WISH)
                      PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
 

@@ -3,6 +3,7 @@
  *   ask(request, number=0, buffer=b"", bytes=len(buffer))    returns the answer, or raises OSError
  *   wait(...)                    the same for those that wait: other threads run meanwhile
  *   write_output, write_errors, show (bytes)                  all of them, however long that takes
+ *   gathering(print)             a `print` that writes each line in one piece
  *   number_of(path)              of a folder's node; 0: it is none
  *
  * Its constants are the requests, the facts (FACT_...) and the kinds of jobs (JOB_...). */

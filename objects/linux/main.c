@@ -91,6 +91,7 @@ static uint64_t poll(uint64_t now_ns)
     renewals_tell();
     if (history_is_new()) {
         network_end_history();
+        python_begin_history();
         history_take();
     }
     budget_poll();

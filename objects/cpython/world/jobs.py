@@ -105,13 +105,20 @@ def forget(of_session: int) -> None:
     done.acquire(timeout=FORGETTING_S)
 
 
+def seed_anew() -> None:
+    """The world lives a second time: it must not draw what it drew in the first."""
+    for modules in (imports.shared, *(one.context[0] for one in list(sessions.values()))):
+        generator = getattr(modules.get("random"), "_inst", None)
+        if generator is not None:
+            generator.seed()
+
+
 def install() -> None:
     sys.dont_write_bytecode = True  # it would stand in `root`
-    sys.setswitchinterval(0.001)
     sys.displayhook = prompt.display
     leave = programs.Exit()
     vars(builtins).update(root=tree.root, Directory=tree.Directory, ls=listing.ls, exit=leave,
-                          quit=leave, input=prompt.read_input)
+                          quit=leave, input=prompt.read_input, print=_world.gathering(print))
     folders.install()
     process.install()
     threads.install()
@@ -131,6 +138,8 @@ def serve() -> None:
         try:
             if kind == _world.JOB_FORGET:
                 forget(of_session)
+            elif kind == _world.JOB_HISTORY:
+                seed_anew()
             else:
                 begin(kind, number, of_session, source_bytes, is_own)
         except (OSError, MemoryError):

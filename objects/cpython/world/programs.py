@@ -72,9 +72,12 @@ def keep(error: BaseException) -> None:
 def tell(error: BaseException, before: str = "") -> None:
     """Print it, and keep it for `eidolon session`."""
     try:
-        text = words_of(error)
-    except (MemoryError, RecursionError):
-        text = type(error).__name__ + "\n"
+        try:
+            text = _world.exposed(words_of, error)  # its own code tells what it says
+        except MemoryError:
+            text = words_of(error)
+    except BaseException:
+        text = f"{type(error).__name__}, which could not be shown\n"
     say_failure(before + text)
 
 

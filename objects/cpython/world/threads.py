@@ -47,7 +47,7 @@ def run(job: session.Job, function: Callable[..., object], arguments: tuple[Any,
         programs.say_runs(name_of(function))
         error = programs.attempt(lambda: function(*arguments, **keywords))
         if error is not None and not isinstance(error, SystemExit):
-            programs.tell(error)
+            programs.tell(error, f"Unhandled exception in thread started by {function!r}\n")
     finally:
         leave()
         if session.is_interpreter():

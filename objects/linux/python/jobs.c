@@ -41,6 +41,7 @@ struct job {
 struct python {
     int process; /* 0: the interpreter does not run */
     bool has_stalls;
+    bool has_new_history; /* the interpreter is still to hear of it */
     struct job jobs[PYTHON_JOBS_MAX];
     uint32_t forgotten[SESSIONS_MAX]; /* sessions of which it is still to hear that they ended */
     uint64_t reserved[16];
@@ -202,22 +203,28 @@ int64_t jobs_take(uint64_t to, uint64_t bytes)
 {
     struct python_job news;
     struct job *job = NULL;
-    uint32_t *forgotten;
+    uint32_t *forgotten = NULL;
     if (!process_current()->is_interpreter || bytes != sizeof news)
         return -EINVAL;
-    while (!find_news(&news, &job, &forgotten)) {
+    while (!python->has_new_history && !find_news(&news, &job, &forgotten)) {
         int64_t error = task_wait(python, ABI_NEVER);
         if (error != 0)
             return error;
     }
+    if (python->has_new_history) {
+        news = (struct python_job){.kind = PYTHON_JOB_HISTORY};
+        forgotten = NULL;
+    }
     if (!program_give(to, &news, sizeof news))
         return -EFAULT;
-    if (job == NULL) {
+    if (job != NULL) {
+        job->stage = JOB_TAKEN;
+        python_session_of(job->thread->session)->is_known = true;
+    } else if (forgotten != NULL) {
         *forgotten = 0;
-        return 0;
+    } else {
+        python->has_new_history = false;
     }
-    job->stage = JOB_TAKEN;
-    python_session_of(job->thread->session)->is_known = true;
     return 0;
 }
 
@@ -333,7 +340,7 @@ static void converse(struct session *session)
 static void interrupt(struct thread *thread)
 {
     const struct job *job = job_of(thread);
-    if (job != NULL && job->stage < JOB_JOINED)
+    if (job == NULL ? thread->kind != THREAD_PROGRAM : job->stage < JOB_JOINED)
         thread->interrupted = true;
     else
         seats_interrupt(thread);
@@ -400,6 +407,14 @@ void python_look_for_interpreter(void)
     python = calloc(1, sizeof *python);
     if (python != NULL)
         sessions_init(&language_python);
+}
+
+void python_begin_history(void)
+{
+    if (python == NULL || python->process == 0)
+        return;
+    python->has_new_history = true;
+    task_event(python);
 }
 
 bool python_is_there(void)

@@ -27,6 +27,9 @@ bool python_is_there(void);
 /* Has the system a `python3` of another version, whose packages ours does not see? */
 bool python_has_rival(void);
 
+/* The world lives a second time (objects/core/history.h). */
+void python_begin_history(void);
+
 /* In each round of the scheduler. Returns when something is due next. */
 uint64_t python_poll(uint64_t now_ns);
 

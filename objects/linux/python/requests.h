@@ -86,11 +86,16 @@
 enum python_request { PYTHON_REQUESTS(PYTHON_AS_REQUEST) PYTHON_REQUESTS_COUNT };
 enum python_fact { PYTHON_FACTS(PYTHON_AS_FACT) PYTHON_FACTS_COUNT };
 
-enum python_job_kind { PYTHON_JOB_PROMPT, PYTHON_JOB_PROGRAM, PYTHON_JOB_FORGET };
+enum python_job_kind {
+    PYTHON_JOB_PROMPT,
+    PYTHON_JOB_PROGRAM,
+    PYTHON_JOB_FORGET,
+    PYTHON_JOB_HISTORY
+};
 
 struct python_job {
     uint32_t kind;
-    uint32_t number;  /* for JOIN; FORGET is not joined */
+    uint32_t number;  /* for JOIN; the last two kinds are not joined */
     uint32_t session; /* as the fact SESSION */
     uint32_t source_bytes;
     uint32_t is_own; /* the session was made for this program */

@@ -141,7 +141,8 @@ static uint64_t charge(void)
 bool seats_may_take(uint64_t bytes)
 {
     uint64_t free = frames_free() * PAGE_BYTES, reserve = reserve_bytes();
-    bool is_modest = thread_current()->at_prompt || thread_current()->comes_first ||
+    bool reads_line = seats_face() != NULL && !seats_face()->running;
+    bool is_modest = reads_line || thread_current()->at_prompt || thread_current()->comes_first ||
                      bytes <= PYTHON_CALLS_BYTES ||
                      charge() + bytes <= reserve / PYTHON_SESSION_SHARE;
     if (free < bytes + (is_modest && bytes < PYTHON_ARENA_BYTES ? PYTHON_LAST_BYTES : reserve))
