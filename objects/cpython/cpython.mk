@@ -30,3 +30,9 @@ $(python_archive): objects/cpython/pack $(build)/cpython/python3 $(build)/cpytho
 	$(quiet)$< all $@ $(build)/cpython/python3 $(build)/cpython/library.zip $(dir $(page))
 
 $(build)/eidolon: | $(python_archive)
+
+# Of tests/world those about sessions run with this Python, too. TESTS= names others.
+cpython_tests := test_prompt test_sessions test_session_list test_standard_input test_terminal
+.PHONY: test-world-cpython
+test-world-cpython: $(linux_image) $(world_run) $(python_archive)
+	@BUILD=$(abspath $(build)) WORLD_PYTHON=cpython tests/world/run $(or $(TESTS),$(cpython_tests))

@@ -17,7 +17,7 @@ def check_ways_in(test, world):
     program.client.expect(r"session \S+\n")
     test.assertEqual(program.output(), ("42\n", False))
     files = world.connect(first=b"exec /files 1\nput 1 3\naxyzget 1\na")
-    files.expect(r"files 1\nok\nis text 3 0\nxyzok\n")
+    files.expect(r"files 1\nok\nis (text 3 0|bytes 3 0 420)\nxyzok\n")
     files.close()
     prompt = world.session("main")
     prompt.send("6 * 7\n")

@@ -136,7 +136,7 @@ class SessionListTest(WorldTest):
             self.assertIn(word, output)
         self.assertEqual(self.world.exec("6 * 7"), ("42\n", False))
         files = self.world.connect(first=b"exec /files 1\nput 1 3\naxyzget 1\na")
-        files.expect(r"files 1\nok\nis text 3 0\nxyzok\n")
+        files.expect(r"files 1\nok\nis (text 3 0|bytes 3 0 420)\nxyzok\n")
         self.assertEqual(self.ask("end/server7"), ("", False))
         self.assertEqual(self.run_to_end("1"), ("1\n", False))
 

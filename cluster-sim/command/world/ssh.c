@@ -15,6 +15,7 @@
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/ssh_settings.h"
+#include "cluster-sim/command/world/system.h"
 #include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"
 
@@ -111,7 +112,12 @@ static enum outcome check_keys(void)
 /* In a world of Linux programs ssh itself would take the name for a user's. */
 static enum outcome check_session_is_there(const char *session)
 {
-    enum outcome outcome = sessions_find(cluster, "ssh", session);
+    struct system_look look;
+    enum outcome outcome = system_ask(cluster, "ssh", &look);
+    if (outcome != OUTCOME_OK || look.python >= PYTHON_THERE) {
+        return outcome; /* a session of Python is made for who comes */
+    }
+    outcome = sessions_find(cluster, "ssh", session);
     return outcome != OUTCOME_NOT_FOUND
                ? outcome
                : outcome_fail(outcome,
