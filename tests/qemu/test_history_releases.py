@@ -66,6 +66,16 @@ class OneOfSecondRelease(Releases, unittest.TestCase):
                          ["named", "rewind", "upgrade"])
 
 
+@compat.needs_compat
+class LinuxWorld(lab.TestCase):
+    def test_no_moment_goes_for_a_release_that_could_not_run_it(self):
+        cluster, here = self.cluster(1, system="small"), self.folder()
+        compat.unpack("kernel.elf", here)
+        refused = cluster.try_command("upgrade", "--to", f"{here}/kernel.elf")
+        self.assertExit(refused, FAILED, "runs no Linux programs")
+        self.assertEqual(len(cluster.moments()), 1)
+
+
 class Mixed(Releases):
     NAME, NODES = "three", 3
 
@@ -82,17 +92,24 @@ class Mixed(Releases):
         cluster.wait_host()
         wait_until(lambda: "node 3 runs a release" in cluster.try_command("history").stdout,
                    "the older node is named")
-        self.assertExit(cluster.try_command("history", "keep", "mine"), FAILED, "3")
+        self.assertExit(cluster.try_command("history", "keep", "mine"), FAILED, "node 3 runs")
         cluster.command("upgrade", timeout_s=600)
         cluster.command("history", "keep", "mine")
         wait_until(lambda: cluster.moments()[-1]["disks"] == 3, "all disks have it")
 
         self.restart(cluster, 3, self.older)
-        wait_until(lambda: "upgrade" in cluster.summary() and cluster.node(3)["state"] != "up"
-                   and "release" in (cluster.node(3)["reason"] or ""), "node 3 stands aside")
+        wait_until(lambda: "its disk is whole" in cluster.summary(), "node 3 stands aside")
         self.assertNotIn("destroy", cluster.summary())
         self.assertWhole(cluster)
+        self.upgrade(cluster)
+
+        cluster.kill(3)
+        cluster.lose_disk(3)
+        self.restart(cluster, 3, self.older)
+        wait_until(lambda: "it cannot join" in cluster.summary(), "a blank older node is named")
+        self.upgrade(cluster)
+
+    def upgrade(self, cluster):
         cluster.command("upgrade", timeout_s=600)
-        cluster.wait_ok()
-        self.assertEqual(cluster.moments()[0]["disks"], 3)
+        wait_until(lambda: cluster.moments()[0]["disks"] == 3, "all disks have the moment")
         cluster.wait_equal_digests()

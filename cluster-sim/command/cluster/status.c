@@ -301,6 +301,26 @@ static void explain_absences(const struct cluster *cluster, struct cluster_statu
     }
 }
 
+/* A node that seems to catch up may be one to which the leader gives nothing. */
+static void find_older_joiner(const struct cluster *cluster, struct cluster_status *status)
+{
+    static struct background_call call;
+    unsigned count = 0, older = 0, joining = 0;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        joining += status->nodes[node].need == NEED_TIME && !status->nodes[node].voter;
+    }
+    if (joining == 0 || status->leader == 0 ||
+        background_request(&call, COMMAND_STATUS_DEADLINE_MS + 500, "manage %u %d moments", status->leader, COMMAND_STATUS_DEADLINE_MS) != STATUS_OK) {
+        return;
+    }
+    const char *named = strstr(call.text, " older ");
+    if (sscanf(call.text, "moments count %u", &count) == 1 && count > 0 && named != NULL && sscanf(named, " older %u", &older) == 1 &&
+        older >= 1 && older <= cluster->nodes && status->nodes[older].need == NEED_TIME) {
+        status->nodes[older].need = NEED_UPGRADE;
+        text_copy(status->nodes[older].reason, sizeof status->nodes[older].reason, "it cannot join, as the world has moments and its release knows none");
+    }
+}
+
 void status_collect(const struct cluster *cluster, struct cluster_status *status)
 {
     memset(status, 0, sizeof *status);
@@ -325,6 +345,7 @@ void status_collect(const struct cluster *cluster, struct cluster_status *status
         status_world_knock(cluster, status);
     }
     status_judge(cluster, status);
+    find_older_joiner(cluster, status);
 }
 
 enum outcome status_require_world(const struct cluster *cluster, const struct cluster_status *status, const char *what)

@@ -30,6 +30,7 @@ enum node_need {
     NEED_DISK_FASTER,  /* slow, silent or refusing; the node still takes part */
     NEED_PROCESSOR,    /* its own cannot run what this cluster's world runs */
     NEED_RELEASE,      /* another release wrote its disk, which is whole */
+    NEED_UPGRADE,      /* it cannot join: its release knows no moments, and the others have some */
     NEED_OWN_DISK,     /* the disk is another one, or cut short */
     NEED_REPAIR,       /* the disk is damaged */
     NEED_WORLD,        /* the disk of a cluster's only node is blank */

@@ -40,6 +40,7 @@ static const struct advice advices[NODE_NEEDS] = {
          "since Zen",
          NULL},
     [NEED_RELEASE] = {"node @n takes no part: @r", NULL, NULL}, /* advise_release */
+    [NEED_UPGRADE] = {"node @n: @r; bring it to this one: @e upgrade @d", NULL, NULL},
     [NEED_OWN_DISK] = {"node @n takes no part: @r", "put its own disk back, as @f",
                        "if that is lost, it can begin with a blank one, " BLANK},
     [NEED_REPAIR] = {"node @n takes no part: @r",

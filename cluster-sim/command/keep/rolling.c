@@ -110,13 +110,14 @@ static enum outcome restart(struct rolling *rolling, unsigned node, bool planned
     return outcome == OUTCOME_OK ? start_node(rolling, node, planned) : outcome;
 }
 
-/* A node that does not know what another release wrote on its disk takes no part, so nobody waits for
+/* A node that does not know what another release wrote takes no part, so nobody waits for
  * it, and the changed node may know it. */
 static enum outcome restart_refused(struct rolling *rolling)
 {
     struct cluster *cluster = rolling->cluster;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (rolling->status->nodes[node].need == NEED_RELEASE && rolling->starts[node] == 0 &&
+        enum node_need need = rolling->status->nodes[node].need;
+        if ((need == NEED_RELEASE || need == NEED_UPGRADE) && rolling->starts[node] == 0 &&
             !rolling->is_changed(rolling, node)) {
             return restart(rolling, node, false);
         }

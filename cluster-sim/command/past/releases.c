@@ -10,24 +10,23 @@
 static struct past past;
 static struct background_call call;
 
-static bool has_text(const char *data, size_t bytes, const char *text)
-{
-    return memmem(data, bytes, text, strlen(text)) != NULL;
-}
-
-/* By what it would answer on its management port. A file that is no kernel of ours is not older: no
- * moment goes for its sake. */
-static bool is_older(const char *kernel)
+static bool has_text(const char *kernel, const char *text)
 {
     char *data;
     size_t bytes;
     if (file_load(kernel, COMMAND_KERNEL_BYTES_MAX, &data, &bytes) != 0) {
         return false;
     }
-    bool older =
-        has_text(data, bytes, "raft role ") && !has_text(data, bytes, "moments keep TOKEN");
+    bool has = memmem(data, bytes, text, strlen(text)) != NULL;
     free(data);
-    return older;
+    return has;
+}
+
+/* By what it would answer on its management port. A file that is no kernel of ours is not older: no
+ * moment goes for its sake. */
+static bool is_older(const char *kernel)
+{
+    return has_text(kernel, "raft role ") && !has_text(kernel, "moments keep TOKEN");
 }
 
 bool releases_may_run(const struct cluster *cluster, const char *kernel)
@@ -110,7 +109,13 @@ enum outcome releases_prepare(const struct cluster *cluster, const struct cluste
     if (nodes_look(cluster, status, &past) != STATUS_OK) {
         return OUTCOME_OK; /* the nodes are older ones, or `upgrade` tells what is wrong with them */
     }
-    if (is_older(kernel)) {
+    bool older = is_older(kernel);
+    if (older && cluster->world_program == BOOT_WORLD_LINUX &&
+        !has_text(kernel, "processor lacks ")) {
+        return outcome_fail(OUTCOME_FAILED, "upgrade refused: that release runs no Linux programs; "
+                                            "nothing was changed");
+    }
+    if (older) {
         return drop_all(cluster, status);
     }
     if (status->leader != 0 && past.older == 0) {

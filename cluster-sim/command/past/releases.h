@@ -12,8 +12,8 @@
 #include "cluster-sim/command/cluster/status.h"
 
 /* Before the first node gets `kernel`; `status` is of now. A moment that cannot be kept is told, and
- * hinders nothing. FAILED: moments with names are in the way, or a node is missing whose disk has
- * some; said, and all are still there. TIMED_OUT: said. */
+ * hinders nothing. FAILED: moments with names are in the way, a node is missing whose disk has
+ * some, or that kernel could not run the world anyway; said, and all are still there. TIMED_OUT: said. */
 MUST_CHECK enum outcome releases_prepare(const struct cluster *cluster,
                                          const struct cluster_status *status, const char *kernel);
 
