@@ -10,6 +10,7 @@ static struct {
     bool others_lead;         /* in this round */
     uint64_t ahead_ns;        /* by which the first ones have computed more than their share */
     uint64_t left_ns;         /* when the last of them stopped */
+    uint64_t due_ns;          /* if the tick is short: when the running task is to make way */
     uint64_t others_until_ns; /* so long they do not come first */
 } turns;
 
@@ -39,6 +40,10 @@ void turns_begin(const struct thread *thread, uint64_t now_ns)
     if (!thread->comes_first && due_ns < turns.others_until_ns)
         due_ns = turns.others_until_ns;
     uint64_t ns = due_ns < now_ns + ABI_TICK_NS_MIN ? ABI_TICK_NS_MIN : due_ns - now_ns;
+    if (ns > TURN_FIRST_NS)
+        ns /= 2; /* the kernel does not count its own time: the rest is looked at again */
+    if (ns < TURN_NS)
+        turns.due_ns = due_ns;
     if (ns < TURN_NS || turns.is_short)
         set_tick(ns < TURN_NS ? ns : TURN_NS);
 }
@@ -59,5 +64,7 @@ void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns
 
 bool turns_is_over(void)
 {
-    return threads_first_can_run() && !turns.others_lead && !thread_current()->comes_first;
+    bool is_due = threads_first_can_run() && !turns.others_lead;
+    return (is_due || turns.is_short) && !thread_current()->comes_first &&
+           (is_due || abi_clock() >= turns.due_ns);
 }
