@@ -33,6 +33,12 @@ $(build)/eidolon: | $(python_archive)
 
 # Of tests/world those about sessions run with this Python, too. TESTS= names others.
 cpython_tests := test_prompt test_sessions test_session_list test_standard_input test_terminal
+# ... and of those about `control` one for each thing that it needs of this Python.
+cpython_tests += test_control_garbage test_control.ManualTest test_control_panel.DesktopTest \
+	test_control_first.ControlFirstTest.test_scans_do_not_wait_for_the_turns_of_other_processes_and_sessions \
+	test_control_first.ControlFirstTest.test_scans_that_overrun_leave_other_tasks_their_turn \
+	test_control_hangs.HangTest.test_scan_that_does_not_return_is_ended_by_its_limit_and_safe_runs \
+	test_control_mqtt.TellingTest.test_each_message_of_a_scan_goes_out_once_and_in_order
 .PHONY: test-world-cpython
 test-world-cpython: $(linux_image) $(world_run) $(python_archive)
 	@BUILD=$(abspath $(build)) WORLD_PYTHON=cpython tests/world/run $(or $(TESTS),$(cpython_tests))
