@@ -39,6 +39,7 @@ static struct catchup *catchup;
 static struct group group;
 static struct peers_hello hello;
 static struct catchup_want asked;      /* the last request that named pages */
+static struct moment last_moment;
 static struct catchup_manifest offered; /* by this node */
 
 /* -- stand-ins -- */
@@ -191,6 +192,7 @@ static void pass(unsigned milliseconds)
     for (unsigned i = 0; i < milliseconds; i++) {
         machine->fake.now_ns += MS;
         catchup_tick(catchup);
+        store_survey_step(store);
         fake_disk_drain(&machine->fake);
     }
 }
@@ -251,6 +253,7 @@ static void prepare(bool leads)
     group = start->group;
     offered = start->offered;
     memset(&asked, 0, sizeof asked);
+    memset(&last_moment, 0, sizeof last_moment);
 }
 
 /* -- messages -- */
@@ -263,6 +266,18 @@ static void receive(uint8_t type, const void *header, size_t header_bytes, const
     if (status != STATUS_OK) {
         catchup_down(catchup, PEER);
     }
+}
+
+/* A list of one moment, which is the one that was offered last; then a byte of it is changed. */
+static void receive_list(struct fuzz_input *input, uint64_t id)
+{
+    static struct catchup_list message;
+    message.id = id;
+    moment_list_clear(&message.list);
+    (void)moment_list_add(&message.list, &last_moment, 0);
+    size_t at = fuzz_short(input) % (offsetof(struct moment_list, moments) + 2 * sizeof last_moment);
+    ((uint8_t *)&message.list)[at] ^= fuzz_byte(input);
+    receive(CATCHUP_LIST, &message, sizeof message, NULL, 0);
 }
 
 /* A manifest of the pages below `pages` that can be good; then fields of it are changed. */
@@ -303,7 +318,16 @@ static void receive_manifest(struct fuzz_input *input)
     }
     manifest.digest += (changes & 0x40) != 0 || manifest.epoch == 0 ? 0 : world_record_hash(&manifest.record);
     const struct catchup_note end = {.id = manifest.id};
-    receive(CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
+    if ((changes & 0x20) != 0) {
+        receive_list(input, manifest.id);
+    }
+    bool of_moment = (changes & 0x10) != 0;
+    if (of_moment) {
+        manifest.reserved = (uint32_t)manifest.snapshot.last_index;
+        manifest.snapshot = (struct group_snapshot){0};
+        last_moment = (struct moment){.kind = MOMENT_SCHEDULED, .world = WORLD_NUMBER, .epoch = manifest.epoch, .digest = manifest.digest};
+    }
+    receive(of_moment ? CATCHUP_MOMENT : CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
     receive(CATCHUP_HASHES, &hashes, offsetof(struct catchup_hashes, hashes) + hashes.count * sizeof(uint64_t), NULL, 0);
     receive(CATCHUP_END, &end, sizeof end, NULL, 0);
 }
@@ -347,7 +371,7 @@ static void receive_want(struct fuzz_input *input)
 static void receive_raw(struct fuzz_input *input)
 {
     static uint8_t header[PEERS_HEADER_BYTES_MAX];
-    uint8_t type = (uint8_t)(CATCHUP_MESSAGE_FIRST + fuzz_byte(input) % 9u);
+    uint8_t type = (uint8_t)(CATCHUP_MESSAGE_FIRST + fuzz_byte(input) % 12u);
     size_t bytes = fuzz_byte(input) % 4 == 0 ? fuzz_short(input) % sizeof header : fuzz_byte(input);
     uint8_t *start = header + sizeof header - bytes; /* what is read behind it is noticed */
     fuzz_copy(input, start, bytes);

@@ -107,6 +107,8 @@ seed("store", "two_pages", [2], [5, 1], [1, 0, 2, 3, 5, 0, 4, 9, 6, 0, 7, 10], [
 seed("store", "empty", [2], [0, 1])
 seed("store", "two_superblocks", [3], [1, 1, 1, 0, 9], [1, 2, 1, 0, 10])
 
+moment = [0, 4, 0x12, 0, 1, 1]
+seed("catchup", "moment", [0], moment, [0x18, 2, 0x21, 1, 200, 2, 0, 0, 0], [0x19, 0, 0, 0], [0x1f] * 4, moment, [0x19, 0, 0, 0], [0x1f] * 3)
 seed("table", "goes_back", [6])
 seed("table", "other_page", [7], [1, 0, 0, 9])
 seed("table", "part", [0x14], [0], [1, 128, 0, 2])
