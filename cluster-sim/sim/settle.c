@@ -82,6 +82,9 @@ void sim_check_quiet(struct sim *sim)
 {
     struct standing before[SIM_NODES_MAX + 1];
     sim->quiet = true;
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        sim->nodes[i].node->keeper.every_ms = UINT32_MAX; /* the last moment of a world at rest may be due at any time */
+    }
     sim_run_until(sim, sim->now_ns + CALM_SECONDS * SIM_SECOND);
     for (unsigned i = 1; i <= sim->node_count; i++) {
         if (sim->failed == 0 && !sim_serving(&sim->nodes[i])) {
