@@ -236,9 +236,9 @@ static PyMethodDef functions[] = {
 static const struct {
     const char *name;
     long value;
-} constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET) REQUEST(JOB_HISTORY) REQUEST(BEGIN_OWN)
-                     REQUEST(BEGIN_BESIDE) REQUEST(BEGIN_WISH)
-                     PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
+} constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET) REQUEST(JOB_HISTORY)
+                     REQUEST(BEGIN_OWN) REQUEST(BEGIN_BESIDE) REQUEST(BEGIN_WISH)
+                         PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
 
 PyObject *module_make(void)
 {

@@ -17,8 +17,9 @@ class SystemPython(TestCase):
         cluster = self.cluster(system="small")
         prompt = cluster.connect("session main")
         self.addCleanup(prompt.close)
-        prompt.send("import eidolon, fractions; root.part = fractions.Fraction(1, 3); root.a = 'b'\n"
-                    "eidolon.commit(); print('on', eidolon.node()); print(input() * 2)\n")
+        prompt.send("import eidolon, fractions; root.part = fractions.Fraction(1, 3)\n"
+                    "root.a = 'b'; eidolon.commit(); print('on', eidolon.node());"
+                    "print(input() * 2)\n")
         host = cluster.wait_host()
         prompt.wait_for(f"on {host}\n")
         cluster.kill(host)

@@ -212,8 +212,8 @@ static enum outcome execute(const struct program *program)
     char target[sizeof program->session + 8], feeding[sizeof program->session + 24];
     char *source = write_source(program);
     (void)snprintf(target, sizeof target, "/run/%s", program->session);
-    (void)snprintf(feeding, sizeof feeding, "/run-%s/%s", has_system(program) ? "as-command" : "with-input",
-                   program->session);
+    (void)snprintf(feeding, sizeof feeding, "/run-%s/%s",
+                   has_system(program) ? "as-command" : "with-input", program->session);
     if (source == NULL) {
         return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
     }

@@ -19,7 +19,8 @@ static int write_archive(const struct run_linux *program, FILE *tar)
     char place[PATH_MAX], name[PATH_MAX];
     struct run_extent extent = {.filter = run_comes_along};
     if (snprintf(place, sizeof place, RUN_LINUX_HOME "%s", program->place) >= PATH_MAX ||
-        snprintf(name, sizeof name, RUN_LINUX_HOME "%s/%s", program->place, program->name) >= PATH_MAX) {
+        snprintf(name, sizeof name, RUN_LINUX_HOME "%s/%s", program->place, program->name) >=
+            PATH_MAX) {
         return ENAMETOOLONG;
     }
     run_measure(&extent, program->folder, 1);

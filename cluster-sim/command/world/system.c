@@ -176,6 +176,13 @@ enum outcome system_need_python(const struct cluster *cluster, const char *what)
     if (outcome != OUTCOME_OK || look.python >= PYTHON_THERE) {
         return outcome;
     }
+    if (look.python == PYTHON_UNTOLD) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "the world of %s was made by an older release and has no Python prompt, "
+            "which `%s` needs; use: %s shell %s -- PROGRAM",
+            cluster->shown, what, command_name(), cluster->shown);
+    }
     return outcome_fail(OUTCOME_FAILED,
                         "the world of %s runs Linux programs and has no Python prompt, which `%s` "
                         "needs; `%s upgrade %s` brings one, or use: %s shell %s -- PROGRAM",

@@ -93,7 +93,7 @@ def adopt(wanted: str) -> None:
     hidden = names_of_users() - {wanted}
     for name in sorted(missing):
         top = name.partition(".")[0]
-        module = shared.get(name)
+        module: Any = shared.get(name)
         is_meant = top == wanted or top in sys.stdlib_module_names and top not in OWN
         is_whole = not getattr(getattr(module, "__spec__", None), "_initializing", False)
         fits = own.get(top) is shared.get(top) if "." in name else top not in hidden

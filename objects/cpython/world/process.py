@@ -68,7 +68,7 @@ def handle(number: int, frame: object) -> None:
                 pass  # it is full, so it wakes
         handler(number, frame)
     elif handler == _signal.SIG_DFL and number not in HARMLESS:
-        raise KeyboardInterrupt if number == _signal.SIGINT else SystemExit(128 + number)
+        raise KeyboardInterrupt() if number == _signal.SIGINT else SystemExit(128 + number)
 
 
 def send(number: int = _signal.SIGINT) -> None:

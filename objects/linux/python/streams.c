@@ -165,7 +165,7 @@ static int64_t take_typed(struct session *session, bool keys, uint64_t to)
     enum input_kind kind = session_take_input(session, keys, &key, typed + 1, &bytes, &from);
     if (kind == INPUT_NONE)
         return 0;
-    typed[0] = kind == INPUT_KEY ? 'k' : kind == INPUT_LINE ? 'l' : 't';
+    typed[0] = (char)(kind == INPUT_KEY ? 'k' : kind == INPUT_LINE ? 'l' : 't');
     if (kind == INPUT_KEY) {
         typed[1] = (char)key;
         bytes = 1;
