@@ -173,11 +173,16 @@ static bool is_at_rest(const struct session *session)
            thread->awaited == session_input_event(session) && session_count_threads(session) == 0;
 }
 
-static bool may_give_way(struct session *session)
+bool session_is_unused(struct session *session)
 {
     return is_at_rest(session) && session_count_viewers(session) == 0 &&
-           execs_next(session, NULL) == NULL && strcmp(session->name, "main") != 0 &&
+           execs_next(session, NULL) == NULL &&
            (session->over || !session->language->has_names(session));
+}
+
+static bool may_give_way(struct session *session)
+{
+    return strcmp(session->name, "main") != 0 && session_is_unused(session);
 }
 
 static void end_at_rest(struct session *session)

@@ -97,6 +97,9 @@ void session_interrupt_thread(struct thread *thread);
  * ended. Returns only when it cannot be ended yet, because other threads of it run. */
 void session_end(struct session *session);
 
+/* Does nothing of it run or watch, and would nobody miss its names? */
+bool session_is_unused(struct session *session);
+
 /* End another session, whatever runs in it: the one whose foreground has this number. That takes
  * some turns of its threads: call this again, SESSION_END_STEP_MS later, until it returns false. */
 bool session_press_to_end(uint32_t thread);

@@ -2,6 +2,7 @@
 the others. Sessions as such are tested in tests/world."""
 
 from python_world import PythonTest, ending_of
+from session_client import begin_session
 from test_renewal import Renewing
 from world import wait_until
 
@@ -90,6 +91,13 @@ class Processes(PythonTest):
         client.expect("waits")
         client.send("\x03")
         self.assertEqual(ending_of(client), ("waits\ncaught\n", 0))
+
+    def test_a_shell_may_have_the_name_main_unless_python_uses_it(self):
+        self.run_source("used = 1", "other")
+        for name, answer in ("main", "begun"), ("other", "found"):
+            self.assertEqual(begin_session(self.world, name, "/bin/cat"), answer)
+        self.raises("runs a Linux program", "1")
+        self.prints("print(1)", "1\n")
 
     def test_an_interpreter_that_has_ended_is_told_of_and_starts_anew(self):
         prompt = self.world.session("other")

@@ -63,8 +63,7 @@ class System(TestCase):
         self.assertEqual(self.shell(cluster, "kill -9 $$").returncode, 128 + 9)
         said = cluster.try_command("shell", "--", "python3", "-c", "print(6 * 7)")
         self.assertEqual(said.stdout, "42\n")
-        said = cluster.try_command("exec", "1 + 1")
-        self.assertExit(said, FAILED, "runs Linux programs", "shell")
+        self.assertEqual(cluster.command("exec", "1 + 1"), "2\n")
         self.assertIn("shell: ", cluster.command("status"))
         self.assertEqual(cluster.status()["worlds"][0]["system"], "there")
 
@@ -115,7 +114,8 @@ class System(TestCase):
         session.expect("is41")
         session.send("\x1d")
         self.assertEqual(session.wait_end(), OK)
-        (told,) = json.loads(cluster.command("session", "list", "-o", "json"))["sessions"]
+        listed = json.loads(cluster.command("session", "list", "-o", "json"))["sessions"]
+        (told,) = [one for one in listed if one["name"] == "work"]
         self.assertEqual((told["name"], told["runs"], told["exception"]), ("work", None, None))
         by_ssh = self.terminal(EIDOLON, "ssh", cluster.directory, "work")
         again = self.terminal(EIDOLON, "shell", cluster.directory, "--session", "work")

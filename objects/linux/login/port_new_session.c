@@ -1,8 +1,9 @@
 /* What `eidolon shell --session` says to the world before it comes as a viewer.
  *
  * The first line is `exec /sessions/begin/NAME BYTES`, and BYTES of a wish (objects/linux/ways/run.h)
- * follow. With `/sessions/anew/` a session whose program has ended gives way. The world says `sessions
- * 1`, then answers as objects/session/answer.h has it: `begun`, or `found` if there is one already. */
+ * follow. With `/sessions/anew/` a session whose program has ended gives way; one of Python that
+ * nobody uses, as `main` at first, always does. The world says `sessions 1`, then answers as
+ * objects/session/answer.h has it: `begun`, or `found` if there is one already. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -58,6 +59,13 @@ static void begin(struct connection *connection, struct words words)
     }
 }
 
+static bool gives_way(struct session *session, const struct new_session *request)
+{
+    bool speaks_python = session_language(session) == session_language(NULL);
+    return speaks_python ? session_is_unused(session)
+                         : request->anew && sessions_program_is_over(session);
+}
+
 static void answer(struct connection *connection, struct new_session *request)
 {
     size_t name_bytes = strlen(request->name);
@@ -65,7 +73,7 @@ static void answer(struct connection *connection, struct new_session *request)
     char *wish = request->wish;
     const char *refusal = NULL;
     request->wish = NULL;
-    if (session != NULL && request->anew && sessions_program_is_over(session) &&
+    if (session != NULL && gives_way(session, request) &&
         !session_press_to_end(session_thread(session)->number))
         session = NULL;
     if (session == NULL)
