@@ -62,6 +62,8 @@ class Load:
 
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class DesktopKills(Scenario):
+    OPTIONS = {"system": "small"} if os.environ.get("WORLD_PYTHON") == "cpython" else {}
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()

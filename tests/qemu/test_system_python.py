@@ -1,7 +1,9 @@
 """The Python of a world with a system, on real nodes and by the command."""
 
 import os
+from urllib.parse import urlsplit
 
+from browser_clients import TEXT, Browser
 from lab import OK, TestCase, eidolon
 
 PROGRAM = """#!/usr/bin/env python3
@@ -20,6 +22,13 @@ class SystemPython(TestCase):
         prompt.send("import eidolon, fractions; root.part = fractions.Fraction(1, 3)\n"
                     "root.a = 'b'; eidolon.commit(); print('on', eidolon.node());"
                     "print(input() * 2)\n")
+        link = urlsplit(cluster.command("desktop").strip())
+        browser = Browser(link.port)
+        browser.get(f"/?{link.query}")
+        page = browser.open("/ws")
+        self.addCleanup(page.close)
+        page.send(TEXT, b'{"id": 1, "op": "watch", "path": []}')
+        page.expect(b'"Fraction"')
         host = cluster.wait_host()
         prompt.wait_for(f"on {host}\n")
         cluster.kill(host)
@@ -27,6 +36,8 @@ class SystemPython(TestCase):
         prompt.wait_for("againagain\n")
         self.assertEqual(cluster.command("ssh", "other", "--", "root.part * 3"), "Fraction(1, 1)\n")
         self.assertEqual(cluster.command("shell", "--", "cat", "/a"), "b")
+        cluster.command("shell", "--", "cp", "/a", "/copy")
+        page.expect(b'["copy", ["text", "b"')
         self.assertExit(cluster.try_command("exec", "eidolon.move(eidolon.node())"), OK)
 
         folder = self.folder()
