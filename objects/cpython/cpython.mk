@@ -33,6 +33,8 @@ $(build)/eidolon: | $(python_archive)
 
 # Of tests/world those about sessions run with this Python, too. TESTS= names others.
 cpython_tests := test_prompt test_sessions test_session_list test_standard_input test_terminal
+# ... some about the desktop and files,
+cpython_tests += test_browser.Messages test_kept test_files.FilesTest.test_what_is_no_file_is_not_replaced
 # ... and of those about `control` one for each thing that it needs of this Python.
 cpython_tests += test_control_garbage test_control.ManualTest test_control_panel.DesktopTest \
 	test_control_first.ControlFirstTest.test_scans_do_not_wait_for_the_turns_of_other_processes_and_sessions \

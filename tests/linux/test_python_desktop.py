@@ -93,9 +93,10 @@ class Files(DesktopTest):
         self.assertEqual(self.shell(facts), before)
 
     def test_undo_brings_a_replaced_text_back_and_spares_what_a_program_wrote_since(self):
-        self.shell("echo old > a")
-        self.client.value("set", path=["a"], value="new")
-        self.client.value("undo")
+        self.shell("echo old > a; ln -s a link")
+        for name in "a", "link":
+            self.client.value("set", path=[name], value="new")
+            self.client.value("undo")
         self.client.value("copy", path=["a"], to=[])
         self.shell("echo more >> 'a 2'")
         self.assertIn("has changed since", self.client.answer("undo")["error"])

@@ -117,6 +117,12 @@ class file(tree.Kept):
             tree.kept[self._number] = _weakref.ref(self)
         self._entry, self._loose = None, loose
 
+    def part(self) -> None:
+        made = self.copy()
+        del tree.kept[self._number]
+        self._number, self._entry = 0, None
+        self._data, self._is_text = made._data, made._is_text
+
     def give(self) -> str:
         if self._loose is not None:
             new, self._loose = self._loose, None

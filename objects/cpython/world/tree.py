@@ -42,6 +42,10 @@ class Kept:
         """Its node stands there, and is about to lose that name."""
         raise NotImplementedError
 
+    def part(self) -> None:
+        """It is a link, behind which another content is about to come."""
+        raise NotImplementedError
+
 
 class Directory:
     """Named things, by attribute or by key."""
@@ -171,11 +175,14 @@ def look_closely(directory: Directory, name: str, reads: bool) -> Any:
     return nodes.read(place) if reads else None if _world.node_of(place) else NOTHING
 
 
+def kept_at(place: str) -> Kept | None:
+    known = kept.get(_world.node_of(place)) if kept else None
+    return None if known is None else known()
+
+
 def spare(place: str) -> None:
     """A file that somebody has as such lives on, whatever becomes of that name."""
-    known = kept.get(_world.node_of(place)) if kept else None
-    file = None if known is None else known()
-    if file is not None:
+    if (file := kept_at(place)) is not None:
         file.take(place)
 
 
@@ -227,7 +234,9 @@ def put_file(directory: Directory, name: str, place: str, value: str | bytes | K
         if os.path.isdir(place):
             clear_place(directory, name, place)
         if not os.path.islink(new):
-            place = nodes.succeed(new, place)
+            named, place = place, nodes.succeed(new, place)
+            if named != place and (link := kept_at(named)) is not None:
+                link.part()
         spare(place)
         nodes.move(new, place)
     except BaseException:
