@@ -133,7 +133,9 @@ enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib)
 
 /* --- Commands --- */
 
-enum outcome renewal_run(const struct cluster *cluster, const char *verb, const char *folder)
+/* `option` NULL: there is none, nor a `value`. */
+static enum outcome run_with(const struct cluster *cluster, const char *verb, const char *folder,
+                             const char *option, const char *value)
 {
     char command[PATH_MAX], line[256];
     enum outcome outcome = own_file_find(OWN_FILE_COMMAND, command);
@@ -149,7 +151,7 @@ enum outcome renewal_run(const struct cluster *cluster, const char *verb, const 
         int log = open(RENEWAL_LOG, O_WRONLY | O_CREAT | O_APPEND, 0600);
         dup2(log, STDOUT_FILENO);
         dup2(log, STDERR_FILENO);
-        execl(command, command, verb, folder, (char *)NULL);
+        execl(command, command, verb, folder, option, value, (char *)NULL);
         _exit(OUTCOME_FAILED);
     }
     int status = 0;
@@ -163,6 +165,19 @@ enum outcome renewal_run(const struct cluster *cluster, const char *verb, const 
     }
     file_last_line(RENEWAL_LOG, line, sizeof line);
     return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, folder, line);
+}
+
+enum outcome renewal_run(const struct cluster *cluster, const char *verb, const char *folder)
+{
+    return run_with(cluster, verb, folder, NULL, NULL);
+}
+
+enum outcome renewal_start_full(const struct cluster *cluster, const char *folder)
+{
+    char seconds[16];
+    snprintf(seconds, sizeof seconds, "%u",
+             COMMAND_START_TIMEOUT_S + cluster->world_memory_mib / COMMAND_FILL_MIB_PER_S_LEAST);
+    return run_with(cluster, "start", folder, "--timeout", seconds);
 }
 
 /* --- The switch --- */

@@ -36,6 +36,9 @@ MUST_CHECK enum outcome renewal_make_new(const struct cluster *cluster, unsigned
 MUST_CHECK enum outcome renewal_run(const struct cluster *cluster, const char *verb,
                                     const char *folder);
 
+/* The same with `start`, for one that has first to read a world as large as that of `cluster`. */
+MUST_CHECK enum outcome renewal_start_full(const struct cluster *cluster, const char *folder);
+
 /* Remove one of them, with its processes. FAILED: said. */
 MUST_CHECK enum outcome renewal_remove(const struct cluster *cluster, const char *folder);
 

@@ -244,7 +244,7 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
     }
     enum outcome outcome = start_remover(copy, cluster);
     outcome = outcome == OUTCOME_OK ? make(cluster, moment, "get", &making) : outcome;
-    outcome = outcome == OUTCOME_OK ? renewal_run(cluster, "start", COPY_FOLDER) : outcome;
+    outcome = outcome == OUTCOME_OK ? renewal_start_full(cluster, COPY_FOLDER) : outcome;
     outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_FOLDER) : outcome;
     text_copy(copy->cluster.caller, sizeof copy->cluster.caller, cluster->caller);
     text_copy(copy->cluster.shown, sizeof copy->cluster.shown, cluster->shown);
