@@ -14,7 +14,7 @@
 #include "tests/unit/support/node_cluster.h"
 #include "tests/unit/support/nth_failure.h"
 
-enum { HEAL_MS = 8000, LIFE_MS = 60, BLANKED = 1 << 20 };
+enum { HEAL_MS = 8000, LIFE_MS = 60, ALL_CHANGED_MS = 300, BLANKED = 1 << 20 };
 enum whose { WHO_GIVES, WHO_TAKES };
 
 static struct nodes *nodes;
@@ -75,6 +75,9 @@ static bool join(enum whose whose, enum fake_call call, uint64_t n)
     nodes_run(nodes, LIFE_MS, NULL);
     assert_true(nodes_run(nodes, HEAL_MS, nodes_whole));
     struct nodes_node *host = checkpointed_host();
+    if (whose == WHO_GIVES && call == FAKE_READ) {
+        nodes_run(nodes, ALL_CHANGED_MS, NULL); /* it reads only pages that have changed since */
+    }
     struct nodes_node *joins = &nodes->node[host->number % nodes->count + 1];
     uint64_t committed = nodes->committed, old_id = nodes_raft_id(joins);
     nodes_power_cut(joins);
