@@ -1,7 +1,7 @@
 """The world's Python: what sessions share and have for themselves, and what no program can do to
 the others. Sessions as such are tested in tests/world."""
 
-from python_world import PythonTest, ending_of
+from python_world import PythonTest, PythonWorld, ending_of
 from session_client import begin_session
 from test_renewal import Renewing
 from world import wait_until
@@ -154,6 +154,14 @@ class Memory(PythonTest):
                                         "__import__('sys').getallocatedblocks())[1]"))
         before = used()
         self.assertLess(used() - before, 200)
+
+    def test_a_larger_world_has_more_for_objects(self):
+        free = []
+        for mib in (128, 192, 256):
+            other = PythonWorld(mib)
+            self.addCleanup(other.stop)
+            free.append(int(other.value("__import__('gc').mem_free()")))
+        self.assertEqual(free, sorted(free))
 
     def test_a_world_at_rest_has_no_deadline(self):
         prompt = self.world.session()

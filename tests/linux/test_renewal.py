@@ -56,6 +56,7 @@ class Renewing:
 
 class Logins(Renewing, SshTest):
     def test_sessions_and_logins_point_to_no_code_that_may_move(self):
+        self.world.command("forward 1000")  # a process born 0.27 s after its world looks like one
         begin_session(self.world, "work", "/bin/sh", "-c", r"printf '\033[3;3Hplaced'; cat")
         terminals = [self.terminal("work@w"), self.terminal("-t", "ann@w", "echo placed; cat"),
                      self.world.connect(first=b"terminal work 80x24\n")]

@@ -60,11 +60,12 @@ void budget_init(const struct threads_hooks *hooks)
         world_stop("the world's memory is too small: one of Linux programs needs 64 MiB and its "
                    "system's files");
     own_heap_bytes = own_heap_of(bytes);
-    if (bytes >= threads_stack_bytes() + OTHER_BYTES_MIN) {
+    if (bytes >= threads_stack_bytes() + OTHER_BYTES_AMPLE) {
         heap += threads_init(heap, bytes, hooks);
     } else if (bytes >= SESSIONS_HEAP_BYTES_MIN) {
         heap += threads_init_few(heap, FEW_THREADS_FIRST, true, hooks);
-        stacks_owed = bytes / FEW_THREAD_BYTES - FEW_THREADS_FIRST;
+        bool fits_all = bytes >= threads_stack_bytes() + OTHER_BYTES_MIN;
+        stacks_owed = fits_all ? THREADS_PROGRAM_MAX : bytes / FEW_THREAD_BYTES - FEW_THREADS_FIRST;
         own_heap_owed = own_heap_bytes / 2 & ~(PAGE_BYTES - 1);
     } else {
         heap += threads_init_few(heap, (unsigned)(bytes / FEW_THREAD_BYTES), false, hooks);

@@ -24,8 +24,9 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits
 #define OWN_HEAP_PIECE_BYTES \
     (1ull << 20)                      /* that it takes at a time of what the world has grown by */
 #define OTHER_BYTES_MIN (48ull << 20) /* beside the threads' stacks */
-#define HEAP_BYTES_MIN (16ull << 20)  /* of one that has no room for all of these */
-#define FEW_THREAD_BYTES (512u << 10) /* ... for each thread that it has room for */
+#define OTHER_BYTES_AMPLE (320ull << 20) /* ... from which all stacks are set aside at birth */
+#define HEAP_BYTES_MIN (16ull << 20)     /* of one that has no room for all of these */
+#define FEW_THREAD_BYTES (512u << 10)    /* ... for each thread that it has room for */
 #define SESSIONS_HEAP_BYTES_MIN \
     (48ull << 20) /* of such a one that has sessions: their stacks take 3 */
 #define FEW_THREADS_FIRST \
