@@ -90,6 +90,12 @@ static const char *rename_all(const struct thing_way *way, struct stretch *packe
         wrong = result == ARCHIVE_OK || result == ARCHIVE_WARN ? copy_member(way, from, entry, to)
                                                                : fault_of_archive(from);
     }
+    if (wrong == NULL && archive_file_count(to) == 0) {
+        wrong =
+            fault("it is a socket or an object of Python, which lives in its program; look at it "
+                  "in a clone: %s restore %s NEW_DIR --at MOMENT",
+                  command_name(), way->now->shown);
+    }
     archive_read_free(from);
     return scratch_end_tar(to, wrong);
 }
