@@ -114,7 +114,8 @@ static enum outcome check_session_is_there(const char *session)
 {
     struct system_look look;
     enum outcome outcome = system_ask(cluster, "ssh", &look);
-    if (outcome != OUTCOME_OK || look.python >= PYTHON_THERE) {
+    bool is_made = look.python >= PYTHON_THERE && strcmp(session, "root") != 0;
+    if (outcome != OUTCOME_OK || is_made) {
         return outcome; /* a session of Python is made for who comes */
     }
     outcome = sessions_find(cluster, "ssh", session);
