@@ -5,8 +5,8 @@ import unittest
 
 import compat
 from lab import FAILED, OK, Cluster, eidolon
-from test_history import WholeWorld  # noqa: F401
-from test_history_releases import Mixed
+from test_past import WholeWorld  # noqa: F401
+from test_past_releases import Mixed
 
 
 @compat.needs_compat

@@ -81,7 +81,7 @@ class Protocol(DeskTest):
         """Others may look before the thread that defined it knows its new thread."""
         from world_modules.control import panel, tasks
 
-        seen, start = [], tasks._thread.start_new_thread
+        seen, start = [], tasks.start_thread
 
         def start_and_look(*what):
             number = start(*what)
@@ -91,7 +91,7 @@ class Protocol(DeskTest):
         self.act("stop")
         wait(lambda: self.task()[3] == "stopped", "it has stopped")
         self.root["p.py"] = STEERS.replace("def scan", "def another")
-        with mock.patch.object(tasks._thread, "start_new_thread", start_and_look):
+        with mock.patch.object(tasks, "start_thread", start_and_look):
             self.client.value("run", path=["p.py"])
             wait(lambda: seen, "it has begun")
         self.assertEqual(seen, [True])
