@@ -42,6 +42,8 @@ class MqttKills(Scenario):
     def test_hosts_die_and_each_message_and_command_arrives_once_in_order(self):
         events = self.broker.subscribe("plant/events")
         self.cluster.execute(PROGRAM % self.broker.port)
+        # A broker drops what comes for a topic that nobody reads yet.
+        wait_until(lambda: "Sending SUBACK to plant\n" in self.broker.log(), "the world reads")
         command = self.broker.command("pub", "-t", "plant/moves", "-l")
         sender = subprocess.Popen(command, stdin=subprocess.PIPE, text=True)
         self.addCleanup(sender.wait)
