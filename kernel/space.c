@@ -4,7 +4,8 @@
  *  2. A present entry of a last table leads to the frame of a page whose bit in `shown` is set.
  *  3. Each entry that is writable has a record in its page's list. A record whose space was dropped
  *     (its `life` is over), or whose entry leads elsewhere now, means nothing.
- *  4. What the processor may believe of the space that it uses is in the entries or in `stale`. */
+ *  4. What the processor may believe of the space that it uses is in the entries or in `stale`,
+ *     or it is that a page cannot be written to. */
 #include "kernel/space.h"
 
 #include <string.h>
@@ -334,7 +335,10 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
     }
     spaces->shown[page / 8] |= (uint8_t)(1u << page % 8);
     *entry = now;
-    if ((old & ENTRY_PRESENT) != 0 && &spaces->spaces[view->space] == spaces->current) {
+    /* A write that the processor takes for forbidden makes it look again. To tell it would cost an
+     * emulated one a part of its translations. */
+    bool misleads = (old & ENTRY_PRESENT) != 0 && (old | ENTRY_WRITABLE) != now;
+    if (misleads && &spaces->spaces[view->space] == spaces->current) {
         stale_add(spaces->config.stale, address);
     }
 }

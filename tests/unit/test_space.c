@@ -148,6 +148,20 @@ static void test_space_protected_page_can_be_written_to_nowhere(void **state)
     assert_true((walk(spaces_enter(spaces, root_of(2)), HIGH) & ENTRY_PRESENT) != 0);
 }
 
+static void test_space_processor_is_told_of_all_but_a_right_to_write(void **state)
+{
+    (void)state;
+    writable[7] = writable[8] = true;
+    spaces_enter(spaces, root_of(1));
+    show_page(1, HIGH, 7, false);
+    show_page(1, HIGH, 7, true);
+    assert_int_equal(stale.count, 0);
+    show_page(1, HIGH, 7, false);
+    assert_int_equal(stale.count, 1);
+    show_page(1, HIGH, 8, true);
+    assert_int_equal(stale.count, 2);
+}
+
 static void test_space_page_whose_frame_goes_is_shown_nowhere(void **state)
 {
     (void)state;
@@ -279,6 +293,7 @@ int main(void)
         TEST(test_space_has_the_kernel_and_the_own_memory_in_their_places),
         TEST(test_space_shows_a_page_where_it_was_put_and_in_its_space_alone),
         TEST(test_space_protected_page_can_be_written_to_nowhere),
+        TEST(test_space_processor_is_told_of_all_but_a_right_to_write),
         TEST(test_space_page_whose_frame_goes_is_shown_nowhere),
         TEST(test_space_full_records_say_that_the_epoch_has_to_end),
         TEST(test_space_forgotten_entries_are_gone_and_others_stay),
