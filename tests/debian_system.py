@@ -27,7 +27,8 @@ ALWAYS = ("./etc/*", "*/lib/locale/*", *(f"*/bin/{name}" for name in (
 # The files of each server, besides its libraries.
 FILES = {
     "postgres": ("*/15/bin/postgres", "*/15/bin/pg_basebackup", "*/15/lib/plpgsql.so",
-                 "./usr/share/postgresql/*", "./var/lib/postgresql/*", "*/zoneinfo/Etc/*"),
+                 "*/15/lib/libpqwalreceiver.so", "./usr/share/postgresql/*",
+                 "./var/lib/postgresql/*", "*/zoneinfo/Etc/*"),
     "redis": ("*/bin/redis-check-rdb",),
     "etcd": ("*/bin/etcd",),
     "nginx": ("*/sbin/nginx", "*/nginx/modules*/*"),

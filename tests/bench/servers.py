@@ -20,6 +20,9 @@ PACKAGES = ("redis-server", "postgresql")
 CONNECTIONS = (1, 8, 32)
 READY_S = 300
 SCALE = 4  # of pgbench: 400,000 accounts
+PGBENCH_SCRIPTS = {"tpcb-like": ("-b", "tpcb-like"), "simple-update": ("-b", "simple-update"),
+                   "in one piece": ("-f", os.path.join(SCRIPTS, "one_piece.sql"), "-s", SCALE)}
+WARM_TRANSACTIONS = 10  # of each connection: its process reads the catalogue during the first ones
 
 
 @contextlib.contextmanager
@@ -69,27 +72,66 @@ def load_redis(address, replicas, warm_s, run_s):
             yield len(answers), seconds
 
 
-def client(program, address, *arguments, check=True):
-    return subprocess.run([program, "-h", address[0], "-p", str(address[1]), "-U", "postgres",
-                           *map(str, arguments), "postgres"], stdout=subprocess.PIPE, text=True,
+def command_line(program, address, *arguments):
+    return [program, "-h", address[0], "-p", str(address[1]), "-U", "postgres",
+            *map(str, arguments), "postgres"]
+
+
+def client(*words, check=True):
+    return subprocess.run(command_line(*words), stdout=subprocess.PIPE, text=True,
                           stderr=None if check else subprocess.DEVNULL, check=check,
                           timeout=READY_S).stdout
 
 
+@contextlib.contextmanager
+def progress(*words):
+    """Of pgbench, about each second: how many transactions it has made, and in what time."""
+    def read():
+        before_s = 0
+        for line in pgbench.stderr:
+            said = re.match(r"progress: ([\d.]+) s, ([\d.]+) tps.* 0 failed", line)
+            if said is None:
+                raise AssertionError(f"pgbench: {line}")
+            seconds, before_s = float(said[1]) - before_s, float(said[1])
+            yield float(said[2]) * seconds, seconds
+
+    with subprocess.Popen(command_line(*words, "-P", 1, "-T", READY_S), text=True,
+                          stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as pgbench:
+        try:
+            yield read()
+        finally:
+            pgbench.kill()
+
+
+def pass_by(steps, least_s, least_count):
+    """Returns the count of transactions, and the seconds."""
+    count = seconds = 0
+    for more, took_s in steps:
+        count, seconds = count + more, seconds + took_s
+        if seconds >= least_s and count >= least_count:
+            return count, seconds
+    raise AssertionError(f"pgbench has ended after {count:.0f} transactions")
+
+
 def load_postgres(address, replicas, warm_s, run_s):
-    question = "select count(*) from pg_stat_replication where sync_state = 'quorum'"
+    question = "select count(*) from pg_stat_replication where replay_lsn is not null"
     wait_until(lambda: client("psql", address, "-Atc", question, check=False) == f"{replicas}\n",
                "PostgreSQL answers", READY_S, pause_s=1)
     pgbench = debian_system.pgbench(debian_system.tar(*PACKAGES), FOLDER)
+    if replicas:  # one of two standbys makes a majority
+        client("psql", address, "-c", "alter system set synchronous_standby_names = 'ANY 1 (*)'",
+               "-c", "select pg_reload_conf()")
+        question = "select count(*) from pg_stat_replication where sync_state = 'quorum'"
+        wait_until(lambda: client("psql", address, "-Atc", question) == f"{replicas}\n",
+                   "the standbys count", READY_S, pause_s=1)
     client(pgbench, address, "-i", "-q", "-s", SCALE)
-    for script in "tpcb-like", "simple-update":
-        for connections in CONNECTIONS:
-            how = "-n", "-b", script, "-M", "prepared", "-c", connections, "-T"
-            client(pgbench, address, *how, warm_s)
-            yield script, connections
-            said = client(pgbench, address, *how, run_s)
-            count = int(re.search(r"actually processed: (\d+)", said)[1])
-            yield count, count / float(re.search(r"tps = ([\d.]+)", said)[1])
+    for script, words in PGBENCH_SCRIPTS.items():
+        for connections in CONNECTIONS[0], CONNECTIONS[-1]:
+            how = "-n", *words, "-M", "prepared", "-c", connections
+            with progress(pgbench, address, *how) as seconds:
+                pass_by(seconds, warm_s, WARM_TRANSACTIONS * connections)
+                yield script, connections
+                yield pass_by(seconds, run_s, 1)
 
 
 def measure(peers, server, place, nodes):
@@ -110,5 +152,5 @@ def measure(peers, server, place, nodes):
 
 
 MEASUREMENTS = [(f"servers-{server}-{nodes}-{kind}", measure, server, place, nodes)
-                for server, nodes in (("redis", 3), ("redis", 1), ("postgres", 3))
+                for server, nodes in (("redis", 3), ("redis", 1), ("postgres", 3), ("postgres", 1))
                 for kind, place in (("world", in_world), ("guests", in_guests))]
