@@ -154,9 +154,10 @@ class Servers(TestCase):
         return ask
 
     def compiler(self):
-        build = subprocess.Popen([EIDOLON, "shell", self.servers.directory, "--", "/servers/build"],
-                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                 stderr=subprocess.STDOUT, bufsize=0)
+        # The command's own errors stay apart: it says there that the world waits for its nodes.
+        build = subprocess.Popen(
+            [EIDOLON, "shell", self.servers.directory, "--", "sh", "-c", "/servers/build 2>&1"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, bufsize=0)
         self.addCleanup(build.communicate)
         self.addCleanup(build.kill)
         self.built = set()
