@@ -271,16 +271,22 @@ static enum outcome resize(struct cluster *cluster, const struct arguments *argu
 
 static enum outcome renew(struct cluster *cluster, const struct arguments *arguments)
 {
+    const char *system = arguments_option(arguments, "--system");
+    if (system != NULL && strcmp(system, "small") != 0) {
+        return outcome_fail(OUTCOME_USAGE, "a renewed world can have --system small, not `%s`",
+                            system);
+    }
+    if (arguments_has(arguments, "--back")) {
+        return renewal_back(cluster);
+    }
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
                             "the world of %s runs Linux programs, and is not made anew: it takes "
                             "new code while they run, by: %s upgrade %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    return arguments_has(arguments, "--back")
-               ? renewal_back(cluster)
-               : renewal_command(cluster, arguments_number(arguments, "--memory", 0),
-                                 arguments_has(arguments, "--yes"));
+    return renewal_command(cluster, arguments_number(arguments, "--memory", 0), system != NULL,
+                           arguments_has(arguments, "--yes"));
 }
 
 static enum outcome manage(struct cluster *cluster, const struct arguments *arguments)
@@ -448,9 +454,9 @@ const struct command commands[] = {
      "give a running world of Linux programs more memory, node by node", .with = resize},
     {"world reset", "DIR", "a fresh world in place of a stopped one",
      .ask_cluster = command_world_reset},
-    {"world renew", "DIR [--memory MIB] [--yes] [--back]",
+    {"world renew", "DIR [--system small] [--memory MIB] [--yes] [--back]",
      "a world of this release in place of an older one, with its objects;\n"
-     "--back: the older one again",
+     "--system: with the small system and CPython; --back: the older one again",
      .with = renew},
     {"node stop", "DIR NODE", "end a node in order", .on_node = lifecycle_node_stop},
     {"node start", "DIR NODE", "boot it", .on_node = lifecycle_node_start},

@@ -240,3 +240,25 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     options->world_program = BOOT_WORLD_LINUX;
     return outcome;
 }
+
+enum outcome bring_small_system(struct create_options *options)
+{
+    static const struct arguments none;
+    static char path[PATH_MAX];
+    struct stretch tar;
+    enum outcome outcome = own_file_find(OWN_FILE_SMALL_SYSTEM, path);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    scratch_choose(options->directory);
+    const char *wrong = open_named(path, &tar);
+    wrong = wrong == NULL ? make_settings(&none, NULL, options) : wrong;
+    if (wrong != NULL) {
+        return outcome_fail(OUTCOME_FAILED, "%s cannot be a world's system: %s", path, wrong);
+    }
+    outcome = add_python(&tar);
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
+    options->system = path;
+    options->world_program = BOOT_WORLD_LINUX;
+    return outcome;
+}

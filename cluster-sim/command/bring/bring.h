@@ -12,4 +12,7 @@
 MUST_CHECK enum outcome bring_system(const struct arguments *arguments,
                                      struct create_options *options);
 
+/* The same for the small system with Python, whatever the sizes are. `options` has its directory. */
+MUST_CHECK enum outcome bring_small_system(struct create_options *options);
+
 #endif

@@ -179,11 +179,23 @@ int disk_copy_boot_configuration(const struct cluster *cluster, const char *from
     if (error == 0) {
         memcpy(sealing_key, config->sealing_key, sizeof config->sealing_key);
         config->world_memory_bytes = (uint64_t)cluster->world_memory_mib << 20;
+        config->world_program = (uint8_t)cluster->world_program;
         config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
         module.network.history = history != 0 ? history : module.network.history;
         error = module.ssh.magic != 0 ? write_boot_module(path, &module)
                                       : file_write(path, config, sizeof *config);
     }
+    explicit_bzero(&module, sizeof module);
+    return error;
+}
+
+int disk_write_history(const char *path, const struct boot_network *drawn)
+{
+    struct boot_module module;
+    int error = read_boot_module(path, &module);
+    module.network = module.network.magic != 0 ? module.network : *drawn;
+    module.network.history = drawn->history;
+    error = error != 0 ? error : module.ssh.magic == 0 ? EINVAL : write_boot_module(path, &module);
     explicit_bzero(&module, sizeof module);
     return error;
 }

@@ -51,6 +51,10 @@ MUST_CHECK int disk_write_boot_configuration(const struct cluster *cluster, cons
 MUST_CHECK int disk_copy_boot_configuration(const struct cluster *cluster, const char *from, const char *path, uint64_t history,
                                             uint8_t sealing_key[32]);
 
+/* Let the world of that boot configuration, which has keys for ssh, live the history of `drawn`
+ * (secrets_draw_history). Returns 0 or an errno value. */
+MUST_CHECK int disk_write_history(const char *path, const struct boot_network *drawn);
+
 /* Which history the world lives of the node whose boot configuration `path` is. Returns 0 or an errno value. */
 MUST_CHECK int disk_read_history(const char *path, uint64_t *history);
 

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/carry/carry.h"
+#include "cluster-sim/command/carry/new_world.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/cluster/status.h"
@@ -16,8 +18,14 @@
 #include "cluster-sim/command/keep/renewal_words.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/system/file.h"
+#include "include/boot_config.h"
 
 enum { LISTED_MAX = 20 };
+
+struct wish {
+    unsigned world_mib;                  /* 0: it follows from the old world */
+    const struct create_options *system; /* NULL: the new world has none */
+};
 
 static struct cluster_status status;
 
@@ -49,32 +57,6 @@ static void tell_left_out(const struct renewal_objects *objects)
                  objects->left_out);
         renewal_objects_tell(objects, LISTED_MAX);
     }
-}
-
-/* List what cannot come along, and ask. */
-static enum outcome ask_user(const struct cluster *cluster)
-{
-    struct renewal_objects objects;
-    progress("looking at what the world holds");
-    enum outcome outcome = renewal_objects_read(cluster, RENEWAL_READ_RUNNING, &objects);
-    if (outcome == OUTCOME_OK) {
-        progress("%u objects come along. Programs that run, and open connections, end:",
-                 objects.count - objects.left_out);
-        outcome = renewal_ask(cluster, RENEWAL_SESSION, threads_source, refused);
-        tell_left_out(&objects);
-    }
-    renewal_objects_free(&objects);
-    enum outcome forgotten = renewal_ask(cluster, "main", forget_source, refused);
-    if (outcome != OUTCOME_OK || forgotten != OUTCOME_OK) {
-        return outcome != OUTCOME_OK ? outcome : forgotten;
-    }
-    char answer[16] = "";
-    fputs("Renew the world? It stands still meanwhile. [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not renewed: the world goes on as it was%s",
-                            answer[0] == 0 ? "; without a terminal, say --yes" : "");
-    }
-    return OUTCOME_OK;
 }
 
 /* --- The way of the objects --- */
@@ -138,28 +120,49 @@ static enum outcome read_old(struct cluster *old, struct renewal_objects *object
     return outcome == OUTCOME_OK ? renewal_objects_read(old, RENEWAL_READ_ALL, objects) : outcome;
 }
 
+static enum outcome read_old_with_sources(struct cluster *old, struct renewal_objects *objects)
+{
+    enum outcome outcome = renewal_ask(old, RENEWAL_SESSION, end_programs_source, refused);
+    return outcome == OUTCOME_OK ? renewal_objects_read(old, RENEWAL_READ_WITH_SOURCES, objects)
+                                 : outcome;
+}
+
 static enum outcome write_new(struct cluster *new, struct renewal_objects *objects)
 {
-    enum outcome outcome = renewal_objects_write(new, objects);
+    enum outcome outcome = new->world_program == BOOT_WORLD_LINUX
+                               ? carry_objects(new, objects)
+                               : renewal_objects_write(new, objects);
     return outcome == OUTCOME_OK ? renewal_ask(new, "main", forget_source, refused) : outcome;
 }
 
+static enum outcome make_new(const struct cluster *cluster, const struct wish *wish,
+                             const struct renewal_objects *objects)
+{
+    if (wish->system == NULL) {
+        tell_left_out(objects);
+    }
+    progress("a new world takes over %u objects", objects->count - objects->left_out);
+    return wish->system == NULL ? renewal_make_new(cluster, wish->world_mib, NULL)
+                                : new_world_make(cluster, wish->system,
+                                                 carry_world_mib(cluster->world_memory_mib,
+                                                                 wish->world_mib, objects));
+}
+
 /* All that may fail: the old world is stopped and whole, and nothing here changes that. */
-static enum outcome carry(const struct cluster *cluster, unsigned world_mib)
+static enum outcome carry(const struct cluster *cluster, const struct wish *wish)
 {
     struct renewal_objects objects = {.file = NULL};
     enum outcome outcome = renewal_copy_old(cluster);
     progress("reading the objects of the old world");
     if (outcome == OUTCOME_OK) {
-        outcome = with_world(cluster, RENEWAL_OLD, read_old, &objects);
+        outcome = with_world(cluster, RENEWAL_OLD,
+                             wish->system == NULL ? read_old : read_old_with_sources, &objects);
     }
     if (outcome == OUTCOME_OK) {
         outcome = renewal_remove(cluster, RENEWAL_OLD);
     }
     if (outcome == OUTCOME_OK) {
-        tell_left_out(&objects);
-        progress("a new world takes over %u objects", objects.count - objects.left_out);
-        outcome = renewal_make_new(cluster, world_mib);
+        outcome = make_new(cluster, wish, &objects);
     }
     if (outcome == OUTCOME_OK) {
         outcome = with_world(cluster, RENEWAL_NEW, write_new, &objects);
@@ -171,11 +174,74 @@ static enum outcome carry(const struct cluster *cluster, unsigned world_mib)
     return outcome == OUTCOME_OK ? check_interrupt() : outcome;
 }
 
+/* --- Before anything happens --- */
+
+static void catch_interrupts(void (*handler)(int))
+{
+    struct sigaction action = {.sa_handler = handler};
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+}
+
+/* Only a world with CPython knows what cannot come into one: it is made for this, and removed. */
+static enum outcome try_new_world(const struct cluster *cluster, const struct wish *wish,
+                                  struct renewal_objects *objects)
+{
+    int lock;
+    enum outcome outcome = renewal_lock(cluster, &lock);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    catch_interrupts(on_interrupt);
+    progress("trying them in a new world, while this one goes on");
+    outcome =
+        new_world_make_trial(cluster, wish->system,
+                             carry_world_mib(cluster->world_memory_mib, wish->world_mib, objects));
+    if (outcome == OUTCOME_OK) {
+        outcome = with_world(cluster, RENEWAL_NEW, write_new, objects);
+    }
+    enum outcome removed = renewal_remove(cluster, RENEWAL_NEW);
+    catch_interrupts(SIG_DFL);
+    close(lock);
+    return outcome != OUTCOME_OK ? outcome : removed != OUTCOME_OK ? removed : check_interrupt();
+}
+
+/* List what cannot come along, and ask. */
+static enum outcome ask_user(const struct cluster *cluster, const struct wish *wish)
+{
+    struct renewal_objects objects;
+    progress("looking at what the world holds");
+    enum outcome outcome = renewal_objects_read(cluster, RENEWAL_READ_RUNNING, &objects);
+    if (outcome == OUTCOME_OK) {
+        progress("%u objects come along. Programs that run, and open connections, end:",
+                 objects.count - objects.left_out);
+        outcome = renewal_ask(cluster, RENEWAL_SESSION, threads_source, refused);
+    }
+    enum outcome forgotten = renewal_ask(cluster, "main", forget_source, refused);
+    outcome = outcome != OUTCOME_OK ? outcome : forgotten;
+    if (outcome == OUTCOME_OK && wish->system != NULL) {
+        outcome = try_new_world(cluster, wish, &objects);
+    } else if (outcome == OUTCOME_OK) {
+        tell_left_out(&objects);
+    }
+    renewal_objects_free(&objects);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    char answer[16] = "";
+    fputs("Renew the world? It stands still meanwhile. [y/N] ", stderr);
+    if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
+        return outcome_fail(OUTCOME_FAILED, "not renewed: the world goes on as it was%s",
+                            answer[0] == 0 ? "; without a terminal, say --yes" : "");
+    }
+    return OUTCOME_OK;
+}
+
 /* --- The whole way --- */
 
-static enum outcome renew_here(const struct cluster *cluster, unsigned world_mib)
+static enum outcome renew_here(const struct cluster *cluster, const struct wish *wish)
 {
-    enum outcome outcome = carry(cluster, world_mib);
+    enum outcome outcome = carry(cluster, wish);
     return outcome == OUTCOME_OK ? renewal_switch(cluster) : outcome;
 }
 
@@ -188,7 +254,7 @@ static enum outcome put_aside(const struct cluster *cluster, const char *folder)
 }
 
 /* The same, between two ways over the network. */
-static enum outcome renew_on_hosts(const struct cluster *cluster, unsigned world_mib)
+static enum outcome renew_on_hosts(const struct cluster *cluster, const struct wish *wish)
 {
     static struct cluster here;
     uint64_t term;
@@ -203,7 +269,7 @@ static enum outcome renew_on_hosts(const struct cluster *cluster, unsigned world
                        cluster->shown);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = renew_here(&here, world_mib);
+        outcome = renew_here(&here, wish);
     }
     if (chdir(cluster->directory) != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot enter %s", cluster->shown);
@@ -219,17 +285,14 @@ static enum outcome renew_on_hosts(const struct cluster *cluster, unsigned world
 }
 
 /* From here on the world stands still. */
-static enum outcome renew(struct cluster *cluster, unsigned world_mib)
+static enum outcome renew(struct cluster *cluster, const struct wish *wish)
 {
-    struct sigaction action = {.sa_handler = on_interrupt};
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
+    catch_interrupts(on_interrupt);
     enum outcome outcome = lifecycle_halt(cluster, "stopped by `eidolon world renew`");
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    return cluster_on_hosts(cluster) ? renew_on_hosts(cluster, world_mib)
-                                     : renew_here(cluster, world_mib);
+    return cluster_on_hosts(cluster) ? renew_on_hosts(cluster, wish) : renew_here(cluster, wish);
 }
 
 /* Each host gets its part of the world that comes, so all have to answer. */
@@ -242,9 +305,10 @@ static enum outcome check_hosts(const struct cluster *cluster)
     return outcome == OUTCOME_OK ? agents_drop_bundles(cluster) : outcome;
 }
 
-static enum outcome check(const struct cluster *cluster, unsigned world_mib)
+static enum outcome check(const struct cluster *cluster, const struct wish *wish)
 {
     struct cluster new = *cluster;
+    new.world_program = wish->system != NULL ? BOOT_WORLD_LINUX : new.world_program;
     if (access(RENEWAL_KEPT, F_OK) == 0) {
         return outcome_fail(
             OUTCOME_FAILED,
@@ -253,7 +317,9 @@ static enum outcome check(const struct cluster *cluster, unsigned world_mib)
             "%s destroy %s/" RENEWAL_KEPT,
             cluster->shown, command_name(), cluster->shown);
     }
-    enum outcome outcome = create_fit_world(&new, world_mib);
+    /* A world with a system gets what it needs, if that is more. */
+    bool is_free = wish->system != NULL && wish->world_mib < COMMAND_WORLD_MEMORY_MIB_MIN;
+    enum outcome outcome = is_free ? OUTCOME_OK : create_fit_world(&new, wish->world_mib);
     if (outcome == OUTCOME_OK) {
         outcome = check_hosts(cluster);
     }
@@ -270,16 +336,23 @@ static enum outcome start_again(struct cluster *cluster)
     return outcome == OUTCOME_OK ? lifecycle_start(cluster, COMMAND_START_TIMEOUT_S) : outcome;
 }
 
-enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool yes)
+enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool with_system,
+                             bool yes)
 {
+    struct create_options system;
+    const struct wish wish = {
+        .world_mib = world_mib == 0 && !with_system ? cluster->world_memory_mib : world_mib,
+        .system = with_system ? &system : NULL};
     int lock = -1;
-    world_mib = world_mib == 0 ? cluster->world_memory_mib : world_mib;
     enum outcome outcome = renewal_tidy(cluster, false);
     if (outcome == OUTCOME_OK) {
-        outcome = check(cluster, world_mib);
+        outcome = check(cluster, &wish);
+    }
+    if (outcome == OUTCOME_OK && with_system) {
+        outcome = new_world_prepare(cluster, &system);
     }
     if (outcome == OUTCOME_OK && !yes) {
-        outcome = ask_user(cluster);
+        outcome = ask_user(cluster, &wish);
     }
     if (outcome == OUTCOME_OK) {
         outcome = renewal_lock(cluster, &lock);
@@ -287,7 +360,7 @@ enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool y
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    outcome = renew(cluster, world_mib);
+    outcome = renew(cluster, &wish);
     close(lock);
     if (outcome != OUTCOME_OK) {
         progress("the old world goes on");

@@ -11,8 +11,10 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 
-/* `world_mib` 0: as large as now. `yes`: do not ask. FAILED: the old world goes on; said. */
-MUST_CHECK enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool yes);
+/* `world_mib` 0: as large as now, or as it has to be. `with_system`: the small one, and CPython
+ * (carry/carry.h). `yes`: do not ask. FAILED: the old world goes on; said. */
+MUST_CHECK enum outcome renewal_command(struct cluster *cluster, unsigned world_mib,
+                                        bool with_system, bool yes);
 
 /* Let the old world that is kept take its place again. The newer one is kept then. */
 MUST_CHECK enum outcome renewal_back(struct cluster *cluster);

@@ -11,6 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
@@ -40,8 +42,7 @@ static int copy_extent(int from, int to, off_t at, off_t end)
     return 0;
 }
 
-/* A copy with the same holes. */
-static int copy_file(const char *from_path, const char *to_path)
+int renewal_copy_file(const char *from_path, const char *to_path)
 {
     struct stat about = {.st_size = 0};
     int from = open(from_path, O_RDONLY | O_CLOEXEC);
@@ -71,7 +72,7 @@ static int copy_into(const char *folder, const char *path)
 {
     char to[PATH_MAX];
     snprintf(to, sizeof to, "%s/%s", folder, path);
-    int error = copy_file(path, to);
+    int error = renewal_copy_file(path, to);
     return error == ENOENT ? 0 : error;
 }
 
@@ -106,7 +107,8 @@ enum outcome renewal_copy_old(const struct cluster *cluster)
     return error == 0 ? OUTCOME_OK : fail_file(cluster, RENEWAL_OLD, error);
 }
 
-enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib)
+enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib,
+                              const struct create_heritage *heritage)
 {
     struct cluster new = *cluster;
     struct cluster_secrets secrets = {.heartbeat_ms = 0};
@@ -126,7 +128,15 @@ enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib)
             error = disk_write_first(&new, &secrets, node, path);
         }
     }
+    if (error == 0 && heritage != NULL) {
+        error =
+            chdir(RENEWAL_NEW) == 0 ? heritage->disks(heritage->context, &new, &secrets) : errno;
+        error = chdir(cluster->directory) == 0 ? error : errno;
+    }
     explicit_bzero(&secrets, sizeof secrets);
+    if (error == ECANCELED) {
+        return OUTCOME_FAILED;
+    }
     error = error != 0 ? error : cluster_write(&new, RENEWAL_NEW "/cluster");
     return error == 0 ? OUTCOME_OK : fail_file(cluster, RENEWAL_NEW, error);
 }
@@ -202,6 +212,8 @@ static int take_place(const char *from, const char *kept, const char *name)
 static int take_places(const char *from, const char *kept, unsigned nodes)
 {
     int error = take_place(from, kept, "ssh");
+    error = error != 0 ? error : take_place(from, kept, SYSTEM_FILE);
+    error = error != 0 ? error : take_place(from, kept, SETTINGS_FILE);
     for (unsigned node = 1; node <= nodes && error == 0; node++) {
         char name[16];
         snprintf(name, sizeof name, "node%u", node);

@@ -16,6 +16,8 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 
+struct create_heritage;
+
 #define RENEWAL_OLD "renewal-old"
 #define RENEWAL_NEW "renewal-new"
 #define RENEWAL_KEPT "old-world"
@@ -25,12 +27,17 @@
 #define RENEWAL_SWITCH "renewal.switch"
 #define RENEWAL_LOG "renewal.log" /* what the commands said that worked on them */
 
+/* A new file with the same bytes and holes. Returns 0 or an errno value. */
+MUST_CHECK int renewal_copy_file(const char *from_path, const char *to_path);
+
 /* Make RENEWAL_OLD of the cluster, none of whose nodes runs. FAILED: said. */
 MUST_CHECK enum outcome renewal_copy_old(const struct cluster *cluster);
 
 /* Make RENEWAL_NEW: a world of `world_mib`, of which nothing was ever born. Nodes and disks are
- * larger than those of the old one where that needs it. USAGE: no world can have that size; said. */
-MUST_CHECK enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib);
+ * larger than those of the old one where that needs it. USAGE: no world can have that size; said.
+ * `heritage`: NULL, or one whose `disks` puts a world on them. */
+MUST_CHECK enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib,
+                                         const struct create_heritage *heritage);
 
 /* Run this command with a VERB and one of these clusters. FAILED: said, with its last words. */
 MUST_CHECK enum outcome renewal_run(const struct cluster *cluster, const char *verb,

@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
@@ -86,6 +88,7 @@ static enum outcome make_here(const struct cluster *cluster, struct moving *movi
         .heartbeat_ms = moving->source.boot.heartbeat_ms,
         .election_timeout_ms = moving->source.boot.election_timeout_ms,
         .timers_fixed = moving->source.boot.timers_fixed != 0,
+        .world_program = cluster->world_program,
         .heritage = &heritage,
     };
     enum outcome outcome = create_cluster(&options);
@@ -156,6 +159,23 @@ static enum outcome make_next(const struct cluster *next, uint64_t history, stru
                               error == ENOSPC ? "; free some room on that file system" : "");
 }
 
+/* The first files of a world with a system, which `world reset` needs. */
+static enum outcome copy_system(const struct cluster *cluster, const char *folder)
+{
+    static const char *const names[] = {SYSTEM_FILE, SETTINGS_FILE};
+    for (unsigned at = 0; at < sizeof names / sizeof names[0]; at++) {
+        char from[PATH_MAX], to[PATH_MAX];
+        (void)snprintf(from, sizeof from, "%s/%s", folder, names[at]);
+        (void)snprintf(to, sizeof to, RENEWAL_NEXT "/%s", names[at]);
+        int error = renewal_copy_file(from, to);
+        if (error != 0 && error != ENOENT) {
+            return outcome_fail(OUTCOME_FAILED, "cannot write %s/%s: %s", cluster->shown, to,
+                                strerror(error));
+        }
+    }
+    return OUTCOME_OK;
+}
+
 enum outcome renewal_deliver(const struct cluster *cluster, const char *folder, uint64_t term)
 {
     static struct moving moving = {.source = {.disk = -1}};
@@ -175,10 +195,14 @@ enum outcome renewal_deliver(const struct cluster *cluster, const char *folder, 
         next.memory_mib = from.memory_mib;
         next.world_memory_mib = from.world_memory_mib;
         next.disk_mib = from.disk_mib;
+        next.world_program = from.world_program;
         moving.term = term + FIRST_WORLD_TERMS_BETWEEN;
         outcome = make_next(&next, history, &moving);
     }
     put_down(&moving);
+    if (outcome == OUTCOME_OK) {
+        outcome = copy_system(cluster, folder);
+    }
     if (outcome == OUTCOME_OK) {
         outcome = agents_give_bundles(cluster, RENEWAL_NEXT, NULL);
     }

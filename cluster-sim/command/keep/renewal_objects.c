@@ -120,7 +120,7 @@ static enum outcome find_beginnings(const struct cluster *cluster, enum renewal_
 }
 
 /* Give the world the source that tells, and the modules that it has by itself. */
-static enum outcome prepare(const struct cluster *cluster, bool running)
+static enum outcome prepare(const struct cluster *cluster, enum renewal_read how)
 {
     static char source[COMMAND_SOURCE_BYTES_MAX], known[COMMAND_SMALL_FILE_BYTES_MAX];
     FILE *output = fmemopen(known, sizeof known, "w");
@@ -139,11 +139,13 @@ static enum outcome prepare(const struct cluster *cluster, bool running)
         *end = 0;
     }
     int length = snprintf(source, sizeof source,
-                          "%s\nholding = brief = %s\nfor name in '''%s'''.split():\n"
+                          "%s\nholding = brief = %s\nwith_sources = %s\n"
+                          "for name in '''%s'''.split():\n"
                           "    name = name.replace('/', '.')\n"
                           "    known.add(name[:-9] if name.endswith('.__init__') else name)\n"
                           "known.discard('__main__')\n",
-                          renewal_out_source, running ? "True" : "False", known);
+                          renewal_out_source, how == RENEWAL_READ_RUNNING ? "True" : "False",
+                          how == RENEWAL_READ_WITH_SOURCES ? "True" : "False", known);
     FILE *said = tmpfile();
     if (said == NULL || length >= (int)sizeof source) {
         return outcome_fail(OUTCOME_FAILED, "no temporary file: %s", strerror(errno));
@@ -236,7 +238,7 @@ enum outcome renewal_objects_read(const struct cluster *cluster, enum renewal_re
         return outcome_fail(OUTCOME_FAILED, "cannot make %s/renewal.objects: %s", cluster->shown,
                             strerror(errno));
     }
-    enum outcome outcome = prepare(cluster, how == RENEWAL_READ_RUNNING);
+    enum outcome outcome = prepare(cluster, how);
     if (outcome == OUTCOME_OK) {
         outcome = find_beginnings(cluster, how, objects);
     }
@@ -298,18 +300,26 @@ static void place_of(const struct renewal_objects *objects, uint32_t number,
 {
     uint32_t way[PLACE_DEPTH_MAX];
     unsigned depth = 0;
-    while (objects->list[number].parent != number && depth < PLACE_DEPTH_MAX) {
-        way[depth++] = number;
+    while (objects->list[number].parent != number) { /* of a long way the beginning is kept */
+        way[depth++ % PLACE_DEPTH_MAX] = number;
         number = objects->list[number].parent;
     }
     int used = number == 0
                    ? snprintf(place, PLACE_BYTES, "root")
                    : snprintf(place, PLACE_BYTES, "session %s: ", objects->names[number - 1]);
-    while (depth > 0 && used < PLACE_BYTES) {
+    for (unsigned at = 0; at < PLACE_DEPTH_MAX && depth > 0 && used < PLACE_BYTES; at++) {
         char name[100];
-        name_in_parent(objects, way[--depth], name, sizeof name);
+        name_in_parent(objects, way[--depth % PLACE_DEPTH_MAX], name, sizeof name);
         used += snprintf(place + used, (size_t)(PLACE_BYTES - used), "%s", name);
     }
+}
+
+void renewal_objects_tell_one(const struct renewal_objects *objects, uint32_t number,
+                              const char *what, size_t bytes)
+{
+    char place[PLACE_BYTES];
+    place_of(objects, number, place);
+    progress("  %s: %.*s", place, (int)bytes, what);
 }
 
 void renewal_objects_tell(const struct renewal_objects *objects, unsigned most)
@@ -318,9 +328,7 @@ void renewal_objects_tell(const struct renewal_objects *objects, unsigned most)
     for (uint32_t number = 0; number < objects->count && told < most; number++) {
         if (objects->list[number].kind == '?') {
             struct renewal_line line = renewal_line(objects, number);
-            char place[PLACE_BYTES];
-            place_of(objects, number, place);
-            progress("  %s: %.*s", place, (int)(line.end - line.at), line.at);
+            renewal_objects_tell_one(objects, number, line.at, (size_t)(line.end - line.at));
             told++;
         }
     }

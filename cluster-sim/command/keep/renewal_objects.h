@@ -40,6 +40,8 @@ struct renewal_objects {
 
 enum renewal_read {
     RENEWAL_READ_ALL,
+    /* A function tells the text of its file, too, if that still gives it. */
+    RENEWAL_READ_WITH_SOURCES,
     /* Programs go on meanwhile, so contents are left out: all that counts is what cannot come along. */
     RENEWAL_READ_RUNNING,
     /* Sessions lose their names first, and those to which nothing refers are not among `names`: so
@@ -53,6 +55,10 @@ MUST_CHECK enum outcome renewal_objects_read(const struct cluster *cluster, enum
 
 /* List on stderr what cannot come along, at most `most` of them, each by its place. */
 void renewal_objects_tell(const struct renewal_objects *objects, unsigned most);
+
+/* One line of such a list. */
+void renewal_objects_tell_one(const struct renewal_objects *objects, uint32_t number,
+                              const char *what, size_t bytes);
 
 /* Make all of them in the world of `cluster`, which has nothing yet. FAILED: said. */
 MUST_CHECK enum outcome renewal_objects_write(const struct cluster *cluster,

@@ -31,6 +31,8 @@ FUNCTION_WORDS = 5 if hasattr(eidolon, "release") else 4  # before its default a
 known: set = set()  # modules that a world has by itself
 holding = False  # others run: what was told is kept until it is asked for
 brief = False  # leave contents of texts and bytes out
+with_sources = False  # a function tells the text of its file, too
+compiled: dict = {}  # by the names of files
 held: dict = {}
 owned: dict = {}  # addresses of single things in the world's own modules, as MISSING: their names
 write = sys.stdout.write
@@ -206,6 +208,39 @@ def place_in(holder: dict, thing: Any) -> str:
     return ""
 
 
+def name_in(table: int, number: int) -> str:
+    return at(struct.unpack("<I", uctypes.bytes_at(table + 4 * number, 4))[0] << 3 | 2)
+
+
+def compile_file(name: str) -> Any:
+    """(its text, its byte code, the names and the constants of that); None: there is none."""
+    try:
+        text = root
+        for part in name.split("/"):
+            text = text[part] if part else text
+        code = compile(text, name, "exec")
+        _, context, inner, address = words(words(id(code), 2)[1], 4)
+        _, _, table, constant_table = words(context, 4)
+        names: set = {0}
+        constants: set = set()
+        told = " ".join(tell_code(address, inner, 0, names, constants))
+        return (text, told, {number: name_in(table, number) for number in names},
+                {one: at(words(constant_table + 8 * one, 1)[0]) for one in constants})
+    except Exception:
+        return None
+
+
+def tell_source(told: str, names: dict, constants: dict) -> None:
+    """Only if it gives this very function: the file may have changed since."""
+    if names[0] not in compiled:
+        compiled[names[0]] = compile_file(names[0])
+    file = compiled[names[0]]
+    if (file is not None and told in file[1]
+            and all(file[2].get(number) == names[number] for number in names)
+            and all(repr(file[3].get(one)) == repr(constants[one]) for one in constants)):
+        write(" " + key(file[0]))
+
+
 def tell_function(function: Any) -> None:
     at_word = words(id(function), FUNCTION_WORDS)
     _, names_of, table, constant_table = words(at_word[1], 4)
@@ -230,12 +265,14 @@ def tell_function(function: Any) -> None:
         write(" " + key_of_word(word))
     write(" %d" % len(names))
     for name in names:
-        text = at(struct.unpack("<I", uctypes.bytes_at(table + 4 * name, 4))[0] << 3 | 2)
-        write(" %d x%s" % (name, hexlify(text.encode()).decode()))
+        write(" %d x%s" % (name, hexlify(name_in(table, name).encode()).decode()))
     write(" %d" % len(constants))
     for constant in constants:
         write(" %d %s" % (constant, key_of_word(words(constant_table + 8 * constant, 1)[0])))
     write(" " + " ".join(told))
+    if with_sources:
+        tell_source(" ".join(told), {name: name_in(table, name) for name in names},
+                    {one: at(words(constant_table + 8 * one, 1)[0]) for one in constants})
 
 
 def tell_closure(closure: Any) -> None:
@@ -260,27 +297,50 @@ def tell_fields(kind: str, count: int) -> Any:
 # --- Classes, modules and what belongs to the world's own program
 
 
+def own_modules_in_order() -> Any:
+    """(name, module). Those written in C come first: the others have their things by any name."""
+    public = sorted(name for name in known if not name.startswith("_") and "." not in name)
+    for in_c in True, False:
+        for name in ["builtins", "_thread"] + public:
+            for imported in ("u" + name, name) if in_c else (name,):
+                try:
+                    module = __import__(imported)
+                except Exception:
+                    continue
+                if (id(module) < heap) == in_c:
+                    yield name, module
+                    break
+
+
+def bare(method: Any) -> Any:
+    """A type of C gives each of its methods in a new wrapper, which checks what it is called on."""
+    is_wrapped = id(method) >= heap and isinstance(method, type(str.upper))
+    return at(words(id(method), 3)[2]) if is_wrapped else method
+
+
+def name_in_module(module: Any, thing: Any) -> str:
+    """Its own name and its own type come first: `str` and `bytes` have the same methods."""
+    owner = str if bare(thing) is thing else at(words(id(thing), 2)[1])
+    names = [getattr(thing, "__name__", "str"), owner.__name__] + dir(module)
+    for name in names:
+        if getattr(module, name, None) is thing:
+            return name
+    for name in names:
+        value = getattr(module, name, None)
+        if type(value) is type and id(value) < heap:
+            for method in dir(value):
+                if bare(getattr(value, method, None)) is bare(thing):
+                    return name + "." + method
+    return ""
+
+
 def tell_own(thing: Any) -> None:
     """Something that every world has: by its name."""
-    for module in known:
-        if module.startswith("_") or "." in module:
-            continue
-        names = sys.modules.get(module)
-        if names is None:
-            try:
-                names = __import__(module)
-            except Exception:
-                continue
-        for name in dir(names):
-            value = getattr(names, name, None)
-            if value is thing:
-                write("N " + module + " " + name)
-                return
-            if type(value) is type and id(value) < heap:
-                for method in dir(value):
-                    if getattr(value, method, None) is thing:
-                        write("N " + module + " " + name + "." + method)
-                        return
+    for name, module in own_modules_in_order():
+        place = name_in_module(module, thing)
+        if place:
+            write("N " + name + " " + place)
+            return
     write("? " + type(thing).__name__)
 
 
@@ -294,7 +354,8 @@ def tell_class(kind: type) -> None:
         return
     names = kind.__dict__
     module, name = names.get("__module__", ""), names.get("__qualname__", kind.__name__)
-    if module in known and type(getattr(__import__(module), name, None)) is type:
+    holder = __import__(module, None, None, ("",)) if module in known else None
+    if type(getattr(holder, name, None)) is type:
         write("N " + module + " " + name)
         return
     write("C x%s %d %d" % (hexlify(kind.__name__.encode()).decode(), flags, len(kind.__bases__)))
@@ -340,7 +401,7 @@ def tell_instance(thing: Any, kind: type) -> None:
     elif isinstance(thing, tuple):
         write("u " + key(kind))
         tell_all(thing)
-    elif id(thing) < heap:
+    elif id(bare(thing)) < heap:
         tell_own(thing)
     else:
         write("? " + kind.__name__)

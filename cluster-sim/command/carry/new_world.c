@@ -1,0 +1,96 @@
+#include "cluster-sim/command/carry/new_world.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/bring.h"
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/keep/birth.h"
+#include "cluster-sim/command/keep/renewal_cluster.h"
+#include "cluster-sim/command/system/file.h"
+#include "include/boot_config.h"
+
+enum outcome new_world_prepare(const struct cluster *cluster, struct create_options *system)
+{
+    *system = (struct create_options){
+        .directory = cluster->directory,
+        .nodes = 1,
+        .heartbeat_ms = BOOT_CONFIG_HEARTBEAT_MS,
+        .election_timeout_ms = BOOT_CONFIG_ELECTION_TIMEOUT_MS,
+        .accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel,
+    };
+    return bring_small_system(system);
+}
+
+/* `system`, with the sizes of `cluster`. */
+static struct create_options options_of(const struct create_options *system,
+                                        const struct cluster *cluster)
+{
+    struct create_options options = *system;
+    options.directory = RENEWAL_NEW;
+    options.memory_mib = cluster->memory_mib;
+    options.world_memory_mib = cluster->world_memory_mib;
+    options.disk_mib = cluster->disk_mib;
+    return options;
+}
+
+enum outcome new_world_make_trial(const struct cluster *cluster,
+                                  const struct create_options *system, unsigned world_mib)
+{
+    struct cluster sizes = *cluster;
+    sizes.world_program = BOOT_WORLD_LINUX;
+    enum outcome outcome = create_fit_world(&sizes, world_mib);
+    struct create_options options = options_of(system, &sizes);
+    const struct create_heritage born = birth_heritage(&options);
+    options.heritage = birth_is_possible(&options) ? &born : NULL;
+    outcome = outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
+    int error = chdir(cluster->directory) == 0 ? 0 : errno;
+    if (outcome == OUTCOME_OK && error == 0) {
+        error = file_write(RENEWAL_NEW "/isolated", "", 0);
+    }
+    return error == 0 ? outcome
+                      : outcome_fail(OUTCOME_FAILED, "cannot write in %s: %s", cluster->shown,
+                                     strerror(error));
+}
+
+/* By that a world that was born elsewhere knows that it has arrived. */
+static int draw_history(const struct cluster *new)
+{
+    struct boot_network drawn = {.magic = 0};
+    char path[NODE_PATH_BYTES];
+    ssh_keys_complete(new);
+    int error = secrets_draw_history(&drawn);
+    for (unsigned node = 1; node <= new->nodes &&error == 0; node++) {
+        error = disk_write_history(node_path(path, node, "boot.conf"), &drawn);
+    }
+    return error;
+}
+
+/* As `create` does. A world that cannot be born here takes the system when it starts. */
+static int give_system(void *context, const struct cluster *new,
+                       const struct cluster_secrets *secrets)
+{
+    const struct create_options options = options_of(context, new);
+    const struct create_heritage born = birth_heritage(&options);
+    int error = draw_history(new);
+    error = error == 0 ? system_file_keep(options.system) : error;
+    if (error == 0) {
+        error = file_write(SETTINGS_FILE, options.settings, options.settings_bytes);
+    }
+    return error == 0 && birth_is_possible(&options) ? born.disks(born.context, new, secrets)
+                                                     : error;
+}
+
+enum outcome new_world_make(const struct cluster *cluster, const struct create_options *system,
+                            unsigned world_mib)
+{
+    struct create_options options = *system;
+    struct cluster with_system = *cluster;
+    with_system.world_program = BOOT_WORLD_LINUX;
+    const struct create_heritage heritage = {.disks = give_system, .context = &options};
+    return renewal_make_new(&with_system, world_mib, &heritage);
+}

@@ -1,0 +1,3 @@
+def is_small(value):
+    """Translated."""
+    return value < 5
