@@ -6,11 +6,16 @@
 #include "objects/core/limits.h"
 #include "objects/session/port.h"
 
+/* Output leaves room for it: a client that takes nothing learns why it was sent away. */
+#define REFUSAL_BYTES_MAX (PORT_SENTENCE_BYTES_MAX + 32)
+
 static bool write_piece(struct connection *connection, char kind, const char *text, size_t bytes)
 {
     /* In one piece: behind a head alone the connection may have room for nothing more. */
     static char piece[24 + ANSWER_OUTPUT_BYTES_MAX];
     int head_bytes = snprintf(piece, sizeof piece, "%c %u\n", kind, (unsigned)bytes);
+    if (!connection_can_write(connection, (size_t)head_bytes + bytes, REFUSAL_BYTES_MAX))
+        return false;
     memcpy(piece + head_bytes, text, bytes);
     return connection_write_whole(connection, piece, (size_t)head_bytes + bytes);
 }
@@ -42,7 +47,7 @@ bool answer_end(struct connection *connection, int status)
 
 void answer_refusal(struct connection *connection, const char *reason)
 {
-    char text[PORT_SENTENCE_BYTES_MAX + 32];
+    char text[REFUSAL_BYTES_MAX];
     int bytes =
         snprintf(text, sizeof text, "o %u\n%s\nx 1\n", (unsigned)strlen(reason) + 1, reason);
     (void)connection_write_whole(connection, text, (size_t)bytes);

@@ -129,6 +129,12 @@ size_t connection_room(const struct connection *connection)
     return full || connection->closing ? 0 : tcp_sndbuf(connection->tcp);
 }
 
+bool connection_can_write(const struct connection *connection, size_t bytes, size_t more)
+{
+    return tcp_sndqueuelen(connection->tcp) + 2 * QUEUE_KEPT <= TCP_SND_QUEUELEN &&
+           connection_room(connection) >= bytes + more;
+}
+
 size_t connection_write(struct connection *connection, const void *data, size_t bytes)
 {
     size_t room = connection_room(connection);

@@ -102,6 +102,8 @@ bool connection_peer_closed(const struct connection *connection);
 size_t connection_write(struct connection *connection, const void *data, size_t bytes);
 /* All of it, or nothing and false. */
 bool connection_write_whole(struct connection *connection, const void *data, size_t bytes);
+/* Would it take `bytes`, and `more` by another call? */
+bool connection_can_write(const struct connection *connection, size_t bytes, size_t more);
 /* How much connection_write would take. */
 size_t connection_room(const struct connection *connection);
 /* Send what was written. */
