@@ -32,6 +32,7 @@
 #define VIEWER_SOURCE_MS 10000        /* without more of an exec's source for so long, it is given up: it holds memory and a place */
 #define VIEWER_LAG_MS 200             /* how long, in all until it has caught up, a viewer may hold up a thread that prints */
 #define VIEWER_LAG_STEP_MS 20         /* counted in such steps, those left out in which the gate was shut: longer than a commit takes */
+#define VIEWER_STALL_MS 1000          /* for which one that takes nothing holds up a Linux program: longer than a takeover */
 #define VIEWER_SKIPS_MAX 8            /* own lines not shown again to the viewer that typed them */
 #define PORT_SENTENCE_BYTES_MAX 256   /* of a refusal */
 #define PORT_STATE_BYTES 256          /* what the service of a connection keeps of it */

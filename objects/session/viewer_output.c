@@ -237,11 +237,19 @@ size_t viewers_room(struct session *session)
     return room;
 }
 
-void viewers_leave_behind(struct session *session, size_t bytes)
+size_t viewers_find_room(struct session *session, size_t least, uint64_t *stall_ns)
 {
     struct viewer *viewer;
-    while ((viewer = next_loser(session, NULL, bytes)) != NULL)
-        viewer->left_behind = true;
+    if (*stall_ns != 0 && abi_clock() >= *stall_ns && viewers_room(session) < least) {
+        while ((viewer = next_loser(session, NULL, least)) != NULL)
+            viewer->left_behind = true;
+    }
+    size_t room = viewers_room(session);
+    if (room >= least && *stall_ns != 0)
+        *stall_ns = 0;
+    else if (room < least && *stall_ns == 0)
+        *stall_ns = abi_clock() + VIEWER_STALL_MS * NS_PER_MS;
+    return room >= least ? room : 0;
 }
 
 bool viewers_have_all(const struct session *session)

@@ -16,8 +16,9 @@ void viewers_make_room(struct session *session, size_t bytes);
 /* For a language that is never held up. So much can be said now without a loss for any viewer but
  * those left behind; when it has grown, a poll follows. */
 size_t viewers_room(struct session *session);
-/* Those that leave no room for `bytes` more are left behind. */
-void viewers_leave_behind(struct session *session, size_t bytes);
+/* Likewise, but at least `least` or 0. Viewers that leave less are waited for VIEWER_STALL_MS, then
+ * left behind. `*stall_ns` is the caller's to keep: until when they are; 0: none is. */
+size_t viewers_find_room(struct session *session, size_t least, uint64_t *stall_ns);
 /* Has each viewer taken all that was said? */
 bool viewers_have_all(const struct session *session);
 /* The session has said something: it is shown at the next poll. */

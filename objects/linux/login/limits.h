@@ -6,8 +6,6 @@
 
 #include "objects/core/limits.h"
 
-/* For which a viewer that takes nothing holds up a session's program: longer than a takeover. */
-#define LOGIN_STALL_MS 1000
 /* From SIGHUP to SIGKILL when a session is ended: an editor saves what it has. */
 #define LOGIN_HANG_UP_MS 2000
 /* Of a request or an answer of sftp, as OpenSSH has it. What is not used costs nothing. */
@@ -17,6 +15,6 @@
 /* Of a file that does not tell its length, as those of /proc, for `eidolon get`. */
 #define LOGIN_UNTOLD_BYTES_MAX (1u << 20)
 
-static_assert(LOGIN_HANG_UP_MS + LOGIN_STALL_MS < SESSION_END_MS, "a session ends in time");
+static_assert(LOGIN_HANG_UP_MS + VIEWER_STALL_MS < SESSION_END_MS, "a session ends in time");
 
 #endif

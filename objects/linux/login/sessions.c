@@ -67,18 +67,11 @@ static void ask(void *session, size_t bytes_max)
 static size_t find_room(struct session *session, size_t least)
 {
     struct program *program = program_of(session);
-    if (program->stall_ns != 0 && abi_clock() >= program->stall_ns && viewers_room(session) < least)
-        viewers_leave_behind(session, least);
-    size_t room = viewers_room(session);
-    if (room >= least) {
-        program->stall_ns = 0;
-        return room;
-    }
-    if (program->stall_ns == 0) {
-        program->stall_ns = abi_clock() + LOGIN_STALL_MS * NS_PER_MS;
+    bool stalled = program->stall_ns != 0;
+    size_t room = viewers_find_room(session, least, &program->stall_ns);
+    if (room == 0 && !stalled)
         thread_wake(session_thread(session));
-    }
-    return 0;
+    return room;
 }
 
 static size_t output(void *session, bool errors, const char *text, size_t bytes)
@@ -203,7 +196,7 @@ static void end_when_seen(struct session *session)
 {
     struct program *program = program_of(session);
     if (program->stall_ns == 0)
-        program->stall_ns = abi_clock() + LOGIN_STALL_MS * NS_PER_MS;
+        program->stall_ns = abi_clock() + VIEWER_STALL_MS * NS_PER_MS;
     if (viewers_have_all(session) || abi_clock() >= program->stall_ns)
         session_end(session);
     (void)thread_park(session_screen(session), program->stall_ns);

@@ -4,7 +4,7 @@
  * Promises:
  * - Keys reach the terminal as they were typed. Its size is the session's.
  * - The program says no more than its viewers take, as at any terminal. One that takes nothing for
- *   LOGIN_STALL_MS is not waited for, and is shown the screen anew when it is back.
+ *   VIEWER_STALL_MS is not waited for, and is shown the screen anew when it is back.
  * - The session ends with its program. If nobody watches then, it stays until somebody has seen its last
  *   screen, ends it, or needs its place.
  * - Ending it hangs up: SIGHUP for the program's group and the one in front, and LOGIN_HANG_UP_MS later

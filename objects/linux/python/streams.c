@@ -24,17 +24,10 @@
 /* Can the screen take a piece in which each byte ends a line? */
 static bool screen_has_room(struct session *session)
 {
-    struct python_session *own = python_session_of(session);
-    const size_t least = 2 * (size_t)PYTHON_PIECE_BYTES;
-    if (own->stall_ns != 0 && abi_clock() >= own->stall_ns && viewers_room(session) < least)
-        viewers_leave_behind(session, least);
-    bool has_room = viewers_room(session) >= least;
-    if (has_room && own->stall_ns != 0) {
-        own->stall_ns = 0;
-    } else if (!has_room && own->stall_ns == 0) {
-        own->stall_ns = abi_clock() + PYTHON_STALL_MS * NS_PER_MS;
+    uint64_t *stall_ns = &python_session_of(session)->stall_ns;
+    bool has_room = viewers_find_room(session, 2 * (size_t)PYTHON_PIECE_BYTES, stall_ns) != 0;
+    if (!has_room)
         jobs_note_stall();
-    }
     return has_room;
 }
 
@@ -156,12 +149,10 @@ int64_t streams_read(uint64_t to, uint64_t bytes)
 /* 0: it was the rest of a line that is too long. */
 static int64_t take_typed(struct session *session, bool keys, uint64_t to)
 {
-    char *typed = task_scratch(1 + VIEWER_LINE_BYTES_MAX);
+    static char typed[1 + VIEWER_LINE_BYTES_MAX]; /* nothing here waits */
     int key = 0;
     size_t bytes = 0;
     struct viewer *from = NULL;
-    if (typed == NULL)
-        return -ENOMEM;
     enum input_kind kind = session_take_input(session, keys, &key, typed + 1, &bytes, &from);
     if (kind == INPUT_NONE)
         return 0;
@@ -180,7 +171,6 @@ int64_t streams_typed(bool keys, uint64_t to, uint64_t bytes)
     int64_t result = bytes > VIEWER_LINE_BYTES_MAX ? 0 : -EINVAL;
     while (result == 0) {
         struct session *session = seats_session();
-        task_drop_scratch(task_current());
         if (session == NULL)
             return -ENXIO;
         result = session_input_waits(session, keys)
