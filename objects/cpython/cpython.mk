@@ -40,6 +40,10 @@ cpython_tests += test_control_garbage test_control.ManualTest test_control_panel
 	test_control_first.ControlFirstTest.test_scans_do_not_wait_for_the_turns_of_other_processes_and_sessions \
 	test_control_first.ControlFirstTest.test_scans_that_overrun_leave_other_tasks_their_turn \
 	test_control_hangs.HangTest.test_scan_that_does_not_return_is_ended_by_its_limit_and_safe_runs \
+	test_control_process.RootTest.test_objects_go_both_ways_and_are_listed_moved_and_deleted \
+	test_control_process.RootTest.test_scan_reads_what_others_changed_and_they_what_it_did \
+	test_control_process.RootTest.test_what_cannot_go_by_value_is_used_where_it_is \
+	test_control_process.PartingTest \
 	test_control_mqtt.TellingTest.test_each_message_of_a_scan_goes_out_once_and_in_order
 .PHONY: test-world-cpython
 test-world-cpython: $(linux_image) $(world_run) $(python_archive)

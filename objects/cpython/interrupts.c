@@ -111,6 +111,8 @@ static PyObject *call(bool exposed, PyObject *const *arguments, Py_ssize_t count
     expose(exposed);
     PyObject *result = PyObject_Vectorcall(arguments[0], arguments + 1, (size_t)count - 1, NULL);
     expose(before);
+    while (exposed && is_ending && _PyImport_ReleaseLock() > 0) { /* no `finally` has run */
+    }
     return result;
 }
 

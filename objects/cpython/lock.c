@@ -8,6 +8,7 @@
 #include <internal/pycore_runtime.h>
 #include <limits.h>
 #include <linux/futex.h>
+#include <signal.h>
 #include <stdatomic.h>
 
 #include "objects/cpython/ask.h"
@@ -42,6 +43,7 @@ static _Atomic unsigned first_count;
 static pthread_key_t first_key; /* tells when such a thread ends */
 static __thread struct waiter own;
 static __thread bool comes_first, was_asked, has_waited;
+static __thread volatile sig_atomic_t is_to_stand;
 
 static void sleep_while(_Atomic uint32_t *word, uint32_t value, const struct timespec *until)
 {
@@ -202,12 +204,25 @@ void lock_note_taken(void)
         return;
     if (has_sleepers && atomic_exchange(&has_sleepers, false))
         wake(&takes);
-    if (!has_waited)
-        return;
-    has_waited = false; /* the queue has another head now */
-    (void)pthread_mutex_lock(&LOCK->mutex);
-    wake_head(false);
-    (void)pthread_mutex_unlock(&LOCK->mutex);
+    if (has_waited) { /* the queue has another head now */
+        has_waited = false;
+        (void)pthread_mutex_lock(&LOCK->mutex);
+        wake_head(false);
+        (void)pthread_mutex_unlock(&LOCK->mutex);
+    }
+    if (is_to_stand)
+        (void)PyEval_SaveThread();
+    while (is_to_stand)
+        (void)pause();
+}
+
+/* If it has the lock it gives that up at its next step. */
+static void on_stand(int number)
+{
+    (void)number;
+    is_to_stand = true;
+    if (_Py_atomic_load_relaxed(&LOCK->locked) == 1)
+        (void)ask_holder();
 }
 
 /* --- Threads that come first ------------------------------------------------------------------ */
@@ -246,6 +261,8 @@ static void after_fork(void)
 
 void lock_install(void)
 {
+    const struct sigaction action = {.sa_handler = on_stand, .sa_flags = SA_RESTART};
+    (void)sigaction(PYTHON_SIGNAL_STAND, &action, NULL);
     is_installed = pthread_key_create(&first_key, count_end) == 0 &&
                    pthread_atfork(NULL, NULL, after_fork) == 0;
 }

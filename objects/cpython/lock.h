@@ -31,7 +31,7 @@ bool lock_is_wanted(void);
 
 /* The calling thread had given the lock away by itself, and is about to ask for it. */
 void lock_note_return(void);
-/* It has just got the lock. */
+/* It has just got the lock. Never returns if PYTHON_SIGNAL_STAND has come for it. */
 void lock_note_taken(void);
 
 #endif

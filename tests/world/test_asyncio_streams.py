@@ -18,6 +18,7 @@ async def main():
 _thread.start_new_thread(asyncio.run, (main(),))
 """)
         self.assertFalse(raised, output)
+        self.world.rest()  # it listens
 
     def answer_to(self, request):
         client = self.world.connect(8001, request)

@@ -36,8 +36,9 @@ def scan(t):
 
     @unittest.skipUnless(CPYTHON, "it needs processes")
     def test_scans_do_not_wait_for_the_turns_of_other_processes_and_sessions(self):
-        """A turn of each is two periods: who waited for them would miss most cycles."""
-        self.run_source("import control", "plant")
+        """A turn of each is two periods: who waited for them would miss most cycles. The open file
+        keeps the plant from a process of its own."""
+        self.run_source("import control; log = open('/log', 'w')", "plant")
         self.run_source(
             "import _thread, os\ndef work():\n    while True: pass\n"
             "if os.fork() == 0: work()\n_thread.start_new_thread(work, ())"
@@ -47,7 +48,7 @@ def scan(t):
             "while scan.runs < 60: time.sleep(0.1)\nprint(scan.missed < scan.runs / 4)",
             "plant",
         )
-        self.assertEqual(told, "True\n")
+        self.assertEqual(told.splitlines()[-1], "True")
 
     def test_scans_that_overrun_leave_other_tasks_their_turn(self):
         self.run_source(

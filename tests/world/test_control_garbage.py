@@ -28,6 +28,11 @@ def listen(port): return socket.create_server(("", port))
 
 @unittest.skipUnless(CPYTHON, "MicroPython has one kind of collection")
 class GarbageTest(WorldTest):
+    def begin_plant_that_stays(self):
+        """An open file keeps it from a process of its own."""
+        self.run_source("import control; log = open('/log', 'w')", "plant")
+        self.run_source("@control.task(60000)\ndef scan(t): pass", "plant")
+
     def test_old_cycles_go_while_a_program_computes_and_nothing_else_does(self):
         told = self.run_source(
             WATCHED
@@ -46,13 +51,13 @@ print(all(one == [number] for number, one in enumerate(kept)))
         self.wait_value("Node.ended", "60000")
 
     def test_it_waits_while_a_plant_runs(self):
-        self.run_source("import control\n@control.task(60000)\ndef scan(t): pass", "plant")
+        self.begin_plant_that_stays()
         self.run_source(WATCHED + "ring(60000)")
         self.world.rest()
         self.assertEqual(self.world.value("wholes() - before, Node.ended"), "(0, 0)")
 
     def test_session_that_ends_beside_a_plant_leaves_its_ports_without_a_look_at_all(self):
-        self.run_source("import control\n@control.task(60000)\ndef scan(t): pass", "plant")
+        self.begin_plant_that_stays()
         self.run_source(WATCHED + "root.kept = [[number] for number in range(60000)]")
         self.run_source(
             LISTEN

@@ -53,6 +53,7 @@ class Interest:
 
 
 interest = Interest()
+panels: dict[int, Any] = {}  # of plants that have interpreters of their own, by their sessions
 received = bytearray(HEAD.size + MESSAGE_BYTES_MAX)
 
 
@@ -157,13 +158,19 @@ def sessions() -> list[tuple[str, bool, int]]:
 
 
 def loaded(name: str) -> list[tuple[str, Any]]:
-    found = []
+    found, before = [], dict(panels)
     for number, session in map(bytearray.split, told(_world.SESSIONS).splitlines()):
         own = jobs.sessions.get(int(number))
         modules = None if own is None else own.context[0]  # None, too, of the caller's own
         module = None if modules is None else modules.get(name)
+        if own is None and name == "control" and os.path.exists(
+                f"{nodes.SHARED}python-{int(number)}"):
+            module = before.pop(int(number), None) or imports.own_part("remote").Panel(int(number))
+            panels[int(number)] = module
         if module is not None:
             found.append((session.decode(), module))
+    for gone in before if name == "control" else ():
+        panels.pop(gone, None)
     return found
 
 

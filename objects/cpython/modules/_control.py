@@ -17,8 +17,28 @@ if TYPE_CHECKING:
 
 _HEAD_START_S = 0.002  # of a program: its first scan may need what it defines behind the task
 
-call = _world.call_within  # both: deadlines.h
-hurry = _world.hurry
+_SHARED = ("control: this plant has no process of its own, as %s. So long calls of C code in other "
+           "sessions hold up its scans. In a new session it may get one.\n")
+
+hurry = _world.hurry  # deadlines.h
+
+
+def call(function: Callable[[Any], object], task: object, limit_ms: int | None) -> object:
+    """As deadlines.h has it. What it has done to `root` is there for others afterwards."""
+    from _sessions.folders import copies
+
+    if copies is None:
+        return _world.call_within(function, task, limit_ms)
+    return copies.call_scan(_world.call_within, function, task, limit_ms)
+
+
+def _tell_if_shared() -> None:
+    from _sessions import session
+
+    own = session.current().session
+    reason, own.why_shared = own.why_shared, ""
+    if reason and not session.PLANT:
+        _world.write_errors((_SHARED % reason).encode("utf-8", "replace"))
 
 
 def name(text: str) -> None:
@@ -50,6 +70,7 @@ def start_thread(function: Callable[..., object], arguments: tuple[Any, ...]) ->
     if not hasattr(builtins, "Directory"):
         raise RuntimeError("control steers from a session, not from a process of its own: run the "
                            "program without --alone")
+    _tell_if_shared()
     numbers = []
     has_begun = _thread.allocate_lock()
     has_begun.acquire()

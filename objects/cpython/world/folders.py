@@ -30,6 +30,7 @@ begun = ended = 0  # changes: who finds a name missing knows by them that it is 
 by_number: dict[int, _weakref.ReferenceType[Directory]] = {}  # of its folder, and of its marks
 marks: set[int] = set()
 has_marks = True  # not in a fork, whose objects are copies
+copies: Any = None  # that module, once a plant has had an interpreter of its own
 set_own = object.__setattr__
 
 
@@ -190,6 +191,8 @@ def set_mark(directory: Directory, name: str, place: str) -> None:
     except OSError:
         return  # an object needs none
     note_mark(directory, name, _world.node_of(place))
+    if copies is not None:
+        copies.note_assigned(directory, name)
 
 
 def note_mark(directory: Directory, name: str, number: int) -> None:
@@ -240,7 +243,9 @@ def follow_stray(place: str) -> None:
     owner = owner_of(number)
     if owner is not None:
         follow_marks(owner)
-    if has_marks and number not in marks and is_stray(place):
+    if number in marks or not is_stray(place) or copies is not None and copies.adopt(place, number):
+        return
+    if has_marks:
         os.unlink(place)
 
 
@@ -252,6 +257,8 @@ def is_stray(place: str) -> bool:
 
 
 def drop_object(directory: Directory, name: str) -> bool:
+    if copies is not None:
+        copies.drop(directory, name)
     number = forget_mark(directory, name)
     if number and has_marks and _world.node_of(place := f"{directory._path}{name}") == number:
         os.unlink(place)
@@ -360,9 +367,19 @@ def begin_fork() -> None:
     changing._at_fork_reinit()  # type: ignore[attr-defined]
 
 
-def install() -> None:
-    if os.path.isdir(LOOSE):  # an interpreter has ended, and its objects with it
+def clear_remains() -> None:
+    """Of a shared interpreter that has ended, and its objects with it. Plants go on."""
+    if not os.path.isdir(LOOSE):
+        return
+    for entry in nodes.entries_of(LOOSE):
+        if copies is None or not os.path.exists("/proc/" + entry.name.partition("-")[0]):
+            nodes.remove(entry.path)
+    for entry in [entry for entry in nodes.of_users() if nodes.is_mark(entry)]:
+        if copies is None or not copies.outlives(entry.inode()):
+            nodes.remove(entry.path)
+    if copies is None:
         nodes.remove(LOOSE[:-1])
-        for path in [entry.path for entry in nodes.of_users() if nodes.is_mark(entry)]:
-            os.unlink(path)
+
+
+def install() -> None:
     os.register_at_fork(after_in_child=begin_fork)

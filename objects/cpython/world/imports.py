@@ -116,12 +116,23 @@ def load(name: str, importer: object) -> Any:
         if top not in sys.stdlib_module_names:
             sys.path[:] = base_path()
             forget_missing_folders()
-        module = load(name, importer)
+            module = load(name, importer)
+        else:  # to its end: half of it, or its lock, would stay for all
+            module = _world.sheltered(load, name, importer)
     finally:
         _world.enter(context)
     adopt(top)
     sys.modules[name] = module
     return module
+
+
+def own_part(name: str) -> Any:
+    """A module of this package that not each world needs. It meets no module of a user's."""
+    context = _world.enter(first_context)
+    try:
+        return getattr(__import__("_sessions." + name), name)
+    finally:
+        _world.enter(context)
 
 
 def forward_records(logging: Any) -> None:

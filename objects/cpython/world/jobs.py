@@ -11,8 +11,8 @@ import sys
 
 import _world
 
-from _sessions import (folders, former, imports, listing, process, programs, prompt, session,
-                       threads, tree)
+from _sessions import (folders, former, imports, listing, nodes, process, programs, prompt,
+                       session, threads, tree)
 
 JOB_WORDS = 8  # struct python_job
 FORGETTING_S = 1  # for which new jobs wait until an ended session's sockets are closed
@@ -25,9 +25,11 @@ def work(own: session.Session, kind: int, source: bytes, is_own: bool) -> int:
     """Returns the exit status."""
     if kind == _world.JOB_PROMPT:
         with own.prompt_runs:
+            own.prompt_thread = _thread.get_ident()
             prompt.converse()
         return 0
-    status = programs.run_source(source)
+    arrived = own.take_arrived()
+    status = programs.run_source(source if arrived is None else arrived[0])
     process.set_timer(0, 0)
     if is_own:
         programs.run_exit_functions()
@@ -46,6 +48,9 @@ def do(own: session.Session, kind: int, number: int, source: bytearray, is_own: 
             own.is_new = False
             imports.make_way()
         status = work(own, kind, bytes(source), is_own)
+    except session.Parted:
+        for of_session in [key for key, one in list(sessions.items()) if one is own]:
+            del sessions[of_session]
     except SystemExit as leaving:  # of a forked prompt
         status = programs.status_of(leaving)
     except BaseException as error:
@@ -105,6 +110,27 @@ def forget(of_session: int) -> None:
     done.acquire(timeout=FORGETTING_S)
 
 
+def end_plant() -> None:
+    """Its session has ended. Its ports are to be free before another one asks for them."""
+    _world.come_first()
+    try:
+        folders.copies.send_last()
+        forget(session.PLANT)
+    finally:
+        imports.own_part("plants").leave()
+
+
+def join_others() -> None:
+    """Interpreters that run already, or have."""
+    session.PLANT = session.fact(_world.FACT_PLANT)
+    if os.path.isdir(nodes.SHARED):
+        imports.own_part("copies").install()
+    if session.PLANT:
+        sessions[session.PLANT] = imports.own_part("plants").arrive()
+    else:
+        folders.clear_remains()
+
+
 def seed_anew() -> None:
     """The world lives a second time: it must not draw what it drew in the first."""
     for modules in (imports.shared, *(one.context[0] for one in list(sessions.values()))):
@@ -131,12 +157,15 @@ def install() -> None:
 
 def serve() -> None:
     install()
+    join_others()
     told = bytearray(4 * JOB_WORDS)
     while True:
         _world.wait(_world.TAKE, 0, told)
         kind, number, of_session, source_bytes, is_own = memoryview(told).cast("I")[:5]
         try:
-            if kind == _world.JOB_FORGET:
+            if kind == _world.JOB_FORGET and session.PLANT:
+                end_plant()
+            elif kind == _world.JOB_FORGET:
                 forget(of_session)
             elif kind == _world.JOB_HISTORY:
                 seed_anew()

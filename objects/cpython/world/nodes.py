@@ -18,6 +18,7 @@ INHABITED = tuple("home root tmp srv opt mnt media var etc run".split())
 SYSTEM = frozenset((*INHABITED, *"bin boot dev lib32 lib64 libx32 proc sbin sys usr".split()))
 SYSTEM_LIBRARIES = ("/lib/x86_64-linux-gnu", "/lib/apk")  # else `lib` is for a user's modules
 LOOSE = "/usr/lib/eidolon/loose/"  # what was taken out of the tree, and lives on
+SHARED = "/usr/lib/eidolon/shared/"  # what interpreters have for one another (`copies`)
 NAME_BYTES_MAX = 255
 PIECE = 1 << 16  # letters that are written at once: a long text needs no room for a copy
 MARK = stat.S_IFSOCK  # without any rights: it stands for an object

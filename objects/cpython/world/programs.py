@@ -9,7 +9,7 @@ import traceback
 
 import _world
 
-from _sessions import imports, session, streams
+from _sessions import folders, imports, session, streams, wishes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -18,7 +18,8 @@ if TYPE_CHECKING:
     from typing import Any
 
 OURS = os.path.dirname(os.path.dirname(__file__))
-HIDDEN = (f"{OURS}/_sessions/", f"{OURS}/eidolon.py", f"{sys.base_prefix}/lib/python311.zip/codeop")
+HIDDEN = (f"{OURS}/_sessions/", f"{OURS}/eidolon.py", f"{OURS}/_control.py",
+          f"{sys.base_prefix}/lib/python311.zip/codeop")
 HOW_TO_LEAVE = "The session lives on. Ctrl-] detaches from it; sys.exit() ends it."
 
 
@@ -93,11 +94,17 @@ def status_of(leaving: SystemExit) -> int:
 def attempt(function: Callable[..., object], *arguments: object) -> BaseException | None:
     """Returns what it raised."""
     try:
+        if folders.copies is not None:
+            folders.copies.take_news()
         _world.exposed(function, *arguments)
+    except session.Parted:
+        raise
     except BaseException as error:
         return error
     finally:
         _world.forget_interrupts()
+        if folders.copies is not None:
+            folders.copies.end_program()
     return None
 
 
@@ -141,6 +148,7 @@ def compiled(source: bytes) -> tuple[CodeType, bool]:
 
 
 def run_code(code: CodeType, shows: bool, source: bytes) -> None:
+    wishes.follow(source, code)
     value = eval(code, session.current().session.names)
     if shows and value is not None:
         print(repr(value))

@@ -9,7 +9,7 @@ import sys
 
 import _world
 
-from _sessions import editor, programs, session, streams
+from _sessions import editor, programs, session, streams, wishes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -59,7 +59,9 @@ def indent_behind(line: str) -> str:
 
 
 def read_statement(compiler: codeop.CommandCompiler) -> tuple[str, CodeType | None]:
-    line, indents = editor.read_line(">>> ")
+    own = session.current().session
+    is_shown, own.shows_prompt = own.shows_prompt, False
+    line, indents = editor.read_line(">>> ", is_shown=is_shown)
     source, blanks = line, 0  # lines in a row with nothing but our indentation: the third has none
     while blanks or (code := _world.sheltered(compiler, source, "<stdin>", "single")) is None:
         indent = indent_behind(line) if indents and blanks < 2 else ""
@@ -94,9 +96,16 @@ def read(compiler: codeop.CommandCompiler) -> tuple[str, CodeType | None]:
     return source, compile(statements, "<stdin>", "single", dont_inherit=True)
 
 
+def run_statement(source: bytes, code: CodeType) -> None:
+    wishes.follow(source, code)
+    exec(code, session.current().session.names)
+
+
 def serve_statement(compiler: codeop.CommandCompiler) -> BaseException | None:
     """Returns what was raised."""
     own = session.current().session
+    if (arrived := own.take_arrived()) is not None:
+        return programs.attempt(run_statement, *arrived)
     _world.ask(_world.HAS_NAMES, own.has_names())
     _world.ask(_world.BUSY, False)
     _world.tidy()
@@ -112,7 +121,7 @@ def serve_statement(compiler: codeop.CommandCompiler) -> BaseException | None:
     programs.prepare()
     _world.ask(_world.BUSY, True)
     programs.say_runs(source)
-    return programs.attempt(exec, code, own.names)
+    return programs.attempt(run_statement, source.encode("utf-8", "replace"), code)
 
 
 def end_session() -> bool:

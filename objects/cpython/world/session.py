@@ -16,9 +16,11 @@ from _sessions import imports, streams
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from types import CodeType
     from typing import Any, TextIO
 
 INTERPRETER = os.getpid()
+PLANT = 0  # the session that this interpreter serves alone (`plants`); 0: it is the shared one
 BIRTH_NAMES = ("__name__", "__doc__", "__package__", "__loader__", "__spec__", "__builtins__",
                "__annotations__", "__warningregistry__", "_")
 
@@ -27,6 +29,10 @@ OF_SYS = ("modules", "path", "argv", "meta_path", "path_hooks", "path_importer_c
           "stdout", "stderr", "__stdin__", "__stdout__", "__stderr__", "excepthook", "displayhook")
 SLOTS = (*((vars(sys), name) for name in OF_SYS), (vars(warnings), "filters"),
          (vars(threading), "excepthook"), (vars(imports.bootstrap), "_module_locks"))
+
+
+class Parted(BaseException):
+    """The session has an interpreter of its own now, which does the job."""
 
 
 class Session:
@@ -48,6 +54,17 @@ class Session:
         self.at_exit: list[tuple[Callable[..., object], tuple[Any, ...], dict[str, Any]]] = []
         self.at_fork: list[dict[str, Callable[[], object]]] = []
         self.prompt_runs = _thread.allocate_lock()
+        self.prompt_thread = 0
+        self.shows_prompt = False  # its screen does, from a thread that was called back
+        self.why_shared = "its program did not name `control` itself"  # empty: that was told
+        self.arrived: tuple[int, bytes, CodeType] | None = None  # a job that has begun elsewhere
+
+    def take_arrived(self) -> tuple[bytes, CodeType] | None:
+        """What the running thread's job was about to run."""
+        if self.arrived is None or self.arrived[0] != fact(_world.FACT_THREAD):
+            return None
+        (_, source, code), self.arrived = self.arrived, None
+        return source, code
 
     def has_names(self) -> bool:
         root = vars(builtins)["root"]

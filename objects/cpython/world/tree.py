@@ -143,6 +143,11 @@ class Directory:
 
 def look(directory: Directory, name: str, reads: bool = True) -> Any:
     """NOTHING: there is no such entry. Unless it `reads`, each file is None."""
+    value = look_here(directory, name, reads)
+    return value if folders.copies is None else folders.copies.current(directory, name, value)
+
+
+def look_here(directory: Directory, name: str, reads: bool) -> Any:
     ended = folders.ended
     value = directory._objects.get(name, NOTHING)
     if value is not NOTHING and is_marked(directory, name):
@@ -202,7 +207,7 @@ def clear_place(directory: Directory, name: str, place: str) -> bool:
 
 def drop_entry(directory: Directory, name: str) -> bool:
     place = place_of(directory, name)
-    if place is not None and look(directory, name, False) is NOTHING:
+    if place is not None and look_here(directory, name, False) is NOTHING:
         return False
     had_object = folders.drop_object(directory, name)
     return had_object or place is not None and clear_place(directory, name, place)
@@ -217,6 +222,8 @@ def change_entry(function: Callable[..., Any], directory: Directory, name: str, 
 
 
 def drop(directory: Directory, name: str) -> bool:
+    if folders.copies is not None and place_of(directory, name) is None:
+        look(directory, name, False)  # another interpreter may have it
     return bool(change_entry(drop_entry, directory, name))
 
 
@@ -268,6 +275,8 @@ def put(directory: Directory, name: str, value: Any) -> None:
         folders.follow_stray(place)
     if place is None:
         directory._objects[name] = value.value() if isinstance(value, Kept) else value
+        if folders.copies is not None:
+            folders.copies.note_assigned(directory, name)
     elif is_content(value):
         put_file(directory, name, place, value)
     elif type(value) is not Directory or path_of(value) != place + "/":
@@ -286,10 +295,17 @@ def put(directory: Directory, name: str, value: Any) -> None:
 
 def store(directory: Directory, name: str, value: Any) -> None:
     is_object = type(value) is not Directory and not is_content(value)
-    if is_object and name in directory._objects and is_marked(directory, name):
+    copies = folders.copies
+    if is_object and copies is not None and name not in directory._objects:
+        look_here(directory, name, False)  # the mark of another interpreter's object stays
+    if not is_object or name not in directory._objects or not is_marked(directory, name):
+        change_entry(put, directory, name, value)
+    elif copies is None:
         directory._objects[name] = value
     else:
-        change_entry(put, directory, name, value)
+        copies.replace(directory, name, value)
+    if folders.copies is not None:
+        folders.copies.send_assigned()
 
 
 def list_names(directory: Directory) -> list[str]:
@@ -304,6 +320,8 @@ def list_names(directory: Directory) -> list[str]:
             files.add(entry.name)
     forget_folders(directory, [name for name in directory._folders.keys() - files
                                if directory is not root or not nodes.is_of_system(name)])
+    if folders.copies is not None:
+        files |= folders.copies.names_without_marks(directory)
     return sorted(files | directory._objects.keys())
 
 

@@ -8,6 +8,7 @@
 #include "objects/linux/process/task.h"
 #include "objects/linux/python/desktop.h"
 #include "objects/linux/python/jobs.h"
+#include "objects/linux/python/plants.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/python/seats.h"
 #include "objects/linux/python/streams.h"
@@ -170,6 +171,10 @@ static int64_t tell(uint64_t fact)
         return (int64_t)abi_info()->off_ns;
     case PYTHON_FACT_RESTORED_NS:
         return (int64_t)abi_info()->history_from_ns;
+    case PYTHON_FACT_PLANT:
+        return plants_own_session();
+    case PYTHON_FACT_PLANTS:
+        return plants_count();
     default:
         if (fact <= PYTHON_FACT_READS_CLIENT)
             return tell_of_session((enum python_fact)fact);
@@ -250,6 +255,27 @@ static int64_t answer_about_cluster(const struct asked *asked)
 
 /* --- All requests ----------------------------------------------------------------------------- */
 
+static int64_t answer_about_jobs(const struct asked *asked)
+{
+    switch (asked->request) {
+    case PYTHON_TAKE:
+        return jobs_take(asked->buffer, asked->bytes);
+    case PYTHON_JOIN:
+        return jobs_join((uint32_t)asked->number, asked->buffer, asked->bytes);
+    case PYTHON_DONE:
+    case PYTHON_END:
+        return jobs_done((int)asked->number, asked->request == PYTHON_END);
+    case PYTHON_PART:
+        return plants_part();
+    case PYTHON_PLANT:
+        return plants_plant();
+    case PYTHON_STAY:
+        return plants_stay();
+    default:
+        return answer_about_cluster(asked);
+    }
+}
+
 int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64_t bytes)
 {
     const struct asked asked = {(enum python_request)request, number, buffer, bytes};
@@ -260,13 +286,6 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
         identity_current()->users[EFFECTIVE] != 0)
         return -EPERM;
     switch (asked.request) {
-    case PYTHON_TAKE:
-        return jobs_take(buffer, bytes);
-    case PYTHON_JOIN:
-        return jobs_join((uint32_t)number, buffer, bytes);
-    case PYTHON_DONE:
-    case PYTHON_END:
-        return jobs_done((int)number, request == PYTHON_END);
     case PYTHON_WRITE:
         return streams_write(number == 2 ? STREAM_ERRORS : STREAM_OUTPUT, buffer, bytes);
     case PYTHON_SHOW:
@@ -312,6 +331,6 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
     case PYTHON_BEGIN:
         return desktop_answer(asked.request, number, buffer, bytes);
     default:
-        return answer_about_cluster(&asked);
+        return answer_about_jobs(&asked);
     }
 }

@@ -68,7 +68,7 @@ void desktop_note_turn(const struct thread *thread)
         return;
     const struct task *task = thread->language_state;
     bool is_news = desktop()->heeds_all || thread->session != NULL ||
-                   (task != NULL && (task->process->is_interpreter || task->seat.session != NULL));
+                   (task != NULL && (jobs_is_shared(task->process) || task->seat.session != NULL));
     if (is_news && browsers_news() == web->news_seen) /* once is enough, and writes least */
         desktop()->news++;
 }

@@ -14,6 +14,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/python/limits.h"
+#include "objects/linux/python/plants.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/python/seats.h"
 #include "objects/linux/python/streams.h"
@@ -24,8 +25,6 @@
 #include "objects/session/input.h"
 #include "objects/session/places.h"
 #include "objects/session/session.h"
-
-#define SENTENCE_BYTES 400
 
 struct job {
     struct thread *thread; /* that posted it; NULL: a free place */
@@ -39,7 +38,7 @@ struct job {
 };
 
 struct python {
-    int process; /* 0: the interpreter does not run */
+    int process; /* of the shared interpreter; 0: it does not run */
     bool has_stalls;
     bool has_new_history; /* the interpreter is still to hear of it */
     struct job jobs[PYTHON_JOBS_MAX];
@@ -96,47 +95,86 @@ static void fail(struct job *job, const char *sentence)
 }
 
 /* Only from a thread. */
-static void start(struct job *job)
+struct process *jobs_start_interpreter(char *reason)
 {
     static const char wish[] = "a" PYTHON_PROGRAM "\0a" PYTHON_SERVES "\0eHOME=/\0d/";
-    char reason[SENTENCE_BYTES] = "Python cannot start: the world's memory is full\n";
     int status;
     struct file *const files[3] = {streams_file(STREAM_OUTPUT), NULL, streams_file(STREAM_ERRORS)};
     struct process *process = NULL;
+    (void)snprintf(reason, PYTHON_SENTENCE_BYTES,
+                   "Python cannot start: the world's memory is full\n");
     if (files[0] != NULL && files[2] != NULL)
-        process = run_start(wish, sizeof wish, files, reason, sizeof reason, &status);
+        process = run_start(wish, sizeof wish, files, reason, PYTHON_SENTENCE_BYTES, &status);
     else if (files[0] != NULL || files[2] != NULL)
         file_release(files[0] != NULL ? files[0] : files[2]);
-    if (process == NULL) {
+    if (process != NULL)
+        process->is_interpreter = true;
+    return process;
+}
+
+static void start(struct job *job)
+{
+    char reason[PYTHON_SENTENCE_BYTES];
+    const struct process *process = jobs_start_interpreter(reason);
+    if (process == NULL)
         fail(job, reason);
-        return;
+    else
+        python->process = process->id;
+}
+
+bool jobs_is_shared(const struct process *process)
+{
+    return process->id == python->process;
+}
+
+/* Has it the session's names? */
+static bool holds(const struct process *process, const struct session *session)
+{
+    int own = plants_process_of(session);
+    return own > 0 ? own == process->id : jobs_is_shared(process);
+}
+
+void jobs_lose_interpreter(const struct process *process)
+{
+    char sentence[PYTHON_SENTENCE_BYTES];
+    bool by_signal = (process->status & 127) != 0, is_shared = jobs_is_shared(process);
+    (void)snprintf(sentence, sizeof sentence,
+                   "%s Python has ended %s %d. Its objects are gone, files stay, and it "
+                   "starts anew with the next line. `eidolon history DIR` lists moments before.\n",
+                   is_shared ? "The world's" : "This plant's",
+                   by_signal ? "by signal" : "with status",
+                   by_signal ? process->status & 127 : process->status >> 8 & 255);
+    for (struct session *session = next_session(NULL); session != NULL;
+         session = next_session(session)) {
+        struct python_session *own = python_session_of(session);
+        if (!holds(process, session))
+            continue;
+        if (!is_shared && job_of(session_thread(session)) == NULL) { /* nobody would be told */
+            failure_keep(session_thread(session), sentence, strlen(sentence));
+            session_print(session, sentence, strlen(sentence));
+        }
+        for (struct job *job = python->jobs; job < JOBS_END; job++) {
+            if (job->thread != NULL && job->thread->session == session && job->stage != JOB_DONE)
+                fail(job, sentence);
+        }
+        if (is_shared)
+            plants_forget(session);
+        own->has_names = own->is_known = false;
+        own->charge = 0;
     }
-    process->is_interpreter = true;
-    python->process = process->id;
 }
 
 static void bury(struct process *process)
 {
-    char sentence[SENTENCE_BYTES];
-    bool by_signal = (process->status & 127) != 0;
-    (void)snprintf(sentence, sizeof sentence,
-                   "The world's Python has ended %s %d. Its objects are gone, files stay, and it "
-                   "starts anew with the next line. `eidolon history DIR` lists moments before.\n",
-                   by_signal ? "by signal" : "with status",
-                   by_signal ? process->status & 127 : process->status >> 8 & 255);
+    jobs_lose_interpreter(process);
     python->process = 0;
     process_reap(process, false);
     memset(python->forgotten, 0, sizeof python->forgotten);
-    for (struct job *job = python->jobs; job < JOBS_END; job++) {
-        if (job->thread != NULL && job->stage != JOB_DONE)
-            fail(job, sentence);
-    }
-    for (struct session *session = next_session(NULL); session != NULL;
-         session = next_session(session)) {
-        struct python_session *own = python_session_of(session);
-        own->has_names = own->is_known = false;
-        own->charge = 0;
-    }
+}
+
+void jobs_note_news(void)
+{
+    task_event(python);
 }
 
 void jobs_note_stall(void)
@@ -166,73 +204,84 @@ uint64_t python_poll(uint64_t now_ns)
     struct process *process = process_of(python->process);
     if (process != NULL && process->ended)
         bury(process);
-    uint64_t places_due_ns = places_poll(now_ns);
+    uint64_t plants_due_ns = plants_poll(now_ns), places_due_ns = places_poll(now_ns);
+    uint64_t due_ns = plants_due_ns < places_due_ns ? plants_due_ns : places_due_ns;
     execs_poll();
     uint64_t stalls_due_ns = python->has_stalls ? end_stalls(now_ns) : ABI_NEVER;
-    return stalls_due_ns < places_due_ns ? stalls_due_ns : places_due_ns;
+    return stalls_due_ns < due_ns ? stalls_due_ns : due_ns;
 }
 
 /* --- The interpreter's side ------------------------------------------------------------------- */
 
-/* False: there is none. Ended sessions come first: their memory and ports may be needed. */
-static bool find_news(struct python_job *news, struct job **job, uint32_t **forgotten)
+/* Is it for the current task's process? */
+static bool is_own(const struct job *job)
 {
-    for (*forgotten = python->forgotten; *forgotten < python->forgotten + SESSIONS_MAX;
-         (*forgotten)++) {
-        *news = (struct python_job){.kind = PYTHON_JOB_FORGET, .session = **forgotten};
-        if (**forgotten != 0)
-            return true;
+    const struct session *session = job->thread->session;
+    return plants_process_of(session) != PLANT_PARTS && holds(process_current(), session);
+}
+
+/* What the shared interpreter is to hear of; it has then. False: there is nothing. */
+static bool take_news(struct python_job *news)
+{
+    if (python->has_new_history) {
+        python->has_new_history = false;
+        *news = (struct python_job){.kind = PYTHON_JOB_HISTORY};
+        return true;
     }
+    for (uint32_t *ended = python->forgotten; ended < python->forgotten + SESSIONS_MAX; ended++) {
+        if (*ended == 0)
+            continue;
+        *news = (struct python_job){.kind = PYTHON_JOB_FORGET, .session = *ended};
+        *ended = 0;
+        return true;
+    }
+    return false;
+}
+
+/* The oldest one. False: none waits. */
+static bool take_job(struct python_job *news)
+{
+    struct job *job = NULL;
     for (struct job *one = python->jobs; one < JOBS_END; one++) {
-        bool waits = one->thread != NULL && one->stage == JOB_POSTED;
-        if (waits && (*job == NULL || one->thread->number < (*job)->thread->number))
-            *job = one;
+        bool waits = one->thread != NULL && one->stage == JOB_POSTED && is_own(one);
+        if (waits && (job == NULL || one->thread->number < job->thread->number))
+            job = one;
     }
-    if (*job == NULL)
+    if (job == NULL)
         return false;
-    const struct thread *thread = (*job)->thread;
-    *news = (struct python_job){.kind = (*job)->kind,
+    const struct thread *thread = job->thread;
+    *news = (struct python_job){.kind = job->kind,
                                 .number = thread->number,
                                 .session = session_thread(thread->session)->number,
-                                .source_bytes = (uint32_t)(*job)->source_bytes,
+                                .source_bytes = (uint32_t)job->source_bytes,
                                 .is_own = thread->kind == THREAD_SESSION};
+    job->stage = JOB_TAKEN;
+    python_session_of(thread->session)->is_known = jobs_is_shared(process_current());
     return true;
 }
 
+/* Ended sessions come first: their memory and ports may be needed. */
 int64_t jobs_take(uint64_t to, uint64_t bytes)
 {
-    struct python_job news;
-    struct job *job = NULL;
-    uint32_t *forgotten = NULL;
+    struct python_job news = {0};
+    bool is_shared = jobs_is_shared(process_current());
     if (!process_current()->is_interpreter || bytes != sizeof news)
         return -EINVAL;
-    while (!python->has_new_history && !find_news(&news, &job, &forgotten)) {
+    if (!program_give(to, &news, sizeof news)) /* before anything is taken */
+        return -EFAULT;
+    while (!(is_shared ? take_news(&news) : plants_take_news(&news)) && !take_job(&news)) {
         int64_t error = task_wait(python, ABI_NEVER);
         if (error != 0)
             return error;
     }
-    if (python->has_new_history) {
-        news = (struct python_job){.kind = PYTHON_JOB_HISTORY};
-        forgotten = NULL;
-    }
-    if (!program_give(to, &news, sizeof news))
-        return -EFAULT;
-    if (job != NULL) {
-        job->stage = JOB_TAKEN;
-        python_session_of(job->thread->session)->is_known = true;
-    } else if (forgotten != NULL) {
-        *forgotten = 0;
-    } else {
-        python->has_new_history = false;
-    }
-    return 0;
+    return program_give(to, &news, sizeof news) ? 0 : -EFAULT;
 }
 
 int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes)
 {
     struct thread *thread = seats_find_face(number);
     struct job *job = thread == NULL || !process_current()->is_interpreter ? NULL : job_of(thread);
-    if (job == NULL || job->stage != JOB_TAKEN)
+    if (job == NULL || job->stage != JOB_TAKEN || !is_own(job))
         return -ESRCH;
     if (!program_give(to, job->source, bytes < job->source_bytes ? bytes : job->source_bytes))
         return -EFAULT;
@@ -261,6 +310,45 @@ int64_t jobs_done(int status, bool ends_session)
     return 0;
 }
 
+static bool is_fellow(const struct task *task)
+{
+    return task != task_current() && task->process == process_current() &&
+           task->seat.session == seats_session();
+}
+
+int64_t jobs_call_others_back(void)
+{
+    const struct thread *face = seats_face(), *prompt = session_thread(seats_session());
+    if (!jobs_is_shared(process_current()) || face == NULL || job_of(face) == NULL)
+        return -EINVAL;
+    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (is_fellow(task) && (task->seat.face != prompt || prompt->running))
+            return -EBUSY;
+    }
+    for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (is_fellow(task))
+            seats_leave(task);
+    }
+    for (struct job *job = python->jobs; job < JOBS_END; job++) {
+        bool is_other = job->thread != NULL && job->thread != face;
+        if (is_other && job->thread->session == face->session && job->stage != JOB_DONE)
+            job->stage = JOB_POSTED;
+    }
+    return 0;
+}
+
+void jobs_call_own_back(void)
+{
+    struct job *job = seats_face() == NULL ? NULL : job_of(seats_face());
+    python_session_of(seats_session())->is_known = false;
+    if (job != NULL) {
+        job->stage = JOB_POSTED;
+        job->source_bytes = 0;
+    }
+    seats_leave(task_current());
+    task_event(python);
+}
+
 /* --- The sessions' side ----------------------------------------------------------------------- */
 
 static void park(const void *awaited)
@@ -278,7 +366,7 @@ static struct job *post(enum python_job_kind kind, char *source, size_t bytes)
     CHECK(job != NULL); /* there is one for each thread that can post */
     *job = (struct job){
         .thread = thread_current(), .kind = kind, .source = source, .source_bytes = bytes};
-    if (python->process == 0)
+    if (python->process == 0 && plants_process_of(job->thread->session) == 0)
         start(job);
     task_event(python);
     return job;
@@ -349,6 +437,7 @@ static void interrupt(struct thread *thread)
 static bool stop(struct session *session)
 {
     seats_end_processes(session);
+    plants_press(session);
     return false;
 }
 
@@ -361,6 +450,7 @@ static void forget(struct session *session)
         *job = (struct job){.thread = NULL};
     }
     seats_clear(session);
+    plants_forget(session);
     if (own->is_known) {
         python->forgotten[session_number(session)] = session_thread(session)->number;
         task_event(python);
@@ -411,9 +501,12 @@ void python_look_for_interpreter(void)
 
 void python_begin_history(void)
 {
-    if (python == NULL || python->process == 0)
+    if (python == NULL)
         return;
-    python->has_new_history = true;
+    python->has_new_history = python->process != 0;
+    plants_begin_history();
+    if (abi_info()->history == ABI_HISTORY_STILL)
+        seats_stand_still();
     task_event(python);
 }
 

@@ -8,6 +8,7 @@
 #include "objects/linux/mounts/mount.h"
 
 struct language;
+struct process;
 struct session;
 
 struct python_session {
@@ -15,7 +16,7 @@ struct python_session {
     uint64_t stall_ns;  /* until when viewers that take nothing are waited for; 0: none is */
     uint64_t charge;    /* bytes by which its threads have let the interpreter grow */
     bool has_names;
-    bool is_known; /* to the interpreter */
+    bool is_known; /* to the shared interpreter */
     uint64_t reserved[8];
 };
 
@@ -27,6 +28,20 @@ struct python_session *python_session_of(struct session *session);
 int64_t jobs_take(uint64_t to, uint64_t bytes);
 int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes);
 int64_t jobs_done(int status, bool ends_session);
+
+/* For plants.c. A new interpreter; NULL: `reason` says why not, in PYTHON_SENTENCE_BYTES. */
+struct process *jobs_start_interpreter(char *reason);
+/* This one has ended: the jobs of its sessions fail. */
+void jobs_lose_interpreter(const struct process *process);
+/* Other jobs of the current task's session are posted anew: those that have not begun, and a prompt
+ * that waits. -EBUSY: something else of it runs. */
+int64_t jobs_call_others_back(void);
+/* So is its own, without its source. */
+void jobs_call_own_back(void);
+/* Interpreters look for jobs again. */
+void jobs_note_news(void);
+/* Is it the interpreter that sessions share? */
+bool jobs_is_shared(const struct process *process);
 
 /* A session's stall_ns was set. */
 void jobs_note_stall(void);

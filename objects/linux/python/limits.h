@@ -5,9 +5,15 @@
 #include "objects/core/limits.h"
 
 #define PYTHON_JOBS_MAX (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_EXEC_MORE_MAX)
-#define PYTHON_STALL_MS 1000u    /* for which a viewer that takes nothing holds up who prints */
-#define PYTHON_PIECE_BYTES 1024u /* that are said to a screen at once */
+#define PYTHON_PIECE_BYTES 1024u      /* that are said to a screen at once */
 #define PYTHON_BEGIN_BYTES_MAX 32768u /* of a program that the desktop begins: a path in quotes */
+
+#define PYTHON_SENTENCE_BYTES 400 /* why an interpreter has ended, or cannot start */
+
+#define PYTHON_PLANTS_MAX SESSIONS_MAX /* memory ends before */
+/* For its tasks' safe values, and for its objects to end: then its process does. Who ends a session
+ * waits twice as long. */
+#define PYTHON_PLANT_END_MS 5000u
 
 /* An eighth of the frames is for sessions that have taken little, and for prompts. */
 #define PYTHON_RESERVE_SHARE 8

@@ -2,6 +2,7 @@
  * sessions ask for. To the library it is a language (objects/core/language.h).
  *
  *   jobs.c      the language: a session's thread posts a job and waits until it is done
+ *   plants.c    a session that steers a plant gets an interpreter of its own
  *   seats.c     which session a task works for; interrupts; memory
  *   streams.c   what such a task says and reads
  *   desktop.c   the server for browsers, and what the desktop's program asks; page.c: its files

@@ -22,6 +22,8 @@
 /* Sent to a thread: Ctrl-C; and the same at every step until its program is through. */
 #define PYTHON_SIGNAL_INTERRUPT 62
 #define PYTHON_SIGNAL_END 63
+/* ... it takes no further step, ever, and leaves the lock to those that begin later. */
+#define PYTHON_SIGNAL_STAND 59
 
 #define PYTHON_REQUESTS(X)                                                                        \
     X(TAKE)       /* waits for a struct python_job, into the buffer */                            \
@@ -61,25 +63,30 @@
     X(POKE)       /* RECEIVE returns */                                                           \
     X(STATES)     /* of sessions: name, is busy, viewers, process (-1: Python), charge, runs */   \
     X(FAILURES)   /* for each: session, thread, ms since 1970, bytes, a line end, the text */     \
-    X(BEGIN)      /* a name, a zero, a text: as enum python_beginning `number` says */
+    X(BEGIN)      /* a name, a zero, a text: as enum python_beginning `number` says */            \
+    X(PART)       /* other jobs of its session wait from now on. EBUSY: something else runs */    \
+    X(PLANT)      /* ... go to a new interpreter, its own too. Waits; ECHILD: that has ended */   \
+    X(STAY)       /* ... or go where they went before */
 
-#define PYTHON_FACTS(X)                                                                      \
-    X(THREAD)  /* the caller's number, as `eidolon session` shows it */                      \
-    X(SESSION) /* its session's: that of the session's first thread */                       \
-    X(COLUMNS) /* of its session */                                                          \
-    X(ROWS)                                                                                  \
-    X(HAS_TERMINAL) /* one watches it */                                                     \
-    X(TYPED_AHEAD)  /* TYPED would not wait */                                               \
-    X(READS_CLIENT) /* standard input is a client's, not the viewers' */                     \
-    X(RESUMED)      /* how often the world went on on a node */                              \
-    X(EPOCH)        /* the one that holds all that was done until now */                     \
-    X(OFF_NS)       /* in which no node was on */                                            \
-    X(RESTORED_NS)  /* since 1970, of the moment from which the world goes on; 0: of none */ \
-    X(MEMORY)       /* bytes for files and programs, */                                      \
-    X(MEMORY_USED)                                                                           \
-    X(RESERVE) /* ... of them for sessions that have taken little */                         \
-    X(CHARGE)  /* ... what its session has taken, */                                         \
-    X(SHARE)   /* ... and what is little */
+#define PYTHON_FACTS(X)                                                                       \
+    X(THREAD)  /* the caller's number, as `eidolon session` shows it */                       \
+    X(SESSION) /* its session's: that of the session's first thread */                        \
+    X(COLUMNS) /* of its session */                                                           \
+    X(ROWS)                                                                                   \
+    X(HAS_TERMINAL) /* one watches it */                                                      \
+    X(TYPED_AHEAD)  /* TYPED would not wait */                                                \
+    X(READS_CLIENT) /* standard input is a client's, not the viewers' */                      \
+    X(RESUMED)      /* how often the world went on on a node */                               \
+    X(EPOCH)        /* the one that holds all that was done until now */                      \
+    X(OFF_NS)       /* in which no node was on */                                             \
+    X(RESTORED_NS)  /* since 1970, of the moment from which the world goes on; 0: of none */  \
+    X(MEMORY)       /* bytes for files and programs, */                                       \
+    X(MEMORY_USED)                                                                            \
+    X(RESERVE) /* ... of them for sessions that have taken little */                          \
+    X(CHARGE)  /* ... what its session has taken, */                                          \
+    X(SHARE)   /* ... and what is little */                                                   \
+    X(PLANT)   /* the session that the caller's process serves alone; 0: it is no such one */ \
+    X(PLANTS)  /* how many such processes there are, or are about to be */
 
 #define PYTHON_AS_REQUEST(name) PYTHON_##name,
 #define PYTHON_AS_FACT(name) PYTHON_FACT_##name,

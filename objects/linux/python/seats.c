@@ -125,6 +125,19 @@ void seats_end_processes(const struct session *session)
     }
 }
 
+void seats_stand_still(void)
+{
+    for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        const struct process *process = task->process;
+        if (!process->is_interpreter ||
+            process->actions[PYTHON_SIGNAL_STAND].handler <= HANDLER_IGNORE)
+            continue;
+        task->thread->running = false;
+        if (task->seat.session != NULL)
+            signal_send(task->process, task, PYTHON_SIGNAL_STAND);
+    }
+}
+
 /* --- Memory ----------------------------------------------------------------------------------- */
 
 static uint64_t reserve_bytes(void)

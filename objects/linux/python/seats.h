@@ -34,6 +34,10 @@ void seats_interrupt(struct thread *face);
 /* All processes that the session started end, but for those that left its group. */
 void seats_end_processes(const struct session *session);
 
+/* The world is a copy that is only read, and its programs are about to be held where they are. Those
+ * of interpreters stop by themselves: one of them has the lock that new ones need. */
+void seats_stand_still(void);
+
 /* One of the facts about memory. */
 uint64_t seats_tell_memory(enum python_fact fact);
 

@@ -1,0 +1,127 @@
+"""What stands for something of another interpreter: an object of `root` that cannot go by value,
+and the panel of a plant. Each use of one waits for that interpreter."""
+
+from __future__ import annotations
+
+import itertools
+import operator
+
+from _sessions import channel, session, values
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+    from typing import Any
+
+LENT_MAX = 256  # parts and results that others have stand-ins for: the least used makes way
+WORDS_MAX = 200
+PANEL_S, PANEL_STUCK_S = 2, 0.05  # for which the desktop waits; once a plant has not answered
+
+DOINGS: dict[str, Callable[..., Any]] = {
+    "getattr": getattr, "setattr": setattr, "delattr": delattr, "getitem": operator.getitem,
+    "setitem": operator.setitem, "delitem": operator.delitem, "contains": operator.contains,
+    "len": len, "bool": bool, "iter": list, "call": operator.call,
+    "enter": lambda thing: thing.__enter__(), "exit": lambda thing, *how: thing.__exit__(*how)}
+
+lent: dict[str, object] = {}
+new_keys = itertools.count()
+
+
+def words_for(value: object) -> str:
+    try:
+        return repr(value)[:WORDS_MAX]
+    except Exception:
+        return f"<{type(value).__name__}>"
+
+
+class Remote:
+    __slots__ = ("_where",)
+    _where: tuple[int, object, str]  # the interpreter, its key there, what it said of itself
+
+    def __init__(self, *where: Any) -> None:
+        object.__setattr__(self, "_where", where)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Remote, self._where
+
+    def __repr__(self) -> str:
+        return f"<in {channel.name_of(self._where[0])}: {self._where[2]}>"
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("__"):
+            raise AttributeError(name)
+        return do(self, "getattr", name)
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(do(self, "iter"))
+
+
+def do(thing: Remote, doing: str, /, *arguments: object, **keywords: object) -> Any:
+    owner, key, _ = thing._where
+    return channel.ask(owner, "do", key, doing, values.pack((arguments, keywords)))
+
+
+def method_for(doing: str) -> Callable[..., Any]:
+    return lambda thing, /, *arguments, **keywords: do(thing, doing, *arguments, **keywords)
+
+
+for name in DOINGS.keys() - {"getattr", "iter"}:
+    setattr(Remote, f"__{name}__", method_for(name))
+
+
+def lend(value: object) -> Remote:
+    key = next((key for key, one in list(lent.items()) if one is value), f"#{next(new_keys)}")
+    lent.pop(key, None)
+    lent[key] = value
+    if len(lent) > LENT_MAX:
+        lent.pop(next(iter(lent)), None)
+    return Remote(session.PLANT, key, words_for(value))
+
+
+def answer(thing: object, doing: str, packed: bytes) -> object:
+    """A part of it stays here, so that it can be changed. A result goes by value if it can."""
+    arguments, keywords = values.unpack(packed)
+    result = DOINGS[doing](thing, *arguments, **keywords)
+    is_part = doing in ("getattr", "getitem") and type(result) not in values.PLAIN
+    return lend(result) if is_part or not values.can_pack(result) else result
+
+
+class Panel:
+    """As the module `control.panel`. A plant that is stuck is shown as it was last."""
+
+    def __init__(self, number: int) -> None:
+        self.number, self.seconds = number, float(PANEL_S)
+        self.last: dict[str, Any] = {"look": [], "runs": True}
+        self.panel = self  # it stands for the module `control`, too
+
+    def ask(self, function: str, *arguments: object) -> Any:
+        seconds, self.seconds = self.seconds, PANEL_S
+        try:
+            return channel.ask(self.number, "panel", function, arguments, seconds=seconds)
+        except TimeoutError:
+            self.seconds = PANEL_STUCK_S
+            raise ValueError("the plant does not answer now; it may do that later") from None
+        except channel.Gone:
+            self.last.update(look=[], runs=False)
+            raise ValueError("the plant has ended") from None
+
+    def told(self, function: str, *arguments: object) -> Any:
+        try:
+            self.last[function] = self.ask(function, *arguments)
+        except ValueError:
+            self.last["trend_rows"] = None
+        return self.last[function]
+
+    def look(self) -> Any:
+        return self.told("look") or []
+
+    def runs(self) -> bool:
+        return bool(self.told("runs"))
+
+    def trend_rows(self, name: str, ended: int) -> Any:
+        return self.told("trend_rows", name, ended)
+
+    def __getattr__(self, name: str) -> Callable[..., Any]:
+        if name not in ("see", "force", "write", "stop"):
+            raise AttributeError(name)
+        return lambda *arguments: self.ask(name, *arguments)
