@@ -44,7 +44,7 @@ def tell(run, sessions):
     known = run("help('modules')").partition("Plus any")[0].replace("/", ".").split()
     known = {name.removesuffix(".__init__") for name in known} - {"__main__"}
     run((COMMAND / "keep" / "renewal_out.py").read_text())
-    run(f"with_sources = True\nknown = {known}")
+    run(f"for_cpython = True\nknown = {known}")
     keys = [run("print('%x' % id(root))").strip()]
     for session in sessions:
         names, *modules = run("print('%x' % id(globals()), *['%x' % id(module) for module in "

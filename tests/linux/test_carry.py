@@ -42,6 +42,7 @@ class Carried(unittest.TestCase):
         self.assertEqual(sorted(line.split(" ", 1)[1][:48] for line in self.said), [
             "TypeError: Cannot create a consistent method res",
             "TypeError: Cannot create a consistent method res",
+            "an instance of Shortcut, for the class that it i",
             "argparse.ArgumentParser",
             "generator",
             "socket",
@@ -51,9 +52,10 @@ class Carried(unittest.TestCase):
             "uctypes, which this Python does not have",
             "uctypes.addressof, which this Python does not ha"])
         self.assertEqual(self.run_source(
+            "print(by_second_name())\n"
             "print(server.port, server.socket, tangled, running, deep, root.tmp.server is server)\n"
             "for path in '/var/log/plant.log', '/tmp/note', '/etc/passwd':\n"
             "    print(open(path).read()[:5])\n"
             "print(root.var.log['plant.log'], root.etc.passwd, root.usr.mine, sep='\\n')",
-            "hindered"), "80 None None None None True\nof th\nof th\nroot:\n"
+            "hindered"), "[1]\n80 None None None None True\nof th\nof th\nroot:\n"
             + "of the old world\n" * 3)

@@ -61,8 +61,8 @@ class SecondRelease(Stored):
         self.cluster.wait_ok()
         self.assertAllThere(CHECK)
         self.assertEqual(self.cluster.command("ssh", "--", "print(6 * 7)").strip(), "42")
-        self.cluster.execute("import threading\nscanned = threading.Event()\n"
-                             "control.task(100)(lambda: scanned.set())\nscanned.wait()", "plant")
+        self.cluster.execute("import control, threading\nscanned = threading.Event()\n"
+                             "control.task(100)(lambda _: scanned.set())\nscanned.wait()", "plant")
         self.renew(*SMALL, "--yes", code=FAILED, words=("upgrade",))
 
 
@@ -80,13 +80,13 @@ class OneNode(Stored):
         self.assertEqual(documented.strip(), "From its source. None")
 
     def test_what_does_not_fit_leaves_the_old_world_and_fits_a_world_that_grows(self):
-        self.cluster.execute("root.many = [list(range(at, at + 1000)) for at in range(1500)]")
+        self.cluster.execute("root.many = [list(range(at, at + 1000)) for at in range(700)]")
         self.renew(*SMALL, "--memory", 128, "--yes", code=FAILED,
                    words=("MemoryError", "--memory", "the old world goes on"))
         self.assertNoLeftovers()
         self.assertIn("micropython", self.cluster.execute("import sys; print(sys.implementation)"))
         self.renew(*SMALL, "--yes")
-        self.assertEqual(self.cluster.execute("print(root.many[-1][-1])").strip(), "2498")
+        self.assertEqual(self.cluster.execute("print(root.many[-1][-1])").strip(), "1698")
 
 
 class OnHosts(test_renewal_hosts.RenewalOnHosts):

@@ -139,7 +139,7 @@ static enum outcome prepare(const struct cluster *cluster, enum renewal_read how
         *end = 0;
     }
     int length = snprintf(source, sizeof source,
-                          "%s\nholding = brief = %s\nwith_sources = %s\n"
+                          "%s\nholding = brief = %s\nfor_cpython = %s\n"
                           "for name in '''%s'''.split():\n"
                           "    name = name.replace('/', '.')\n"
                           "    known.add(name[:-9] if name.endswith('.__init__') else name)\n"

@@ -40,7 +40,7 @@ struct renewal_objects {
 
 enum renewal_read {
     RENEWAL_READ_ALL,
-    /* A function tells the text of its file, too, if that still gives it. */
+    /* With more words, which only carry/carry.h takes: a function tells the text of its file. */
     RENEWAL_READ_WITH_SOURCES,
     /* Programs go on meanwhile, so contents are left out: all that counts is what cannot come along. */
     RENEWAL_READ_RUNNING,

@@ -31,7 +31,7 @@ FUNCTION_WORDS = 5 if hasattr(eidolon, "release") else 4  # before its default a
 known: set = set()  # modules that a world has by itself
 holding = False  # others run: what was told is kept until it is asked for
 brief = False  # leave contents of texts and bytes out
-with_sources = False  # a function tells the text of its file, too
+for_cpython = False  # a function tells its file's text, a class of named tuples its defaults
 compiled: dict = {}  # by the names of files
 held: dict = {}
 owned: dict = {}  # addresses of single things in the world's own modules, as MISSING: their names
@@ -270,7 +270,7 @@ def tell_function(function: Any) -> None:
     for constant in constants:
         write(" %d %s" % (constant, key_of_word(words(constant_table + 8 * constant, 1)[0])))
     write(" " + " ".join(told))
-    if with_sources:
+    if for_cpython:
         tell_source(" ".join(told), {name: name_in(table, name) for name in names},
                     {one: at(words(constant_table + 8 * one, 1)[0]) for one in constants})
 
@@ -297,19 +297,19 @@ def tell_fields(kind: str, count: int) -> Any:
 # --- Classes, modules and what belongs to the world's own program
 
 
-def own_modules_in_order() -> Any:
-    """(name, module). Those written in C come first: the others have their things by any name."""
+def own_modules_of(in_c: bool) -> Any:
+    """(name, module) of those written in C, or of the others, which have their things by any name.
+    With `u` before its name the first kind is found behind one of the second."""
     public = sorted(name for name in known if not name.startswith("_") and "." not in name)
-    for in_c in True, False:
-        for name in ["builtins", "_thread"] + public:
-            for imported in ("u" + name, name) if in_c else (name,):
-                try:
-                    module = __import__(imported)
-                except Exception:
-                    continue
-                if (id(module) < heap) == in_c:
-                    yield name, module
-                    break
+    for name in ["builtins", "_thread"] + public:
+        for imported in ("u" + name, name) if in_c else (name,):
+            try:
+                module = __import__(imported)
+            except Exception:
+                continue
+            if (id(module) < heap) == in_c:
+                yield name, module
+                break
 
 
 def bare(method: Any) -> Any:
@@ -319,13 +319,17 @@ def bare(method: Any) -> Any:
 
 
 def name_in_module(module: Any, thing: Any) -> str:
-    """Its own name and its own type come first: `str` and `bytes` have the same methods."""
-    owner = str if bare(thing) is thing else at(words(id(thing), 2)[1])
-    names = [getattr(thing, "__name__", "str"), owner.__name__] + dir(module)
-    for name in names:
+    """Its own name before others."""
+    for name in [getattr(thing, "__name__", "")] + dir(module):
         if getattr(module, name, None) is thing:
             return name
-    for name in names:
+    return ""
+
+
+def method_in_module(module: Any, thing: Any) -> str:
+    """Of its own type before others: `str` and `bytes` have the same methods."""
+    owner = str if bare(thing) is thing else at(words(id(thing), 2)[1])
+    for name in [owner.__name__] + dir(module):
         value = getattr(module, name, None)
         if type(value) is type and id(value) < heap:
             for method in dir(value):
@@ -336,11 +340,12 @@ def name_in_module(module: Any, thing: Any) -> str:
 
 def tell_own(thing: Any) -> None:
     """Something that every world has: by its name."""
-    for name, module in own_modules_in_order():
-        place = name_in_module(module, thing)
-        if place:
-            write("N " + name + " " + place)
-            return
+    for in_c, find in (True, name_in_module), (True, method_in_module), (False, name_in_module):
+        for name, module in own_modules_of(in_c):
+            place = find(module, thing)
+            if place:
+                write("N " + name + " " + place)
+                return
     write("? " + type(thing).__name__)
 
 
@@ -372,6 +377,9 @@ def tell_tuple_class(kind: type) -> None:
             continue
         write("K x" + hexlify(kind.__name__.encode()).decode())
         tell_all(names.keys())
+        if for_cpython:
+            write(" -")
+            tell_all(kind(*range(count))[count:])
         return
     write("? namedtuple")
 

@@ -29,6 +29,9 @@ NAMES = {first + at: name for first, row in ROWS.items() for at, name in enumera
 # Operations that have their argument in themselves: the first one, its name and its argument.
 SHORT = ((0xD7, "binary", 0), (0xD0, "unary", 0), (0xC0, "store_fast", 0), (0xB0, "load_fast", 0),
          (0x70, "number", -16))
+# Second names that the old world had for modules.
+MODULES = {"u" + name: name for name in "array asyncio binascii collections errno hashlib heapq io "
+           "json os platform random re select socket struct sys time".split()}
 WITH_A_BYTE_MORE = (0x20, 0x21, 0x40)
 
 
@@ -134,6 +137,7 @@ def read_instructions(reader: Reader, names: dict[int, str],
             raise ValueError(f"its code has the unknown operation {operation:#x}")
         elif operation < 0x20:
             text = names[reader.number()]
+            text = MODULES.get(text, text) if name == "import_name" else text
         elif operation < 0x40:
             number = reader.number(signed=name == "number")
         elif operation < 0x50:

@@ -36,7 +36,9 @@ def library_bases(told: Told, word: str) -> list[str]:
 
 
 def make_named_tuple_class(things: Things, _: str, words: list[str]) -> Any:
-    return collections.namedtuple(text_of_word(words[0]), map(things.get, words[1:]), rename=True)
+    end = words.index("-") if "-" in words else len(words)  # of its fields
+    return collections.namedtuple(text_of_word(words[0]), things.all(words[1:end]), rename=True,
+                                  defaults=things.all(words[end + 1:]), module="__main__")
 
 
 def base_of(things: Things, word: str, name: str, names: dict[str, str]) -> Any:
@@ -129,8 +131,8 @@ def fill_class(things: Things, kind: Any, word: str) -> None:
         not_wanted |= {*kind.__members__, "_member_map_", "__members__"}
     if issubclass(kind, tuple) and "_typed.NamedTuple" in library_bases(told, word):
         not_wanted |= set(getattr(kind, "_fields"))
-    values = {name: things.get(value) for name, value in names.items() if name not in not_wanted}
-    for name, value in values.items():
+    wanted = {name: value for name, value in names.items() if name not in not_wanted}
+    for name, value in zip(wanted, things.all(wanted.values())):
         set_in_class(things, kind, name, value)
     if FIELDS in names:
         make_data_class(things, kind, names, made)
@@ -172,7 +174,7 @@ class Instances:
     def make(self, things: Things, _: str, words: list[str]) -> Any:
         told, native = things.told, words[1]
         name = self.converted_as(things, words[0])
-        is_private = told.library_name(words[0]) in ("functools._Cached", "functools._Single")
+        is_private = told.library_name(words[0]) in library.PRIVATE
         kind = None if is_private else things.need(words[0])
         if name in library.MADE or isinstance(kind, enum.EnumType):
             old = library.Old(things, told.by_name(words[2:]))
@@ -180,7 +182,7 @@ class Instances:
         if not isinstance(kind, type):
             raise Cannot(name)
         if told.kind(native) == "u":
-            return make_empty(kind, map(things.get, told.words(native)[1:]))
+            return make_empty(kind, things.all(told.words(native)[1:]))
         if issubclass(kind, UNCHANGING) and native != "-":
             return make_empty(kind, things.need(native))
         if issubclass(kind, array.array):
@@ -190,6 +192,8 @@ class Instances:
             bytearray.extend(thing, things.need(native))
         elif told.kind(native) in ("l", "p", "o", "S", "q", "E"):
             things.give(native, thing)
+        elif native != "-" and "io.IOBase" not in library_bases(told, words[0]):
+            raise Cannot(f"an instance of {kind.__name__}, for the class that it is derived from")
         return thing
 
     def fill(self, things: Things, thing: Any, word: str) -> None:
@@ -213,7 +217,7 @@ def make_exception(things: Things, _: str, words: list[str]) -> Any:
 
 
 def fill_exception(things: Things, error: Any, word: str) -> None:
-    error.args = arguments = tuple(map(things.get, things.told.words(word)[1:]))
+    error.args = arguments = tuple(things.all(things.told.words(word)[1:]))
     if isinstance(error, OSError) and arguments and type(arguments[0]) is int:
         error.errno = arguments[0]
         if len(arguments) == 2:

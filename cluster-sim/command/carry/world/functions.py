@@ -89,7 +89,6 @@ class Functions:
 
 def fill(things: Things, made: Any, word: str) -> None:
     function = Function(things.told, word)
-    made.__defaults__ = tuple(map(things.get, function.defaults)) or None
     made.__kwdefaults__ = things.get(function.by_keyword)
     if not function.module:  # its names were empty when it was made
         things.at_end.append(lambda: setattr(
@@ -97,3 +96,4 @@ def fill(things: Things, made: Any, word: str) -> None:
     if function.attributes != "-":
         for name, value in things.pairs(word, things.told.each(function.attributes)):
             setattr(made, name, value)
+    made.__defaults__ = tuple(things.all(function.defaults)) or None

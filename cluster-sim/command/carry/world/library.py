@@ -10,11 +10,12 @@ import importlib
 from collections.abc import Callable
 from typing import Any
 
+from .byte_code import MODULES
 from .things import Things
 from .told import Cannot
 
 OURS = ("control", "desktop")  # the same code in both worlds: their objects come as they are
-MOVED = {"_typed": "typing", "uasyncio": "asyncio", "ucollections": "collections"}
+MOVED = {"_typed": "typing", **MODULES}
 # They add methods only, so an instance of a class derived from them has all that it needs.
 WITHOUT_STATE = ("builtins.", "abc.", "collections.abc.", "collections.OrderedDict",
                  "collections.deque", "array.", "contextlib.AbstractContextManager",
@@ -94,7 +95,9 @@ MADE: dict[str, Callable[[Any, Old], Any]] = {
     "_more.struct.Struct": lambda kind, old: kind(old.format),
     "threading.RLock": lambda kind, old: find("threading", "RLock")(),
     "logging.Logger": make_logger,
+    "typing._Form": lambda kind, old: find("typing", "TypeVar")(old._name),
 }
+PRIVATE = ("functools._Cached", "functools._Single", "typing._Form")  # classes that are not here
 INSIDES = f"{DATE} {TIME} _us _offset _name int _items format size".split()
 
 

@@ -43,7 +43,7 @@ def find(codes: list[types.CodeType], old: Code, shared: int) -> types.CodeType 
     """None: it has to be translated. So it is where
     - several functions of that name have its line,
     - it shares more than one variable with others, as the old world does not know their names,
-    - it needs names that the old one did not: of a `const`, or `_Class__name` for `__name`."""
+    - it needs names that the old one did not: of a `const`, `_Class__name`, `utime`."""
     line = old.instructions[-1].line
     found = [made for made in codes if made.co_name == old.name and stands_at(made, line)]
     if len(found) != 1 or shared > 1 or len(found[0].co_freevars) != shared:

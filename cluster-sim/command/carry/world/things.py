@@ -9,12 +9,13 @@ from __future__ import annotations
 import _thread
 import array
 import collections
+import contextlib
 import enum
 import re
 import struct
 import sys
 import types
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from .told import Cannot, NotYet, Told
@@ -36,6 +37,7 @@ class Things:
         self.others: collections.deque[str] = collections.deque()
         self.again: dict[str, None] = {}
         self.hashes = False  # may be asked of any object
+        self.put_off: set[str] = set()  # until then
         self.at_end: list[Callable[[], None]] = []
         for number, content in told.contents.items():
             self.made[number] = content
@@ -74,11 +76,16 @@ class Things:
         number, kind = int(word[1:]), self.told.kind(word)
         if number in self.told.owners and kind in "lpoSq":
             self.get(f"#{self.told.owners[number]}")
+        if word in self.put_off:
+            raise NotYet
         if self.made[number] is MISSING:
             try:
                 words = [] if kind in "lpoSDt" else self.told.words(word)
                 thing = self.makers[kind](self, word, words)
-            except (NotYet, MemoryError):
+            except NotYet:
+                self.put_off.add(word)
+                raise
+            except MemoryError:
                 raise
             except Exception as error:
                 self.leave_out(word, error)
@@ -92,8 +99,19 @@ class Things:
         why = str(error) if isinstance(error, Cannot) else f"{type(error).__name__}: {error}"
         self.left_out.setdefault(int(word[1:]), before + why)
 
-    def key(self, word: str) -> Any:
-        thing = self.get(word)
+    def all(self, words: Iterable[str]) -> list[Any]:
+        """Asks for each even if one is put off: all have to be filled before the first hash."""
+        found, is_whole = [], True
+        for word in words:
+            try:
+                found.append(self.get(word))
+            except NotYet:
+                is_whole = False
+        if not is_whole:
+            raise NotYet
+        return found
+
+    def key(self, thing: Any) -> Any:
         if not self.hashes and not is_plain(thing):
             raise NotYet
         return thing
@@ -102,9 +120,10 @@ class Things:
 
     def pairs(self, owner: str, words: Iterator[str]) -> Iterator[tuple[Any, Any]]:
         """Those that can be had by now. If others cannot, `owner` is filled again."""
-        for key, value in zip(words, words):
+        for pair in zip(words, words):
             try:
-                yield self.key(key), self.get(value)
+                key, value = self.all(pair)
+                yield self.key(key), value
             except NotYet:
                 self.again[owner] = None
 
@@ -125,6 +144,7 @@ class Things:
     def fill_all(self) -> None:
         self.fill_waiting()
         self.hashes = True
+        self.put_off.clear()
         classes = [word for word in self.again if self.told.kind(word) == "C"]
         # What was found later lies deeper, and may be what a hash is made of.
         others = [word for word in reversed(self.again) if self.told.kind(word) != "C"]
@@ -165,19 +185,18 @@ def make_tuple(things: Things, word: str, _: list[str]) -> tuple[Any, ...]:
     """Tuples may be nested to any depth, so the innermost are made first."""
     told, way = things.told, [(word, things.told.each(word))]
     while True:
-        inner = next((one for one in way[-1][1]
-                      if told.kind(one) == "t" and things.made[int(one[1:])] is MISSING), None)
+        inner = next((one for one in way[-1][1] if told.kind(one) == "t"
+                      and things.made[int(one[1:])] is MISSING and one not in things.put_off), None)
         if inner is not None and len(way) > len(told.lines):
             raise Cannot("a tuple that is in itself")
         if inner is not None:
             way.append((inner, told.each(inner)))
             continue
         last = way.pop()[0]
-        made = tuple(map(things.get, told.each(last)))
         if not way:
-            return made
-        if things.made[int(last[1:])] is MISSING:
-            things.give(last, made)
+            return tuple(things.all(told.each(last)))
+        with contextlib.suppress(NotYet):
+            things.get(last)
 
 
 def make_module(things: Things, _: str, words: list[str]) -> types.ModuleType:
@@ -220,8 +239,8 @@ MAKERS: dict[str, Maker] = {
     "P": lambda things, _, words: property(*map(things.get, words)),
     "W": lambda things, _, words: staticmethod(things.need(words[0])),
     "X": lambda things, _, words: classmethod(things.need(words[0])),
-    "u": lambda things, _, words: things.need(words[0])(*map(things.get, words[1:])),
-    "Z": lambda things, _, words: frozenset(map(things.key, words)),
+    "u": lambda things, _, words: things.need(words[0])(*things.all(words[1:])),
+    "Z": lambda things, _, words: frozenset(map(things.key, things.all(words))),
     "l": lambda things, _, words: [],
     "p": lambda things, _, words: {},
     "o": lambda things, _, words: collections.OrderedDict(),
@@ -235,17 +254,17 @@ MAKERS: dict[str, Maker] = {
 
 
 def fill_list(things: Things, thing: Any, word: str) -> None:
-    list.__init__(thing, map(things.get, things.told.each(word)))
+    list.__init__(thing, things.all(things.told.each(word)))
 
 
 def fill_deque(things: Things, thing: Any, word: str) -> None:
     words = things.told.each(word)
     most = things.get(next(words))
-    collections.deque.__init__(thing, map(things.get, words), most)
+    collections.deque.__init__(thing, things.all(words), most)
 
 
 def fill_set(things: Things, thing: Any, word: str) -> None:
-    set.__init__(thing, map(things.key, things.told.each(word)))
+    set.__init__(thing, map(things.key, things.all(things.told.each(word))))
 
 
 def fill_dict(things: Things, thing: Any, word: str) -> None:

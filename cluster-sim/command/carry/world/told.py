@@ -82,8 +82,9 @@ class Told:
         return list(self.each(word))
 
     def by_name(self, words: list[str]) -> dict[str, str]:
-        """Of pairs whose first words are texts."""
-        return {self.contents[int(name[1:])]: word for name, word in zip(words[::2], words[1::2])}
+        """Of pairs, those whose first words are texts."""
+        return {self.contents[int(name[1:])]: word for name, word in zip(words[::2], words[1::2])
+                if self.kind(name) == "s"}
 
     def library_name(self, word: str) -> str:
         """As `queue.Queue`; empty: it is none of the library's."""

@@ -103,6 +103,8 @@ def class_in_a_function(size):
 square = Square("first", 3)
 by_square = {"before": 0, square: "it", (1, square): "pair", "after": 1}
 square.sets = [{square}, frozenset([square]), (frozenset([square, 2]),)]
+deep = [frozenset([Square("a", 4), Square("b", 5)]), ((frozenset([square]),), {Square("c", 6): {
+    Square("d", 7): {Square("e", 8), Square("f", 9)}}})]
 single, words, stack, metres = Single(), Words(short=1), Stack([1]), Metres(5)
 stack.name, push, area = "named", stack.append, square.area
 trouble, plain, place = Trouble(5, [1]), KeyError("k", 2), Place(1, 2)
@@ -111,10 +113,11 @@ trouble, plain, place = Trouble(5, [1]), KeyError("k", 2), Place(1, 2)
 def check():
     print(square.area(), square.title, square.twice(4), square.called(), heirs, area())
     square.title = "NEW"
-    print(square.name, Shape.made == [square], area.__self__ is square, Square.area.__qualname__)
+    print(square.name, Shape.made[0] is square, area.__self__ is square, Square.area.__qualname__)
     other = Square("other", 3)
     print(by_square[other], by_square[1, other], list(by_square.values()))
     print(other in square.sets[0], other in square.sets[1], other in square.sets[2][0])
+    print(Square("", 5) in deep[0], Square("", 9) in deep[1][1][Square("", 6)][Square("", 7)])
     push(2)
     print(Single() is single, single.what, words, stack, stack.name, metres + 1, type(metres))
     print(trouble.args, trouble.errno, trouble.more, repr(plain), place, place.far())

@@ -13,6 +13,16 @@ class Tangled(object, Server):
     pass
 
 
+class Shortcut(property):
+    pass
+
+
+def by_second_name():
+    from ujson import dumps
+    return dumps([1])
+
+
+shortcut = Shortcut()
 server, tangled, parser = Server(), Tangled(), argparse.ArgumentParser()
 running, address_of = (step for step in range(3)), uctypes.addressof
 exec("def deep():\n" + "".join(" " * at + "while deep:\n" for at in range(1, 25))

@@ -17,6 +17,7 @@ import threading
 import time
 import typing
 import uuid
+from micropython import const
 from os.path import join
 from random import randint
 
@@ -111,6 +112,7 @@ values = [datetime.datetime(2026, 12, 21, 3, 4, 5, 6, zone), datetime.date(2026,
           uuid.UUID(int=5), collections.Counter("aab"), collections.defaultdict(list, a=[1]),
           collections.ChainMap({1: 2}, {3: 4}), re.compile("a+", re.I), Pair(1), Colour.BLUE,
           Right.READ | Right.WRITE, Urgent(Item("a")), {Item("b", 9): Colour.RED}]
+Point, Kind = collections.namedtuple("Point", "x y", defaults=[[1]]), typing.TypeVar("Kind")
 names = [int, dict, list, str, type, property, ValueError, RuntimeError, OSError, ImportError,
          len, str.upper, math.sqrt, json.dumps, time.sleep, join, collections.deque, queue.Empty,
          asyncio.sleep, asyncio.Lock, type(None), struct.pack]
@@ -129,7 +131,7 @@ pid = control.PID(2.0, 1.0)
 
 
 def check():
-    print(values, values[7]["new"], values[10].both(), Pair(5))
+    print(values, values[7]["new"], values[10].both(), Pair(5), Point(0), Kind, const(4))
     print([(getattr(one, "__module__", None), one.__qualname__) for one in names])
     print(list(Colour), Colour.ROT, Colour(1).lower(), values[11] is Colour.BLUE, Right(3))
     print(values[14][Item("b", 9)], Item("a") < Item("b"), values[13].size, values[13].notes,

@@ -23,7 +23,7 @@ others = [collections.OrderedDict([("b", 1), ("a", 2)]), collections.deque((1, 2
           frozenset([(1, frozenset([3]))]), "", b""]
 lock, mark = _thread.allocate_lock(), object()
 marks = {mark: mark}
-chain = None
+chain = globals()[5] = None
 for link in range(1500):
     chain = (link, chain)
 
