@@ -64,7 +64,7 @@ class Copy:
     def may_change(self) -> bool:
         value = self.value()
         return (self.kind == VALUE and value is not NOTHING and not values.is_fixed(value)
-                and type(value) is not remote.Remote)
+                and not is_remote(value))
 
     def is_held(self) -> bool:
         """By more than `root`, and the call that counts."""
@@ -97,6 +97,10 @@ def copy_of(key: Key, directory: Directory, name: str) -> Copy:
     return copy
 
 
+def is_remote(value: object) -> bool:
+    return issubclass(type(value), remote.Remote)
+
+
 def has_plants() -> bool:
     return session.fact(_world.FACT_PLANTS) > 0
 
@@ -117,9 +121,9 @@ def content_of(copy: Copy, value: object) -> tuple[int, Any]:
     try:
         return VALUE, values.pack(value, 0 if copy.is_wanted else UNASKED_BYTES_MAX)
     except values.TooLarge:
-        return LARGE, f"a large {type(value).__name__}"
+        return LARGE, (f"a large {type(value).__name__}",)
     except Exception:
-        return REMOTE, remote.words_for(value)
+        return REMOTE, remote.facts_of(value)
 
 
 def digest_of(content: tuple[int, Any]) -> object:
@@ -156,17 +160,18 @@ def receive(copy: Copy, value: Any, has_changed: bool) -> None:
         copy.version = 0
         return
     token, owner, kind, content = record
-    is_same = token == copy.token and value is not UNREAD and type(value) is not remote.Remote
+    is_same = token == copy.token and value is not UNREAD and not is_remote(value)
     copy.owner, copy.is_behind = owner, kind == LARGE
     if copy.is_behind and is_same:  # it has grown: ours stays until that has come
         channel.tell(owner, "send", copy.key)
         return
     try:
-        new = values.unpack(content) if kind == VALUE else remote.Remote(owner, copy.key, content)
+        new = (values.unpack(content) if kind == VALUE
+               else remote.stand_in(owner, copy.key, *content))
     except MemoryError:
         raise
     except Exception as error:
-        kind, new = REMOTE, remote.Remote(owner, copy.key, f"what gives {error!r} here")
+        kind, new = REMOTE, remote.stand_in(owner, copy.key, f"what gives {error!r} here")
     if kind == VALUE and is_same:
         base = values.unpack(copy.base) if has_changed and copy.base else value
         new = merging.merged(value, base, new, set())
@@ -244,7 +249,7 @@ def has_record(key: Key) -> bool:
 
 def fetch(copy: Copy) -> None:
     """A scan goes on with what it had, if it had it."""
-    if _thread.get_ident() in channel.scans and type(copy.value()) is not remote.Remote:
+    if _thread.get_ident() in channel.scans and not is_remote(copy.value()):
         return
     try:
         channel.ask(copy.owner, "send", copy.key)
@@ -422,7 +427,7 @@ def send_last() -> None:
 
 def do_for_other(key: Any, doing: str, packed: bytes) -> object:
     thing = known[key].value() if key in known else remote.lent.get(key, NOTHING)
-    if thing is NOTHING or thing is UNREAD or type(thing) is remote.Remote:
+    if thing is NOTHING or thing is UNREAD or is_remote(thing):
         raise ReferenceError("that object is not there any more: look it up in `root` again")
     return remote.answer(thing, doing, packed)
 

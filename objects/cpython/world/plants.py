@@ -120,12 +120,13 @@ def part(source: bytes, code: CodeType, words: set[bytes]) -> None:
         own.shows_prompt = has_other_prompt
         hand_over(own, source, code, words)
     except Stays as reason:
-        own.why_shared = str(reason)
+        why = str(reason)
     except (OSError, MemoryError, RuntimeError) as error:
         is_busy = getattr(error, "errno", None) == errno.EBUSY
-        own.why_shared = "something else ran in its session" if is_busy else NO_ROOM
+        why = "something else ran in its session" if is_busy else NO_ROOM
     else:
         raise session.Parted
+    own.why_shared = own.why_shared and why
 
 
 # --- In its own

@@ -27,11 +27,12 @@ lent: dict[str, object] = {}
 new_keys = itertools.count()
 
 
-def words_for(value: object) -> str:
+def facts_of(value: object) -> tuple[str, bool]:
+    """What `stand_in` wants to know."""
     try:
-        return repr(value)[:WORDS_MAX]
+        return repr(value)[:WORDS_MAX], callable(value)
     except Exception:
-        return f"<{type(value).__name__}>"
+        return f"<{type(value).__name__}>", callable(value)
 
 
 class Remote:
@@ -42,7 +43,7 @@ class Remote:
         object.__setattr__(self, "_where", where)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Remote, self._where
+        return type(self), self._where
 
     def __repr__(self) -> str:
         return f"<in {channel.name_of(self._where[0])}: {self._where[2]}>"
@@ -56,6 +57,17 @@ class Remote:
         return iter(do(self, "iter"))
 
 
+class RemoteCallable(Remote):
+    __slots__ = ()
+
+    def __call__(self, /, *arguments: object, **keywords: object) -> Any:
+        return do(self, "call", *arguments, **keywords)
+
+
+def stand_in(owner: int, key: object, words: str, is_callable: bool = False) -> Remote:
+    return (RemoteCallable if is_callable else Remote)(owner, key, words)
+
+
 def do(thing: Remote, doing: str, /, *arguments: object, **keywords: object) -> Any:
     owner, key, _ = thing._where
     return channel.ask(owner, "do", key, doing, values.pack((arguments, keywords)))
@@ -65,7 +77,7 @@ def method_for(doing: str) -> Callable[..., Any]:
     return lambda thing, /, *arguments, **keywords: do(thing, doing, *arguments, **keywords)
 
 
-for name in DOINGS.keys() - {"getattr", "iter"}:
+for name in DOINGS.keys() - {"getattr", "iter", "call"}:
     setattr(Remote, f"__{name}__", method_for(name))
 
 
@@ -75,7 +87,7 @@ def lend(value: object) -> Remote:
     lent[key] = value
     if len(lent) > LENT_MAX:
         lent.pop(next(iter(lent)), None)
-    return Remote(session.PLANT, key, words_for(value))
+    return stand_in(session.PLANT, key, *facts_of(value))
 
 
 def answer(thing: object, doing: str, packed: bytes) -> object:
