@@ -6,9 +6,10 @@
 #include <stdbool.h>
 
 #include "objects/cpython/ask.h"
+#include "objects/cpython/limits.h"
 
-#define SIGNAL_SENT 61    /* by `send`, with the number as its value; 0: only to end a wait */
-#define AGAIN_NS 10000000 /* between two signals for a mark that was not seen */
+#define SIGNAL_SENT PYTHON_SIGNAL_WAKE /* also by `send`, with the number as its value */
+#define AGAIN_NS 10000000              /* between two signals for a mark that was not seen */
 #define SIGNAL_NUMBERS 64
 
 static PyObject *handle;
@@ -148,6 +149,18 @@ PyObject *interrupts_send(PyObject *module, PyObject *arguments)
     Py_RETURN_NONE;
 }
 
+/* --- Loops of C code --------------------------------------------------------------------------- */
+
+static iternextfunc plain_step;
+static unsigned steps; /* the interpreter's lock guards it */
+
+/* Any code may run in an iterator's step, so other threads and interrupts can. */
+static PyObject *step_in_range(PyObject *range)
+{
+    return ++steps % RANGE_STEPS_A_LOOK == 0 && PyErr_CheckSignals() != 0 ? NULL
+                                                                          : plain_step(range);
+}
+
 /* --- The process ------------------------------------------------------------------------------ */
 
 static void set_harmful(void (*handler)(int))
@@ -183,6 +196,8 @@ PyObject *interrupts_install(PyObject *module, PyObject *function)
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         (void)sigaction(ours[i], &action, NULL);
     set_harmful(on_harmful);
+    plain_step = PyRangeIter_Type.tp_iternext;
+    PyRangeIter_Type.tp_iternext = step_in_range;
     (void)pthread_atfork(NULL, NULL, after_fork);
     return result;
 }

@@ -5,6 +5,7 @@
 #define LOCK_TURN_NS \
     1000000               /* for which a thread that computes waits before it asks for the lock */
 #define LOCK_PASSES_MAX 8 /* in a row, by those that wait often: else two could keep it for ever */
+#define RANGE_STEPS_A_LOOK 1024 /* for signals and the lock: some 20 us of a `sum` */
 
 /* Slices of old objects (garbage.h). An object weighs one, and one more for so many entries. */
 #define SLICE_ENTRIES_A_WEIGHT 4

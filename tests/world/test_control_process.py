@@ -7,7 +7,7 @@ from world import CPYTHON, wait_until
 
 IDLE = "import control\n@control.task(60000)\ndef scan(t): pass\n"
 PROCESS = "__import__('os').getpid()"
-STUCK = "print('stuck'); sum(range(10**15))"
+STUCK = "import itertools; print('stuck'); sum(itertools.count())"
 
 
 @unittest.skipUnless(CPYTHON, "MicroPython has no processes")

@@ -228,7 +228,7 @@ done = []
 def wait(what):
     try: what()
     except OSError as error: done.append(error.errno)
-for what in (lambda: d.recv(1), l.accept, lambda: s.send(bytes(1000000))):
+for what in (lambda: d.recv(1), l.accept, lambda: s.sendall(bytes(10000000))):
     _thread.start_new_thread(wait, (what,))
 time.sleep(0.1)
 for each in (s, d, l): each.close()
@@ -329,6 +329,13 @@ a, b = [socket.socket(socket.AF_INET, socket.SOCK_DGRAM) for i in range(2)]
 a.bind(('127.0.0.1', 9000))
 for i in range(5): b.sendto(str(i).encode(), ('127.0.0.1', 9000))
 print([a.recv(9) for i in range(5)])
+""")
+
+    def test_socket_takes_texts_and_is_read_as_a_file(self):
+        self.prints("b'one\\n' b'tw' 2 bytearray(b'o ') b'three'\n", INSIDE + """
+s.send('one\\n'); s.write(b'two '); s.sendall('three'); s.close()
+two = bytearray(2)
+print(c.readline(), c.read(2), c.readinto(two), two, c.read())
 """)
 
     def test_callback_is_called_when_something_came(self):

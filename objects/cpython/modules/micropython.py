@@ -18,5 +18,13 @@ def schedule(function: Callable[[Thing], object], argument: Thing) -> None:
     function(argument)
 
 
+def heap_lock() -> int:
+    """Nothing is refused for it: CPython allocates at every step."""
+    return 0
+
+
+heap_unlock = heap_lock
+
+
 def alloc_emergency_exception_buf(size: int) -> None:
     """CPython always has a MemoryError at hand."""

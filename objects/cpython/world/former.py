@@ -16,10 +16,19 @@ if TYPE_CHECKING:
     from typing import Any, TextIO
 
 TICKS = 1 << 62  # after so many they begin again
+UNSENT_S, UNSENT_LOOK_S = 10, 0.01  # for which `asyncio.run` waits at its end for a silent peer
+
+plain_mktime: Any = time.mktime
 
 
 def print_exception(error: BaseException, file: TextIO | None = None) -> None:
     print(programs.words_of(error), end="", file=file)
+
+
+def mktime(parts: Any, /) -> float:
+    """The inverse of localtime. Of eight parts, without that about summer, it is a whole number."""
+    is_short = type(parts) in (tuple, list) and len(parts) == 8
+    return int(plain_mktime((*parts, -1))) if is_short else plain_mktime(parts)
 
 
 def free_bytes() -> int:
@@ -62,11 +71,65 @@ def extend_asyncio(asyncio: Any) -> None:
         buffer[:len(content)] = content
         return len(content)
 
+    def end_tasks(loop: Any) -> None:
+        """What was written before `close` is sent, while its peer takes any of it."""
+        cancel_all(loop)
+        least, until = None, 0.0
+        while left := sum(one.get_write_buffer_size() for one in list(
+                getattr(loop, "_transports", {}).values()) if one.is_closing()):
+            if left != least:
+                least, until = left, time.monotonic() + UNSENT_S
+            elif time.monotonic() > until:
+                break
+            loop.run_until_complete(asyncio.sleep(UNSENT_LOOK_S))
+
+    cancel_all, asyncio.runners._cancel_all_tasks = asyncio.runners._cancel_all_tasks, end_tasks
     vars(asyncio).update(sleep_ms=lambda ms: asyncio.sleep(ms / 1000),
                          wait_for_ms=lambda what, ms: asyncio.wait_for(what, ms / 1000),
                          ThreadSafeFlag=ThreadSafeFlag)
     asyncio.StreamWriter.awrite = write_and_drain
     asyncio.StreamReader.readinto = read_into
+
+
+def extend_socket(socket: Any) -> None:
+    """A socket takes texts, too, and is read and written as a file."""
+    def taking_texts(plain: Any) -> Any:
+        def send(own: Any, content: Any, /, *rest: Any) -> Any:
+            return plain(own, content.encode() if isinstance(content, str) else content, *rest)
+
+        send.__name__, send.__doc__ = plain.__name__, plain.__doc__
+        return send
+
+    def read(own: Any, count: int = -1, /, *, ends: bytes = b"") -> bytes | None:
+        """So many bytes, or all until the end. None: it does not block, and has none."""
+        content = bytearray()
+        while len(content) != count and not (ends and content.endswith(ends)):
+            try:
+                piece = own.recv(1 if ends else 4096 if count < 0 else count - len(content))
+            except BlockingIOError:
+                return bytes(content) or None
+            content += piece
+            if not piece or own.type == socket.SOCK_DGRAM:
+                break
+        return bytes(content)
+
+    def read_into(own: Any, buffer: Any, count: int | None = None) -> int | None:
+        content = read(own, len(buffer) if count is None else min(count, len(buffer)))
+        if content is None:
+            return None
+        buffer[:len(content)] = content
+        return len(content)
+
+    def write(own: Any, content: Any) -> Any:
+        try:
+            return own.send(content)
+        except BlockingIOError:
+            return None
+
+    for name in ("send", "sendall", "sendto"):
+        setattr(socket.socket, name, taking_texts(getattr(socket.socket, name)))
+    socket.socket.read, socket.socket.readinto, socket.socket.write = read, read_into, write
+    socket.socket.readline = lambda own, count=-1: read(own, count, ends=b"\n")
 
 
 def install() -> None:
@@ -75,10 +138,11 @@ def install() -> None:
         sleep_us=lambda us: time.sleep(max(us, 0) / 1e6),
         ticks_ms=lambda: time.monotonic_ns() // 1_000_000,
         ticks_us=lambda: time.monotonic_ns() // 1000,
+        mktime=mktime,
         ticks_cpu=time.monotonic_ns,
         ticks_add=lambda ticks, more: (ticks + more) % TICKS,
         ticks_diff=lambda late, early: (late - early + TICKS // 2) % TICKS - TICKS // 2)
     vars(sys).update(print_exception=print_exception)
     vars(gc).update(mem_free=free_bytes, mem_alloc=lambda: session.fact(_world.FACT_MEMORY_USED))
     vars(builtins).update(const=lambda value: value)
-    imports.after_import["asyncio"] = extend_asyncio
+    imports.after_import.update(asyncio=extend_asyncio, socket=extend_socket)

@@ -18,6 +18,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/python/python.h"
 #include "objects/linux/sockets/socket.h"
 
 #define SIGPIPE_NUMBER 13
@@ -120,6 +121,8 @@ int64_t linux_close(int number)
 {
     if (file_or_path_of(number) == NULL)
         return -EBADF;
+    if (process_current()->is_interpreter)
+        seats_note_close(file_or_path_of(number));
     close_number(process_current(), number);
     return 0;
 }

@@ -20,6 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct file;
 struct task;
 
 /* Files have come: if the interpreter is among them, sessions speak Python from now on. */
@@ -39,6 +40,8 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
 
 /* The current task has made `child`, which works for the same session. */
 void seats_hand_on(struct task *child);
+/* The current task, of an interpreter, closes it. If it is a socket, waits of others for it end. */
+void seats_note_close(const struct file *file);
 /* May the current task of the interpreter have so much more memory? Then its session is charged. */
 bool seats_may_take(uint64_t bytes);
 /* It has given so much back. */

@@ -22,6 +22,8 @@
 /* Sent to a thread: Ctrl-C; and the same at every step until its program is through. */
 #define PYTHON_SIGNAL_INTERRUPT 62
 #define PYTHON_SIGNAL_END 63
+/* ... its wait ends, and nothing else. */
+#define PYTHON_SIGNAL_WAKE 61
 /* ... it takes no further step, ever, and leaves the lock to those that begin later. */
 #define PYTHON_SIGNAL_STAND 59
 

@@ -1,5 +1,8 @@
 #include "objects/linux/python/seats.h"
 
+#include <linux/stat.h>
+
+#include "objects/linux/files/file.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
@@ -122,6 +125,15 @@ void seats_end_processes(const struct session *session)
     for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
         if (task->seat.session == session && is_in_front(task))
             signal_send(task->process, NULL, SIGNAL_KILL);
+    }
+}
+
+/* Python makes the call again, and finds that its socket has no file. */
+void seats_note_close(const struct file *file)
+{
+    for (struct task *task = process_current()->first; task != NULL; task = task->next) {
+        if ((task->held[0] == file || task->held[1] == file) && S_ISSOCK(file->kind->mode))
+            signal_send(task->process, task, PYTHON_SIGNAL_WAKE);
     }
 }
 
