@@ -33,6 +33,9 @@ class Carried(unittest.TestCase):
                     run_own(file.read_text(), file.stem)
                     self.assertEqual(self.run_source("check()", file.stem),
                                      run_own("check()", file.stem))
+        # They can go to a plant's process, as any function.
+        self.run_source("import marshal\nfor one in calls, names, comprehensions:\n"
+                        "    marshal.dumps(one.__code__)", "expressions")
         # The old world kept no texts of documentation, so who has one is from its source.
         expected = run_own("[one.__doc__ == 'From its source.' for one in functions]", "modules")
         self.assertEqual(self.run_source("[bool(one.__doc__) for one in functions]", "modules"),

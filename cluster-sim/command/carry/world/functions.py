@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import builtins
+import operator
 import types
 from collections.abc import Iterator
 from typing import Any
 
 from . import library, sources
 from .byte_code import Code
-from .support import attribute_by_path
 from .things import Things
 from .told import Cannot, Told, text_of_word
 from .translate import translate
@@ -75,12 +75,15 @@ class Functions:
         if (function.module, code.co_name) == ("contextlib", "make"):
             generator = things.need(things.told.words(function.cells[0])[0])
             return library.find("contextlib", "contextmanager")(generator)
+        if function.module == "operator" and "_attribute" in sources.names_in(code):
+            paths = things.need(things.told.words(function.cells[0])[0])
+            return operator.attrgetter(*([paths] if isinstance(paths, str) else paths))
         if not function.module:
             names = things.need(function.names)
         elif library.is_ours(function.module):
             names = vars(library.find(function.module))
         elif function.module in SELF_CONTAINED:
-            names = {**vars(library.find(function.module)), "_attribute": attribute_by_path}
+            names = dict(vars(library.find(function.module)))
         else:
             raise Cannot(f"a function that the module {function.module} has made")
         names.setdefault("__builtins__", builtins)
@@ -88,6 +91,8 @@ class Functions:
 
 
 def fill(things: Things, made: Any, word: str) -> None:
+    if not isinstance(made, types.FunctionType):  # the library has made it
+        return
     function = Function(things.told, word)
     made.__kwdefaults__ = things.get(function.by_keyword)
     if not function.module:  # its names were empty when it was made

@@ -12,10 +12,10 @@ import math
 from typing import Any, NamedTuple
 
 from .byte_code import Code, Instruction
+from .support import OWN
 
-OWN = "_renewed_"  # so begin all names that are not the user's
 NEXT, CLASS_NAMES = OWN + "next_piece", OWN + "class_names"
-PLACEHOLDER = "\0" + OWN  # of a constant that has no text
+PLACEHOLDER = "\0" + OWN  # of the code of a function in it
 DEPTH_MAX = 24  # of one expression; the compiler takes 200 brackets
 ITERATOR_PLACES = 4  # on the stack; the iterator is in the second
 
@@ -238,7 +238,7 @@ class Pieces:
 
     def do_import_name(self, one: Instruction) -> None:
         level, wanted = self.take(2)
-        self.push(f"{self.helper('import')}({one.text!r}, {self.helper('globals')}(), None, "
+        self.push(f"{self.helper('__import__')}({one.text!r}, {self.helper('globals')}, None, "
                   f"{wanted.text}, {level.text})")
 
     def do_import_from(self, one: Instruction) -> None:
@@ -319,7 +319,7 @@ class Pieces:
         parts = missing + self.take(2 - len(missing) + one.extra)
         defaults, by_keyword, *cells = (part.text or "None" for part in parts)
         self.push(f"{self.helper('make_function')}({PLACEHOLDER + str(one.number)!r}, "
-                  f"{self.helper('globals')}(), {defaults}, {by_keyword}, "
+                  f"{self.helper('globals')}, {defaults}, {by_keyword}, "
                   f"({''.join(cell + ',' for cell in cells)}))", *parts)
 
     do_function_with_defaults = do_closure = do_closure_with_defaults = do_function

@@ -23,6 +23,10 @@ def codes_in(code: types.CodeType) -> Iterator[types.CodeType]:
             yield from codes_in(constant)
 
 
+def names_in(code: types.CodeType) -> set[str]:
+    return {name for one in codes_in(code) for name in one.co_names}
+
+
 def compile_file(text: str | bytes, file: str) -> list[types.CodeType]:
     """All codes in it; none if this Python does not take it. Annotations were never evaluated."""
     try:
@@ -50,7 +54,6 @@ def find(codes: list[types.CodeType], old: Code, shared: int) -> types.CodeType 
         return None
     made = found[0]
     arguments = made.co_varnames[:made.co_argcount + made.co_kwonlyargcount]
-    names = {name for code in codes_in(made) for name in code.co_names}
     old_names = {one.text for one in old.all_instructions()}
-    is_same = set(arguments) == set(old.arguments[shared:]) and names <= old_names | UNNAMED
-    return made if is_same else None
+    is_same = set(arguments) == set(old.arguments[shared:])
+    return made if is_same and names_in(made) <= old_names | UNNAMED else None

@@ -1,61 +1,44 @@
-"""What translated functions call. It stays in the new world for as long as they do."""
+"""What translated functions call, as source that each of them has at its beginning.
 
-from __future__ import annotations
+So they need nothing that stays in the new world, and can go to another process as any function. The
+user's names may hide those of `builtins`; a new function leads past them."""
 
-import builtins
-import sys
-import types
-from typing import Any
+OWN = "_renewed_"  # so begin all names that are not the user's
+END = OWN + "end"  # that function; and what an iterator gives that has ended
+BUILTINS = END + ".__builtins__"
 
-
-class Leave(BaseException):
-    """A jump out of a `finally`: it ends whatever was under way."""
-
-
-def make_function(code: types.CodeType, names: dict[str, Any], defaults: Any, by_keyword: Any,
-                  cells: tuple[types.CellType, ...]) -> types.FunctionType:
-    function = types.FunctionType(code, names, None, defaults, cells)
-    function.__kwdefaults__ = by_keyword
-    return function
-
-
-def build_class(body: Any, name: str, /, *bases: Any, **keywords: Any) -> type:
-    def fill(names: dict[str, Any]) -> None:
-        if (cell := body(names)) is not None:
-            names["__classcell__"] = cell
-
-    return types.new_class(name, bases, keywords, fill)
-
-
-def delegate(thing: Any) -> Any:
-    """The old code does not tell `await` from `yield from`."""
-    is_awaited = hasattr(type(thing), "__await__")
-    return thing.__await__() if is_awaited else thing
-
-
-def import_from(module: Any, name: str) -> Any:
-    try:
-        return getattr(module, name)
-    except AttributeError:
-        whole = f"{module.__name__}.{name}"
-    if whole not in sys.modules:
-        raise ImportError(f"cannot import name {name!r} from {module.__name__!r}")
-    return sys.modules[whole]
-
-
-def attribute_by_path(thing: Any, path: str) -> Any:
-    """For what the old `operator.attrgetter` has made."""
-    for name in path.split("."):
-        thing = getattr(thing, name)
-    return thing
-
-
-# A function finds them among its constants: its own names may hide those of `builtins`.
-HELPERS: dict[str, Any] = {
-    **{helper.__name__: helper for helper in (make_function, build_class, delegate, import_from)},
-    **{name: getattr(builtins, name)
-       for name in "BaseException globals isinstance iter next slice type".split()},
-    "Leave": Leave,
-    "import": builtins.__import__,
-    "end": object(),
+BEGINNING = f"{END} = lambda: 0"
+HELPERS = {
+    **{name: f"{OWN}{name} = {BUILTINS}[{name!r}]"
+       for name in "BaseException __import__ isinstance iter next slice type".split()},
+    "end": "",
+    "globals": f"{OWN}globals = {END}.__globals__",
+    # A jump out of a `finally`: it ends whatever was under way.
+    "Leave": f"{OWN}Leave = {BUILTINS}['type']('Leave', ({BUILTINS}['BaseException'],), {{}})",
+    "make_function": f"""
+def {OWN}make_function(code, names, defaults, by_keyword, cells):
+ function = (lambda: 0).__class__(code, names, None, defaults, cells)
+ function.__kwdefaults__ = by_keyword
+ return function""",
+    "build_class": f"""
+def {OWN}build_class(body, name, /, *bases, **keywords):
+ from types import new_class
+ def fill(names):
+  if (cell := body(names)) is not None: names['__classcell__'] = cell
+ return new_class(name, bases, keywords, fill)""",
+    # The old code does not tell `await` from `yield from`.
+    "delegate": f"""
+def {OWN}delegate(thing, has={BUILTINS}['hasattr']):
+ return thing.__await__() if has(thing.__class__, '__await__') else thing""",
+    "import_from": f"""
+def {OWN}import_from(module, name, own={BUILTINS}):
+ if own['hasattr'](module, name): return own['getattr'](module, name)
+ from sys import modules
+ if module.__name__ + '.' + name in modules: return modules[module.__name__ + '.' + name]
+ raise own['ImportError'](f'cannot import name {{name!r}} from {{module.__name__!r}}')""",
 }
+
+
+def source_of(helpers: set[str]) -> list[str]:
+    texts = [BEGINNING, *(HELPERS[name] for name in sorted(helpers))] if helpers else []
+    return [line for text in texts for line in text.splitlines() if line]

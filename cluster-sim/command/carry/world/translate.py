@@ -13,8 +13,8 @@ import warnings
 from typing import Any
 
 from .byte_code import GENERATOR, MORE_ARGUMENTS, MORE_KEYWORDS, Code
-from .pieces import CLASS_NAMES, NEXT, OWN, PLACEHOLDER, Block, Piece, Pieces, place
-from .support import HELPERS
+from .pieces import CLASS_NAMES, NEXT, PLACEHOLDER, Block, Piece, Pieces, place
+from .support import OWN, source_of
 
 CO_ITERABLE_COROUTINE = 0x100
 NOT_AWAITED = ("__await__", "__iter__")  # Python refuses such a generator from them
@@ -158,14 +158,13 @@ def translate(code: Code, constants: dict[int, Any], shared: int) -> types.CodeT
             f" def {OWN}inner({parameters}):",
             *(f"  nonlocal {name}" for name in variables[:shared]),
             *(f"  global {name}" for name in pieces.assigned_globals),
-            *(f"  {OWN}{name} = {PLACEHOLDER + name!r}" for name in sorted(pieces.helpers)),
+            *("  " + line for line in source_of(pieces.helpers)),
             f"  {NEXT} = 0",
             *(f"  if False: {name} = None" for name in pieces.variables.values()),
             *(["  if False: yield"] if code.flags & GENERATOR else [])]
     made = compile_lines([(body[0][0], text) for text in head] + body, code.file)
-    meant = {PLACEHOLDER + name: HELPERS[name] for name in pieces.helpers}
-    for number, cells in pieces.inner.items():
-        meant[PLACEHOLDER + str(number)] = translate(code.inner[number], constants, cells)
+    meant = {PLACEHOLDER + str(number): translate(code.inner[number], constants, cells)
+             for number, cells in pieces.inner.items()}
     # The old code does not tell `async def` from a generator, so each is both.
     is_both = code.flags & GENERATOR and code.name not in NOT_AWAITED
     return made.replace(
