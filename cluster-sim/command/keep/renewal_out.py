@@ -33,6 +33,7 @@ holding = False  # others run: what was told is kept until it is asked for
 brief = False  # leave contents of texts and bytes out
 for_cpython = False  # a function tells its file's text, a class of named tuples its defaults
 compiled: dict = {}  # by the names of files
+imported: dict = {}
 held: dict = {}
 owned: dict = {}  # addresses of single things in the world's own modules, as MISSING: their names
 write = sys.stdout.write
@@ -297,19 +298,24 @@ def tell_fields(kind: str, count: int) -> Any:
 # --- Classes, modules and what belongs to the world's own program
 
 
+def module_named(name: str) -> Any:
+    """None: there is none. To find that out takes long."""
+    if name not in imported:
+        try:
+            imported[name] = __import__(name)
+        except Exception:
+            imported[name] = None
+    return imported[name]
+
+
 def own_modules_of(in_c: bool) -> Any:
     """(name, module) of those written in C, or of the others, which have their things by any name.
     With `u` before its name the first kind is found behind one of the second."""
     public = sorted(name for name in known if not name.startswith("_") and "." not in name)
     for name in ["builtins", "_thread"] + public:
-        for imported in ("u" + name, name) if in_c else (name,):
-            try:
-                module = __import__(imported)
-            except Exception:
-                continue
-            if (id(module) < heap) == in_c:
-                yield name, module
-                break
+        module = in_c and module_named("u" + name) or module_named(name)
+        if module is not None and (id(module) < heap) == in_c:
+            yield name, module
 
 
 def bare(method: Any) -> Any:
