@@ -51,26 +51,12 @@ _Noreturn void __assert_func(const char *file, int line, const char *function, c
 /* What port 7000 offers; the first one is for who says nothing. */
 extern const struct port_service port_greeting, port_program, port_plain, port_system,
     port_more_files, port_tar, port_session, port_terminal, port_exec, port_calls, port_trace,
-    port_renew, port_sessions, port_new_session, port_system_files, port_no_exec;
-const struct port_service *const port_services[] = {&port_greeting,
-                                                    &port_program,
-                                                    &port_plain,
-                                                    &port_system,
-                                                    &port_more_files,
-                                                    &port_tar,
-                                                    &port_session,
-                                                    &port_terminal,
-                                                    &port_sessions,
-                                                    &port_new_session,
-                                                    &port_system_files,
-                                                    &port_exec,
-                                                    &port_calls,
-                                                    &port_trace,
-                                                    &port_renew,
-                                                    &port_ssh,
-                                                    &port_no_exec,
-                                                    &port_web,
-                                                    NULL};
+    port_renew, port_sessions, port_new_session, port_system_files, port_no_exec, port_user;
+const struct port_service *const port_services[] = {
+    &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
+    &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
+    &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
+    &port_ssh,          &port_no_exec, &port_web,      &port_user,     NULL};
 
 static bool poll_is_due(void)
 {

@@ -10,28 +10,10 @@
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/world/remote.h"
 #include "cluster-sim/command/world/shell.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 #include "objects/linux/services/places.h"
-
-/* *has: its system came with settings, so it has services; then `ports` are those of its image. */
-static enum outcome ask_world(const struct cluster *cluster, const char *what, bool *has,
-                              char ports[REMOTE_LINE_BYTES_MAX])
-{
-    static struct remote remote;
-    enum outcome outcome = remote_greet(&remote, cluster, what, "system 0\n", "p 1", "p ", ports);
-    outcome = outcome == OUTCOME_OK ? remote_read_line(&remote, ports) : outcome;
-    *has = outcome == OUTCOME_OK && remote_goes_on(&remote);
-    outcome = *has ? remote_read_line(&remote, ports) : outcome;
-    *has = *has && strncmp(ports, "o ", 2) == 0;
-    ports[0] = ' ';
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
-    }
-    return outcome;
-}
 
 static enum outcome rename_clone(const struct cluster *cluster)
 {
@@ -63,11 +45,11 @@ static enum outcome forward_port(const struct cluster *cluster, unsigned long po
 
 enum outcome services_welcome(const struct cluster *cluster)
 {
-    char ports[REMOTE_LINE_BYTES_MAX], *rest = ports;
-    bool has;
-    enum outcome outcome = ask_world(cluster, "start", &has, ports);
-    outcome = outcome == OUTCOME_OK && has ? rename_clone(cluster) : outcome;
-    for (unsigned count = 0; outcome == OUTCOME_OK && has && count < BRING_PORTS_MAX; count++) {
+    struct system_look look;
+    char *rest = look.ports;
+    enum outcome outcome = system_ask(cluster, "start", &look);
+    outcome = outcome == OUTCOME_OK && look.has_services ? rename_clone(cluster) : outcome;
+    for (unsigned count = 0; outcome == OUTCOME_OK && count < BRING_PORTS_MAX; count++) {
         unsigned long port = strtoul(rest, &rest, 10);
         if (port == 0 || port > UINT16_MAX) {
             break;
@@ -79,16 +61,15 @@ enum outcome services_welcome(const struct cluster *cluster)
 
 enum outcome services_print_log(const struct cluster *cluster, const char *name)
 {
-    char ports[REMOTE_LINE_BYTES_MAX];
-    bool has;
+    struct system_look look;
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
                             "the world of %s runs Python and has no services; what its programs "
                             "said: %s session show %s NAME",
                             cluster->shown, command_name(), cluster->shown);
     }
-    enum outcome outcome = ask_world(cluster, "log", &has, ports);
-    if (outcome != OUTCOME_OK || !has) {
+    enum outcome outcome = system_ask(cluster, "log", &look);
+    if (outcome != OUTCOME_OK || !look.has_services) {
         return outcome != OUTCOME_OK
                    ? outcome
                    : outcome_fail(

@@ -114,8 +114,11 @@ static enum outcome check_session_is_there(const char *session)
 {
     struct system_look look;
     enum outcome outcome = system_ask(cluster, "ssh", &look);
-    bool is_made = look.python >= PYTHON_THERE && strcmp(session, "root") != 0;
-    if (outcome != OUTCOME_OK || is_made) {
+    bool may_be_user = true;
+    if (outcome == OUTCOME_OK && look.python >= PYTHON_THERE) {
+        outcome = system_has_user(cluster, "ssh", session, &may_be_user);
+    }
+    if (outcome != OUTCOME_OK || !may_be_user) {
         return outcome; /* a session of Python is made for who comes */
     }
     outcome = sessions_find(cluster, "ssh", session);

@@ -169,19 +169,27 @@ enum outcome system_ask(const struct cluster *cluster, const char *what, struct 
     return outcome;
 }
 
+enum outcome system_has_user(const struct cluster *cluster, const char *what, const char *name,
+                             bool *has)
+{
+    static struct remote remote;
+    char line[REMOTE_LINE_BYTES_MAX], first[REMOTE_LINE_BYTES_MAX];
+    (void)snprintf(first, sizeof first, "user %.128s\n", name);
+    enum outcome outcome = remote_greet(&remote, cluster, what, first, "p 1", "p ", line);
+    outcome = outcome == OUTCOME_OK ? remote_read_line(&remote, line) : outcome;
+    *has = outcome == OUTCOME_OK && strcmp(line, "u 1") == 0;
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    return outcome;
+}
+
 enum outcome system_need_python(const struct cluster *cluster, const char *what)
 {
     struct system_look look;
     enum outcome outcome = system_ask(cluster, what, &look);
     if (outcome != OUTCOME_OK || look.python >= PYTHON_THERE) {
         return outcome;
-    }
-    if (look.python == PYTHON_UNTOLD) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "the world of %s was made by an older release and has no Python prompt, "
-            "which `%s` needs; use: %s shell %s -- PROGRAM",
-            cluster->shown, what, command_name(), cluster->shown);
     }
     return outcome_fail(OUTCOME_FAILED,
                         "the world of %s runs Linux programs and has no Python prompt, which `%s` "

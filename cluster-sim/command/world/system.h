@@ -17,6 +17,10 @@ MUST_CHECK enum outcome system_add(const struct cluster *cluster, const char *wh
 MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *what,
                                    struct system_look *look);
 
+/* Would ssh let `name`, one word, in as a user? For a world that has Python. FAILED: said. */
+MUST_CHECK enum outcome system_has_user(const struct cluster *cluster, const char *what,
+                                        const char *name, bool *has);
+
 /* FAILED: the world has no Python, which `what` needs; said, with how it gets one. */
 MUST_CHECK enum outcome system_need_python(const struct cluster *cluster, const char *what);
 

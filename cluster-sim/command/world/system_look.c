@@ -21,6 +21,11 @@ void system_look_take_line(struct system_look *look, const char *line)
         look->python = line[2] == '0'   ? PYTHON_MISSING
                        : line[2] == '1' ? PYTHON_THERE
                                         : PYTHON_RIVALLED;
+    } else if (strcmp(line, "a 1") == 0) {
+        look->python_starts = true;
+    } else if (strncmp(line, "o ", 2) == 0) {
+        look->has_services = true;
+        text_copy(look->ports, sizeof look->ports, line + 2);
     } else if (sscanf(line, "m %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %u",
                       &look->files_bytes, &look->programs_bytes, &look->own_bytes,
                       &look->free_bytes, &look->processes) == 5) {

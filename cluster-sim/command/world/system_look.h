@@ -9,11 +9,14 @@
 enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
 /* UNTOLD: the world's code is older than Python's coming; RIVALLED: its system has another version. */
 enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLED };
-enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16 };
+enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16, SYSTEM_PORTS_BYTES = 256 };
 
 struct system_look {
     enum system_state state; /* UNKNOWN: the world did not answer in time */
     enum system_python python;
+    bool python_starts; /* ahead of its cluster, and is not through */
+    bool has_services;  /* its system came with settings; then the ports of its image: */
+    char ports[SYSTEM_PORTS_BYTES];
     bool memory_told; /* not by the code of release 0.2.0 */
     uint64_t files_bytes, programs_bytes, own_bytes, free_bytes;
     unsigned processes, count; /* all, and the largest ones below */
