@@ -13,5 +13,11 @@
 #define SETTING_PORTS SETTINGS_FOLDER "/ports" /* for `start` to forward; blanks between them */
 /* The files have marks in place of their bytes until the world lives in another history. */
 #define SETTING_MARKED SETTINGS_FOLDER "/marked"
+/* With marks: many clusters will begin from that next history. In it the world's Python starts ahead, and
+ * it keeps room for their settings, a tar with zeros behind it. Until it is written into the world's
+ * image, the room begins a page and has these words, then zeros. */
+#define SETTING_LATER SETTINGS_FOLDER "/later"
+#define SETTINGS_LATER_WORDS "Here a cluster's settings will stand."
+#define SETTINGS_LATER_BYTES (64u << 10) /* a time zone has 4 KiB at most */
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/birth/birth.h"
 #include "cluster-sim/command/bring/bring.h"
 #include "cluster-sim/command/bring/services.h"
 #include "cluster-sim/command/cluster/commands.h"
@@ -18,7 +19,6 @@
 #include "cluster-sim/command/cluster/time_server.h"
 #include "cluster-sim/command/host/node_command.h"
 #include "cluster-sim/command/keep/backup.h"
-#include "cluster-sim/command/keep/birth.h"
 #include "cluster-sim/command/keep/recover.h"
 #include "cluster-sim/command/keep/renewal.h"
 #include "cluster-sim/command/keep/resize.h"

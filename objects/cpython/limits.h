@@ -13,6 +13,8 @@
 #define SLICE_OBJECTS_FOR_ONE 2 /* that has grown old: garbage stays about as much as what lives */
 #define SLICE_SESSION_WEIGHT_MAX 20000 /* around the names of one that has ended: some 3 ms */
 
+#define HASHES_BLOCKS_MAX (1u << 18) /* addresses that objects have during a start: 4 times more */
+
 /* Whole collections. */
 #define WHOLE_LOOK_BYTES (256 << 10)     /* are allocated between two looks at free memory */
 #define WHOLE_GROWTH_BYTES_MIN (1 << 20) /* an arena: less is not worth one */

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <sys/prctl.h>
 
+#include "objects/cpython/ahead.h"
 #include "objects/cpython/contexts.h"
 #include "objects/cpython/interrupts.h"
 #include "objects/cpython/lock.h"
@@ -93,5 +94,6 @@ int main(int count, char **arguments)
     (void)mallopt(M_ARENA_MAX, 1);       /* others grow by mprotect, which promises nothing */
     (void)mallopt(M_TOP_PAD, HEAP_STEP_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
+    ahead_begin();
     return run(sizeof serving / sizeof *serving, serving);
 }

@@ -5,6 +5,7 @@
 #include <sys/inotify.h>
 #include <sys/stat.h>
 
+#include "objects/cpython/ahead.h"
 #include "objects/cpython/ask.h"
 #include "objects/cpython/contexts.h"
 #include "objects/cpython/deadlines.h"
@@ -215,6 +216,7 @@ static PyMethodDef functions[] = {
     {"number_of", number_of, METH_O, NULL},
     {"node_of", node_of, METH_O, NULL},
     {"watch", watch, METH_VARARGS, NULL},
+    {"await_world", ahead_await_world, METH_NOARGS, NULL},
     {"slots", contexts_name_slots, METH_O, NULL},
     {"enter", contexts_enter, METH_O, NULL},
     {"install", interrupts_install, METH_O, NULL},

@@ -237,6 +237,7 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     outcome = outcome == OUTCOME_OK && has_python ? add_python(&tar) : outcome;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;
+    options->system_is_ready = source == SOURCE_SMALL && has_python;
     options->world_program = BOOT_WORLD_LINUX;
     return outcome;
 }

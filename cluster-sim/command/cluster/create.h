@@ -34,6 +34,7 @@ struct create_options {
     unsigned world_program;         /* enum boot_world_program */
     unsigned protection_keys;       /* as in struct cluster */
     const char *system;             /* the tar of its Linux system, already checked (system_file.h); NULL: none */
+    bool system_is_ready;           /* it is the small one with Python, which many clusters have */
     const char *settings;           /* that go with it (settings.h) */
     size_t settings_bytes;
     struct hosts hosts;             /* count 0: all nodes on this machine; otherwise as many as `nodes` */

@@ -197,6 +197,14 @@ enum status first_world_put(const struct cluster *cluster, const struct cluster_
     return *error == 0 ? status : STATUS_IO_ERROR;
 }
 
+int first_world_write(const struct cluster *cluster, const struct cluster_secrets *secrets,
+                      const struct first_world *world)
+{
+    int error;
+    enum status status = first_world_put(cluster, secrets, world, &error);
+    return status == STATUS_OK || error != 0 ? error : status == STATUS_NO_MEMORY ? ENOMEM : EIO;
+}
+
 struct copying {
     struct world_source *source;
     const struct backup_page *pages;
@@ -227,10 +235,9 @@ int first_world_copy(const struct cluster *cluster, const struct cluster_secrets
     if (pages == NULL) {
         return ENOMEM;
     }
-    int error;
-    enum status status = first_world_put(cluster, secrets, &world, &error);
+    int error = first_world_write(cluster, secrets, &world);
     free(pages);
-    return status == STATUS_OK || error != 0 ? error : status == STATUS_NO_MEMORY ? ENOMEM : EIO;
+    return error;
 }
 
 int first_world_unpack(const char *path, const void *data, size_t bytes)

@@ -59,8 +59,12 @@ MUST_CHECK enum status first_world_put(const struct cluster *cluster,
                                        const struct cluster_secrets *secrets,
                                        const struct first_world *world, int *error);
 
-/* The same with all of the world that `source` has. Returns 0 or an errno value; EIO: it cannot be
- * read, or its pages do not give its image. */
+/* The same. Returns 0 or an errno value; EIO: it cannot be read, or its pages do not give its image. */
+MUST_CHECK int first_world_write(const struct cluster *cluster,
+                                 const struct cluster_secrets *secrets,
+                                 const struct first_world *world);
+
+/* Likewise with all of the world that `source` has. */
 MUST_CHECK int first_world_copy(const struct cluster *cluster,
                                 const struct cluster_secrets *secrets, struct world_source *source,
                                 uint64_t term, unsigned alone);

@@ -8,6 +8,7 @@ import errno
 import gc
 import os
 import sys
+import time
 
 import _world
 
@@ -157,6 +158,8 @@ def install() -> None:
 
 def serve() -> None:
     install()
+    if _world.await_world():
+        time.tzset()
     join_others()
     told = bytearray(4 * JOB_WORDS)
     while True:

@@ -87,7 +87,13 @@ void budget_poll(void)
     entry_memory_end = end;
     own_heap_bytes += more;
     own_heap_owed += more;
-    while (threads_lack_session_stack() && end - abi_info()->heap_base >= SESSIONS_HEAP_BYTES_MIN) {
+    budget_add_session_stacks();
+}
+
+void budget_add_session_stacks(void)
+{
+    while (threads_lack_session_stack() &&
+           entry_memory_end - abi_info()->heap_base >= SESSIONS_HEAP_BYTES_MIN) {
         uint8_t *stack = take_frames(THREAD_PROGRAM_STACK_BYTES);
         if (stack == NULL)
             return;

@@ -12,6 +12,8 @@ struct threads_hooks;
 void budget_init(const struct threads_hooks *hooks);
 /* From the scheduler: takes what the world has grown by. */
 void budget_poll(void);
+/* Sessions get their threads, where the world was born without them and has the size for them. */
+void budget_add_session_stacks(void);
 /* Programs can have one more thread, if the world's size allows it and frames are free. */
 void budget_add_stack(void);
 

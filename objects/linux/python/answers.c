@@ -12,6 +12,7 @@
 #include "objects/linux/python/python.h"
 #include "objects/linux/python/seats.h"
 #include "objects/linux/python/streams.h"
+#include "objects/linux/services/arrival.h"
 #include "objects/linux/system/text.h"
 #include "objects/session/failures.h"
 #include "objects/session/input.h"
@@ -170,7 +171,7 @@ static int64_t tell(uint64_t fact)
     case PYTHON_FACT_OFF_NS:
         return (int64_t)abi_info()->off_ns;
     case PYTHON_FACT_RESTORED_NS:
-        return (int64_t)abi_info()->history_from_ns;
+        return (int64_t)arrival_restored_ns();
     case PYTHON_FACT_PLANT:
         return plants_own_session();
     case PYTHON_FACT_PLANTS:
@@ -286,6 +287,8 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
         identity_current()->users[EFFECTIVE] != 0)
         return -EPERM;
     switch (asked.request) {
+    case PYTHON_AHEAD:
+        return ahead_answer(number != 0);
     case PYTHON_WRITE:
         return streams_write(number == 2 ? STREAM_ERRORS : STREAM_OUTPUT, buffer, bytes);
     case PYTHON_SHOW:

@@ -12,6 +12,7 @@
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/python/limits.h"
 #include "objects/linux/python/plants.h"
@@ -162,6 +163,19 @@ void jobs_lose_interpreter(const struct process *process)
         own->has_names = own->is_known = false;
         own->charge = 0;
     }
+}
+
+void jobs_start_shared(void)
+{
+    char reason[PYTHON_SENTENCE_BYTES];
+    const struct process *process = python->process == 0 ? jobs_start_interpreter(reason) : NULL;
+    if (process != NULL)
+        python->process = process->id;
+}
+
+bool jobs_have_interpreter(void)
+{
+    return python->process != 0;
 }
 
 static void bury(struct process *process)
@@ -494,6 +508,7 @@ void python_look_for_interpreter(void)
 {
     if (python != NULL || own_node(PYTHON_PROGRAM, true) == NULL)
         return;
+    budget_add_session_stacks();
     python = calloc(1, sizeof *python);
     if (python != NULL)
         sessions_init(&language_python);

@@ -28,6 +28,11 @@ struct python_session *python_session_of(struct session *session);
 int64_t jobs_take(uint64_t to, uint64_t bytes);
 int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes);
 int64_t jobs_done(int status, bool ends_session);
+int64_t ahead_answer(bool waits); /* ahead.c */
+
+/* Without a job; only from a thread. It may fail. */
+void jobs_start_shared(void);
+bool jobs_have_interpreter(void);
 
 /* For plants.c. A new interpreter; NULL: `reason` says why not, in PYTHON_SENTENCE_BYTES. */
 struct process *jobs_start_interpreter(char *reason);

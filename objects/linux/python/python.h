@@ -6,10 +6,11 @@
  *   seats.c     which session a task works for; interrupts; memory
  *   streams.c   what such a task says and reads
  *   desktop.c   the server for browsers, and what the desktop's program asks; page.c: its files
+ *   ahead.c     a start before the world has a cluster of its own
  *   answers.c   all else that the interpreter asks (requests.h)
  *
  * Promises:
- * - The interpreter starts when the first job comes, and anew with the next one if it has ended.
+ * - The interpreter starts ahead or with the first job, and anew with the next one if it has ended.
  * - Clients never wait for the interpreter's lock to be let in, be shown a screen, or interrupt.
  * - The interpreter is promised no memory that is not there, and is never ended for want of it.
  *
@@ -28,6 +29,14 @@ void python_look_for_interpreter(void);
 bool python_is_there(void);
 /* Has the system a `python3` of another version, whose packages ours does not see? */
 bool python_has_rival(void);
+
+/* The interpreter starts now, and waits before it takes a job (objects/cpython/ahead.h). */
+void python_start_ahead(void);
+bool python_is_ahead(void);
+/* Has it neither come so far nor ended? */
+bool python_starts_ahead(void);
+/* It goes on. */
+void python_end_ahead(void);
 
 /* The world lives a second time (objects/core/history.h). */
 void python_begin_history(void);

@@ -68,7 +68,8 @@
     X(BEGIN)      /* a name, a zero, a text: as enum python_beginning `number` says */            \
     X(PART)       /* other jobs of its session wait from now on. EBUSY: something else runs */    \
     X(PLANT)      /* ... go to a new interpreter, its own too. Waits; ECHILD: that has ended */   \
-    X(STAY)       /* ... or go where they went before */
+    X(STAY)       /* ... or go where they went before */                                          \
+    X(AHEAD)      /* 1: it starts ahead of its world. With `number` 1 it waits until that comes */
 
 #define PYTHON_FACTS(X)                                                                       \
     X(THREAD)  /* the caller's number, as `eidolon session` shows it */                       \

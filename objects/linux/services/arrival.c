@@ -12,21 +12,28 @@
 #include "objects/core/gates.h"
 #include "objects/core/threads.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frames.h"
+#include "objects/linux/python/python.h"
 #include "objects/linux/services/limits.h"
 #include "objects/linux/services/names.h"
 #include "objects/linux/services/own_text.h"
 #include "objects/linux/services/places.h"
 #include "objects/linux/ways/run_start.h"
+#include "objects/network/network.h"
 
 extern const char systemctl_image[], systemctl_image_end[];
+extern uintptr_t __stack_chk_guard;
 
 static struct {
     enum { NO_SETTINGS, MARKED, TO_BOOT, SETTLED } stage;
     bool has_main;
     uint64_t history, resumed; /* when the world last looked where it is */
     char ports[ARRIVAL_PORTS_BYTES_MAX];
-    uint64_t reserved[8];
+    uint64_t later;         /* frames for settings; 0: there are none */
+    uint64_t began_from_ns; /* history_from_ns of the history in which it settled */
+    uint64_t reserved[6];
 } arrival;
 
 /* --- The first process -------------------------------------------------------------------------- */
@@ -120,8 +127,57 @@ static void settle(void)
     arrival.has_main = copy_setting(SETTING_MAIN, SERVICES_UNITS "/" SERVICES_MAIN);
     install_program();
     own_remove(SETTINGS_FOLDER);
+    arrival.began_from_ns = abi_info()->history_from_ns;
     arrival.stage = TO_BOOT;
 }
+
+/* --- One image for many clusters ---------------------------------------------------------------- */
+
+static void keep_room(void)
+{
+    arrival.later = frames_take(SETTINGS_LATER_BYTES / PAGE_BYTES);
+    if (arrival.later == 0)
+        world_stop("the world's memory is too small for its system");
+    memcpy((void *)arrival.later, SETTINGS_LATER_WORDS, sizeof SETTINGS_LATER_WORDS);
+    python_start_ahead();
+}
+
+/* From the scheduler. All functions that are under way will look for the new guard in their frames. */
+__attribute__((no_stack_protector, noinline)) static void draw_guard(void)
+{
+    uintptr_t guard = 0, low = (uintptr_t)__builtin_frame_address(0);
+    uintptr_t high = abi_info()->stack_base + abi_info()->stack_bytes;
+    const struct thread *thread = NULL;
+    abi_entropy(&guard, sizeof guard);
+    for (;;) {
+        for (uintptr_t *at = (uintptr_t *)low; at < (uintptr_t *)high; at++) {
+            if (*at == __stack_chk_guard)
+                *at = guard;
+        }
+        thread = threads_next(thread);
+        if (thread == NULL)
+            break;
+        thread_stack_range(thread, &low, &high);
+    }
+    __stack_chk_guard = guard;
+}
+
+/* All else that is random is drawn when it is needed. */
+static void leave_others(void)
+{
+    struct tar_reader *reader = tar_reader_new();
+    if (reader == NULL)
+        world_stop("the world's memory is too small for its system");
+    (void)tar_reader_take(reader, (const void *)arrival.later, SETTINGS_LATER_BYTES);
+    tar_reader_free(reader);
+    frames_release(arrival.later, SETTINGS_LATER_BYTES / PAGE_BYTES);
+    arrival.later = 0;
+    draw_guard();
+    network_draw_ports();
+    python_end_ahead();
+}
+
+/* --- When ------------------------------------------------------------------------------------- */
 
 void arrival_take_settings(void)
 {
@@ -140,6 +196,18 @@ void arrival_take_settings(void)
         settle();
 }
 
+/* Its files have their bytes now. */
+static void leave_cradle(void)
+{
+    if (arrival.later == 0 && own_node(SETTING_LATER, false) != NULL) {
+        keep_room();
+        return;
+    }
+    if (arrival.later != 0)
+        leave_others();
+    settle();
+}
+
 void arrival_poll(void)
 {
     const volatile struct abi_info *info = abi_info();
@@ -150,7 +218,7 @@ void arrival_poll(void)
         if (arrival.stage != MARKED)
             names_follow_place();
         else if (lives_again)
-            settle();
+            leave_cradle();
     }
     if (arrival.stage == TO_BOOT &&
         thread_create(THREAD_EXEC, gate_boot_thread, NULL, NULL) != NULL)
@@ -172,6 +240,12 @@ char *arrival_environment(unsigned *count)
         (*count)++;
     }
     return text;
+}
+
+uint64_t arrival_restored_ns(void)
+{
+    uint64_t from_ns = abi_info()->history_from_ns;
+    return from_ns == arrival.began_from_ns ? 0 : from_ns;
 }
 
 const char *arrival_ports(void)

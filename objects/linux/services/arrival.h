@@ -6,6 +6,7 @@
 #define OBJECTS_LINUX_SERVICES_ARRIVAL_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 /* A system has come whole, or more files for it. */
 void arrival_take_settings(void);
@@ -16,6 +17,9 @@ void arrival_poll(void);
 /* Variables that all programs of the system shall have: NAME=VALUE with a zero behind each, and
  * `*count` of them. From malloc. NULL: there are none. */
 char *arrival_environment(unsigned *count);
+
+/* The moment from which the world goes on, since 1970; 0: it has only left the place of its birth. */
+uint64_t arrival_restored_ns(void);
 
 /* The ports that its image names, with blanks between them. NULL: the system has no settings, or
  * they are not taken yet. */

@@ -9,7 +9,7 @@
  * it takes no other. At last it says `x MEMBERS`, or `r BYTES` with a sentence why not. Who only asks
  * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h), and then
  * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
- * and its system has one of another version.
+ * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
@@ -200,6 +200,8 @@ static void begin_system(struct connection *connection, struct words words)
     if (bytes == 0) {
         tell_memory(connection);
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
+        if (python_starts_ahead())
+            say_line(connection, "a %llu\n", 1);
     }
     if (bytes == 0 || state == THERE)
         connection_close(connection);

@@ -38,7 +38,7 @@ extern const struct port_service port_session;
 static void greet(struct connection *connection, struct words words)
 {
     char line[sizeof sentence + 2];
-    if (python_is_there()) {
+    if (python_is_there() && !python_is_ahead()) {
         connection_hand_over(connection, &port_session, words);
         return;
     }

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/birth.h"
+#include "cluster-sim/command/birth/birth.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -6,28 +6,24 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/birth/cradle.h"
+#include "cluster-sim/command/birth/ready.h"
+#include "cluster-sim/command/birth/system_marks.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/keep/first_world.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
-#include "cluster-sim/command/keep/system_marks.h"
 #include "cluster-sim/command/keep/world_source.h"
-#include "cluster-sim/command/system/file.h"
-#include "include/system_settings.h"
 #include "replicate/image.h"
 #include "replicate/page_check.h"
 #include "replicate/world_record.h"
 
-#define BIRTH "birth" /* the cluster of one node, in the folder of the new one */
 #define BIRTH_SYSTEM "birth.tar"
 
 struct birth {
     struct world_record record; /* with the checks of these pages */
     struct world_source source;
-    const struct create_options *options;
     struct backup_page *pages;
     uint64_t digest;
     struct system_marks marks;
@@ -39,67 +35,6 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
     (void)context;
     int error = secrets_draw_history(&secrets->network);
     return error == 0 ? ssh_keys_draw(cluster, &secrets->ssh) : error;
-}
-
-/* Let the world of a cluster of one node take names and marks. ECANCELED: said. */
-static int give_birth(const struct birth *birth, const struct cluster *cluster)
-{
-    struct create_options options = *birth->options;
-    char *text;
-    FILE *settings = open_memstream(&text, &options.settings_bytes);
-    if (settings == NULL) {
-        return errno;
-    }
-    (void)fwrite(options.settings, 1, birth->options->settings_bytes, settings);
-    settings_add(settings, SETTING_MARKED, "", 0);
-    if (fclose(settings) != 0) {
-        return errno;
-    }
-    options.settings = text;
-    options.directory = BIRTH;
-    options.nodes = 1;
-    options.hosts = (struct hosts){.count = 0};
-    /* What was found to work here. That of hosts is not known, and the processor is the same. */
-    options.accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel;
-    options.system = BIRTH_SYSTEM;
-    options.heritage = NULL;
-    int here = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    enum outcome outcome = here < 0 ? OUTCOME_FAILED : create_cluster(&options);
-    int error =
-        here < 0 || fchdir(here) != 0 ? errno : 0; /* it works in the folder that it makes */
-    close(here);
-    free(text);
-    if (outcome == OUTCOME_OK && error == 0) {
-        error = file_write(BIRTH "/isolated", "", 0);
-    }
-    if (outcome == OUTCOME_OK && error == 0) {
-        outcome = renewal_run(cluster, "start", BIRTH);
-    }
-    if (outcome == OUTCOME_OK && error == 0) {
-        outcome = renewal_run(cluster, "stop", BIRTH);
-    }
-    return error != 0 ? error : outcome == OUTCOME_OK ? 0 : ECANCELED;
-}
-
-static int read_world(struct birth *birth)
-{
-    char reason[REASON_BYTES_MAX];
-    struct cluster born;
-    int here = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    enum outcome outcome = here < 0 ? OUTCOME_FAILED : cluster_enter(&born, BIRTH);
-    enum status status =
-        outcome == OUTCOME_OK ? world_source_of_stopped(&birth->source, &born, reason) : STATUS_OK;
-    int error = here < 0 || fchdir(here) != 0 ? errno : 0;
-    close(here);
-    if (error != 0 || outcome != OUTCOME_OK) {
-        return error != 0 ? error : ECANCELED;
-    }
-    if (status != STATUS_OK) {
-        (void)outcome_fail(OUTCOME_FAILED, "the world that was made cannot be read: %s", reason);
-        return ECANCELED;
-    }
-    birth->pages = world_source_pages(&birth->source, &birth->page_count);
-    return birth->pages == NULL ? ENOMEM : 0;
 }
 
 /* Each page as it is with the system's bytes: who it is then, and whether it is there at all. */
@@ -162,32 +97,37 @@ static int put_world(struct birth *birth, const struct cluster *cluster,
         .read = read_page,
         .context = birth,
     };
-    int error;
-    enum status status = first_world_put(cluster, secrets, &world, &error);
-    return error != 0 || status == STATUS_OK ? error : status == STATUS_NO_MEMORY ? ENOMEM : EIO;
+    return first_world_write(cluster, secrets, &world);
 }
 
-static int make_world(void *context, const struct cluster *cluster,
-                      const struct cluster_secrets *secrets)
+static int bear_with_marks(const struct cluster *cluster, const struct cluster_secrets *secrets,
+                           struct create_options options)
 {
-    struct birth birth = {.options = context, .source = {.disk = -1}};
+    struct birth birth = {.source = {.disk = -1}};
     int tar = open(SYSTEM_FILE, O_RDONLY | O_CLOEXEC);
     int error = tar < 0 ? errno : system_marks_write(&birth.marks, tar, BIRTH_SYSTEM);
-    error = error == 0 ? give_birth(&birth, cluster) : error;
-    error = error == 0 ? read_world(&birth) : error;
-    error = error == 0 ? fill_pages(&birth) : error;
+    options.system = BIRTH_SYSTEM;
+    error = error == 0 ? cradle_bear(cluster, &options, CRADLE_MARKED, &birth.source) : error;
+    if (error == 0) {
+        birth.pages = world_source_pages(&birth.source, &birth.page_count);
+        error = birth.pages == NULL ? ENOMEM : fill_pages(&birth);
+    }
     error = error == 0 ? put_world(&birth, cluster, secrets) : error;
     world_source_close(&birth.source);
     free(birth.pages);
     if (tar >= 0) {
         close(tar);
     }
-    if (renewal_remove(cluster, BIRTH) != OUTCOME_OK && error == 0) {
-        error = ECANCELED;
-    }
     unlink(BIRTH_SYSTEM);
-    unlink(RENEWAL_LOG);
-    return error;
+    return cradle_remove(cluster, error);
+}
+
+static int make_world(void *context, const struct cluster *cluster,
+                      const struct cluster_secrets *secrets)
+{
+    const struct create_options *options = context;
+    int error = ready_put(cluster, secrets, options);
+    return error == ENOTSUP ? bear_with_marks(cluster, secrets, *options) : error;
 }
 
 bool birth_is_possible(const struct create_options *options)

@@ -1,8 +1,8 @@
 /* A world that has its system when its cluster starts for the first time.
  *
- * While `create` fills the folder of a new cluster, a cluster of one node is born in it, with the same
- * processor and the same memory, and takes the system. Then its world goes onto the first disks of the new
- * cluster, as a restored one does, and it is removed. */
+ * While `create` fills the folder of a new cluster, the world is born in it (cradle.h) and takes the
+ * system's names and marks (system_marks.h). Then it goes onto the first disks, as a restored one does.
+ * The small system is born once for many clusters (ready.h). */
 #ifndef EIDOLON_COMMAND_BIRTH_H
 #define EIDOLON_COMMAND_BIRTH_H
 

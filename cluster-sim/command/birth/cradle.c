@@ -1,0 +1,128 @@
+#include "cluster-sim/command/birth/cradle.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/birth/birth.h"
+#include "cluster-sim/command/birth/limits.h"
+#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/keep/renewal_cluster.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/world/system.h"
+#include "include/system_settings.h"
+
+#define CRADLE "birth"
+
+struct steps {
+    struct create_options options;
+    struct world_source *world;
+    struct cluster cradle;
+};
+
+static enum outcome make(struct steps *steps)
+{
+    return create_cluster(&steps->options);
+}
+
+static enum outcome await_python(struct steps *steps)
+{
+    static struct background_call call;
+    struct system_look look = {.python_starts = true};
+    uint64_t deadline_ms = clock_ms() + BIRTH_PYTHON_MS;
+    enum outcome outcome = cluster_enter(&steps->cradle, CRADLE);
+    if (outcome == OUTCOME_OK) { /* Each epoch costs the pages that it writes once more. */
+        enum status status = background_request(
+            &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+            "manage 1 %d dirty-age %d", COMMAND_MANAGEMENT_DEADLINE_MS, BIRTH_EPOCH_US);
+        (void)status; /* then it is slower */
+    }
+    while (outcome == OUTCOME_OK) {
+        outcome = system_ask(&steps->cradle, "create", &look);
+        if (outcome != OUTCOME_OK || !look.python_starts) {
+            break;
+        }
+        if (interrupt_waits()) {
+            return outcome_fail(OUTCOME_FAILED, "interrupted");
+        }
+        if (clock_ms() >= deadline_ms) {
+            return outcome_fail(OUTCOME_TIMED_OUT,
+                                "the new world's Python has not started in %d s, as on a machine "
+                                "that is very busy; try again",
+                                BIRTH_PYTHON_MS / 1000);
+        }
+        sleep_ms(BIRTH_LOOK_MS);
+    }
+    return outcome;
+}
+
+static enum outcome read_world(struct steps *steps)
+{
+    char reason[REASON_BYTES_MAX];
+    enum outcome outcome = cluster_enter(&steps->cradle, CRADLE);
+    if (outcome == OUTCOME_OK &&
+        world_source_of_stopped(steps->world, &steps->cradle, reason) != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED, "the world that was made cannot be read: %s", reason);
+    }
+    return outcome;
+}
+
+/* Each step leaves the folder in which we work. */
+static int take_step(enum outcome (*step)(struct steps *), struct steps *steps)
+{
+    int here = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (here < 0) {
+        return errno;
+    }
+    enum outcome outcome = step(steps);
+    int error = fchdir(here) != 0 ? errno : outcome == OUTCOME_OK ? 0 : ECANCELED;
+    close(here);
+    return error;
+}
+
+static int run(const struct cluster *cluster, const char *verb)
+{
+    return renewal_run(cluster, verb, CRADLE) == OUTCOME_OK ? 0 : ECANCELED;
+}
+
+int cradle_bear(const struct cluster *cluster, const struct create_options *options,
+                enum cradle_kind kind, struct world_source *world)
+{
+    struct steps steps = {.options = *options, .world = world};
+    char *text;
+    *world = (struct world_source){.disk = -1};
+    FILE *settings = open_memstream(&text, &steps.options.settings_bytes);
+    if (settings == NULL) {
+        return errno;
+    }
+    (void)fwrite(options->settings, 1, options->settings_bytes, settings);
+    settings_add(settings, kind == CRADLE_READY ? SETTING_LATER : SETTING_MARKED, "", 0);
+    if (fclose(settings) != 0) {
+        return errno;
+    }
+    steps.options.settings = text;
+    steps.options.directory = CRADLE;
+    steps.options.nodes = 1;
+    steps.options.hosts = (struct hosts){.count = 0};
+    /* What was found to work here. That of hosts is not known, and the processor is the same. */
+    steps.options.accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel;
+    steps.options.system_is_ready = false;
+    const struct create_heritage born = birth_heritage(&steps.options);
+    steps.options.heritage = kind == CRADLE_READY ? &born : NULL;
+    int error = take_step(make, &steps);
+    free(text);
+    error = error == 0 ? file_write(CRADLE "/isolated", "", 0) : error;
+    error = error == 0 ? run(cluster, "start") : error;
+    error = error == 0 && kind == CRADLE_READY ? take_step(await_python, &steps) : error;
+    error = error == 0 ? run(cluster, "stop") : error;
+    return error == 0 ? take_step(read_world, &steps) : error;
+}
+
+int cradle_remove(const struct cluster *cluster, int error)
+{
+    bool is_gone = renewal_remove(cluster, CRADLE) == OUTCOME_OK;
+    unlink(RENEWAL_LOG);
+    return error == 0 && !is_gone ? ECANCELED : error;
+}

@@ -1,0 +1,23 @@
+/* The cluster of one node in which a world is born, with the processor and the memory of the cluster
+ * that it is meant for. It stands in that one's folder, in which all this works, until the world is read. */
+#ifndef EIDOLON_COMMAND_CRADLE_H
+#define EIDOLON_COMMAND_CRADLE_H
+
+#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/keep/world_source.h"
+
+enum cradle_kind {
+    CRADLE_MARKED, /* the tar has marks, so nothing of it runs */
+    CRADLE_READY,  /* its Python starts ahead. This cradle's own world is born in one with marks */
+};
+
+/* A world gets the tar `options->system` and `options->settings`. *world: as it stands then; close it,
+ * also after a failure.
+ * Returns 0 or an errno value; ECANCELED: said. */
+MUST_CHECK int cradle_bear(const struct cluster *cluster, const struct create_options *options,
+                           enum cradle_kind kind, struct world_source *world);
+
+/* Whatever is left of it. `error` is returned, unless it is 0 and this fails. */
+MUST_CHECK int cradle_remove(const struct cluster *cluster, int error);
+
+#endif

@@ -1,0 +1,187 @@
+#include "cluster-sim/command/birth/ready_cache.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/birth/limits.h"
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/system/outcome.h"
+#include "replicate/image.h"
+#include "replicate/page_check.h"
+
+#define PAGE_AND_NUMBER_BYTES (DISK_BLOCK_BYTES + sizeof(uint64_t))
+
+/* --- A world in memory --- */
+
+static void lay_out(struct ready_world *world, uint64_t page_count)
+{
+    world->numbers = (uint64_t *)(void *)(world->head + 1);
+    world->contents = (void *)(world->numbers + page_count);
+}
+
+bool ready_world_new(struct ready_world *world, uint64_t page_count)
+{
+    size_t bytes = sizeof *world->head + page_count * PAGE_AND_NUMBER_BYTES;
+    void *at = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (at == MAP_FAILED) {
+        return false;
+    }
+    *world = (struct ready_world){.head = at, .bytes = bytes};
+    world->head->page_count = page_count;
+    lay_out(world, page_count);
+    return true;
+}
+
+void ready_world_free(struct ready_world *world)
+{
+    if (world->head != NULL) {
+        (void)munmap(world->head, world->bytes);
+    }
+    world->head = NULL;
+}
+
+static bool is_whole(struct ready_world *world, uint64_t key)
+{
+    const struct ready_head *head = world->head;
+    uint64_t count = (world->bytes - sizeof *head) / PAGE_AND_NUMBER_BYTES;
+    uint64_t digest = world_record_hash(&head->record), checks = 0, least = 0;
+    if (head->key != key || head->page_count != count) {
+        return false;
+    }
+    lay_out(world, count);
+    for (uint64_t i = 0; i < count; i++) {
+        uint64_t page = world->numbers[i];
+        if (page < least || page >= head->record.memory_bytes / DISK_BLOCK_BYTES) {
+            return false;
+        }
+        digest += image_hash_content((uint32_t)page, world->contents[i]);
+        checks += page_check((uint32_t)page, world->contents[i]);
+        least = page + 1;
+    }
+    return digest == head->digest && checks == head->record.checks;
+}
+
+/* --- The folder --- */
+
+static bool is_own(int descriptor, mode_t refused)
+{
+    struct stat facts;
+    return fstat(descriptor, &facts) == 0 && facts.st_uid == geteuid() &&
+           (facts.st_mode & refused) == 0;
+}
+
+/* Nothing is made in another user's folder, as root would whom `sudo` has left a HOME. */
+static int open_below(int above, const char *name)
+{
+    if (is_own(above, 0)) {
+        (void)mkdirat(above, name, 0700);
+    }
+    int folder = openat(above, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (above >= 0) {
+        close(above);
+    }
+    return folder;
+}
+
+bool ready_cache_open(struct ready_cache *cache, uint64_t key)
+{
+    const char *named = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
+    bool is_named = named != NULL && named[0] == '/';
+    const char *top = is_named ? named : home != NULL && home[0] == '/' ? home : "";
+    int folder = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    folder = is_named ? folder : open_below(folder, ".cache");
+    folder = open_below(open_below(folder, "eidolon"), "worlds");
+    *cache = (struct ready_cache){.key = key, .folder = folder};
+    (void)snprintf(cache->path, sizeof cache->path, "/proc/self/fd/%d/%016" PRIx64, folder, key);
+    if (is_own(folder, S_IWGRP | S_IWOTH) && faccessat(folder, ".", W_OK, AT_EACCESS) == 0) {
+        return true;
+    }
+    ready_cache_close(cache);
+    return false;
+}
+
+void ready_cache_close(struct ready_cache *cache)
+{
+    if (cache->folder >= 0) {
+        close(cache->folder);
+    }
+    cache->folder = -1;
+}
+
+bool ready_cache_load(const struct ready_cache *cache, struct ready_world *world)
+{
+    struct stat facts;
+    void *at = MAP_FAILED;
+    int file = open(cache->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (file < 0) {
+        return false;
+    }
+    if (fstat(file, &facts) == 0 && (size_t)facts.st_size > sizeof *world->head) {
+        at = mmap(NULL, (size_t)facts.st_size, PROT_READ | PROT_WRITE, MAP_PRIVATE, file, 0);
+    }
+    if (at != MAP_FAILED) {
+        *world = (struct ready_world){.head = at, .bytes = (size_t)facts.st_size};
+        if (is_whole(world, cache->key)) {
+            (void)futimens(file, NULL); /* it was used last */
+        } else {
+            ready_world_free(world);
+        }
+    }
+    close(file);
+    return world->head != NULL;
+}
+
+bool ready_cache_lock(const struct ready_cache *cache)
+{
+    uint64_t deadline_ms = clock_ms() + BIRTH_OTHER_MS;
+    while (flock(cache->folder, LOCK_EX | LOCK_NB) != 0) {
+        if (errno != EWOULDBLOCK || interrupt_waits() || clock_ms() >= deadline_ms) {
+            return false;
+        }
+        sleep_ms(BIRTH_LOOK_MS);
+    }
+    return true;
+}
+
+/* Half a file that a `create` left when it was killed counts like any. False: there is room. */
+static bool drop_oldest(const struct ready_cache *cache)
+{
+    char oldest[NAME_MAX + 1] = "";
+    time_t oldest_s = 0;
+    unsigned count = 0;
+    DIR *list = fdopendir(openat(cache->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (list == NULL) {
+        return false;
+    }
+    for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
+        struct stat facts;
+        if (strspn(entry->d_name, "0123456789abcdef") == 2 * sizeof cache->key &&
+            fstatat(cache->folder, entry->d_name, &facts, AT_SYMLINK_NOFOLLOW) == 0 &&
+            (count++ == 0 || facts.st_mtime < oldest_s)) {
+            text_copy(oldest, sizeof oldest, entry->d_name);
+            oldest_s = facts.st_mtime;
+        }
+    }
+    closedir(list);
+    return count > BIRTH_WORLDS_KEPT && unlinkat(cache->folder, oldest, 0) == 0;
+}
+
+void ready_cache_store(const struct ready_cache *cache, const struct ready_world *world)
+{
+    int error = file_write(cache->path, world->head, world->bytes);
+    if (error != 0) {
+        progress("the world cannot be kept in ~/.cache/eidolon for the next cluster: %s",
+                 strerror(error));
+    }
+    while (drop_oldest(cache)) {
+    }
+}
