@@ -35,7 +35,13 @@ exchanged:
     je back
     movq STATE_DIGEST_AT(%rbx), %rax /* where state has another form, no variable of ours is there */
     cmpq renewal_code + STATE_DIGEST_AT, %rax
-    jne gives_back
+    je knows_state
+    movl $STATE_FORMS_KNOWN, %ecx
+1:  subl $1, %ecx
+    jb gives_back
+    cmpq state_forms(, %rcx, 8), %rax
+    jne 1b
+knows_state:
     movq %rsp, %r13
     andq $-16, %rsp
     xorl %ebp, %ebp

@@ -55,29 +55,39 @@ $(build)/linux/objects/linux/login/file_server_image.S.o: $(build)/linux/file_se
 # Fixed places of what state may point to (objects/core/gates.h): by number, 16 and 256 bytes each.
 places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d))\n' $$((i * $(2))) $$i; done; \
 	printf '        . = %d;\n' $$((200 * $(2)))
-$(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk
+state_form := objects/linux/state_form
+state_forms := $(state_form) objects/linux/forms $(wildcard objects/linux/forms/*)
+$(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk $(state_forms)
 	@mkdir -p $(@D)
 	@{ $(call places_of,.rodata.kept,256); } >$(@D)/kept_places
 	@{ $(call places_of,.gates,16); } >$(@D)/gate_places
-	@sed -e '/^ *KEPT_PLACES$$/{r $(@D)/kept_places' -e 'd}' -e '/^ *GATE_PLACES$$/{r $(@D)/gate_places' -e 'd}' $< >$@
+	@$(state_form) places .data >$(@D)/data_places && $(state_form) places .bss >$(@D)/bss_places
+	@$(state_form) earlier >$(@D)/form_places
+	@sed $(foreach kind,kept gate data bss form,-e '/^ *$(kind)_places$$/I{r $(@D)/$(kind)_places' -e 'd}') $< >$@
 
-# link_linux TARGET,OBJECTS,DIGEST: twice, as the form of its state is known only then (state_digest).
+# link_linux TARGET,OBJECTS,SYMBOLS: twice, as the form of its state is known only then (state_form).
 linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S \
 	objects/linux/login/file_server_image.S)
 linux_libraries := $(build)/linux/libworld.a $(build)/linux/liblwip.a $(linux_ssh_libraries) $(build)/world/libc.a
 link_linux = $(CC) -nostdlib -static -no-pie -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
-	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map -Wl,--defsym=STATE_DIGEST=$(3) -T $(build)/linux/world.ld \
+	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map $(3) -T $(build)/linux/world.ld \
 	$(2) -Wl,--start-group $(linux_libraries) -Wl,--end-group -o $(1)
 
+no_form := $(foreach name,DIGEST FORM FORMS_KNOWN,-Wl$(comma)--defsym=STATE_$(name)=0)
 define linux_rule
-$(1): $(linux_objects) $(2) $(build)/linux/world.ld $(linux_libraries) objects/linux/state_digest
+$(1): $(linux_objects) $(2) $(build)/linux/world.ld $(linux_libraries)
 	$$(call say,LD,'$$@')
 	@mkdir -p $$(@D)
-	$$(quiet)$$(call link_linux,$$@.debug,$(2) $(linux_objects),0)
-	$$(quiet)digest=$$$$(objects/linux/state_digest $$@.debug) && $$(call link_linux,$$@.debug,$(2) $(linux_objects),$$$$digest)
+	$$(quiet)$$(call link_linux,$$@.debug,$(2) $(linux_objects),$$(no_form))
+	$$(quiet)form=$$$$($(state_form) symbols $$@.debug) && $$(call link_linux,$$@.debug,$(2) $(linux_objects),$$$$form)
 	$$(quiet)objcopy --strip-debug $$@.debug $$@
 endef
 $(eval $(call linux_rule,$(linux_image),))
+
+# What worlds of today have in their state is to stay true for all later code (README.md).
+.PHONY: state-form
+state-form: $(linux_image)
+	@$(state_form) keep $<.debug '$(GONE)'
 
 # The same code, each function elsewhere: what a running world is given in tests of renewal.
 linux_moved := $(build)/tests/linux_moved.elf

@@ -27,18 +27,19 @@ void renewal_take_over(uint64_t buffer);
 /* What other code has to know of this one. It stands first of all, at ABI_IMAGE_BASE. */
 struct code_facts {
     uint64_t magic;        /* CODE_MAGIC: it is a world of Linux programs */
-    uint64_t state_digest; /* the form of the state (state_digest) */
-    uint64_t release;      /* larger for later ones */
+    uint64_t state_digest; /* the form of the state (state_form) */
+    uint64_t release;      /* larger for later ones: its form's count, then its number */
 };
 
-extern const char STATE_DIGEST; /* the build gives it its address */
+extern const char STATE_DIGEST, STATE_FORM; /* the build gives them their addresses */
 extern const struct code_facts renewal_code;
 
 KEPT(000)
 const struct code_facts renewal_code = {
     .magic = CODE_MAGIC,
     .state_digest = (uint64_t)&STATE_DIGEST,
-    .release = (uint64_t)RELEASE_MAJOR << 32 | RELEASE_MINOR << 16 | RELEASE_PATCH,
+    .release = (uint64_t)&STATE_FORM +
+               ((uint64_t)RELEASE_MAJOR << 32 | RELEASE_MINOR << 16 | RELEASE_PATCH),
 };
 
 static bool is_asked;

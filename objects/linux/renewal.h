@@ -7,8 +7,8 @@
  *   4  the new code looks at what it finds. If it refuses, both change places again, and all go on
  *   5  calls that were taken back are made again, by the new code
  *
- * It refuses state that stands elsewhere or has another form than its own: the build gives a number to
- * both (state_digest). Nothing is changed before that. */
+ * It takes state of its own form, and of the earlier ones in forms/ if the build has found that it keeps
+ * to them all (state_form). Any other it refuses. Nothing is changed before that. */
 #ifndef OBJECTS_LINUX_RENEWAL_H
 #define OBJECTS_LINUX_RENEWAL_H
 

@@ -96,8 +96,9 @@ class Renewal(Renewing, unittest.TestCase):
         with open(MOVED, "rb") as file:
             code = bytearray(file.read())
         digest = code.index(b"EIDLINUX") + 8  # of its state; then its release
-        for changed in digest, digest + 15:  # one that is not asked; a later one, which refuses
-            code[changed] ^= 1
+        code = code.replace(code[digest:digest + 8], b"another!")  # nor among the earlier ones
+        for later in 0, 1:  # one that is not asked; a later one, which refuses
+            code[digest + 15] += later
             with tempfile.NamedTemporaryFile(buffering=0) as other:
                 other.write(code)
                 self.assertIn("its state has another form", self.renew(other.name))

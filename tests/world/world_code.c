@@ -96,7 +96,9 @@ int64_t call_renew(uint64_t address)
 {
     uint64_t allocated = run.info->heap_base + STACKS_BYTES;
     scan(run.data_base, run.data_base + run.data_bytes);
-    scan(allocated, allocated + ALLOCATED_BYTES);
+    if (run.info->heap_bytes >= STACKS_BYTES + ALLOCATED_BYTES) { /* else it stands elsewhere */
+        scan(allocated, allocated + ALLOCATED_BYTES);
+    }
     static uint8_t kept[ABI_CODE_BYTES];
     uint8_t *code = (uint8_t *)ABI_IMAGE_BASE;
     if (address % ABI_PAGE_BYTES != 0 || address < run.info->heap_base) {

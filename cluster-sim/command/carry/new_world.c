@@ -4,12 +4,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/birth/birth.h"
 #include "cluster-sim/command/bring/bring.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/keep/birth.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"

@@ -44,6 +44,7 @@ struct python {
     bool has_new_history; /* the interpreter is still to hear of it */
     struct job jobs[PYTHON_JOBS_MAX];
     uint32_t forgotten[SESSIONS_MAX]; /* sessions of which it is still to hear that they ended */
+    char typed[1 + VIEWER_LINE_BYTES_MAX];
     uint64_t reserved[16];
 };
 
@@ -189,6 +190,11 @@ static void bury(struct process *process)
 void jobs_note_news(void)
 {
     task_event(python);
+}
+
+char *jobs_room_for_typed(void)
+{
+    return python->typed;
 }
 
 void jobs_note_stall(void)

@@ -48,6 +48,9 @@ void jobs_note_news(void);
 /* Is it the interpreter that sessions share? */
 bool jobs_is_shared(const struct process *process);
 
+/* 1 + VIEWER_LINE_BYTES_MAX, for whoever does not wait. */
+char *jobs_room_for_typed(void);
+
 /* A session's stall_ns was set. */
 void jobs_note_stall(void);
 

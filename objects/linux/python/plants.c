@@ -1,6 +1,7 @@
 #include "objects/linux/python/plants.h"
 
 #include <asm-generic/errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
@@ -31,7 +32,7 @@ struct plant {
     uint64_t reserved[3];
 };
 
-static struct plant plants[PYTHON_PLANTS_MAX];
+static struct plant *plants; /* PYTHON_PLANTS_MAX, from the first one on */
 static unsigned plants_used; /* none stands behind so many */
 
 #define PLANTS_END (plants + plants_used)
@@ -83,9 +84,13 @@ unsigned plants_count(void)
 int64_t plants_part(void)
 {
     struct session *session = seats_session();
-    struct plant *plant = plants;
     if (session == NULL || plant_of(session) != NULL)
         return -EINVAL;
+    if (plants == NULL)
+        plants = calloc(PYTHON_PLANTS_MAX, sizeof *plants);
+    if (plants == NULL)
+        return -ENOSPC;
+    struct plant *plant = plants;
     while (plant < PLANTS_END && plant->stage != PLANT_FREE)
         plant++;
     if (plant == plants + PYTHON_PLANTS_MAX)

@@ -149,7 +149,7 @@ int64_t streams_read(uint64_t to, uint64_t bytes)
 /* 0: it was the rest of a line that is too long. */
 static int64_t take_typed(struct session *session, bool keys, uint64_t to)
 {
-    static char typed[1 + VIEWER_LINE_BYTES_MAX]; /* nothing here waits */
+    char *typed = jobs_room_for_typed(); /* nothing here waits */
     int key = 0;
     size_t bytes = 0;
     struct viewer *from = NULL;
