@@ -62,7 +62,7 @@ static bool poll_is_due(void)
 {
     return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() ||
            port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
-           dues_poll_is_due() || desktop_poll_is_due();
+           dues_poll_is_due() || desktop_poll_is_due() || renewal_poll_is_due();
 }
 
 static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)

@@ -51,6 +51,11 @@ void renewal_ask(void)
     is_asked = true;
 }
 
+bool renewal_poll_is_due(void)
+{
+    return is_asked;
+}
+
 enum renewal_result renewal_result(void)
 {
     return last_result;

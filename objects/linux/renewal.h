@@ -25,6 +25,7 @@ enum renewal_result {
 
 /* From now on the next renewal_poll tries it. Callable from any thread. */
 void renewal_ask(void);
+bool renewal_poll_is_due(void);
 /* How the last one ended. */
 enum renewal_result renewal_result(void);
 const char *renewal_reason(void);
