@@ -6,7 +6,7 @@ import time
 
 from instruments import ProcessorTime, percentile  # first: it finds the modules of tests
 import programs
-from lab import Connection
+from lab import Connection, wait_until
 from scenario import WatchedCluster
 
 KINDS = {"MicroPython": {}, "CPython": {"system": "small"}}
@@ -44,6 +44,18 @@ def measure_beginning(results, quick):
                         formula="MicroPython's", note=f"{(small - micro) / 1e9:+.2f} s")
 
 
+def connect(cluster):
+    """None: the server's thread does not listen yet."""
+    connection = Connection("{}:{}".format(*cluster.address(programs.ECHO_PORT)))
+    try:
+        connection.send(b"x")
+        connection.read_exactly(1)
+    except ConnectionError:
+        connection.close()
+        return None
+    return connection
+
+
 def echo_times(connection):
     times = []
     for _ in range(ECHOES + 20):
@@ -62,7 +74,7 @@ def measure_echo(results, quick):
                 cluster.start()
                 cluster.wait_ok()
                 cluster.execute(programs.ECHO)
-                connection = Connection("{}:{}".format(*cluster.address(programs.ECHO_PORT)))
+                connection = wait_until(lambda: connect(cluster), "the echo listens")
                 times[kind] += echo_times(connection)
                 connection.close()
     for percent in 50, 99:
