@@ -4,13 +4,20 @@ import os
 from urllib.parse import urlsplit
 
 from browser_clients import TEXT, Browser
-from lab import OK, TestCase, eidolon
+from lab import OK, TestCase, eidolon, wait_until
 
 PROGRAM = """#!/usr/bin/env python3
 import helper, sqlite3, sys
 print(sqlite3.connect(":memory:").execute("select ?", [helper.WORD]).fetchone()[0], input())
 print("root" in dir(__builtins__), sys.argv[1:], file=sys.stderr)
 sys.exit(7)
+"""
+PLANT = """
+import control
+root.counts = []
+@control.task(100)
+def scan(t):
+    root.counts.append(len(root.counts))
 """
 
 
@@ -49,3 +56,22 @@ class SystemPython(TestCase):
                              stdin="typed\n")
             self.assertEqual((result.returncode, result.stdout, result.stderr),
                              (7, "said typed\n", f"{has_root} ['x']\n"))
+
+    def test_plant_in_its_own_process_goes_on_when_its_node_dies(self):
+        cluster = self.cluster(system="small")
+        cluster.execute(PLANT, "plant")
+        process = "import os; print(os.getpid())"
+        self.assertNotEqual(cluster.execute(process, "plant"), cluster.execute(process, "other"))
+
+        def count():
+            return int(cluster.execute("print(len(root.counts))", "other"))
+        wait_until(count, "others see what the plant assigns")
+        cluster.kill(cluster.wait_host())
+        before = count()
+        wait_until(lambda: count() > before + 3, "the plant scans on")
+        told = cluster.execute("""
+import control
+counts, status = list(root.counts), control.status()["scan"]
+print(counts == list(range(len(counts))), status["takeovers"], status["failed"])
+""", "other")
+        self.assertEqual(told, "True 1 0\n")
