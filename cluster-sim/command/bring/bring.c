@@ -258,6 +258,7 @@ enum outcome bring_small_system(struct create_options *options)
         return outcome_fail(OUTCOME_FAILED, "%s cannot be a world's system: %s", path, wrong);
     }
     outcome = add_python(&tar);
+    options->system_is_ready = true;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;
     options->world_program = BOOT_WORLD_LINUX;
