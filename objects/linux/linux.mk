@@ -121,7 +121,9 @@ $(build)/tests/linux-alone/%: tests/linux/alone/%.c
 	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static $< -o $@
 
 .PHONY: test-linux-programs
-test-linux-programs: $(build)/small.tar $(build)/python.tar $(build)/python.tar $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
+linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
+test-long: $(linux_test_needs)
+test-linux-programs: $(linux_test_needs)
 	@BUILD=$(abspath $(build)) tests/linux/run
 
 # Others' tests, too: of Linux's calls (tests/linux/calls) and of programs (tests/linux/suites).

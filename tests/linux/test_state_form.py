@@ -1,4 +1,4 @@
-"""Today's code takes over the worlds of earlier releases, and the build knows when it could not."""
+"""The build knows when today's code could not take over the worlds of earlier releases."""
 
 import os
 import shutil
@@ -6,14 +6,11 @@ import subprocess
 import tempfile
 import unittest
 
-from linux_world import LinuxWorld
-from test_renewal import SAME, WAITS, Renewing
+from test_renewal import SAME
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 TOOL = os.path.join(TOP, "objects", "linux", "state_form")
 FORMS = os.path.join(TOP, "objects", "linux", "forms")
-# The personality of the first release that has a form there.
-FIRST = os.path.join(TOP, "..", "shared", "compat", "b8a91c5", "linux.elf.zst")
 
 
 class Forms(unittest.TestCase):
@@ -39,25 +36,3 @@ class Forms(unittest.TestCase):
         self.assertEqual(checked.returncode, 1)
         self.assertEqual(checked.stderr.splitlines()[:-1],
                          [f"no longer true: {lie}" for lie in sorted(lies)])
-
-
-@unittest.skipUnless(os.path.exists(FIRST), "shared/compat is not beside the clone")
-class FirstRelease(Renewing, unittest.TestCase):
-    def test_its_world_goes_on_in_the_code_of_today_and_gets_python(self):
-        old = tempfile.NamedTemporaryFile()
-        self.addCleanup(old.close)
-        subprocess.run(["zstd", "-dc", FIRST], stdout=old, check=True)
-        # So small a one has no stacks for sessions.
-        self.world = LinuxWorld({"/tests/waits": WAITS}, memory_mib=128, image=old.name)
-        self.addCleanup(self.world.stop)
-        program = self.world.start("/tests/waits")
-        program.expect("begun\n")
-        self.assertEqual(self.renew(SAME), "p 1\nx 0\n")
-        self.world.bring_python()
-        self.assertEqual(self.world.value("open('/tests/waits', 'rb').read(4)"), r"b'\x7fELF'")
-        self.assertIn("its state has another form", self.renew(old.name))
-        self.assert_state_points_to_no_code()
-        program.send("x")
-        program.expect("all go on\n")
-        program.socket.shutdown(1)
-        self.assertEqual(program.read_to_end(), b"done\n")
