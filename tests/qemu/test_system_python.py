@@ -73,5 +73,5 @@ class SystemPython(TestCase):
 import control
 counts, status = list(root.counts), control.status()["scan"]
 print(counts == list(range(len(counts))), status["takeovers"], status["failed"])
-""", "other")
+""", "plant")
         self.assertEqual(told, "True 1 0\n")
