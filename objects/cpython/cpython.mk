@@ -37,7 +37,6 @@ cpython_tests := test_prompt test_sessions test_session_list test_standard_input
 cpython_tests += test_browser.Messages test_kept test_files.FilesTest.test_what_is_no_file_is_not_replaced
 # ... what its sockets have of MicroPython's,
 cpython_tests += test_sockets.SocketTest.test_socket_takes_texts_and_is_read_as_a_file \
-	test_sockets.SocketTest.test_answer_arrives_whatever_of_the_request_was_not_read \
 	test_sockets.SocketTest.test_close_under_the_wait_of_another_thread_ends_it
 # ... and of those about `control` one for each thing that it needs of this Python.
 cpython_tests += test_control_garbage test_control.ManualTest test_control_panel.DesktopTest \

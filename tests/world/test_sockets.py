@@ -333,7 +333,7 @@ print([a.recv(9) for i in range(5)])
 
     def test_socket_takes_texts_and_is_read_as_a_file(self):
         self.prints("b'one\\n' b'tw' 2 bytearray(b'o ') b'three'\n", INSIDE + """
-s.send('one\\n'); s.write(b'two '); s.sendall('three'); s.close()
+s.write('one\\n'); s.write(b'two '); s.sendall(b'three'); s.close()
 two = bytearray(2)
 print(c.readline(), c.read(2), c.readinto(two), two, c.read())
 """)

@@ -92,14 +92,7 @@ def extend_asyncio(asyncio: Any) -> None:
 
 
 def extend_socket(socket: Any) -> None:
-    """A socket takes texts, too, and is read and written as a file."""
-    def taking_texts(plain: Any) -> Any:
-        def send(own: Any, content: Any, /, *rest: Any) -> Any:
-            return plain(own, content.encode() if isinstance(content, str) else content, *rest)
-
-        send.__name__, send.__doc__ = plain.__name__, plain.__doc__
-        return send
-
+    """A socket is read and written as a file; so it takes texts, too."""
     def read(own: Any, count: int = -1, /, *, ends: bytes = b"") -> bytes | None:
         """So many bytes, or all until the end. None: it does not block, and has none."""
         content = bytearray()
@@ -122,12 +115,10 @@ def extend_socket(socket: Any) -> None:
 
     def write(own: Any, content: Any) -> Any:
         try:
-            return own.send(content)
+            return own.send(content.encode() if isinstance(content, str) else content)
         except BlockingIOError:
             return None
 
-    for name in ("send", "sendall", "sendto"):
-        setattr(socket.socket, name, taking_texts(getattr(socket.socket, name)))
     socket.socket.read, socket.socket.readinto, socket.socket.write = read, read_into, write
     socket.socket.readline = lambda own, count=-1: read(own, count, ends=b"\n")
 

@@ -236,13 +236,11 @@ static int tcp_take_failure(struct socket *socket)
     return (int)-error_of(stream_take_failure(ip_of(socket)->stream));
 }
 
-/* Who has not read all says so by a reset. But what sessions of Python have sent arrives. */
+/* Who has not read all says so by a reset. */
 static void tcp_close(struct socket *socket)
 {
     struct ip_socket *ip = ip_of(socket);
-    if (task_current() != NULL && process_current()->is_interpreter)
-        (void)stream_set_option(ip->stream, STREAM_AS_LINUX, 0);
-    else if (stream_unread(ip->stream) > 0)
+    if (stream_unread(ip->stream) > 0)
         (void)stream_set_option(ip->stream, STREAM_RESET_AT_CLOSE, 1);
     stream_close(ip->stream);
     network_deliver();
