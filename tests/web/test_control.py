@@ -26,7 +26,8 @@ class Protocol(DeskTest):
         self.addCleanup(steering.stop)
         self.root["p.py"] = STEERS
         self.assertEqual(self.client.value("run", path=["p.py"]), "p")
-        wait(self.task, "the scan runs")
+        wait(lambda: not self.world.sessions["p"].busy, "the program has run through")
+        wait(lambda: self.task()[5] > 0, "the scan has run")
 
     def told(self):
         items = self.client.watch("@control")[1]

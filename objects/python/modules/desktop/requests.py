@@ -151,9 +151,11 @@ class Desktop:
 
     def _sessions(self) -> list:
         """A program runs, too, while threads or tasks that it left behind do."""
+        # First: a program that ends while we look has left its tasks and threads by then.
+        sessions = self.browser.sessions()
         steering, threads = plant.steering(self.browser), self._threads()
         pairs = []
-        for name, busy, _ in self.browser.sessions():
+        for name, busy, _ in sessions:
             steers = name in steering
             runs = busy or steers or name in threads
             pairs.append((name, [runs, self.programs.get(name), steers]))
