@@ -155,6 +155,8 @@ static const char *naming_line(const struct failure *failure, size_t *bytes)
         next = next == NULL ? end : next + 1;
         if ((size_t)(next - line) >= sizeof place && memcmp(line, place, sizeof place - 1) == 0)
             naming = next;
+        else if (line == naming && line[0] == ' ' && next < end) /* its source, marks below that */
+            naming = next;
         line = next;
     }
     const char *naming_end = memchr(naming, '\n', (size_t)(end - naming));

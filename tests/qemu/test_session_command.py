@@ -17,7 +17,9 @@ import socket, sys, threading, time
 print("\\x1b]0;title\\x07\\x1b[31mserving\\x1b[0m", sys.argv[1])
 def fail():
     raise ValueError("told by a thread")
-threading.Thread(target=fail).start()
+thread = threading.Thread(target=fail)
+thread.start()
+thread.join()
 time.sleep(1)
 print("printed later")
 socket.socket().recv(1)
@@ -55,7 +57,7 @@ class Sessions(Scenario):
         self.assertIn("\n  printed later\n", shown)
         told = r"exception of thread \d+, 20\d\d-.*\n(  .*\n)+  ValueError: told by"
         self.assertRegex(shown, told)
-        self.assertRegex(shown, r'server.py", line \d+, in <module>\n  OSError')
+        self.assertRegex(shown, r'server.py", line \d+, in <module>\n(    .*\n)*  OSError')
         self.assertTrue(all(character.isprintable() for character in shown.replace("\n", "")))
         self.cluster.command("session", "end", "server")
         self.assertEqual(list(self.sessions()), ["main"])
