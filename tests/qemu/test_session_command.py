@@ -80,8 +80,9 @@ class Sessions(Scenario):
             self.assertIn("session list", result.stderr)
 
     def test_exec_of_a_file_says_how_it_is_run(self):
-        self.leave_running("plain.py", "print('up')")
-        path = os.path.join(self.cluster.parent, self.id(), "plain.py")
+        path = os.path.join(self.cluster.parent, "plain.py")
+        with open(path, "w") as file:
+            file.write("print('up')")
         result = self.cluster.try_command("exec", path)
         self.assertEqual(result.returncode, FAILED)
         self.assertIn(f"eidolon run {self.cluster.directory} {path}", result.stderr)
