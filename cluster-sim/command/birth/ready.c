@@ -13,6 +13,7 @@
 #include "cluster-sim/command/cluster/tar_head.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/system/own_files.h"
+#include "include/abi.h"
 #include "include/hash64.h"
 #include "include/system_settings.h"
 #include "replicate/image.h"
@@ -111,6 +112,7 @@ static int find_or_bear(const struct cluster *cluster, const struct create_optio
 
 struct own_world {
     struct world_record record;
+    uint8_t facts[DISK_BLOCK_BYTES]; /* its first page: struct abi_info */
     uint8_t settings[SETTINGS_PAGES][DISK_BLOCK_BYTES];
     struct backup_page *pages;
     const uint8_t **contents;
@@ -127,6 +129,18 @@ static void add_page(struct own_world *own, uint64_t number, const uint8_t *cont
     own->contents[own->count++] = content;
 }
 
+/* A world keeps its keys for ssh where a node tells it none, and the cradle's are in many. */
+static void add_facts(struct own_world *own, const uint8_t *content)
+{
+    static const struct abi_info none;
+    memcpy(own->facts, content, sizeof own->facts);
+    memset(own->facts + offsetof(struct abi_info, ssh_host_seed), 0, sizeof none.ssh_host_seed);
+    memset(own->facts + offsetof(struct abi_info, ssh_owner_key), 0, sizeof none.ssh_owner_key);
+    own->record.checks -= page_check(0, content);
+    own->record.checks += page_check(0, own->facts);
+    add_page(own, 0, own->facts);
+}
+
 /* Returns how often the world has room for settings: the pages behind its words are missing. */
 static unsigned add_pages(struct own_world *own, const struct ready_world *world)
 {
@@ -134,6 +148,10 @@ static unsigned add_pages(struct own_world *own, const struct ready_world *world
     unsigned rooms = 0;
     for (uint64_t at = 0; at < world->head->page_count; at++) {
         uint32_t page = (uint32_t)world->numbers[at];
+        if (page == 0) {
+            add_facts(own, world->contents[at]);
+            continue;
+        }
         if (memcmp(world->contents[at], room, sizeof room) != 0 || rooms++ > 0) {
             add_page(own, page, world->contents[at]);
             continue;
