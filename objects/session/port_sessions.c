@@ -153,9 +153,10 @@ static const char *naming_line(const struct failure *failure, size_t *bytes)
     while (line < end) {
         const char *next = memchr(line, '\n', (size_t)(end - line));
         next = next == NULL ? end : next + 1;
-        if ((size_t)(next - line) >= sizeof place && memcmp(line, place, sizeof place - 1) == 0)
-            naming = next;
-        else if (line == naming && line[0] == ' ' && next < end) /* its source, marks below that */
+        bool is_place =
+            (size_t)(next - line) >= sizeof place && memcmp(line, place, sizeof place - 1) == 0;
+        bool is_source = line == naming && line[0] == ' ' && next < end; /* or marks below it */
+        if (is_place || is_source)
             naming = next;
         line = next;
     }
