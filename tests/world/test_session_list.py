@@ -179,6 +179,11 @@ class SessionListTest(WorldTest):
         )
         self.assertEqual(self.items("list")[-1][-1], "ValueError: why")
 
+    def test_list_names_the_exception_of_a_file_and_not_its_source(self):
+        self.world.exec("root['fails.py'] = 'raise ValueError(6 * 7)'")
+        self.world.exec("__import__('eidolon').run('/fails.py')", "file")
+        self.assertEqual(self.items("list")[-1][-1], "ValueError: 42")
+
     def test_show_has_the_last_exception_of_each_thread(self):
         source = (
             "import _thread\ndef fail(n): raise ValueError(n)\n"
