@@ -120,4 +120,8 @@
 #define MANAGEMENT_ANSWER_BYTES_MAX 8192
 #define MANAGEMENT_VERSION 1
 
+/* How the reason of a world begins that cannot be born. The command looks for it. */
+#define MANAGEMENT_NO_PROGRAM \
+    "this node's release does not have the program that this cluster's worlds are born of"
+
 #endif

@@ -6,6 +6,7 @@
 #include "include/check.h"
 #include "include/elf.h"
 #include "include/machine_log.h"
+#include "include/management.h"
 #include "replicate/node.h"
 #include "replicate/world_internal.h"
 
@@ -209,7 +210,9 @@ static void bear(struct world *world, uint32_t abi)
 static const char *find_obstacle(const struct world *world, uint32_t abi)
 {
     if (world->machine->world_elf_bytes == 0) {
-        return "this node's release does not have the program that this cluster's worlds are born of; install a release that has it, then: eidolon upgrade";
+        return world->boot->world_program == BOOT_WORLD_PYTHON
+                   ? MANAGEMENT_NO_PROGRAM "; it gets one of today's kind by: eidolon start"
+                   : MANAGEMENT_NO_PROGRAM "; install a release that has it, then: eidolon upgrade";
     }
     if (abi != ABI_VERSION_OLDEST && world->ops.all_serve != NULL && !world->ops.all_serve(world->ops.context, abi)) {
         return "it is born as soon as all nodes are there, each with a processor and a release that can run programs";

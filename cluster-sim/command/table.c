@@ -14,6 +14,7 @@
 #include "cluster-sim/command/cluster/destroy.h"
 #include "cluster-sim/command/cluster/events.h"
 #include "cluster-sim/command/cluster/image.h"
+#include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/cluster/monitor.h"
 #include "cluster-sim/command/cluster/time_server.h"
@@ -86,6 +87,13 @@ static enum outcome check_hosts(const struct arguments *arguments, struct create
     return OUTCOME_OK;
 }
 
+/* Such a kernel bears the only world that it has. */
+static bool names_older_kernel(void)
+{
+    const char *named = getenv("EIDOLON_KERNEL");
+    return named != NULL && named[0] != 0 && !kernel_runs_linux(named);
+}
+
 static enum outcome create(const struct arguments *arguments)
 {
     struct create_options options = {
@@ -102,13 +110,13 @@ static enum outcome create(const struct arguments *arguments)
     };
     options.system = arguments_option(arguments, "--system");
     options.protection_keys = arguments_has(arguments, "--protection-keys");
-    if (options.protection_keys != 0 && options.system == NULL) {
-        return outcome_fail(OUTCOME_USAGE, "--protection-keys is for Linux programs: it goes with "
-                                           "--system FILE");
+    if (options.system == NULL && !names_older_kernel()) {
+        options.system = "small";
+        options.python_first = 1;
     }
-    if (arguments->variable_count > 0 && options.system == NULL) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "--env is for Linux programs: it goes with --system FILE");
+    if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0)) {
+        return outcome_fail(OUTCOME_USAGE, "--protection-keys and --env are for Linux programs, and "
+                                           "the kernel that EIDOLON_KERNEL names runs none");
     }
     const char *ntp = arguments_option(arguments, "--ntp");
     enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
@@ -122,7 +130,7 @@ static enum outcome create(const struct arguments *arguments)
         outcome = bring_system(arguments, &options);
     }
     const struct create_heritage born = birth_heritage(&options);
-    if (options.system != NULL && birth_is_possible(&options)) {
+    if (options.system != NULL && birth_is_possible()) {
         options.heritage = &born;
     }
     return outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
@@ -269,6 +277,27 @@ static enum outcome resize(struct cluster *cluster, const struct arguments *argu
     return resize_cluster(cluster, arguments_number(arguments, "--world-memory", 0));
 }
 
+/* What a new world would bring, this one takes while it runs. */
+static enum outcome renew_in_place(struct cluster *cluster, unsigned world_mib)
+{
+    static struct cluster larger;
+    larger = *cluster;
+    bool grows = world_mib > cluster->world_memory_mib;
+    enum outcome outcome = grows ? create_fit_world(&larger, world_mib) : OUTCOME_OK;
+    if (outcome == OUTCOME_OK && world_mib != 0 && world_mib < cluster->world_memory_mib) {
+        progress("the world keeps its %u MiB of memory: it never gets less",
+                 cluster->world_memory_mib);
+    }
+    outcome = outcome == OUTCOME_OK ? upgrade_cluster(cluster, NULL) : outcome;
+    if (outcome == OUTCOME_OK && grows) {
+        outcome = resize_cluster(cluster, world_mib);
+    }
+    if (outcome == OUTCOME_OK) {
+        puts("the world is renewed");
+    }
+    return outcome;
+}
+
 static enum outcome renew(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *system = arguments_option(arguments, "--system");
@@ -279,14 +308,17 @@ static enum outcome renew(struct cluster *cluster, const struct arguments *argum
     if (arguments_has(arguments, "--back")) {
         return renewal_back(cluster);
     }
+    unsigned world_mib = arguments_number(arguments, "--memory", 0);
+    if (cluster->python_first) {
+        return renew_in_place(cluster, world_mib);
+    }
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
                             "the world of %s runs Linux programs, and is not made anew: it takes "
                             "new code while they run, by: %s upgrade %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    return renewal_command(cluster, arguments_number(arguments, "--memory", 0), system != NULL,
-                           arguments_has(arguments, "--yes"));
+    return renewal_command(cluster, world_mib, system == NULL, arguments_has(arguments, "--yes"));
 }
 
 static enum outcome manage(struct cluster *cluster, const struct arguments *arguments)
@@ -378,9 +410,10 @@ const struct command commands[] = {
      "DIR [--nodes N] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat MS] "
      "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--env NAME=VALUE] "
      "[--protection-keys] " PLACE_FORM,
-     "a new cluster; N is 1, 3 or 5; defaults 3, 256, 64, 512, 50, 200\n"
-     "--system: its world runs Linux programs; FILE: their root file system, as a\n"
-     "folder or a tar; a container's image, as docker save writes it; debian; or small\n"
+     "a new cluster, with a small Linux system and Python; N is 1, 3 or 5;\n"
+     "defaults 3, 256, 128, 512, 50, 200\n"
+     "--system: another system; FILE: a root file system, as a folder or a tar;\n"
+     "a container's image, as docker save writes it; debian; or small\n"
      "--env: a variable for its programs; as often as you like\n"
      "--protection-keys: a program that goes astray cannot end it; slower\n"
      "LIST: machines for its nodes, as in a,b,c; the last six are for these",
@@ -420,8 +453,8 @@ const struct command commands[] = {
      .with = session_show},
     {"session end", "DIR NAME", "end what it runs, its threads and itself", .with = session_end},
     {"put", "DIR PATH... [--to OBJECT]",
-     "store files and folders as objects below `root`; OBJECT/ : in that folder;\n"
-     "in a world of Linux programs OBJECT is a path of its system",
+     "store files and folders in the world; OBJECT is a path of its system, and `/` is\n"
+     "`root`; OBJECT/ : in that folder",
      .with = transfer_put},
     {"get", "DIR OBJECT [PATH] [--at MOMENT] [--to OBJECT]",
      "bring them back; PATH - is standard output\n"
@@ -451,12 +484,12 @@ const struct command commands[] = {
      "--to: to another kernel, as DIR/kernel.before, the one before",
      .with = upgrade},
     {"resize", "DIR --world-memory MIB",
-     "give a running world of Linux programs more memory, node by node", .with = resize},
+     "give a running world more memory, node by node", .with = resize},
     {"world reset", "DIR", "a fresh world in place of a stopped one",
      .ask_cluster = command_world_reset},
     {"world renew", "DIR [--system small] [--memory MIB] [--yes] [--back]",
      "a world of this release in place of an older one, with its objects;\n"
-     "--system: with the small system and CPython; --back: the older one again",
+     "--system: as `create --system small` makes it; --back: the older one again",
      .with = renew},
     {"node stop", "DIR NODE", "end a node in order", .on_node = lifecycle_node_stop},
     {"node start", "DIR NODE", "boot it", .on_node = lifecycle_node_start},

@@ -130,9 +130,9 @@ static int make_world(void *context, const struct cluster *cluster,
     return error == ENOTSUP ? bear_with_marks(cluster, secrets, *options) : error;
 }
 
-bool birth_is_possible(const struct create_options *options)
+bool birth_is_possible(void)
 {
-    return getenv("EIDOLON_KERNEL") == NULL && (options->hosts.count == 0 || qemu_is_there());
+    return getenv("EIDOLON_KERNEL") == NULL && qemu_is_there();
 }
 
 struct create_heritage birth_heritage(const struct create_options *options)

@@ -9,8 +9,8 @@
 #include "cluster-sim/command/cluster/create.h"
 
 /* False: the world takes its system when it starts. So it is with another kernel than the command's
- * own, and for hosts whose owner's machine has no QEMU. */
-bool birth_is_possible(const struct create_options *options);
+ * own, and where this machine has no QEMU. */
+bool birth_is_possible(void);
 
 /* Of the cluster that these options make; borrowed while it is made. */
 struct create_heritage birth_heritage(const struct create_options *options);

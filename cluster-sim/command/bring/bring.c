@@ -114,51 +114,71 @@ static unsigned usual_world_mib(enum source source, unsigned system_mib)
     return mib < COMMAND_WORLD_MEMORY_MIB_MAX ? mib : COMMAND_WORLD_MEMORY_MIB_MAX;
 }
 
-/* What the user does not say follows from the system. The small one does with what any cluster has. */
-static enum outcome fit(const struct arguments *arguments, enum source source, uint64_t bytes,
-                        struct create_options *options, bool *has_python)
+/* `*named` becomes `needed` if it is less, unless it is too little for any cluster: then `create`
+ * says that. */
+static void raise_to(const char *option, unsigned *named, unsigned least, unsigned needed)
 {
-    struct cluster least = {.lock = -1, .world_program = BOOT_WORLD_LINUX};
-    if (bytes >> 20 > COMMAND_WORLD_MEMORY_MIB_MAX - COMMAND_WORLD_MIB_BESIDE_SYSTEM) {
+    if (*named >= least && *named < needed) {
+        progress("%s %u is too little for a world with this system and Python: it gets %u", option,
+                 *named, needed);
+        *named = needed;
+    }
+}
+
+static enum outcome fit_nodes(const struct arguments *arguments, struct create_options *options)
+{
+    struct cluster least = {.lock = -1, .world_program = BOOT_WORLD_LINUX}, needed = least;
+    bool has_memory = arguments_has(arguments, "--memory");
+    needed.disk_mib = options->disk_mib;
+    needed.memory_mib = has_memory ? 0 : options->memory_mib;
+    enum outcome outcome = create_fit_world(&least, COMMAND_WORLD_MEMORY_MIB_MIN);
+    outcome = outcome == OUTCOME_OK ? create_fit_world(&needed, options->world_memory_mib) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (arguments_has(arguments, "--disk")) {
+        raise_to("--disk", &options->disk_mib, least.disk_mib, needed.disk_mib);
+    } else {
+        options->disk_mib = needed.disk_mib;
+    }
+    if (has_memory) {
+        raise_to("--memory", &options->memory_mib, least.memory_mib, needed.memory_mib);
+    } else {
+        options->memory_mib = needed.memory_mib;
+    }
+    return OUTCOME_OK;
+}
+
+/* What the user does not say follows from the system; who names less gets what is needed. */
+static enum outcome fit(const struct arguments *arguments, enum source source, uint64_t bytes,
+                        struct create_options *options)
+{
+    const unsigned beside = COMMAND_WORLD_MIB_BESIDE_SYSTEM + BRING_PYTHON_WORLD_MIB;
+    if (bytes >> 20 > COMMAND_WORLD_MEMORY_MIB_MAX - beside) {
         return outcome_fail(OUTCOME_FAILED,
                             "a system of %llu MiB is too large: a world keeps it in its memory, "
                             "which is %d MiB at most; leave something out",
                             (unsigned long long)(bytes >> 20), COMMAND_WORLD_MEMORY_MIB_MAX);
     }
-    unsigned mib = (unsigned)(bytes >> 20);
-    unsigned world_least =
-        source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB : mib + COMMAND_WORLD_MIB_BESIDE_SYSTEM;
-    unsigned python_least = world_least + BRING_PYTHON_WORLD_MIB;
-    bool is_free = !arguments_has(arguments, "--world-memory");
-    if (is_free && source != SOURCE_SMALL) {
-        options->world_memory_mib = usual_world_mib(source, mib);
-    } else if (is_free && !arguments_has(arguments, "--memory") &&
-               !arguments_has(arguments, "--disk")) {
-        options->world_memory_mib = python_least;
-    }
-    *has_python = options->world_memory_mib >= python_least;
-    if (options->world_memory_mib < world_least) {
+    unsigned mib = (unsigned)(bytes >> 20), *world_mib = &options->world_memory_mib;
+    unsigned needed =
+        source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB + BRING_PYTHON_WORLD_MIB : mib + beside;
+    if (!arguments_has(arguments, "--world-memory")) {
+        *world_mib = source == SOURCE_SMALL ? needed : usual_world_mib(source, mib);
+    } else if (*world_mib < COMMAND_WORLD_MEMORY_MIB_MIN ||
+               *world_mib > COMMAND_WORLD_MEMORY_MIB_MAX) {
         return outcome_fail(OUTCOME_USAGE,
-                            "a world of %u MiB is too small for a system of %u MiB, which it keeps "
-                            "in its memory: --world-memory takes %u or more here",
-                            options->world_memory_mib, mib, world_least);
+                            "a world of %u MiB is not possible: --world-memory takes %u to %d",
+                            *world_mib, needed, COMMAND_WORLD_MEMORY_MIB_MAX);
     }
-    least.disk_mib = options->disk_mib;
-    least.memory_mib = arguments_has(arguments, "--memory") ? 0 : options->memory_mib;
-    enum outcome outcome = create_fit_world(&least, options->world_memory_mib);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    raise_to("--world-memory", world_mib, 0, needed);
+    enum outcome outcome = fit_nodes(arguments, options);
+    if (outcome == OUTCOME_OK && !options->python_first) {
+        progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of "
+                 "%u; others: --world-memory, --memory, --disk",
+                 mib, *world_mib, options->memory_mib, options->disk_mib);
     }
-    options->disk_mib = arguments_has(arguments, "--disk") ? options->disk_mib : least.disk_mib;
-    options->memory_mib =
-        arguments_has(arguments, "--memory") ? options->memory_mib : least.memory_mib;
-    progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of %u; "
-             "others: --world-memory, --memory, --disk",
-             mib, options->world_memory_mib, options->memory_mib, options->disk_mib);
-    if (!*has_python) {
-        progress("it has no Python prompt, which needs --world-memory %u or more", python_least);
-    }
-    return OUTCOME_OK;
+    return outcome;
 }
 
 static enum outcome add_python(struct stretch *tar)
@@ -212,7 +232,7 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
 {
     static char path[PATH_MAX];
     const char *named = options->system;
-    enum source source = source_of(named);
+    enum source source = options->python_first ? SOURCE_SMALL : source_of(named);
     struct stretch tar;
     json_t *config = NULL;
     uint64_t bytes = 0;
@@ -232,12 +252,11 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     if (wrong != NULL) {
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be a world's system: %s", named, wrong);
     }
-    bool has_python = false;
-    outcome = fit(arguments, source, bytes, options, &has_python);
-    outcome = outcome == OUTCOME_OK && has_python ? add_python(&tar) : outcome;
+    outcome = fit(arguments, source, bytes, options);
+    outcome = outcome == OUTCOME_OK ? add_python(&tar) : outcome;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;
-    options->system_is_ready = source == SOURCE_SMALL && has_python;
+    options->system_is_ready = source == SOURCE_SMALL;
     options->world_program = BOOT_WORLD_LINUX;
     return outcome;
 }

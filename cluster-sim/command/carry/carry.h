@@ -1,5 +1,5 @@
 /* The objects of a world without a system (keep/renewal_objects.h), into one with the small system
- * and CPython: `eidolon world renew --system small`.
+ * and CPython: `eidolon world renew`.
  *
  * The package in world/ does the work there. It is data of this command, and is in the new world only
  * for as long as that takes. Only it knows what cannot come: this Python may lack what an object

@@ -14,11 +14,13 @@
 #include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"
 
-enum outcome new_world_prepare(const struct cluster *cluster, struct create_options *system)
+enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,
+                               struct create_options *system)
 {
     *system = (struct create_options){
         .directory = cluster->directory,
         .nodes = 1,
+        .python_first = python_first,
         .heartbeat_ms = BOOT_CONFIG_HEARTBEAT_MS,
         .election_timeout_ms = BOOT_CONFIG_ELECTION_TIMEOUT_MS,
         .accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel,
@@ -46,7 +48,7 @@ enum outcome new_world_make_trial(const struct cluster *cluster,
     enum outcome outcome = create_fit_world(&sizes, world_mib);
     struct create_options options = options_of(system, &sizes);
     const struct create_heritage born = birth_heritage(&options);
-    options.heritage = birth_is_possible(&options) ? &born : NULL;
+    options.heritage = birth_is_possible() ? &born : NULL;
     outcome = outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
     int error = chdir(cluster->directory) == 0 ? 0 : errno;
     if (outcome == OUTCOME_OK && error == 0) {
@@ -81,7 +83,7 @@ static int give_system(void *context, const struct cluster *new,
     if (error == 0) {
         error = file_write(SETTINGS_FILE, options.settings, options.settings_bytes);
     }
-    return error == 0 && birth_is_possible(&options) ? born.disks(born.context, new, secrets)
+    return error == 0 && birth_is_possible() ? born.disks(born.context, new, secrets)
                                                      : error;
 }
 
@@ -91,6 +93,7 @@ enum outcome new_world_make(const struct cluster *cluster, const struct create_o
     struct create_options options = *system;
     struct cluster with_system = *cluster;
     with_system.world_program = BOOT_WORLD_LINUX;
+    with_system.python_first = system->python_first;
     const struct create_heritage heritage = {.disks = give_system, .context = &options};
     return renewal_make_new(&with_system, world_mib, &heritage);
 }

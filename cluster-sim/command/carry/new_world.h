@@ -6,8 +6,9 @@
 
 #include "cluster-sim/command/cluster/create.h"
 
-/* Gather the files of the system, and what a world of this cluster is told with them. Once. */
-MUST_CHECK enum outcome new_world_prepare(const struct cluster *cluster,
+/* Gather the files of the system, and what a world of this cluster is told with them. Once.
+ * `python_first`: as in struct cluster. */
+MUST_CHECK enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,
                                           struct create_options *system);
 
 /* A cluster of one node that reaches nothing outside, to find out what cannot come. */

@@ -89,6 +89,9 @@ int cluster_write(const struct cluster *cluster, const char *path)
     if (cluster->protection_keys != 0) {
         length += snprintf(text + length, 512 - (size_t)length, "protection_keys 1\n");
     }
+    if (cluster->python_first != 0) {
+        length += snprintf(text + length, 512 - (size_t)length, "python_first 1\n");
+    }
     size_t bytes = (size_t)length + hosts_write_lines(&cluster->hosts, text + length);
     return file_write(path, text, bytes);
 }
@@ -106,6 +109,7 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         {"disk_mib", offsetof(struct cluster, disk_mib), COMMAND_DISK_MIB_MAX},
         {"world_program", offsetof(struct cluster, world_program), UINT8_MAX}, /* only if it is not the first */
         {"protection_keys", offsetof(struct cluster, protection_keys), 1}, /* likewise */
+        {"python_first", offsetof(struct cluster, python_first), 1},
     };
     if (strcmp(key, "id") == 0) {
         *seen |= 1u << 31;
@@ -151,7 +155,7 @@ bool cluster_parse(struct cluster *cluster, char *text)
             return false;
         }
     }
-    return (seen & ~(3u << 4)) == (1u << 31 | 0xfu) && (cluster->nodes == 1 || cluster->nodes == 3 || cluster->nodes == 5) &&
+    return (seen & ~(7u << 4)) == (1u << 31 | 0xfu) && (cluster->nodes == 1 || cluster->nodes == 3 || cluster->nodes == 5) &&
            hosts_complete(&cluster->hosts, cluster->nodes);
 }
 

@@ -50,6 +50,9 @@ struct cluster {
     unsigned accel;              /* enum accel */
     unsigned world_program;      /* enum boot_world_program: what its worlds are born of */
     unsigned protection_keys;    /* 1: its nodes' processors have them, for programs in its world */
+    /* 1: it has the small system because nobody named one. Then commands answer as they did when
+     * such a world had Python alone: `run`, the user of `ssh --config`, `status -o json`. */
+    unsigned python_first;
     struct hosts hosts;          /* count 0: all nodes stand on this machine */
     int lock;                    /* descriptor, -1: not held */
     const char *kernel;          /* for nodes that this command starts; NULL: kernel.h says which */

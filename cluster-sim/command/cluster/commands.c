@@ -17,6 +17,7 @@
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/keep/renewal.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/system.h"
@@ -33,10 +34,12 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
         return form != NULL && strcmp(form, "prometheus") == 0 ? node_status_refuse(cluster, here) : node_status_print(cluster, here, json);
     }
     status_collect(cluster, &status);
-    if (status.world_answers && !monitor_is_here() && cluster->world_program != BOOT_WORLD_LINUX) {
+    if (status.world_answers && !monitor_is_here() && (cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first)) {
         status_world_ask(cluster, &status);
     }
-    if (cluster->world_program == BOOT_WORLD_LINUX && status.background_alive && strcmp(status.world_state, "running") == 0) {
+    /* Asking costs the world epochs, which scripts that watch such a cluster do not expect. */
+    bool may_ask = !cluster->python_first || form == NULL || strcmp(form, "table") == 0;
+    if (cluster->world_program == BOOT_WORLD_LINUX && may_ask && status.background_alive && strcmp(status.world_state, "running") == 0) {
         system_look(status.attach_port, COMMAND_STATUS_DEADLINE_MS, &status.system);
     }
     if (json) {
@@ -132,6 +135,11 @@ static enum outcome wait_for_fresh_world(const struct cluster *cluster)
 {
     uint64_t deadline_ms = clock_ms() + COMMAND_RESET_DEADLINE_MS;
     while (status.host == 0 || strcmp(status.world_state, "running") != 0) {
+        if (status_needs_new_world(cluster, &status)) {
+            static struct cluster renewed;
+            renewed = *cluster;
+            return renewal_afresh(&renewed);
+        }
         if (clock_ms() > deadline_ms) {
             return outcome_fail(OUTCOME_TIMED_OUT, "the reset was accepted, but no fresh world runs after %d s; look at: %s status %s",
                                 COMMAND_RESET_DEADLINE_MS / 1000, command_name(), cluster->shown);

@@ -317,7 +317,8 @@ static enum outcome build_folder(const struct create_options *options, const cha
     struct cluster cluster = {.nodes = options->nodes, .memory_mib = options->memory_mib,
                               .world_memory_mib = options->world_memory_mib, .disk_mib = options->disk_mib, .lock = -1,
                               .accel = options->accel, .world_program = options->world_program,
-                              .protection_keys = options->protection_keys, .hosts = options->hosts};
+                              .protection_keys = options->protection_keys,
+                              .python_first = options->python_first, .hosts = options->hosts};
     if (getcwd(cluster.caller, sizeof cluster.caller) == NULL) {
         strcpy(cluster.caller, "/");
     }

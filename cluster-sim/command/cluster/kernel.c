@@ -26,6 +26,21 @@ static bool content_read(const char *path, struct content *content)
     return errno == 0;
 }
 
+bool kernel_has_text(const char *kernel, const char *text)
+{
+    struct content content = {0};
+    bool has = content_read(kernel, &content) &&
+               memmem(content.data, content.bytes, text, strlen(text)) != NULL;
+    free(content.data);
+    return has;
+}
+
+/* By what it would answer on its management port. */
+bool kernel_runs_linux(const char *kernel)
+{
+    return kernel_has_text(kernel, "processor lacks ");
+}
+
 /* Nodes share the file of their kernel: then there is nothing to read. */
 bool kernel_same(const char *one, const char *other)
 {

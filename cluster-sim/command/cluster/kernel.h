@@ -26,6 +26,12 @@ MUST_CHECK enum outcome kernel_for_node(const struct cluster *cluster, unsigned 
  * no longer what it was. */
 MUST_CHECK bool kernel_of_node(unsigned node, char path[PATH_MAX]);
 
+/* Is `text` somewhere in that file? False also if it cannot be read. */
+MUST_CHECK bool kernel_has_text(const char *kernel, const char *text);
+
+/* False: it is of an earlier release, or no kernel of ours. */
+MUST_CHECK bool kernel_runs_linux(const char *kernel);
+
 /* Are both there, and the same to the last byte? */
 MUST_CHECK bool kernel_same(const char *one, const char *other);
 

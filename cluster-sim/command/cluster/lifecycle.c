@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/bring/services.h"
@@ -14,6 +15,7 @@
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/keep/renewal.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
@@ -138,8 +140,8 @@ static void end_lonely_switch(struct cluster *cluster)
 
 /* --- Waiting for the world --- */
 
-/* Does the world's terminal say anything to a new connection? `*descriptor` is the attempt under way, -1 between attempts. */
-static bool terminal_answers(unsigned host_port, int *descriptor, uint64_t *attempt_deadline_ms)
+/* Does the world's terminal say anything to a new connection that asks `question`? `*descriptor` is the attempt under way, -1 between attempts. */
+static bool terminal_answers(const char *question, unsigned host_port, int *descriptor, uint64_t *attempt_deadline_ms)
 {
     uint64_t now_ms = clock_ms();
     if (*descriptor < 0) {
@@ -149,6 +151,7 @@ static bool terminal_answers(unsigned host_port, int *descriptor, uint64_t *atte
             sleep_ms(50);
             return false;
         }
+        (void)send(*descriptor, question, strlen(question), MSG_NOSIGNAL); /* else no answer comes */
     }
     if (!descriptor_wait(*descriptor, POLLIN, now_ms + 100)) {
         if (clock_ms() < *attempt_deadline_ms) {
@@ -189,13 +192,16 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
 }
 
 /* A world that is stopped will never answer, nor one that most nodes cannot serve: each of them is gone, or stands aside for its disk until somebody does
- * something. Say so instead of waiting. */
+ * something. Say so instead of waiting. NOT_FOUND, not said: no world of the cluster's kind is born any more. */
 static enum outcome check_world_may_come(const struct cluster *cluster)
 {
     static struct cluster_status status;
     status_collect(cluster, &status);
     if (strcmp(status.world_state, "stopped") == 0) {
         return status_require_world(cluster, &status, "start");
+    }
+    if (status_needs_new_world(cluster, &status)) {
+        return OUTCOME_NOT_FOUND;
     }
     unsigned able = 0;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
@@ -218,7 +224,9 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
     int descriptor = -1;
     uint64_t attempt_deadline_ms = 0;
     enum outcome outcome = OUTCOME_OK;
-    while (!terminal_answers(host_port, &descriptor, &attempt_deadline_ms)) {
+    /* Who says nothing is answered only after a pause. Older worlds would take any line for Python. */
+    const char *question = cluster->world_program == BOOT_WORLD_LINUX ? "system 0\n" : "";
+    while (!terminal_answers(question, host_port, &descriptor, &attempt_deadline_ms)) {
         if (interrupted) {
             outcome = outcome_fail(OUTCOME_FAILED, "interrupted; what was started goes on: look with `%s status %s`, end it with "
                                    "`%s stop %s`", command_name(), cluster->shown, command_name(), cluster->shown);
@@ -329,22 +337,28 @@ enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
     progress("waiting for the world");
     uint64_t from_ms = clock_ms();
     outcome = wait_for_world(cluster, host_port, timeout_s);
+    if (outcome == OUTCOME_NOT_FOUND) {
+        return renewal_afresh(cluster);
+    }
     if (outcome != OUTCOME_OK) {
         end_lonely_switch(cluster);
         return outcome;
     }
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        progress("the world answers after %llu ms; come in with: %s attach %s   (or: nc 127.0.0.1 %u)",
-                 (unsigned long long)(clock_ms() - from_ms), command_name(), cluster->shown, host_port);
-        return started;
+    unsigned long long taken_ms = clock_ms() - from_ms;
+    if (cluster->world_program == BOOT_WORLD_LINUX) {
+        outcome = system_bring(cluster);
+        outcome = outcome == OUTCOME_OK ? services_welcome(cluster) : outcome;
     }
-    progress("the world answers after %llu ms", (unsigned long long)(clock_ms() - from_ms));
-    outcome = system_bring(cluster);
-    outcome = outcome == OUTCOME_OK ? services_welcome(cluster) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    progress("come in with: %s shell %s", command_name(), cluster->shown);
+    if (cluster->world_program == BOOT_WORLD_LINUX && !cluster->python_first) {
+        progress("the world answers after %llu ms", taken_ms);
+        progress("come in with: %s shell %s", command_name(), cluster->shown);
+    } else {
+        progress("the world answers after %llu ms; come in with: %s attach %s   (or: nc 127.0.0.1 %u)",
+                 taken_ms, command_name(), cluster->shown, host_port);
+    }
     return started;
 }
 

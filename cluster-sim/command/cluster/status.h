@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/types.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
@@ -154,5 +155,13 @@ MUST_CHECK enum outcome status_reach_world(const struct cluster *cluster,
 
 /* The world is needed for `what` and is not there: say why and what to do. Returns the outcome; OK if it is there. */
 MUST_CHECK enum outcome status_require_world(const struct cluster *cluster, const struct cluster_status *status, const char *what);
+
+/* Does the cluster wait for a world of an earlier release's kind, which its nodes cannot bear? */
+static inline bool status_needs_new_world(const struct cluster *cluster,
+                                          const struct cluster_status *status)
+{
+    return cluster->world_program == BOOT_WORLD_PYTHON &&
+           strstr(status->world_reason, MANAGEMENT_NO_PROGRAM) != NULL;
+}
 
 #endif

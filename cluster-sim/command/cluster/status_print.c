@@ -128,7 +128,7 @@ static const char *world_address(const struct cluster *cluster)
     return text;
 }
 
-/* How to come in: today's worlds. */
+/* How to come to the prompt. */
 static void print_ways_in(const struct cluster *cluster, const struct cluster_status *status)
 {
     if (status->attach_port != 0 && status->background_alive) {
@@ -141,7 +141,7 @@ static void print_ways_in(const struct cluster *cluster, const struct cluster_st
     }
 }
 
-/* The same for one of Linux programs, which may still wait for its system. */
+/* Its system, for which it may still wait. */
 static void print_linux(const struct cluster *cluster, const struct cluster_status *status)
 {
     system_look_print(&status->system);
@@ -171,7 +171,8 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     print_time(cluster, status);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         print_linux(cluster, status);
-    } else {
+    }
+    if (cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first) {
         print_ways_in(cluster, status);
     }
     if (status->host != 0 && status->nodes[status->host].answered) {

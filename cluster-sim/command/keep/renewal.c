@@ -20,11 +20,10 @@
 #include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"
 
-enum { LISTED_MAX = 20 };
-
 struct wish {
     unsigned world_mib;                  /* 0: it follows from the old world */
-    const struct create_options *system; /* NULL: the new world has none */
+    bool is_fresh;                       /* there is no old world, and so no objects */
+    const struct create_options *system; /* of new_world_prepare */
 };
 
 static struct cluster_status status;
@@ -49,15 +48,6 @@ static const char forget_source[] =
     "    eidolon.stop('" RENEWAL_SESSION "')\n";
 
 static const char refused[] = "the world said";
-
-static void tell_left_out(const struct renewal_objects *objects)
-{
-    if (objects->left_out > 0) {
-        progress("%u objects cannot come along; they are None in the new world:",
-                 objects->left_out);
-        renewal_objects_tell(objects, LISTED_MAX);
-    }
-}
 
 /* --- The way of the objects --- */
 
@@ -117,35 +107,14 @@ static enum outcome with_world(const struct cluster *cluster, const char *folder
 static enum outcome read_old(struct cluster *old, struct renewal_objects *objects)
 {
     enum outcome outcome = renewal_ask(old, RENEWAL_SESSION, end_programs_source, refused);
-    return outcome == OUTCOME_OK ? renewal_objects_read(old, RENEWAL_READ_ALL, objects) : outcome;
-}
-
-static enum outcome read_old_with_sources(struct cluster *old, struct renewal_objects *objects)
-{
-    enum outcome outcome = renewal_ask(old, RENEWAL_SESSION, end_programs_source, refused);
     return outcome == OUTCOME_OK ? renewal_objects_read(old, RENEWAL_READ_WITH_SOURCES, objects)
                                  : outcome;
 }
 
 static enum outcome write_new(struct cluster *new, struct renewal_objects *objects)
 {
-    enum outcome outcome = new->world_program == BOOT_WORLD_LINUX
-                               ? carry_objects(new, objects)
-                               : renewal_objects_write(new, objects);
+    enum outcome outcome = carry_objects(new, objects);
     return outcome == OUTCOME_OK ? renewal_ask(new, "main", forget_source, refused) : outcome;
-}
-
-static enum outcome make_new(const struct cluster *cluster, const struct wish *wish,
-                             const struct renewal_objects *objects)
-{
-    if (wish->system == NULL) {
-        tell_left_out(objects);
-    }
-    progress("a new world takes over %u objects", objects->count - objects->left_out);
-    return wish->system == NULL ? renewal_make_new(cluster, wish->world_mib, NULL)
-                                : new_world_make(cluster, wish->system,
-                                                 carry_world_mib(cluster->world_memory_mib,
-                                                                 wish->world_mib, objects));
 }
 
 /* All that may fail: the old world is stopped and whole, and nothing here changes that. */
@@ -155,14 +124,15 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
     enum outcome outcome = renewal_copy_old(cluster);
     progress("reading the objects of the old world");
     if (outcome == OUTCOME_OK) {
-        outcome = with_world(cluster, RENEWAL_OLD,
-                             wish->system == NULL ? read_old : read_old_with_sources, &objects);
+        outcome = with_world(cluster, RENEWAL_OLD, read_old, &objects);
     }
     if (outcome == OUTCOME_OK) {
         outcome = renewal_remove(cluster, RENEWAL_OLD);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = make_new(cluster, wish, &objects);
+        progress("a new world takes over %u objects", objects.count - objects.left_out);
+        outcome = new_world_make(cluster, wish->system,
+                                 carry_world_mib(cluster->world_memory_mib, wish->world_mib, &objects));
     }
     if (outcome == OUTCOME_OK) {
         outcome = with_world(cluster, RENEWAL_NEW, write_new, &objects);
@@ -219,10 +189,8 @@ static enum outcome ask_user(const struct cluster *cluster, const struct wish *w
     }
     enum outcome forgotten = renewal_ask(cluster, "main", forget_source, refused);
     outcome = outcome != OUTCOME_OK ? outcome : forgotten;
-    if (outcome == OUTCOME_OK && wish->system != NULL) {
+    if (outcome == OUTCOME_OK) {
         outcome = try_new_world(cluster, wish, &objects);
-    } else if (outcome == OUTCOME_OK) {
-        tell_left_out(&objects);
     }
     renewal_objects_free(&objects);
     if (outcome != OUTCOME_OK) {
@@ -241,7 +209,11 @@ static enum outcome ask_user(const struct cluster *cluster, const struct wish *w
 
 static enum outcome renew_here(const struct cluster *cluster, const struct wish *wish)
 {
-    enum outcome outcome = carry(cluster, wish);
+    static const struct renewal_objects none;
+    enum outcome outcome =
+        wish->is_fresh ? new_world_make(cluster, wish->system,
+                                        carry_world_mib(cluster->world_memory_mib, 0, &none))
+                       : carry(cluster, wish);
     return outcome == OUTCOME_OK ? renewal_switch(cluster) : outcome;
 }
 
@@ -257,9 +229,12 @@ static enum outcome put_aside(const struct cluster *cluster, const char *folder)
 static enum outcome renew_on_hosts(const struct cluster *cluster, const struct wish *wish)
 {
     static struct cluster here;
-    uint64_t term;
-    progress("the old world comes to this machine");
-    enum outcome outcome = renewal_fetch(cluster, &term);
+    uint64_t term = status.nodes[status.leader].term;
+    if (!wish->is_fresh) {
+        progress("the old world comes to this machine");
+    }
+    enum outcome outcome =
+        wish->is_fresh ? renewal_fetch_nothing(cluster) : renewal_fetch(cluster, &term);
     if (outcome == OUTCOME_OK) {
         outcome = check_interrupt();
     }
@@ -308,7 +283,7 @@ static enum outcome check_hosts(const struct cluster *cluster)
 static enum outcome check(const struct cluster *cluster, const struct wish *wish)
 {
     struct cluster new = *cluster;
-    new.world_program = wish->system != NULL ? BOOT_WORLD_LINUX : new.world_program;
+    new.world_program = BOOT_WORLD_LINUX;
     if (access(RENEWAL_KEPT, F_OK) == 0) {
         return outcome_fail(
             OUTCOME_FAILED,
@@ -317,13 +292,10 @@ static enum outcome check(const struct cluster *cluster, const struct wish *wish
             "%s destroy %s/" RENEWAL_KEPT,
             cluster->shown, command_name(), cluster->shown);
     }
-    /* A world with a system gets what it needs, if that is more. */
-    bool is_free = wish->system != NULL && wish->world_mib < COMMAND_WORLD_MEMORY_MIB_MIN;
+    /* It gets what it needs, if that is more. */
+    bool is_free = wish->world_mib < COMMAND_WORLD_MEMORY_MIB_MIN;
     enum outcome outcome = is_free ? OUTCOME_OK : create_fit_world(&new, wish->world_mib);
-    if (outcome == OUTCOME_OK) {
-        outcome = check_hosts(cluster);
-    }
-    return outcome == OUTCOME_OK ? status_await_world(cluster, &status, "world renew", 0) : outcome;
+    return outcome == OUTCOME_OK ? check_hosts(cluster) : outcome;
 }
 
 /* Start the cluster as it is now: its sizes may have changed. */
@@ -336,20 +308,21 @@ static enum outcome start_again(struct cluster *cluster)
     return outcome == OUTCOME_OK ? lifecycle_start(cluster, COMMAND_START_TIMEOUT_S) : outcome;
 }
 
-enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool with_system,
+enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool python_first,
                              bool yes)
 {
     struct create_options system;
-    const struct wish wish = {
-        .world_mib = world_mib == 0 && !with_system ? cluster->world_memory_mib : world_mib,
-        .system = with_system ? &system : NULL};
+    const struct wish wish = {.world_mib = world_mib, .system = &system};
     int lock = -1;
     enum outcome outcome = renewal_tidy(cluster, false);
     if (outcome == OUTCOME_OK) {
         outcome = check(cluster, &wish);
     }
-    if (outcome == OUTCOME_OK && with_system) {
-        outcome = new_world_prepare(cluster, &system);
+    if (outcome == OUTCOME_OK) {
+        outcome = status_await_world(cluster, &status, "world renew", 0);
+    }
+    if (outcome == OUTCOME_OK) {
+        outcome = new_world_prepare(cluster, python_first, &system);
     }
     if (outcome == OUTCOME_OK && !yes) {
         outcome = ask_user(cluster, &wish);
@@ -376,6 +349,24 @@ enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool w
                  cluster->shown, command_name(), cluster->shown, command_name(), cluster->shown);
     }
     return outcome != OUTCOME_OK ? outcome : started;
+}
+
+enum outcome renewal_afresh(struct cluster *cluster)
+{
+    struct create_options system;
+    const struct wish wish = {.is_fresh = true, .system = &system};
+    int lock = -1;
+    progress("this release bears no world of the older kind: the cluster gets the small system");
+    status_collect(cluster, &status);
+    enum outcome outcome = check(cluster, &wish);
+    outcome = outcome == OUTCOME_OK ? new_world_prepare(cluster, true, &system) : outcome;
+    outcome = outcome == OUTCOME_OK ? renewal_lock(cluster, &lock) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    outcome = renew(cluster, &wish);
+    close(lock);
+    return outcome == OUTCOME_OK ? start_again(cluster) : outcome;
 }
 
 /* --- Back --- */

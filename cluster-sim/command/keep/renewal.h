@@ -11,10 +11,14 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 
-/* `world_mib` 0: as large as now, or as it has to be. `with_system`: the small one, and CPython
- * (carry/carry.h). `yes`: do not ask. FAILED: the old world goes on; said. */
+/* The new one has the small system and CPython (carry/carry.h). `world_mib` 0: as large as it has to
+ * be. `python_first`: as in struct cluster. `yes`: do not ask. FAILED: the old world goes on; said. */
 MUST_CHECK enum outcome renewal_command(struct cluster *cluster, unsigned world_mib,
-                                        bool with_system, bool yes);
+                                        bool python_first, bool yes);
+
+/* The same for a running cluster of an earlier release that has no world: it was never started, or
+ * its world was reset. Returns as lifecycle_start. */
+MUST_CHECK enum outcome renewal_afresh(struct cluster *cluster);
 
 /* Let the old world that is kept take its place again. The newer one is kept then. */
 MUST_CHECK enum outcome renewal_back(struct cluster *cluster);

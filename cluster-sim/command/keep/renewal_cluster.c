@@ -128,7 +128,7 @@ enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib,
             error = disk_write_first(&new, &secrets, node, path);
         }
     }
-    if (error == 0 && heritage != NULL) {
+    if (error == 0) {
         error =
             chdir(RENEWAL_NEW) == 0 ? heritage->disks(heritage->context, &new, &secrets) : errno;
         error = chdir(cluster->directory) == 0 ? error : errno;

@@ -33,9 +33,9 @@ MUST_CHECK int renewal_copy_file(const char *from_path, const char *to_path);
 /* Make RENEWAL_OLD of the cluster, none of whose nodes runs. FAILED: said. */
 MUST_CHECK enum outcome renewal_copy_old(const struct cluster *cluster);
 
-/* Make RENEWAL_NEW: a world of `world_mib`, of which nothing was ever born. Nodes and disks are
+/* Make RENEWAL_NEW: a world of `world_mib`. Nodes and disks are
  * larger than those of the old one where that needs it. USAGE: no world can have that size; said.
- * `heritage`: NULL, or one whose `disks` puts a world on them. */
+ * `heritage`: its `disks` puts a world on them. */
 MUST_CHECK enum outcome renewal_make_new(const struct cluster *cluster, unsigned world_mib,
                                          const struct create_heritage *heritage);
 

@@ -75,10 +75,24 @@ static int read_keys(struct moving *moving)
     return error != 0 || there ? error : EINVAL;
 }
 
-static enum outcome make_here(const struct cluster *cluster, struct moving *moving)
+static int put_nothing(void *context, const struct cluster *cluster,
+                       const struct cluster_secrets *secrets)
 {
+    (void)context;
+    (void)cluster;
+    (void)secrets;
+    return 0;
+}
+
+static enum outcome make_here(const struct cluster *cluster, struct moving *moving, bool has_world)
+{
+    int error = read_keys(moving);
+    if (error != 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot read the keys for ssh in %s: %s",
+                            cluster->shown, strerror(error));
+    }
     const struct create_heritage heritage = {
-        .keys = give_keys, .disks = put_world, .context = moving};
+        .keys = give_keys, .disks = has_world ? put_world : put_nothing, .context = moving};
     const struct create_options options = {
         .directory = RENEWAL_HERE,
         .nodes = 1,
@@ -89,10 +103,11 @@ static enum outcome make_here(const struct cluster *cluster, struct moving *movi
         .election_timeout_ms = moving->source.boot.election_timeout_ms,
         .timers_fixed = moving->source.boot.timers_fixed != 0,
         .world_program = cluster->world_program,
+        .python_first = cluster->python_first,
         .heritage = &heritage,
     };
     enum outcome outcome = create_cluster(&options);
-    int error = chdir(cluster->directory) == 0 ? 0 : errno;
+    error = chdir(cluster->directory) == 0 ? 0 : errno;
     if (outcome == OUTCOME_OK && error == 0) {
         error = file_write(RENEWAL_HERE "/isolated", "", 0);
     }
@@ -105,16 +120,21 @@ enum outcome renewal_fetch(const struct cluster *cluster, uint64_t *term)
 {
     static struct moving moving;
     enum outcome outcome = take_up(cluster, &moving);
-    int error = outcome == OUTCOME_OK ? read_keys(&moving) : 0;
-    if (error != 0) {
-        outcome = outcome_fail(OUTCOME_FAILED, "cannot read the keys for ssh in %s: %s",
-                               cluster->shown, strerror(error));
-    }
     *term = moving.source.term;
     if (outcome == OUTCOME_OK) {
-        outcome = make_here(cluster, &moving);
+        outcome = make_here(cluster, &moving, true);
     }
     put_down(&moving);
+    return outcome;
+}
+
+enum outcome renewal_fetch_nothing(const struct cluster *cluster)
+{
+    static struct moving moving;
+    moving.source.boot.heartbeat_ms = BOOT_CONFIG_HEARTBEAT_MS;
+    moving.source.boot.election_timeout_ms = BOOT_CONFIG_ELECTION_TIMEOUT_MS;
+    enum outcome outcome = make_here(cluster, &moving, false);
+    explicit_bzero(&moving, sizeof moving);
     return outcome;
 }
 
@@ -196,6 +216,7 @@ enum outcome renewal_deliver(const struct cluster *cluster, const char *folder, 
         next.world_memory_mib = from.world_memory_mib;
         next.disk_mib = from.disk_mib;
         next.world_program = from.world_program;
+        next.python_first = from.python_first;
         moving.term = term + FIRST_WORLD_TERMS_BETWEEN;
         outcome = make_next(&next, history, &moving);
     }

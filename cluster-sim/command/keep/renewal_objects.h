@@ -39,8 +39,7 @@ struct renewal_objects {
 };
 
 enum renewal_read {
-    RENEWAL_READ_ALL,
-    /* With more words, which only carry/carry.h takes: a function tells the text of its file. */
+    /* All, for carry/carry.h: a function tells the text of its file, too. */
     RENEWAL_READ_WITH_SOURCES,
     /* Programs go on meanwhile, so contents are left out: all that counts is what cannot come along. */
     RENEWAL_READ_RUNNING,

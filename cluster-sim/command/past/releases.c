@@ -1,32 +1,20 @@
 #include "cluster-sim/command/past/releases.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/past/nodes.h"
 #include "cluster-sim/command/system/file.h"
 
 static struct past past;
 static struct background_call call;
 
-static bool has_text(const char *kernel, const char *text)
-{
-    char *data;
-    size_t bytes;
-    if (file_load(kernel, COMMAND_KERNEL_BYTES_MAX, &data, &bytes) != 0) {
-        return false;
-    }
-    bool has = memmem(data, bytes, text, strlen(text)) != NULL;
-    free(data);
-    return has;
-}
-
 /* By what it would answer on its management port. A file that is no kernel of ours is not older: no
  * moment goes for its sake. */
 static bool is_older(const char *kernel)
 {
-    return has_text(kernel, "raft role ") && !has_text(kernel, "moments keep TOKEN");
+    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "moments keep TOKEN");
 }
 
 bool releases_may_run(const struct cluster *cluster, const char *kernel)
@@ -110,8 +98,7 @@ enum outcome releases_prepare(const struct cluster *cluster, const struct cluste
         return OUTCOME_OK; /* the nodes are older ones, or `upgrade` tells what is wrong with them */
     }
     bool older = is_older(kernel);
-    if (older && cluster->world_program == BOOT_WORLD_LINUX &&
-        !has_text(kernel, "processor lacks ")) {
+    if (older && cluster->world_program == BOOT_WORLD_LINUX && !kernel_runs_linux(kernel)) {
         return outcome_fail(OUTCOME_FAILED, "upgrade refused: that release runs no Linux programs; "
                                             "nothing was changed");
     }

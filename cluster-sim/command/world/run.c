@@ -65,6 +65,13 @@ static bool has_system(const struct program *program)
     return program->cluster->world_program == BOOT_WORLD_LINUX;
 }
 
+/* Is it brought, and does it end, as the programs of a system do? */
+static bool as_command(const struct program *program)
+{
+    return has_system(program) &&
+           (!program->cluster->python_first || program->is_linux || program->alone);
+}
+
 static bool is_linux(const struct program *program)
 {
     return program->is_linux;
@@ -85,7 +92,7 @@ static struct run_linux for_linux(const struct program *program)
 static enum outcome bring(const struct program *program)
 {
     static struct remote remote;
-    if (has_system(program)) {
+    if (as_command(program)) {
         const struct run_linux same = for_linux(program);
         return run_linux_bring(&same);
     }
@@ -138,7 +145,7 @@ static char *write_source(const struct program *program)
     if (source == NULL) {
         return NULL;
     }
-    (void)snprintf(path, sizeof path, "/%s%s/%s", has_system(program) ? RUN_LINUX_HOME : "",
+    (void)snprintf(path, sizeof path, "/%s%s/%s", as_command(program) ? RUN_LINUX_HOME : "",
                    program->place, program->name);
     fprintf(source, "__import__('eidolon').%s(", program->alone ? "run_alone" : "run");
     write_literal(source, path);
@@ -213,7 +220,7 @@ static enum outcome execute(const struct program *program)
     char *source = write_source(program);
     (void)snprintf(target, sizeof target, "/run/%s", program->session);
     (void)snprintf(feeding, sizeof feeding, "/run-%s/%s",
-                   has_system(program) ? "as-command" : "with-input", program->session);
+                   as_command(program) ? "as-command" : "with-input", program->session);
     if (source == NULL) {
         return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
     }
@@ -230,7 +237,7 @@ static enum outcome execute(const struct program *program)
         outcome = execute_beside(program, &request);
     }
     free(source);
-    return has_system(program) && request.status != 0 ? (enum outcome)request.status : outcome;
+    return as_command(program) && request.status != 0 ? (enum outcome)request.status : outcome;
 }
 
 /* --- Once, or again and again --- */
@@ -413,10 +420,16 @@ static enum outcome choose_runner(struct program *program)
 {
     struct system_look look = {.python = PYTHON_UNTOLD};
     if (!has_system(program) && program->alone) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "--alone needs a world with processes, which `%s create --system` makes",
-            command_name());
+        return outcome_fail(OUTCOME_FAILED,
+                            "--alone needs a world with processes, which `%s world renew %s` makes",
+                            command_name(), program->cluster->shown);
+    }
+    if (program->cluster->python_first) { /* what names no other language is Python */
+        const char *end = strrchr(program->name, '.');
+        program->is_linux = run_linux_is_program(program->file) &&
+                            !run_linux_is_python(program->file) &&
+                            (end == NULL || strcmp(end, ".py") != 0);
+        return OUTCOME_OK;
     }
     enum outcome outcome = has_system(program) && run_linux_is_python(program->file)
                                ? system_ask(program->cluster, "run", &look)
@@ -442,7 +455,7 @@ enum outcome run_program(struct cluster *cluster, const struct arguments *argume
         return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
     }
     program.watched = arguments_has(arguments, "--watch");
-    if (!has_system(&program)) {
+    if (!as_command(&program)) {
         choose_extent(&program);
     }
     return program.watched ? run_and_watch(&program) : run_once(&program);

@@ -57,21 +57,22 @@ static const struct language {
                  {".rb", "ruby"},    {".pl", "perl"},  {".lua", "lua"}, {".php", "php"},
                  {".tcl", "tclsh"},  {".R", "Rscript"}};
 
-/* The program for the file; NULL: it runs by itself. */
-static const char *find_language(const struct run_linux *program)
+static bool runs_by_itself(const char *path)
 {
     char begin[4] = "";
-    int file = open(program->file, O_RDONLY | O_CLOEXEC);
+    int file = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t got = file < 0 ? 0 : read(file, begin, sizeof begin);
-    const char *end = strrchr(program->name, '.');
     if (file >= 0) {
         close(file);
     }
-    if (end == NULL || (got >= 2 && memcmp(begin, "#!", 2) == 0) ||
-        (got == 4 && memcmp(begin,
-                            "\x7f"
-                            "ELF",
-                            4) == 0)) {
+    return got >= 2 && (memcmp(begin, "#!", 2) == 0 || memcmp(begin, "\177ELF", 4) == 0);
+}
+
+/* The program for the file; NULL: it needs none, or names none. */
+static const char *find_language(const char *path)
+{
+    const char *end = strrchr(path, '.');
+    if (end == NULL || runs_by_itself(path)) {
         return NULL;
     }
     for (size_t at = 0; at < sizeof languages / sizeof languages[0]; at++) {
@@ -80,6 +81,11 @@ static const char *find_language(const struct run_linux *program)
         }
     }
     return NULL;
+}
+
+bool run_linux_is_program(const char *file)
+{
+    return runs_by_itself(file) || find_language(file) != NULL;
 }
 
 /* A first line that names a place of its own, as that of a venv, is meant as it is. */
@@ -103,7 +109,7 @@ bool run_linux_is_python(const char *file)
 int run_linux_execute(const struct run_linux *program)
 {
     char folder[PATH_MAX], path[PATH_MAX];
-    const char *language = find_language(program);
+    const char *language = find_language(program->file);
     char **words = calloc((size_t)program->argument_count + 2, sizeof *words);
     if (words == NULL) {
         (void)outcome_fail(OUTCOME_FAILED, "run failed: no memory");

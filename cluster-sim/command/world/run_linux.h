@@ -23,6 +23,9 @@ struct run_linux {
 /* Is it Python, by the end of its name or by its first line? */
 bool run_linux_is_python(const char *file);
 
+/* Does it say what runs it, by the end of its name or by its first bytes? */
+bool run_linux_is_program(const char *file);
+
 /* Bring the files. FAILED: said. */
 MUST_CHECK enum outcome run_linux_bring(const struct run_linux *program);
 

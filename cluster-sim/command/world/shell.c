@@ -401,9 +401,9 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         (void)outcome_fail(
             OUTCOME_FAILED,
-            "the world of %s runs Python and no Linux programs; a cluster for them is "
-            "made with: %s create NEW_DIR --system FILE",
-            cluster->shown, command_name());
+            "the world of %s runs Python and no Linux programs; a world with both, and "
+            "with its objects, takes its place by: %s world renew %s",
+            cluster->shown, command_name(), cluster->shown);
         return (enum outcome)SHELL_FAILED;
     }
     const char *session = arguments_option(arguments, "--session");
