@@ -3,8 +3,6 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include <font_petme128_8x8.h>
-
 #include "drivers/limits.h"
 #include "drivers/platform.h"
 
@@ -12,13 +10,14 @@ enum {
     TEXT_COLOURS = 0x0700, /* light grey on black */
     GLYPH_FIRST = ' ',
     GLYPH_LAST = '~',
-    GLYPH_COLUMNS = 8, /* a byte each in the font, its lowest bit on top */
-    GLYPH_ROWS = 8,
-    PIXEL_ROWS =
-        2, /* rows of the screen for one of the font, so that letters are as high as usual */
-    CELL_WIDTH = GLYPH_COLUMNS,
-    CELL_HEIGHT = GLYPH_ROWS * PIXEL_ROWS,
+    CELL_WIDTH = 8, /* a byte for each row in the font, its highest bit at the left */
+    CELL_HEIGHT = 16,
 };
+
+static const uint8_t font[] = {
+#include <font_8x16.h>
+};
+_Static_assert(sizeof font == (size_t)(GLYPH_LAST - GLYPH_FIRST + 1) * CELL_HEIGHT, "each letter");
 
 static struct display_mode shown;
 static volatile uint8_t *screen;
@@ -27,12 +26,12 @@ static uint16_t used[DISPLAY_ROWS_MAX]; /* columns that are not empty */
 
 static void draw_pixels(unsigned row, unsigned column, char character)
 {
-    const uint8_t *glyph = &font_petme128_8x8[(character - GLYPH_FIRST) * GLYPH_COLUMNS];
+    const uint8_t *glyph = &font[(size_t)(character - GLYPH_FIRST) * CELL_HEIGHT];
     for (unsigned y = 0; y < CELL_HEIGHT; y++) {
         size_t line = (size_t)(row * CELL_HEIGHT + y) * shown.row_bytes;
         volatile uint32_t *pixels = (volatile uint32_t *)(screen + line) + column * CELL_WIDTH;
         for (unsigned x = 0; x < CELL_WIDTH; x++) {
-            pixels[x] = (glyph[x] >> y / PIXEL_ROWS & 1) != 0 ? UINT32_MAX : 0;
+            pixels[x] = (glyph[y] << x & 0x80) != 0 ? UINT32_MAX : 0;
         }
     }
 }

@@ -1,4 +1,4 @@
-# lwIP: TCP/IP, four times. The kernel's copy (links to peers) reads drivers/lwip/, the worlds' two (sessions) objects/network/lwip/, the host command's
+# lwIP: TCP/IP, three times. The kernel's copy (links to peers) reads drivers/lwip/, the world's objects/network/lwip/, the host command's
 # (the way in) cluster-sim/command/network/lwip/ (lwipopts.h and arch/cc.h each). All its state is static; the copies live in different ELFs.
 
 lwip_files := $(patsubst $(sources_dir)/%,%,$(sort $(wildcard $(addprefix $(sources_dir)/lwip/src/, \
@@ -10,13 +10,12 @@ lwip_options_linux := objects/network/lwip
 lwip_options_host := cluster-sim/command/network/lwip
 third_party_flags_lwip = -std=gnu11 -w -I$(sources_dir)/lwip/src/include
 third_party_flags_guest_lwip := -I$(lwip_options_guest)
-third_party_flags_world_lwip := -I$(lwip_options_world)
 third_party_flags_linux_lwip := -I$(lwip_options_linux)
 third_party_flags_host_lwip := -I$(lwip_options_host)
 
 # For the sources of ours on the host that include its headers.
 lwip_flags_host = -isystem $(sources_dir)/lwip/src/include -I$(lwip_options_host)
 
-$(foreach variant,guest world host,$(eval $(call third_party_library,$(variant),lwip,liblwip.a,$(lwip_files))))
+$(foreach variant,guest host,$(eval $(call third_party_library,$(variant),lwip,liblwip.a,$(lwip_files))))
 lwip_ipv6_files := $(addprefix lwip/src/core/ipv6/,ethip6.c icmp6.c ip6.c ip6_addr.c ip6_frag.c nd6.c)
 $(eval $(call third_party_library,linux,lwip,liblwip.a,$(lwip_files) $(lwip_ipv6_files)))

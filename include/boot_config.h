@@ -19,7 +19,7 @@
 
 /* Which program the cluster's worlds are born of. A kernel that does not have it gives birth to none. */
 enum boot_world_program {
-    BOOT_WORLD_PYTHON = 0,
+    BOOT_WORLD_PYTHON = 0,          /* of earlier releases: such worlds go on, none is born */
     BOOT_WORLD_LINUX = 1,           /* answers the system calls of Linux programs */
 };
 

@@ -14,7 +14,7 @@
 #include "kernel/user.h"
 #include "kernel/world_memory.h"
 
-extern const char world_image_start[], world_image_end[], linux_image_start[], linux_image_end[];
+extern const char linux_image_start[], linux_image_end[];
 
 static uint64_t now_ns(void *context)
 {
@@ -126,15 +126,9 @@ static void *reserve(void *context, size_t bytes, size_t alignment)
 
 static void choose_world(struct machine *machine, unsigned program)
 {
-    const struct {
-        const char *start, *end;
-    } programs[] = {
-        [BOOT_WORLD_PYTHON] = {world_image_start, world_image_end},
-        [BOOT_WORLD_LINUX] = {linux_image_start, linux_image_end},
-    };
-    if (program < sizeof programs / sizeof programs[0]) {
-        machine->world_elf = programs[program].start;
-        machine->world_elf_bytes = (size_t)(programs[program].end - programs[program].start);
+    if (program == BOOT_WORLD_LINUX) {
+        machine->world_elf = linux_image_start;
+        machine->world_elf_bytes = (size_t)(linux_image_end - linux_image_start);
     }
 }
 

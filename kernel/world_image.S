@@ -1,14 +1,6 @@
-# The programs that a world can be born of, each from NAME_start to NAME_end. WORLD_IMAGE and
-# LINUX_IMAGE are the paths of their ELF files, given by the Makefile.
+# The program that a world is born of. LINUX_IMAGE is the path of its ELF file, given by the Makefile.
 
 	.section .rodata.world_image, "a", @progbits
-	.balign 4096
-	.globl world_image_start
-world_image_start:
-	.incbin WORLD_IMAGE
-	.globl world_image_end
-world_image_end:
-
 	.balign 4096
 	.globl linux_image_start
 linux_image_start:

@@ -1,5 +1,4 @@
-# build/linux.elf: a world that runs unchanged Linux programs. Its library is objects/' own, with the
-# bounds of objects/linux/bounds/.
+# build/linux.elf: the world, which runs unchanged Linux programs. Its library is objects/' own.
 
 linux_image := $(build)/linux.elf
 linux_sources := $(sort $(wildcard objects/linux/*.c objects/linux/*/*.c)) $(wildcard objects/linux/*.S) objects/linux/entry/entry.S
@@ -11,17 +10,15 @@ $(linux_include)/linux:
 	@ln -sfn /usr/include/asm-generic $(@D)/asm-generic
 	@ln -sfn /usr/include/$(shell $(CC) -print-multiarch)/asm $(@D)/asm
 
-# Sessions, the server for browsers, and of ssh all that objects/linux/login/ does not have in another form.
-linux_session_sources := $(sort $(wildcard objects/session/*.c)) \
-	$(addprefix objects/ssh/,authorized_line.c cipher.c kem.c key_exchange.c login.c owner.c port_ssh.c settings.c \
-		signature.c ssh_channels.c ssh_memory.c transport.c typed_lines.c way_command.c way_port.c way_shell.c wire.c) \
-	$(filter-out objects/web/embedded.c,$(sort $(wildcard objects/web/*.c)))
+# Sessions, ssh and the server for browsers.
+linux_session_sources := $(sort $(wildcard $(addsuffix /*.c,objects/session objects/ssh objects/web)))
 $(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/linux/login/ssh_keys.c): \
 	| $(sodium_world_include)/sodium/version.h
 linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhttp.a libhashes.a libkem.a libbearssl.a libsodium.a)
-own_flags_linux += -isystem $(sodium_world_include) -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include
-linux_library_sources := $(filter-out objects/network/ipv4_only.c, \
-	$(sort $(wildcard $(addsuffix /*.c,objects/core objects/network objects/network/ipv6))))
+own_flags_linux += -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include \
+	-isystem $(sources_dir)/libvterm/include -isystem $(sodium_world_include) \
+	-isystem $(bearssl_include) -isystem $(http_library_include)
+linux_library_sources := $(sort $(wildcard $(addsuffix /*.c,objects/core objects/network objects/network/ipv6)))
 $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(linux_library_sources) $(linux_session_sources))))
 
 # Functions that tell programs the time without a call, as a library that each finds in its memory.
@@ -99,7 +96,7 @@ tree_sources := $(addprefix objects/linux/files/,acl.c attributes.c folder.c nod
 	objects/linux/mounts/mount.c objects/linux/mounts/volume.c
 # The host's C library has the modes of files in a header of its own.
 $(foreach kind,asan fuzz,$(call objects_of,$(kind),$(tree_sources) tests/unit/support/small_tree.c)): \
-	private own_flags += -include sys/stat.h -Iobjects/linux/bounds
+	private own_flags += -include sys/stat.h
 $(addprefix $(build)/asan/tests/unit/test_,file_tree tar_reader): $(call objects_of,asan,$(tree_sources) tests/unit/support/small_tree.c)
 $(build)/asan/tests/unit/test_tar_reader: test_uses := -Wl,--wrap=malloc -Wl,--wrap=calloc
 $(build)/fuzz/tests/fuzz/fuzz_tar: $(call objects_of,fuzz,$(tree_sources) tests/unit/support/small_tree.c)

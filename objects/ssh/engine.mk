@@ -8,8 +8,4 @@ flags_objects/core/hashes.c.o := -isystem $(lwip_options_world) -isystem $(sourc
 $(addprefix $(build)/asan/tests/unit/test_ssh_,login channels): $(call objects_of,asan,$(ssh_engine_sources)) $(addprefix $(build)/asan/,$(ssh_engine_libraries))
 $(build)/fuzz/tests/fuzz/fuzz_ssh: $(call objects_of,fuzz,$(ssh_engine_sources) tests/unit/support/ssh_client.c) $(addprefix $(build)/host/,$(ssh_engine_libraries))
 
-# That of objects/ssh/sftp.h, over files of the host's.
-sftp_sources := $(addprefix objects/ssh/,sftp.c sftp_files.c sftp_requests.c wire.c)
-$(build)/asan/tests/unit/test_sftp: $(call objects_of,asan,$(sftp_sources))
-$(build)/fuzz/tests/fuzz/fuzz_sftp: $(call objects_of,fuzz,$(sftp_sources) tests/unit/support/small_storage.c)
 $(build)/asan/tests/unit/test_ssh_memory: $(call objects_of,asan,objects/ssh/ssh_memory.c)

@@ -6,13 +6,6 @@ $(page): objects/web/bundle $(wildcard objects/web/page/*) $(addprefix $(sources
 	$(call say,PAGE,'$(@D)')
 	$(quiet)objects/web/bundle $(build)
 
-# As a part of the world's program.
-$(build)/page/assets.S: $(page) objects/web/embed_assets
-	$(quiet)objects/web/embed_assets $(build)/page >$@.new && mv $@.new $@
-$(build)/world/libpage.a: $(build)/page/assets.S
-	@mkdir -p $(@D) && rm -f $@
-	$(quiet)$(CC) -c $< -o $(build)/page/assets.o && ar rcs $@ $(build)/page/assets.o
-
 .PHONY: page test-web
 page: $(page)
 

@@ -11,7 +11,7 @@ from lab import ROOT
 
 # What `make install` needs of a build folder.
 BUILT = ("cpython", "eidolon", "guest", "host", "include", "kernel.elf", "linux", "linux.elf",
-         "page", "python.tar", "setup.stamp", "small.tar", "third-party", "world", "world.elf")
+         "page", "python.tar", "setup.stamp", "small.tar", "third-party", "world")
 
 
 def run(*command, folder=ROOT, **variables):

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/bounds/world_bounds.h" /* before the other ones are found */
 
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"

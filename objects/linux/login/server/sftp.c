@@ -1,17 +1,17 @@
 /* Version 3 of SFTP (draft-ietf-secsh-filexfer-02) with OpenSSH's extensions, on the system's files.
  *
- * A handle is the number of an open file. One request is answered at a time. Numbers of messages are
- * those of objects/ssh/sftp_parts.h, whose server shows objects, which have no owners, times or links. */
+ * A handle is the number of an open file. One request is answered at a time. */
 #include <asm/statfs.h>
 #include <linux/fs.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "objects/core/limits.h"
 #include "objects/linux/login/limits.h"
 #include "objects/linux/login/server/facts.h"
-#include "objects/ssh/sftp_parts.h"
+#include "objects/linux/login/server/sftp_numbers.h"
 
-enum { SFTP_READLINK = 19, SFTP_SYMLINK = 20, FIRST_HANDLE = 3 };
+enum { FIRST_HANDLE = 3 };
 #define ANSWERED INT64_MAX /* what a request returns in place of 0 or an error */
 #define AT_END (INT64_MAX - 1)
 #define DATA_BYTES_MAX (LOGIN_PACKET_BYTES_MAX - 1024u)

@@ -1,0 +1,126 @@
+"""How things are told to browsers: a kind, one line of text, a size, and what is in them.
+
+Never longer than limits allow, whatever the thing is. What programs define (`__repr__`, properties)
+may raise: then that is what is shown."""
+
+from __future__ import annotations
+
+from __future__ import annotations
+
+from .files import file, is_text, letters
+from .limits import ITEMS_MAX, LINE_MAX
+from .things import Things
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+NUMBER_MAX = 10**30  # longer ones are told by their beginning: making their digits takes long
+_KINDS: dict[Any, str] = {
+    int: "number",
+    float: "number",
+    bool: "truth",
+    type(None): "nothing",
+    bytes: "bytes",
+    bytearray: "bytes",
+    file: "bytes",
+    list: "list",
+    tuple: "list",
+    dict: "dict",
+    set: "set",
+}
+_SIZED = ("bytes", "folder", "list", "dict", "set")
+
+
+def kind_of(things: Things, name: Any, value: Any) -> str:
+    if is_text(value):
+        return "program" if isinstance(name, str) and name.endswith(".py") else "text"
+    if things.is_folder(value):
+        return "folder"
+    if callable(value):
+        return "code"
+    return _KINDS.get(type(value)) or "object"
+
+
+def cut(text: str, most: int = LINE_MAX) -> str:
+    return text if len(text) <= most else text[: most - 1] + "\u2026"
+
+
+def line_of(kind: str, value: Any) -> str:
+    if kind in ("text", "program") and type(value) is file:
+        return cut(letters(value, 0, 4 * (LINE_MAX + 1)))
+    if kind in ("text", "program"):
+        return cut(value[: LINE_MAX + 1])
+    if kind == "number" and isinstance(value, int) and not -NUMBER_MAX < value < NUMBER_MAX:
+        return "a number of more than 30 digits"
+    if kind in ("number", "truth", "nothing"):
+        return repr(value)
+    if kind in ("folder", "list", "dict", "set", "bytes"):
+        return ""
+    if kind == "code":
+        return cut(getattr(value, "__name__", "") or "")
+    return cut(repr(value))
+
+
+def bytes_of(text: Any) -> Any:
+    """The bytes of a text or of bytes: without a copy where Python gives them away."""
+    try:
+        return memoryview(text)
+    except TypeError:
+        return memoryview(text.encode("utf-8", "surrogatepass"))
+
+
+def size_of(kind: str, value: Any) -> int:
+    """Bytes of a text, things in a folder; 0 for what has no size."""
+    if type(value) is str:
+        return len(bytes_of(value))
+    return len(value) if type(value) is file or kind in _SIZED else 0
+
+
+def show(things: Things, name: Any, value: Any) -> list:
+    """[kind, line, size, type]"""
+    kind = kind_of(things, name, value)
+    try:
+        line = line_of(kind, value)
+    except Exception as error:
+        line = "<%s>" % type(error).__name__
+    return [kind, line, size_of(kind, value), type(value).__name__ if kind == "object" else ""]
+
+
+def _attributes(value: Any) -> Any:
+    own = getattr(value, "__dict__", None) or {}
+    seen = set()
+    for name in list(own) + dir(value):
+        if isinstance(name, str) and not name.startswith("_") and name not in seen:
+            seen.add(name)
+            try:
+                yield name, getattr(value, name)
+            except Exception as error:
+                yield name, error
+
+
+def contents_of(things: Things, kind: str, value: Any) -> dict:
+    """What is in the thing, by its names: {key: [kind, line, size, type]}."""
+    pairs: Any = ()
+    if kind == "folder":
+        pairs = things.items(value)
+    elif kind == "dict":
+        pairs = [pair for pair in value.items() if type(pair[0]) in (str, int)]
+    elif kind == "list":
+        pairs = enumerate(value)
+    elif kind in ("object", "code"):
+        pairs = _attributes(value)
+    shown: dict[Any, list] = {}
+    for name, member in pairs:
+        if len(shown) == ITEMS_MAX:
+            break
+        if value is not things.root or name != "desktop":
+            shown[name] = show(things, name, member)
+    return shown
+
+
+def plain(value: Any) -> Any:
+    """The value as JSON has it, or a line about it: what a call gave back."""
+    if isinstance(value, (int, float, str, bool, type(None))):
+        return cut(value, 2000) if isinstance(value, str) else value
+    return cut(repr(value), 2000)

@@ -1,1 +1,0 @@
-"""urllib: addresses of the web."""
