@@ -46,6 +46,25 @@ def unpack(name, folder, release=RELEASE_0_1):
         raise AssertionError(f"{packed} does not unpack")
 
 
+def older_kernel(test, release=RELEASE_0_2):
+    """An environment in which `create` and `start` take that release's kernel."""
+    folder = tempfile.TemporaryDirectory(prefix="eidolon-")
+    test.addCleanup(folder.cleanup)
+    unpack("kernel.elf", folder.name, release)
+    return {"EIDOLON_KERNEL": os.path.join(folder.name, "kernel.elf")}
+
+
+def older_world(test, nodes=1, **options):
+    """A fresh world of release 0.2, started on nodes of this one."""
+    cluster = WatchedCluster(nodes, older_kernel(test), **options)
+    test.addCleanup(cluster.remove)
+    cluster.start()
+    cluster.stop()
+    cluster.environment = {}
+    cluster.start()
+    return cluster
+
+
 class StoredCluster(WatchedCluster):
     """A cluster that an earlier release wrote, stopped. `old_kernel` is that release's."""
 

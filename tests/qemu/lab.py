@@ -17,6 +17,9 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 EIDOLON = os.environ.get("EIDOLON", os.path.join(ROOT, "build", "eidolon"))
 RESULTS = os.path.join(ROOT, "build", "test-results", "qemu")
 
+# With this `create` bears no world, and so takes no time: it comes with the first start.
+UNBORN = {"EIDOLON_KERNEL": os.path.join(ROOT, "build", "kernel.elf")}
+
 OK, FAILED, USAGE, DEGRADED, NO_QUORUM, TIMED_OUT, NOT_FOUND = range(7)
 
 DEADLINE_S = 60
@@ -252,7 +255,9 @@ class TestCase(unittest.TestCase):
         directory = os.path.join(self.folder(), "c")
         arguments = [text for name, value in options.items()
                      for text in (f"--{name.replace('_', '-')}", value) if text is not True]
-        result = eidolon("create", directory, "--nodes", nodes, *arguments, environment=environment)
+        # The world is born on whole hardware, whatever its nodes have.
+        of_birth = {name: value for name, value in (environment or {}).items() if name != "EIDOLON_QEMU"}
+        result = eidolon("create", directory, "--nodes", nodes, *arguments, environment=of_birth)
         self.assertEqual(result.returncode, OK, result.stderr)
         cluster = Cluster(directory, environment)
         self.addCleanup(self.remove_cluster, cluster)

@@ -76,6 +76,9 @@ def serve_echo():
 _thread.start_new_thread(serve_echo, ())
 """
 
+# Without protection keys a program reaches the state of its world.
+CORRUPT = "import ctypes; ctypes.memset(0x10400000, 255, 1 << 20)"
+
 # A thread that counts with nobody attached, as fast as the world lets it.
 TICKER = """
 import time, _thread

@@ -22,9 +22,9 @@ LOG_LINES_SHOWN = 30
 
 
 class WatchedCluster(Cluster):
-    def __init__(self, nodes=3, **options):
+    def __init__(self, nodes=3, environment=None, **options):
         self.parent = tempfile.mkdtemp(prefix="eidolon-")
-        super().__init__(os.path.join(self.parent, "c"))
+        super().__init__(os.path.join(self.parent, "c"), environment)
         self.nodes = range(1, nodes + 1)
         self.digests = {}
         arguments = [text for name, value in options.items() for text in (f"--{name.replace('_', '-')}", value)]

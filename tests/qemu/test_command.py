@@ -86,7 +86,7 @@ class TestNoCluster(lab.TestCase):
     def test_a_damaged_cluster_file_is_named(self):
         for content in ("", "garbage", "eidolon-cluster 9\n", "eidolon-cluster 1\nid 00\nnodes 3\n", "eidolon-cluster 1\nnodes 99\n", "\0" * 64):
             with self.subTest(content=content):
-                cluster = self.cluster(start=False)
+                cluster = self.cluster(start=False, environment=lab.UNBORN)
                 path = os.path.join(cluster.directory, "cluster")
                 with open(path) as file:
                     whole = file.read()
@@ -101,15 +101,15 @@ class TestCreate(lab.TestCase):
     BESIDE_OTHERS = True
 
     def test_creates_what_it_was_told_and_nothing_readable_by_others(self):
-        cluster = self.cluster(nodes=5, start=False, disk=200)
+        cluster = self.cluster(nodes=5, start=False, disk=400)
         for folder, _, names in os.walk(cluster.directory):
             self.assertEqual(stat.S_IMODE(os.stat(folder).st_mode), 0o700)
             for name in names:
                 self.assertEqual(stat.S_IMODE(os.stat(os.path.join(folder, name)).st_mode), 0o600)
         for node in range(1, 6):
             about = os.stat(os.path.join(cluster.directory, f"node{node}", "disk.img"))
-            self.assertEqual(about.st_size, 200 << 20)
-            self.assertLess(about.st_blocks * 512, 1 << 20, "the image is sparse")
+            self.assertEqual(about.st_size, 400 << 20)
+            self.assertLess(about.st_blocks * 512, 64 << 20, "the image is sparse")
 
     def test_each_cluster_and_node_has_secrets_of_its_own(self):
         seen = set()
@@ -118,7 +118,7 @@ class TestCreate(lab.TestCase):
             for node in range(1, 4):
                 with open(os.path.join(cluster.directory, f"node{node}", "boot.conf"), "rb") as file:
                     content = file.read()
-                self.assertEqual(len(content), 368 + 88)  # the rest is for ssh, the same for all
+                self.assertEqual(len(content), 368 + 88 + 64)  # the rest, for ssh and network, is the same for all
                 seen.add(content[88:120])        # the node's identity seed
         self.assertEqual(len(seen), 6)
 
@@ -138,8 +138,8 @@ class TestCreate(lab.TestCase):
     def test_numbers_that_make_no_cluster_are_refused_and_leave_nothing(self):
         folder = self.folder()
         for options in (["--nodes", "2"], ["--nodes", "0"], ["--nodes", "-3"], ["--nodes", "three"], ["--nodes", "99999999999999999999"],
-                        ["--disk", "16"], ["--disk", "0"], ["--world-memory", "31"], ["--world-memory", "4096"], ["--memory", "64"],
-                        ["--world-memory", "512"], ["--election-timeout", "40"], ["--heartbeat", "1"]):
+                        ["--disk", "16"], ["--disk", "0"], ["--world-memory", "31"], ["--world-memory", "4097"], ["--memory", "64"],
+                        ["--election-timeout", "40"], ["--heartbeat", "1"]):
             with self.subTest(options=options):
                 result = eidolon("create", os.path.join(folder, "c"), *options)
                 self.assertExit(result, USAGE, "eidolon: ")
@@ -157,12 +157,31 @@ class TestCreate(lab.TestCase):
 
     def test_numbers_that_are_advised_are_taken(self):
         target = os.path.join(self.folder(), "c")
-        options = {"--nodes": "1", "--world-memory": "2048"}
+        options = {"--nodes": "1", "--world-memory": "2048", "--disk": "1", "--memory": "1"}
+
+        def create():
+            return eidolon("create", target, *[word for option in options.items() for word in option], environment=lab.UNBORN)
         for advised in ("--disk", "--memory"):
-            result = eidolon("create", target, *[word for option in options.items() for word in option])
+            result = create()
             self.assertExit(result, USAGE, f"{advised} takes ")
             options[advised] = result.stderr.split(f"{advised} takes ")[1].split()[0]
-        self.assertExit(eidolon("create", target, *[word for option in options.items() for word in option]), OK)
+        self.assertExit(create(), OK)
+
+    def test_who_names_less_than_the_system_needs_gets_that_and_is_told(self):
+        target = os.path.join(self.folder(), "c")
+        result = eidolon("create", target, "--world-memory", 32, "--memory", 192, "--disk", 128)
+        self.assertExit(result, OK, "--world-memory 32 is too little", "--memory 192 is", "--disk 128 is")
+        with open(os.path.join(target, "cluster")) as file:
+            self.assertIn("memory_mib 256\nworld_memory_mib 128\ndisk_mib 385\n", file.read())
+
+    def test_a_file_called_small_is_no_system_of_who_names_none(self):
+        folder = self.folder()
+        with open(os.path.join(folder, "small"), "w") as file:
+            file.write("notes")
+        self.assertExit(eidolon("create", "c", folder=folder), OK)
+
+    def test_without_qemu_a_cluster_is_made_all_the_same(self):
+        self.assertExit(eidolon("create", "c", folder=self.folder(), environment={"PATH": "/nonexistent"}), OK)
 
     def test_a_number_that_is_too_large_is_not_called_too_small(self):
         target = os.path.join(self.folder(), "c")
@@ -232,6 +251,9 @@ class TestCreate(lab.TestCase):
 
 class TestStoppedCluster(lab.TestCase):
     BESIDE_OTHERS = True
+
+    def cluster(self, **options):
+        return super().cluster(environment=lab.UNBORN, **options)
 
     def test_status_lists_every_node_with_a_reason(self):
         cluster = self.cluster(nodes=3, start=False)

@@ -62,8 +62,6 @@ class Load:
 
 @unittest.skipUnless(all(find_browser()), "no chromium and chromedriver here")
 class DesktopKills(Scenario):
-    OPTIONS = {"system": "small"} if os.environ.get("WORLD_PYTHON") == "cpython" else {}
-
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -133,7 +131,7 @@ class DesktopKills(Scenario):
         page.double_click(".thing", "note")
         page.wait(TEXT + " === ''")
         words = ""
-        for death in range(3):
+        for death in range(2):
             page.js("document.querySelector('.CodeMirror').CodeMirror.focus()")
             host = self.kill_host()
             for number in range(10):

@@ -28,7 +28,7 @@ s.settimeout(60)
 s.sendto(bytes(range(250)) * 16, (%r, %d))
 print(s.recv(65535) == bytes(range(250)) * 16)
 """
-LINES = 100000  # 3.5 MB: the client takes 2 MB ahead, and the host is to die before the end
+LINES = 10000  # 3.5 MB: the client takes 2 MB ahead, and the host is to die before the end
 
 
 class Hosts(lab.TestCase):
@@ -50,7 +50,12 @@ class Hosts(lab.TestCase):
         self.addCleanup(self.show_logs)
 
     def make(self):
-        self.assertExit(eidolon("create", self.directory, *self.place_of_world()), lab.OK)
+        made = eidolon("create", self.directory, *self.place_of_world(),
+                       environment=self.environment_of_create())
+        self.assertExit(made, lab.OK)
+
+    def environment_of_create(self):
+        return {}
 
     def place_of_world(self):
         """Options of `create` and `restore`."""
@@ -240,13 +245,13 @@ class SmallPackets(Hosts):
     def test_paths_take_1400_bytes_much_comes_and_goes_while_a_host_dies(self):
         self.wait_world()
         client = subprocess.Popen(
-            [*self.ssh(), f"for i in range({LINES}): print(i, 'abcdefghijklmnopqrstuvwxyz')"],
+            [*self.ssh(), f"for i in range({LINES}): print(i, 'abcdefghijklmnopqrstuvwxyz' * 13)"],
             stdout=subprocess.PIPE,
             stdin=subprocess.DEVNULL,
         )
         self.addCleanup(client.wait)
         self.addCleanup(client.kill)
-        right = "".join(f"{i} abcdefghijklmnopqrstuvwxyz\n" for i in range(LINES)).encode()
+        right = "".join(f"{i} {'abcdefghijklmnopqrstuvwxyz' * 13}\n" for i in range(LINES)).encode()
         received = client.stdout.read(len(right) // 3)
         self.host_of_world().die()
         received += client.stdout.read()

@@ -288,7 +288,7 @@ class TestStart(fakes.FakeTestCase):
 
     def test_a_long_folder_name_works(self):
         deep = os.path.join(self.folder(), *["d" * 60] * 5, "c")
-        self.assertExit(eidolon("create", deep), OK)
+        self.assertExit(eidolon("create", deep, environment=fakes.ENVIRONMENT), OK)
         cluster = lab.Cluster(deep, fakes.ENVIRONMENT)
         self.addCleanup(self.remove_cluster, cluster)
         self.set_file(cluster, 1, "fake-world", "")

@@ -51,7 +51,7 @@ class LackingHardware(TestCase):
         self.assertIn("by ACPI's timer", cluster.log(1))
 
     def test_lacking_memory_for_the_world_is_said_with_how_much(self):
-        self.first_words([("\n-m\n\\d+\n", "\n-m\n90\n")], r"of 64 MiB in one piece \d+ are missing; give the node at least so much more")
+        self.first_words([("\n-m\n\\d+\n", "\n-m\n90\n")], r"of 128 MiB in one piece \d+ are missing; give the node at least so much more")
 
     def test_lacking_memory_in_one_piece_for_the_world_is_said_with_what_would_do(self):
         self.first_words([("\n-m\n\\d+\n", "\n-m\n3000\n")], r"of 2040 MiB in one piece \d+ are missing; give the node less than 2816 MiB.*or at least 4088",

@@ -2,6 +2,7 @@
 
 import os
 
+import compat
 import programs
 import system_files
 from clients import CounterClient
@@ -20,8 +21,10 @@ def model(cluster, node):
 
 
 class Processor(TestCase):
+    @compat.needs_compat
     def test_a_cluster_of_an_older_release_gets_it_node_by_node_and_its_world_goes_on(self):
-        cluster = self.cluster(environment=altered_hardware(("\n-cpu\n[^\n]*\n", "\n-cpu\nmax\n")))
+        any_processor = altered_hardware(("\n-cpu\n[^\n]*\n", "\n-cpu\nmax\n"))
+        cluster = self.cluster(environment={**any_processor, **compat.older_kernel(self)})
         cluster.execute(programs.COUNTER)
         address, port = cluster.forward(programs.COUNTER_PORT).rsplit(":", 1)
         client = CounterClient((address, int(port)))
@@ -39,8 +42,12 @@ class Processor(TestCase):
         client.close()  # each line is an epoch
         cluster.wait_equal_digests()
 
-    def test_a_lesser_processor_runs_todays_worlds(self):
-        cluster = self.cluster(nodes=1, environment=altered_hardware(LESSER))
+    @compat.needs_compat
+    def test_a_lesser_processor_runs_worlds_of_earlier_releases(self):
+        cluster = compat.StoredCluster("one", 1, compat.RELEASE_0_2)
+        self.addCleanup(cluster.remove)
+        cluster.environment = altered_hardware(LESSER)
+        cluster.start()
         self.assertEqual(cluster.execute("print(6 * 7)").strip(), "42")
         cluster.wait_ok()
 

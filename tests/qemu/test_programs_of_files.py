@@ -87,7 +87,7 @@ class Files(Scenario):
         folder = self.folder()
         result = self.run_in(folder, "get", "odd")
         self.assertEqual(result.returncode, FAILED)
-        self.assertIn("../out", result.stderr)
+        self.assertIn("odd/n", result.stderr)
         self.assertEqual(tree_of(folder), {"odd": None})
 
     def test_a_transfer_goes_on_through_a_takeover(self):

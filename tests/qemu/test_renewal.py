@@ -7,6 +7,7 @@ import unittest
 
 import compat
 import lab
+import programs
 from compat import StoredCluster
 from lab import FAILED, OK, USAGE
 from scenario import WatchedCluster
@@ -244,26 +245,39 @@ class Renewal(unittest.TestCase):
         self.assertEqual(json.loads(self.cluster.execute(check)), [])
 
 
-class RenewalOfTheSameRelease(Renewal):
+class RenewalOfThisRelease(Renewal):
     def make_cluster(self):
         cluster = WatchedCluster(nodes=1)
         cluster.start()
+        return cluster
+
+    def test_it_grows_and_its_programs_go_on(self):
+        self.cluster.execute(programs.TICKER + "import eidolon\nroot.size = eidolon.memory()[0]")
+        self.assertIn("the world is renewed", self.renew("--memory", 160, "--yes").stdout)
+        self.assertGreater(self.cluster.evaluate("eidolon.memory()[0] - root.size >> 20"), 20)
+        ticks = self.cluster.evaluate("ticks")
+        lab.wait_until(lambda: self.cluster.evaluate("ticks") > ticks, "its thread counts on")
+        self.renew("--memory", 64, "--yes", words=("keeps its 160 MiB",))
+        self.renew("--memory", 5000, code=USAGE, words=("not possible",))
+
+
+@compat.needs_compat
+class RenewalOfTheSecondRelease(Renewal):
+    def make_cluster(self):
+        cluster = compat.older_world(self)
         cluster.execute(MAKE)
         return cluster
 
     def test_all_objects_come_along_and_the_old_world_stays(self):
-        self.cluster.execute("import socket, eidolon\nroot.lab.socket = socket.socket()\n"
-                             "root.size = eidolon.memory()[0]")
-        self.renew("--memory", 96, "--yes", words=("root.lab.socket: socket",))
-        larger = "import eidolon\nprint(eidolon.memory()[0] - root.size >> 20, root.lab.socket)"
-        mebibytes, socket = self.cluster.execute(larger).split()
-        self.assertGreater(int(mebibytes), 24)  # of 32: heap
-        self.assertEqual(socket, "None")
-        self.cluster.execute("del root.size")
+        self.cluster.execute("import socket\nroot.lab.socket = socket.socket()")
+        self.renew("--memory", 96, "--yes", words=("root.lab.socket: socket", "128 MiB", "not 96"))
+        said = self.cluster.execute("import sys; print(sys.implementation.name, root.lab.socket)")
+        self.assertEqual(said.split(), ["cpython", "None"])
         self.assertAllThere()
-        self.renew("--yes", code=FAILED, words=("old-world",))
+        self.assertIn("User main", self.cluster.command("ssh", "--config"))
         self.renew("--back")
         self.assertIn("socket", self.cluster.execute("print(root.lab.socket)"))
+        self.renew("--yes", code=FAILED, words=("old-world",))
         newer = lab.Cluster(os.path.join(self.cluster.directory, "old-world"))
         newer.start()
         self.assertEqual(newer.execute("print(root.lab.socket)").strip(), "None")
@@ -277,22 +291,22 @@ class RenewalOfTheSameRelease(Renewal):
         self.cluster.command("put", path)
         self.cluster.execute("import module\nroot.store = module.Store()")
         before = self.cluster.execute(CHECK_MODULE)
-        self.renew("--yes")
+        self.renew("--memory", 128, "--yes")
         self.assertEqual(self.cluster.execute(CHECK_MODULE), before)
 
     def test_what_does_not_fit_leaves_the_old_world_running(self):
-        self.cluster.execute("root.large = bytearray(20 << 20)")
+        self.cluster.execute("root.large = [list(range(at, at + 1000)) for at in range(700)]")
         client = self.cluster.connect("session main")
         self.addCleanup(client.close)
         client.wait_for(">>> ")
-        self.renew("--memory", 32, "--yes", code=FAILED, words=("the old world goes on",))
-        client.send("print(len(root.large) + 1)\r")
-        client.wait_for("20971521")
+        self.renew("--memory", 128, "--yes", code=FAILED, words=("the old world goes on",))
+        client.send("print(root.large[-1][-1] + 1)\r")
+        client.wait_for("1699")
 
     def test_without_an_answer_nothing_happens(self):
         epoch = self.cluster.evaluate("len(root.lab.many)")
-        self.renew(code=FAILED, words=("--yes", "objects come along"))
-        self.renew("--memory", 7, "--yes", code=USAGE, words=("7 MiB",))
+        self.renew("--memory", 128, code=FAILED, words=("--yes", "objects come along"))
+        self.renew("--memory", 5000, "--yes", code=USAGE, words=("5000 MiB",))
         self.assertEqual(self.cluster.evaluate("len(root.lab.many)"), epoch)
 
 

@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 
+import compat
 import lab
 import programs
 from lab import EIDOLON, wait_until
@@ -21,8 +22,12 @@ root.socket = socket.socket()
 CHECK = "print(root.kept == list(range(10000)) and root.loop[1] is root.loop, root.socket)"
 
 
+@compat.needs_compat
 class RenewalOnHosts(OnHosts):
     OPTIONS = SMALL
+
+    def environment_of_create(self):
+        return compat.older_kernel(self)
 
     def setUp(self):
         super().setUp()
@@ -76,10 +81,10 @@ class ThereAndBack(RenewalOnHosts):
         old = os.path.join(self.directory, "old-world")
         self.done("start", old)  # it can be looked into
         self.assertIn("socket", self.done("exec", old, CHECK))
-        self.assertExit(self.renew("--yes"), lab.FAILED, "old-world")
 
         self.assertExit(self.renew("--back"), lab.OK)
         self.wait_state("ok")
+        self.assertExit(self.renew("--yes"), lab.FAILED, "old-world")
         self.assertIn("True <socket", self.text_of(CHECK))
         ticks = int(self.text_of("print(ticks)"))
         wait_until(lambda: int(self.text_of("print(ticks)")) > ticks, "its thread counts on")

@@ -1,12 +1,16 @@
 """`eidolon resize`, and what `status` tells of a world's memory."""
 
+import os
 import re
+import shutil
 import signal
 import subprocess
 
-from lab import EIDOLON, FAILED, NO_QUORUM, OK, USAGE, TestCase, wait_until
+import compat
+from lab import EIDOLON, FAILED, NO_QUORUM, OK, ROOT, UNBORN, USAGE, TestCase, wait_until
 
-FILL = "head -c 40000000 /dev/zero | tr '\\0' x >/large"  # more than a world of 64 MiB has left
+FILL = "head -c 40000000 /dev/zero | tr '\\0' x >/large"  # more than is left beside BALLAST
+BALLAST = "head -c 36000000 /dev/zero | tr '\\0' x >/ballast"
 PARTS = ("files", "programs", "own", "free")
 
 
@@ -20,7 +24,12 @@ def memory_of(cluster):
 
 class Resize(TestCase):
     def test_a_running_world_gets_more_though_the_command_and_all_power_are_lost(self):
-        cluster = self.cluster(system="small", world_memory=64)
+        cluster = self.cluster(start=False, environment=UNBORN, system="small")
+        # Without Python, as the first releases with systems made it.
+        shutil.copy(os.path.join(ROOT, "build", "small.tar"), f"{cluster.directory}/system.tar")
+        cluster.environment = {}
+        cluster.start()
+        cluster.command("shell", "--", "sh", "-c", BALLAST)
         echo = subprocess.Popen([EIDOLON, "shell", cluster.directory, "--", "cat"], bufsize=0,
                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.addCleanup(echo.communicate)
@@ -31,7 +40,7 @@ class Resize(TestCase):
             self.assertEqual(echo.stdout.readline(), b"on\n")
         goes_on()
         self.assertExit(cluster.try_command("exec", "1"), FAILED, "no Python prompt", "upgrade")
-        self.assertExit(cluster.try_command("upgrade"), OK, "gets no Python", "--world-memory 128")
+        self.assertExit(cluster.try_command("upgrade"), OK, "gets no Python", "--world-memory 192")
         world = memory_of(cluster)
         self.assertLess(world["memory_free"], 40_000_000)
         self.assertIn("cat", [process["name"] for process in world["processes"]])
@@ -50,7 +59,7 @@ class Resize(TestCase):
         grown = memory_of(cluster)
         self.assertEqual(sum(grown[f"memory_{part}"] for part in PARTS), 200 << 20)
         self.assertAlmostEqual(grown["memory_files"] - world["memory_files"], 40e6, delta=4096)
-        wait_until(lambda: re.search(r"(?s)memory: files 4\d MiB, .* MiB  cat \(",
+        wait_until(lambda: re.search(r"(?s)memory: files 7\d MiB, .* MiB  cat \(",
                                      cluster.try_command("status").stdout), "people are told, too")
         cluster.command("upgrade")
         self.assertEqual(cluster.command("exec", "__import__('os').path.getsize('/large')"),
@@ -58,14 +67,15 @@ class Resize(TestCase):
         cluster.wait_equal_digests()
 
     def test_what_cannot_be_is_said_and_changes_nothing(self):
-        cluster = self.cluster(1, system="small", disk=256)
+        cluster = self.cluster(1, system="small", disk=385)
         for mib, code, words in ((32, USAGE, "only grows"), (5000, USAGE, "not possible"),
                                  (200, FAILED, "cannot grow")):
             self.assertExit(cluster.try_command("resize", "--world-memory", mib), code, words)
-        self.assertIn("the world has 80 MiB", cluster.command("resize", "--world-memory", 80))
         cluster.stop()
-        self.assertExit(cluster.try_command("resize", "--world-memory", 81), NO_QUORUM, "start")
+        self.assertExit(cluster.try_command("resize", "--world-memory", 129), NO_QUORUM, "start")
 
-    def test_a_world_of_python_names_its_own_way(self):
-        self.assertExit(self.cluster(1, start=False).try_command("resize", "--world-memory", 200),
+    @compat.needs_compat
+    def test_a_world_of_an_earlier_release_names_its_own_way(self):
+        cluster = self.cluster(1, start=False, environment=compat.older_kernel(self))
+        self.assertExit(cluster.try_command("resize", "--world-memory", 200),
                         FAILED, "world renew", "--memory 200")

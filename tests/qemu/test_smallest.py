@@ -5,7 +5,7 @@ import re
 import tempfile
 import unittest
 
-from lab import OK, USAGE, eidolon
+from lab import OK, UNBORN, USAGE, eidolon
 from scenario import WatchedCluster
 
 
@@ -22,7 +22,8 @@ def least(option, *others):
 def create(world, memory):
     """What `create` answers; what it made is removed."""
     with tempfile.TemporaryDirectory(prefix="eidolon-") as folder:
-        return eidolon("create", os.path.join(folder, "c"), "--world-memory", world, "--memory", memory, "--disk", 16384)
+        return eidolon("create", os.path.join(folder, "c"), "--world-memory", world, "--memory", memory, "--disk", 16384,
+                       environment=UNBORN)
 
 
 class Smallest(unittest.TestCase):
@@ -46,7 +47,8 @@ class Smallest(unittest.TestCase):
         found = re.search(r"neither holds a world of 2040 MiB.*takes (\d+) to (\d+) here, or (\d+) to", refused.stderr)
         self.assertTrue(found, refused.stderr)
         least_memory, below_split, above_split = map(int, found.groups())
-        for memory, outcome in ((least_memory - 1, USAGE), (least_memory, OK), (below_split, OK), (below_split + 1, USAGE),
+        self.assertIn(f"it gets {least_memory}", create(world, least_memory - 1).stderr)
+        for memory, outcome in ((least_memory, OK), (below_split, OK), (below_split + 1, USAGE),
                                 (above_split - 1, USAGE), (above_split, OK)):
             answer = create(world, memory)
             self.assertEqual(answer.returncode, outcome, f"{memory} MiB: {answer.stderr}")

@@ -148,7 +148,7 @@ class Command(fakes.FakeTestCase):
         folder = os.path.join(os.path.realpath(self.folder()), 'a "b" %h \\ c\'d')
         os.mkdir(folder)
         directory = os.path.join(folder, "c")
-        self.assertEqual(lab.eidolon("create", directory).returncode, OK)
+        self.assertExit(lab.eidolon("create", directory, environment=fakes.ENVIRONMENT), OK)
         cluster = lab.Cluster(directory, fakes.ENVIRONMENT)
         self.addCleanup(self.remove_cluster, cluster)
         for node in (1, 2, 3):

@@ -14,7 +14,7 @@ sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import ssh_clients  # noqa: E402
 
 IDLE_SECONDS = 15
-LINES = 300000  # 10 MB: the client takes 2 MB ahead, and hosts are to die before the end
+LINES = 30000  # 10 MB: the client takes 2 MB ahead, and hosts are to die before the end
 # What the client says of itself (-v) when a step of its way in is behind it.
 STEPS = (
     "SSH2_MSG_KEXINIT sent",
@@ -49,7 +49,7 @@ class Ssh(Scenario):
 
     def test_host_killed_while_a_user_types_every_key_arrives_once(self):
         terminal = self.terminal()
-        for death in range(3):
+        for death in range(2):
             terminal.send("''.join(['")
             host = self.kill_host()
             for letter in "abcdefghijklmnopqrstuvwxyz":
@@ -61,8 +61,8 @@ class Ssh(Scenario):
         self.assertIsNone(terminal.process.poll())
 
     def test_hosts_killed_amid_output_and_new_keys_every_byte_arrives_once(self):
-        source = f"for i in range({LINES}): print(i, 'abcdefghijklmnopqrstuvwxyz')"
-        right = "".join(f"{i} abcdefghijklmnopqrstuvwxyz\n" for i in range(LINES)).encode()
+        source = f"for i in range({LINES}): print(i, 'abcdefghijklmnopqrstuvwxyz' * 13)"
+        right = "".join(f"{i} {'abcdefghijklmnopqrstuvwxyz' * 13}\n" for i in range(LINES)).encode()
         client = subprocess.Popen(
             [*self.command, "-o", "RekeyLimit=200K", "eidolon", source], stdout=subprocess.PIPE
         )

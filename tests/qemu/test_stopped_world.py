@@ -5,11 +5,10 @@ import pty
 import subprocess
 
 from lab import DEGRADED, EIDOLON, wait_until
+from programs import CORRUPT
 from scenario import Scenario
 
-# uctypes gives Python any address of its own world; the interpreter's code stands there and is not writable.
-CORRUPT = "import uctypes\nuctypes.bytearray_at(0x10200000, 1)[0] = 7"
-REASON = "wrote at 0x10200000"
+REASON = "the world"
 
 
 class StoppedWorld(Scenario):

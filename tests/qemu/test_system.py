@@ -6,9 +6,10 @@ import os
 import signal
 import subprocess
 
+import compat
 import ssh_clients
 import system_files
-from lab import (EIDOLON, FAILED, NOT_FOUND, OK, ROOT, USAGE, Cluster, TestCase,
+from lab import (EIDOLON, FAILED, NOT_FOUND, OK, ROOT, UNBORN, USAGE, Cluster, TestCase,
                  altered_hardware, eidolon)
 
 NOT_REACHED = 255
@@ -226,20 +227,23 @@ class System(TestCase):
             self.assertExit(eidolon("create", place, "--system", file), FAILED, reason)
             self.assertFalse(os.path.exists(place))
 
-    def test_protection_keys_are_for_linux_programs(self):
-        place = os.path.join(self.folder(), "c")
-        self.assertExit(eidolon("create", place, "--protection-keys"), USAGE, "--system")
+    @compat.needs_compat
+    def test_protection_keys_are_not_for_a_kernel_without_linux_programs(self):
+        place, older = os.path.join(self.folder(), "c"), compat.older_kernel(self)
+        result = eidolon("create", place, "--protection-keys", environment=older)
+        self.assertExit(result, USAGE, "runs none")
         self.assertFalse(os.path.exists(place))
 
-    def test_a_world_too_small_for_its_system_is_refused(self):
+    def test_a_world_too_small_for_its_system_gets_what_is_needed(self):
         folder = self.folder()
         place, file = os.path.join(folder, "c"), os.path.join(folder, "file")
         with open(file, "wb") as made:
             made.write(system_files.archive({"/bin/sh": "/bin/sh"}))
-        result = eidolon("create", place, "--system", file, "--world-memory", 100)
-        self.assertExit(result, USAGE, "too small", "--world-memory takes")
-        self.assertFalse(os.path.exists(place))
+        result = eidolon("create", place, "--system", file, "--world-memory", 100,
+                         environment=UNBORN)
+        self.assertExit(result, OK, "100 is too little", "it gets 240", "the world has 240 MiB")
 
-    def test_a_world_of_python_names_the_option(self):
-        cluster = self.cluster(nodes=1, start=False)
-        self.assertExit(cluster.try_command("shell", "--", "true"), NOT_REACHED, "--system")
+    @compat.needs_compat
+    def test_a_world_of_an_earlier_release_names_the_way_to_a_shell(self):
+        cluster = self.cluster(nodes=1, start=False, environment=compat.older_kernel(self))
+        self.assertExit(cluster.try_command("shell", "--", "true"), NOT_REACHED, "world renew")

@@ -10,10 +10,10 @@ import tarfile
 import urllib.request
 
 from container_images import docker, link, member, oci, other_name, tar
-from lab import FAILED, NOT_FOUND, OK, ROOT, USAGE, Cluster, TestCase, eidolon, wait_until
+from lab import (FAILED, NOT_FOUND, OK, ROOT, UNBORN, USAGE, Cluster, TestCase, eidolon,
+                 wait_until)
 
 # With a kernel that is named no world is born while `create` runs, and these tests need none.
-UNBORN = {"EIDOLON_KERNEL": os.path.join(ROOT, "build", "kernel.elf")}
 BASE = tar(member("etc/"), member("etc/old", b"old"))
 
 

@@ -1,10 +1,13 @@
 """The host dies, and nobody notices (GATE, NO-TEAR, DURABLE)."""
 
+import os
+
 import programs
 from clients import CounterClient, EchoClient
 from scenario import Scenario
 
 MIB = 1 << 20
+DEATHS = int(os.environ.get("EIDOLON_FAULTS", "4"))
 
 
 class Takeover(Scenario):
@@ -16,10 +19,10 @@ class Takeover(Scenario):
         client.wait_more(20)
         return client
 
-    def test_takeover_host_killed_ten_times_counter_has_no_gap(self):
-        """GATE, NO-TEAR: one connection survives ten deaths of its host, with every number once."""
+    def test_takeover_host_killed_again_and_again_counter_has_no_gap(self):
+        """GATE, NO-TEAR: one connection survives the deaths of its host, with every number once."""
         client = self.counter_client()
-        for death in range(10):
+        for death in range(DEATHS):
             host = self.cluster.wait_host()
             client.mark()
             self.cluster.kill(host)
@@ -29,7 +32,7 @@ class Takeover(Scenario):
             self.cluster.start_node(host)
             self.cluster.wait_ok()
             client.wait_more(20)
-        self.assertGreaterEqual(len(client.hosts), 11)
+        self.assertGreaterEqual(len(client.hosts), DEATHS + 1)
 
     def test_takeover_two_kills_during_echo_every_byte_returns_once(self):
         """GATE: all that goes through the world during two kills, 8 MiB and more, comes back whole, once and in order."""

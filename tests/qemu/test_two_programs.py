@@ -6,7 +6,7 @@ import re
 
 import system_files
 import world_program
-from lab import OK, ROOT, Cluster, TestCase, eidolon, wait_until
+from lab import OK, ROOT, UNBORN, Cluster, TestCase, eidolon, wait_until
 
 KERNEL = os.path.join(ROOT, "build", "tests", "two_programs_kernel.elf")
 LINE = re.compile(
@@ -102,7 +102,7 @@ class TwoPrograms(TestCase):
         self.wait_further(other)
 
     def test_a_world_of_a_program_that_the_kernel_lacks_is_not_born(self):
-        cluster = self.cluster(nodes=1, start=False)
+        cluster = self.cluster(nodes=1, start=False, environment=UNBORN)
         world_program.choose(cluster, 7, nodes=1)
         cluster.start_node(1)
         world = wait_until(

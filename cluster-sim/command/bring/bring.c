@@ -181,7 +181,7 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     return outcome;
 }
 
-static enum outcome add_python(struct stretch *tar)
+static enum outcome add_python(struct stretch *tar, const char *directory)
 {
     char path[PATH_MAX];
     struct stretch python;
@@ -194,7 +194,10 @@ static enum outcome add_python(struct stretch *tar)
     close(python.file);
     return wrong == NULL
                ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "%s cannot be added to the system: %s", path, wrong);
+               : outcome_fail(OUTCOME_FAILED,
+                              "cannot create a cluster in %s: %s cannot be added to its system: %s; "
+                              "nothing was left behind",
+                              directory, path, wrong);
 }
 
 /* --- All of it --- */
@@ -253,7 +256,7 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be a world's system: %s", named, wrong);
     }
     outcome = fit(arguments, source, bytes, options);
-    outcome = outcome == OUTCOME_OK ? add_python(&tar) : outcome;
+    outcome = outcome == OUTCOME_OK ? add_python(&tar, options->directory) : outcome;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;
     options->system_is_ready = source == SOURCE_SMALL;
@@ -276,7 +279,7 @@ enum outcome bring_small_system(struct create_options *options)
     if (wrong != NULL) {
         return outcome_fail(OUTCOME_FAILED, "%s cannot be a world's system: %s", path, wrong);
     }
-    outcome = add_python(&tar);
+    outcome = add_python(&tar, options->directory);
     options->system_is_ready = true;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;

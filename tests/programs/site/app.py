@@ -34,5 +34,4 @@ def style(request):
 
 if __name__ == "__main__":
     port = int(sys.argv[1]) if len(sys.argv) > 1 else 8001
-    print("serving on port", port)
     app.run(port)

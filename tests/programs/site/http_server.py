@@ -32,6 +32,7 @@ class Server:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         listener.bind(("0.0.0.0", port))
         listener.listen(16)
+        print("serving on port", port)
         while True:
             client, _ = listener.accept()
             threading.Thread(target=self.answer, args=(client,), daemon=True).start()
