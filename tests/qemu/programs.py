@@ -22,7 +22,7 @@ class Counter:
         try:
             while True:
                 self.write_line()
-                time.sleep_ms(10)
+                time.sleep_ms(pause_ms)
         except OSError as error:
             self.end = error
             self.connection.close()
@@ -36,6 +36,7 @@ class Counter:
         self.number += 1
 
 counters = []
+pause_ms = 10
 
 def serve_counters():
     listener = socket.socket()
@@ -49,6 +50,10 @@ def serve_counters():
 
 _thread.start_new_thread(serve_counters, ())
 """
+
+# A line every 10 ms takes three emulated nodes all that two processors have. For who only has to
+# go on while something else is tried:
+CALM_COUNTER = COUNTER + "pause_ms = 50\n"
 
 ECHO = f"""
 import socket, _thread
@@ -79,7 +84,7 @@ _thread.start_new_thread(serve_echo, ())
 # Without protection keys a program reaches the state of its world.
 CORRUPT = "import ctypes; ctypes.memset(0x10400000, 255, 1 << 20)"
 
-# A thread that counts with nobody attached, as fast as the world lets it.
+# A thread that counts with nobody attached.
 TICKER = """
 import time, _thread
 ticks = 0
@@ -88,7 +93,7 @@ def tick():
     global ticks
     while True:
         ticks += 1
-        time.sleep_ms(5)
+        time.sleep_ms(25)
 
 _thread.start_new_thread(tick, ())
 """

@@ -98,10 +98,10 @@ class Backup(TestCase):
 
     def test_world_under_load_goes_on_elsewhere_and_its_clients_never_notice(self):
         first = self.watched()
-        first.execute(programs.COUNTER + programs.TICKER + OBJECTS)
+        first.execute(programs.CALM_COUNTER + programs.TICKER + OBJECTS)
         client = CounterClient(first.address(programs.COUNTER_PORT))
         self.addCleanup(client.close)
-        client.wait_more(20)
+        client.wait_more(10)
         ticks = int(first.execute("print(ticks)"))
         self.back_up_amid_a_kill(first)
         self.assertEqual(os.stat(self.file).st_mode & 0o777, 0o600)
@@ -118,7 +118,7 @@ class Backup(TestCase):
         wait_until(lambda: int(second.execute("print(ticks)")) > count, "its thread counts on")
         self.assertEqual(second.execute("print([type(c.end).__name__ for c in counters])").strip(),
                          "['ConnectionResetError']")
-        client.wait_more(20)  # each line fits the ones before it: none is of the second history
+        client.wait_more(10)  # each line fits the ones before it: none is of the second history
         self.assertEqual(first.execute("print(root.account.balance)").strip(), "41")
 
         keys = [open(os.path.join(cluster.directory, "ssh", "known_hosts")).read().split()[2]

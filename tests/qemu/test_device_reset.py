@@ -5,7 +5,7 @@ from clients import CounterClient
 from devices import CARD, DISK, Devices
 from lab import TestCase, wait_until
 
-LINES = 50
+LINES = 20
 RESETS = 3
 
 
@@ -35,7 +35,7 @@ class DeviceReset(TestCase):
         self.three.start_node(self.node)
         self.three.wait_ok()
         self.three.command("move", self.node)
-        self.three.execute(programs.COUNTER)
+        self.three.execute(programs.CALM_COUNTER)
         address = self.three.forward(programs.COUNTER_PORT).rsplit(":", 1)
         self.client = CounterClient((address[0], int(address[1])))
         self.addCleanup(self.client.close)

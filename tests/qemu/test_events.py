@@ -117,7 +117,7 @@ class Night(lab.TestCase):
             self.assertEqual(found["eidolon_takeovers_total", f'{cluster},node="{node}"'], 0)
             self.assertLess(found["eidolon_node_behind_seconds", f'{cluster},node="{node}"'], 60)
         used = found["eidolon_world_memory_used_bytes", cluster]
-        self.assertTrue(0 < used < found["eidolon_world_memory_bytes", cluster] == 64 << 20)
+        self.assertTrue(0 < used < found["eidolon_world_memory_bytes", cluster] == 128 << 20)
 
 
 class NightOnHosts(OnHosts):

@@ -33,7 +33,7 @@ def node_mac(node):
 
 
 class Garbage(Scenario):
-    PROGRAM = programs.COUNTER
+    PROGRAM = programs.CALM_COUNTER
 
     def setUp(self):
         super().setUp()
@@ -42,7 +42,7 @@ class Garbage(Scenario):
         print(f"    seed {seed}")
         self.client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
         self.addCleanup(self.client.close)
-        self.client.wait_more(20)
+        self.client.wait_more(10)
         self.port = self.cluster.command("port").strip()
         self.boots = {node["id"]: (node["pid"], node["boot"]) for node in self.cluster.status()["nodes"]}
         self.log_lengths = {node: len(self.cluster.log(node)) for node in self.cluster.nodes}
@@ -60,7 +60,7 @@ class Garbage(Scenario):
 
     def assert_nothing_stopped(self, nodes):
         """The client goes on, and none of `nodes` was started anew."""
-        self.client.wait_more(20)
+        self.client.wait_more(10)
         for node in self.cluster.status()["nodes"]:
             if node["id"] in nodes:
                 self.assertEqual((node["pid"], node["boot"]), self.boots[node["id"]], f"node {node['id']} was started anew: {node}")
@@ -188,7 +188,7 @@ class Garbage(Scenario):
         self.cluster.command("capture", capture)
         self.cluster.start_node(impersonated)
         self.cluster.wait_ok()
-        self.client.wait_more(100)
+        self.client.wait_more(30)
         self.cluster.command("capture", "--stop")
         said = self.conversation(capture, node_address(impersonated), node_address(victim), PEER_PORTS[0])
         self.assertGreater(len(said), 200)

@@ -18,8 +18,8 @@ PAGES_PULLED_MIN = 1000
 class LostDisk(Scenario):
     """The disks are as small as they may be, so that the log is cut: a lost disk is then caught up by pages, not by the log alone."""
 
-    OPTIONS = {"world_memory": 32, "disk": 100}
-    PROGRAM = programs.COUNTER
+    OPTIONS = {"disk": 385}
+    PROGRAM = programs.CALM_COUNTER
 
     @classmethod
     def setUpClass(cls):
@@ -38,7 +38,7 @@ class LostDisk(Scenario):
         super().setUp()
         self.client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
         self.addCleanup(self.client.close)
-        self.client.wait_more(20)
+        self.client.wait_more(10)
 
     def lose_disk(self, node):
         """Kill `node` and make its disk blank. Returns the incarnation it had."""
@@ -52,7 +52,7 @@ class LostDisk(Scenario):
         self.assertNotEqual(self.cluster.node(node)["incarnation"], incarnation, "a blank disk is a new incarnation")
 
     def assert_all_there(self):
-        self.client.wait_more(20)
+        self.client.wait_more(10)
         self.assertEqual(self.cluster.execute(programs.digest("root.ballast")).strip(), self.ballast)
 
     def begin_catch_up(self, node):

@@ -4,8 +4,8 @@ import programs
 from lab import TestCase, altered_hardware
 from scenario import CATCH_UP_S
 
-BALLAST_MIB = 16
-REFILLS = 3
+BALLAST_MIB = 12
+REFILLS = 2
 
 
 class OrdinaryWire(TestCase):

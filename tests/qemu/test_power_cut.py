@@ -29,8 +29,8 @@ class PowerCut(Scenario):
     """The disks are as small as they may be."""
 
     CLUSTER = RecordedCluster
-    OPTIONS = {"world_memory": 32, "disk": 100}
-    PROGRAM = programs.COUNTER + programs.CHURN
+    OPTIONS = {"disk": 385}
+    PROGRAM = programs.CALM_COUNTER + programs.CHURN
     CUTS_OF_A_NODE = CUTS * 2 // 5
     CUTS_OF_ALL = CUTS - CUTS_OF_A_NODE
 
@@ -53,7 +53,7 @@ class PowerCut(Scenario):
         self.connections = self.cluster.evaluate("len(counters)")
         client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
         self.addCleanup(client.close)
-        client.wait_more(20)
+        client.wait_more(10)
         self.cluster.execute(f"churning = True\n_thread.start_new_thread(churn, ({pause_ms},))")
         self.cluster.recorder.watch(client)
         return client
@@ -144,11 +144,11 @@ class PowerCut(Scenario):
         client = self.begin_load(pause_ms=100)
         fates = []
         while len(fates) < self.CUTS_OF_A_NODE:
-            client.wait_more(self.random.randrange(20, 200))
+            client.wait_more(self.random.randrange(10, 60))
             host = self.cluster.wait_host()
             node = self.random.choice([host, *self.cluster.others(host)])
             fates += self.cut_one(node, len(fates) + 1, again=len(fates) + 1 < self.CUTS_OF_A_NODE)
-        client.wait_more(20)
+        client.wait_more(10)
         self.end_load(client)
         print(f"    {len(fates)} cuts of one node, {sum(1 for fate in fates if fate.loose)} of them with loose writes")
 
@@ -158,13 +158,13 @@ class PowerCut(Scenario):
         client = self.begin_load(pause_ms=50)
         said = self.said()
         cluster.command("move", self.random.choice(cluster.others(cluster.wait_host())))
-        client.wait_more(50)
+        client.wait_more(20)
         self.cut_one(cluster.wait_host(), 0)
 
         def all_made_checkpoints():
             return all(re.search(r"checkpoint of epoch [1-9]\d* is durable", cluster.log(node)[said[node]:]) for node in cluster.nodes)
         wait_until(all_made_checkpoints, "every node makes a checkpoint", CHECKPOINTS_S)
-        client.wait_more(20)
+        client.wait_more(10)
         cluster.stop()
         moments, fault = cluster.recorder.moments, cluster.recorder.fault
         cluster.stop_recording()

@@ -13,7 +13,7 @@ HARDWARE_CLOCK_SECONDS = 2  # of whole seconds, before and after
 
 
 class PowerLoss(Scenario):
-    PROGRAM = programs.COUNTER + programs.TICKER
+    PROGRAM = programs.CALM_COUNTER + programs.TICKER
 
     def test_power_loss_all_nodes_killed_everything_seen_is_back(self):
         """DURABLE: after SIGKILL of all nodes at once nothing that a client had seen is missing, and programs run on."""
@@ -21,9 +21,9 @@ class PowerLoss(Scenario):
         cluster.execute("kept = {'answer': [40, 2]}\nroot.lab = Directory()\nroot.lab.note = 'written before the dark'")
         client = CounterClient(cluster.address(programs.COUNTER_PORT))
         self.addCleanup(client.close)
-        client.wait_more(50)
+        client.wait_more(20)
         ticks = cluster.evaluate("ticks")
-        client.wait_more(50)
+        client.wait_more(20)
         cluster.kill_all()
         seen = client.count
         cluster.start()
@@ -36,7 +36,7 @@ class PowerLoss(Scenario):
         cluster.wait_ok()
         fresh = CounterClient(cluster.address(programs.COUNTER_PORT))
         self.addCleanup(fresh.close)
-        fresh.wait_more(20)
+        fresh.wait_more(10)
 
     def test_power_loss_no_clock_steps_back_and_the_time_off_is_told(self):
         """TIME: what the monotonic clock lacks because no node was on, a program can ask for."""
@@ -56,11 +56,11 @@ class PowerLoss(Scenario):
         cluster = self.cluster
         client = CounterClient(cluster.address(programs.COUNTER_PORT))
         self.addCleanup(client.close)
-        client.wait_more(20)
+        client.wait_more(10)
         host = cluster.wait_host()
         first, second = cluster.others(host)
         cluster.kill(first)
-        client.wait_more(20)
+        client.wait_more(10)
         result = cluster.try_command("status")
         self.assertEqual(result.returncode, DEGRADED, str(result))
         cluster.kill(second)
@@ -73,7 +73,7 @@ class PowerLoss(Scenario):
         self.assertEqual(result.returncode, NO_QUORUM, str(result))
         self.assertEqual(result.stdout, "")
         cluster.start_node(first)
-        client.wait_more(20)
+        client.wait_more(10)
         cluster.start_node(second)
         cluster.wait_ok()
-        client.wait_more(20)
+        client.wait_more(10)

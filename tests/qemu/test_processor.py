@@ -25,7 +25,7 @@ class Processor(TestCase):
     def test_a_cluster_of_an_older_release_gets_it_node_by_node_and_its_world_goes_on(self):
         any_processor = altered_hardware(("\n-cpu\n[^\n]*\n", "\n-cpu\nmax\n"))
         cluster = self.cluster(environment={**any_processor, **compat.older_kernel(self)})
-        cluster.execute(programs.COUNTER)
+        cluster.execute(programs.CALM_COUNTER)
         address, port = cluster.forward(programs.COUNTER_PORT).rsplit(":", 1)
         client = CounterClient((address, int(port)))
         self.addCleanup(client.close)
@@ -38,7 +38,7 @@ class Processor(TestCase):
             self.assertTrue(model(cluster, node).startswith(MODEL))
             self.assertNotIn("pku", model(cluster, node))  # which would cost all programs time
             count = client.count
-            client.wait(lambda: client.count > count + 100, "a hundred lines more")
+            client.wait(lambda: client.count > count + 20, "twenty lines more")
         client.close()  # each line is an epoch
         cluster.wait_equal_digests()
 

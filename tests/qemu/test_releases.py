@@ -248,10 +248,10 @@ class MixedReleases(unittest.TestCase):
             self.cluster.kill(node)
             self.start_node(node)
         self.cluster.wait_ok()
-        self.cluster.execute(programs.COUNTER)
+        self.cluster.execute(programs.CALM_COUNTER)
         self.client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
         self.addCleanup(self.client.close)
-        self.client.wait_more(20)
+        self.client.wait_more(10)
 
     def end(self):
         if not self._outcome.success:
@@ -277,7 +277,7 @@ class MixedReleases(unittest.TestCase):
             self.host_on(node)
             self.cluster.kill(node)
             self.client.wait_other_host(node)
-            self.client.wait_more(20)
+            self.client.wait_more(10)
             self.start_node(node)
             self.cluster.wait_ok()
 
@@ -288,7 +288,7 @@ class MixedReleases(unittest.TestCase):
         self.cluster.lose_disk(node)
         self.start_node(node)
         self.cluster.wait_ok()
-        self.client.wait_more(20)
+        self.client.wait_more(10)
 
     def test_one_old_node_among_new_ones_hosts_follows_and_joins(self):
         self.open(1)
@@ -306,4 +306,4 @@ class MixedReleases(unittest.TestCase):
             del self.environments[node]
             self.kill_hosts(node)
         self.assertReleases(release(), release(), release())
-        self.client.wait_more(20)
+        self.client.wait_more(10)

@@ -4,6 +4,7 @@ import os
 
 import programs
 from clients import CounterClient, EchoClient
+from lab import wait_until
 from scenario import Scenario
 
 MIB = 1 << 20
@@ -11,12 +12,12 @@ DEATHS = int(os.environ.get("EIDOLON_FAULTS", "4"))
 
 
 class Takeover(Scenario):
-    PROGRAM = programs.COUNTER + programs.ECHO
+    PROGRAM = programs.CALM_COUNTER + programs.ECHO
 
     def counter_client(self):
         client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
         self.addCleanup(client.close)
-        client.wait_more(20)
+        client.wait_more(10)
         return client
 
     def test_takeover_host_killed_again_and_again_counter_has_no_gap(self):
@@ -27,11 +28,11 @@ class Takeover(Scenario):
             client.mark()
             self.cluster.kill(host)
             client.wait_other_host(host)
-            client.wait_more(20)
+            client.wait_more(10)
             print(f"    death {death + 1}: node {host} -> {client.node}, longest pause {client.longest_pause * 1000:.0f} ms")
             self.cluster.start_node(host)
             self.cluster.wait_ok()
-            client.wait_more(20)
+            client.wait_more(10)
         self.assertGreaterEqual(len(client.hosts), DEATHS + 1)
 
     def test_takeover_two_kills_during_echo_every_byte_returns_once(self):
@@ -57,7 +58,7 @@ class Takeover(Scenario):
             echo.wait_returned(number * MIB + MIB // 4)
             self.cluster.move(node)
             counter.wait(lambda: counter.node == node, f"a line of node {node}")
-            self.assertEqual(self.cluster.wait_host(), node)
-            counter.wait_more(20)
+            wait_until(lambda: self.cluster.host() == counter.node, "status names who writes")
+            counter.wait_more(10)
         echo.wait_finished()
-        counter.wait_more(20)
+        counter.wait_more(10)

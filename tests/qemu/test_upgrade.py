@@ -108,10 +108,10 @@ class UpgradeFromAnEarlierRelease(unittest.TestCase):
         self.cluster.start()
         self.cluster.environment = {}
         self.cluster.wait_ok()
-        self.cluster.execute(programs.COUNTER)
+        self.cluster.execute(programs.CALM_COUNTER)
         self.client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
         self.addCleanup(self.client.close)
-        self.client.wait_more(20)
+        self.client.wait_more(10)
 
     def end(self):
         if not self._outcome.success:
@@ -154,11 +154,11 @@ class UpgradeFromAnEarlierRelease(unittest.TestCase):
         command = self.upgrade_until("restarts")
         self.cluster.kill(host)
         self.assertEqual(command.wait(), OK)
-        self.client.wait_more(20)
+        self.client.wait_more(10)
         self.assertReleases(*[release()] * 3)
         self.assertEqual(self.cluster.status()["state"], "ok")
         self.make_checkpoints()
         before = os.path.join(self.cluster.directory, "kernel.before")
         self.cluster.command("upgrade", "--to", before, timeout_s=300)
-        self.client.wait_more(20)
+        self.client.wait_more(10)
         self.assertReleases(*["0.1"] * 3)
