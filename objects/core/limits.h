@@ -103,6 +103,8 @@
 #define NETWORK_UNREAD_BYTES 1024      /* of a viewer's input: with them and one segment more it holds NETWORK_UNREAD_BUFFERS at most */
 #define NETWORK_UNREAD_BUFFERS 3
 #define NETWORK_BUFFERS_KEPT (VIEWERS_MAX * NETWORK_UNREAD_BUFFERS + 32) /* when only so many are left, they are for viewers with less unread */
+#define NETWORK_BUFFERS_FOR_READERS 512 /* before those: for connections whose programs keep up, */
+#define NETWORK_READER_BUFFERS_MAX 4   /* ... so many for each: the window that it is promised then, in uneven segments */
 #define NETWORK_WINDOW_SEGMENTS 48     /* a new connection may be sent so much while no buffer is in use, */
 #define NETWORK_WINDOW_SEGMENTS_MIN 2  /* and in proportion when some are (objects/network/window.h) */
 #define NETWORK_MEMORY_KEPT_BYTES (1024u * 1024u) /* of the network's heap, and */

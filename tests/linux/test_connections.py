@@ -9,6 +9,8 @@ from world import DEADLINE_S
 
 PORT = 7777
 NOT_READ = 400
+PROMISED = 240  # windows of 44 buffers, of which there are 8,192
+WINDOW_BYTES = 44 * 1460
 CLIENTS = 1000  # of the 4,096 that a world has room for (objects/linux/bounds/world_bounds.h)
 
 # What Linux says; not each machine that runs this has IPv6.
@@ -60,8 +62,8 @@ class Sockets(unittest.TestCase):
         self.world = LinuxWorld({"/tests/" + program: os.path.join(PROGRAMS, program)}, ports=ports)
         self.addCleanup(self.world.stop)
 
-    def start_server(self, port=PORT):
-        server = self.world.start(f"/tests/echo_server {port}")
+    def start_server(self, port=PORT, how=""):
+        server = self.world.start(f"/tests/echo_server {port} {how}".strip())
         self.addCleanup(server.close)
         server.expect("listens\n")
         return server
@@ -108,6 +110,20 @@ class Sockets(unittest.TestCase):
             client = self.client(PORT + 1)
             client.send(b"x" * 20000 + b"\n")
             client.expect("x{20000}\n")
+
+    def test_connections_that_began_while_all_was_free_leave_room_for_one_that_is_read(self):
+        """Each was promised a whole window, and together they fill more than there is."""
+        self.start("echo_server", ports=(PORT, PORT + 1))
+        self.start_server(PORT, "deaf")
+        self.start_server(PORT + 1)
+        clients = [self.client() for _ in range(PROMISED)]
+        self.world.rest()
+        for client in clients:
+            client.send(bytes(WINDOW_BYTES))
+            self.world.rest()
+        client = self.client(PORT + 1)
+        client.send(b"x" * 20000 + b"\n")
+        client.expect("x{20000}\n")
 
     def test_a_connection_goes_on_after_a_takeover(self):
         self.start("echo_server", ports=(PORT,))

@@ -1,4 +1,4 @@
-/* Says back what each of many clients says, by epoll; PORT. Its first line: it listens. */
+/* Says back what each of many clients says, by epoll; PORT [deaf]. Its first line: it listens. */
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -27,6 +27,8 @@ int main(int count, char **words)
     }
     printf("listens\n");
     fflush(stdout);
+    if (count > 2) /* deaf: it takes no connection */
+        pause();
     watch(events, server);
     for (;;) {
         int found = epoll_wait(events, ready, 256, -1);
