@@ -4,6 +4,18 @@ COUNTER_PORT = 8001
 ECHO_PORT = 8002
 SEALS_KEPT = 1024
 
+
+def serve(function, port):
+    """The port is open when the source has run, whenever the thread begins."""
+    return f"""
+listener = socket.socket()
+listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+listener.bind(("0.0.0.0", {port}))
+listener.listen(4)
+_thread.start_new_thread({function}, (listener,))
+"""
+
+
 # Each connection gets numbered lines, one every 10 ms: `NUMBER NODE EPOCH SEAL`. The seal is a hash over this line and the seal before
 # it, and every line names the node and the epoch that wrote it. So a client that saw a line of a host whose
 # work was thrown away finds that the next line of the new host does not fit. The world keeps the seals of the last SEALS_KEPT lines.
@@ -38,17 +50,13 @@ class Counter:
 counters = []
 pause_ms = 10
 
-def serve_counters():
-    listener = socket.socket()
-    listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    listener.bind(("0.0.0.0", {COUNTER_PORT}))
-    listener.listen(4)
+def serve_counters(listener):
     while True:
         connection, peer = listener.accept()
         counters.append(Counter(connection))
         _thread.start_new_thread(counters[-1].run, ())
 
-_thread.start_new_thread(serve_counters, ())
+{serve("serve_counters", COUNTER_PORT)}
 """
 
 # A line every 10 ms takes three emulated nodes all that two processors have. For who only has to
@@ -69,16 +77,12 @@ def echo(connection):
         print("echo:", error)
     connection.close()
 
-def serve_echo():
-    listener = socket.socket()
-    listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    listener.bind(("0.0.0.0", {ECHO_PORT}))
-    listener.listen(4)
+def serve_echo(listener):
     while True:
         connection, peer = listener.accept()
         _thread.start_new_thread(echo, (connection,))
 
-_thread.start_new_thread(serve_echo, ())
+{serve("serve_echo", ECHO_PORT)}
 """
 
 # Without protection keys a program reaches the state of its world.

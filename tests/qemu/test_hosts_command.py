@@ -211,8 +211,8 @@ def echo(c):
         if not data: break
         c.sendall(data)
     c.sendall(b'end'); c.close()
+s = socket.socket(); s.bind(('0.0.0.0', 8080)); s.listen(4)
 def serve():
-    s = socket.socket(); s.bind(('0.0.0.0', 8080)); s.listen(4)
     while True: _thread.start_new_thread(echo, (s.accept()[0],))
 _thread.start_new_thread(serve, ())
 """

@@ -74,6 +74,22 @@ class Image(TestCase):
         self.assertEqual(cluster.execute("print(6 * 7)").strip(), "42")
         self.assertIn("first start", cluster.log(1))
 
+    def test_image_node_with_the_born_world_joins_those_that_began_without(self):
+        cluster = self.cluster(start=False)
+        for node in (1, 2):
+            self.image(cluster, node)
+            cluster.lose_disk(node)
+            monitor = self.boot(cluster, node)
+            wait_until(lambda node=node: MENU in cluster.log(node), "the boot loader asks")
+            self.press(monitor, "send-key", keys=[{"type": "qcode", "data": "tab"}])
+        cluster.environment = {}
+        cluster.start()
+        cluster.execute("root.told = 6 * 7")
+        cluster.wait_ok(START_S)
+        cluster.wait_equal_digests()
+        cluster.kill(1)
+        self.assertEqual(cluster.execute("print(root.told)").strip(), "42")
+
 
 class ImageCommand(TestCase):
     BESIDE_OTHERS = True

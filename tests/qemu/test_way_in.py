@@ -257,11 +257,11 @@ class DuringTakeover(Scenario):
     PROGRAM = programs.ECHO + """
 import socket, _thread
 heard = []
+listener = socket.socket()
+listener.bind(("0.0.0.0", 8003))
+listener.listen(20)
 
 def serve_requests():
-    listener = socket.socket()
-    listener.bind(("0.0.0.0", 8003))
-    listener.listen(20)
     while True:
         connection, peer = listener.accept()
         heard.append(connection.recv(100))

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/system_file.h"
 #include "include/disk_format.h"
 
 enum { HEAD_BLOCKS = DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS };
@@ -23,12 +24,36 @@ static bool read_head(const char *path, uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BY
 
 static bool never_started(const uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BYTES])
 {
-    for (size_t at = DISK_BLOCK_BYTES; at < HEAD_BLOCKS * DISK_BLOCK_BYTES; at++) {
+    for (size_t at = (size_t)DISK_VOTE_BLOCK_FIRST * DISK_BLOCK_BYTES; at < HEAD_BLOCKS * DISK_BLOCK_BYTES; at++) {
         if (head[at] != 0) {
             return false;
         }
     }
     return true;
+}
+
+static struct disk_superblock newer_superblock(const uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BYTES])
+{
+    struct disk_superblock both[2];
+    memcpy(&both[0], head, sizeof both[0]);
+    memcpy(&both[1], head + DISK_BLOCK_BYTES, sizeof both[1]);
+    return both[both[1].sequence > both[0].sequence];
+}
+
+/* A world that `create` bore is lost by nobody: `start` gives the same system to a fresh one. One
+ * that was restored has no system in its folder, and one that was renewed or recovered a later term. */
+static bool has_nothing_to_lose(const struct disk_superblock *superblock)
+{
+    return superblock->sequence == 1 ||
+           (superblock->raft_term == 1 && access(SYSTEM_FILE, F_OK) == 0);
+}
+
+/* Disks without the world must not pass for those that have it, so they are others from the start. */
+static uint64_t incarnation_of(const struct disk_superblock *superblock, unsigned at)
+{
+    uint64_t drawn = raft_id_incarnation(superblock->members[at].raft_id);
+    return superblock->sequence == 1 ? drawn
+                                     : hash64(BOOT_FIRST_MAGIC, &drawn, sizeof drawn) >> 8 | 1;
 }
 
 bool first_start_read(const struct cluster *cluster, unsigned node, struct boot_first *first)
@@ -37,14 +62,13 @@ bool first_start_read(const struct cluster *cluster, unsigned node, struct boot_
     static const char *const names[] = {"disk.img", "first-disk"};
     static uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BYTES];
     char path[NODE_PATH_BYTES];
-    struct disk_superblock superblock;
     bool found = false;
     for (unsigned at = 0; at < sizeof names / sizeof names[0] && !found; at++) {
         found = read_head(node_path(path, node, names[at]), head);
     }
-    memcpy(&superblock, head, sizeof superblock);
+    const struct disk_superblock superblock = newer_superblock(head);
     if (!found || !never_started(head) || superblock.magic != DISK_MAGIC ||
-        superblock.sequence != 1 || superblock.node_number != node ||
+        !has_nothing_to_lose(&superblock) || superblock.node_number != node ||
         superblock.member_count != cluster->nodes ||
         memcmp(superblock.cluster_id, cluster->id, sizeof superblock.cluster_id) != 0) {
         return false;
@@ -53,7 +77,7 @@ bool first_start_read(const struct cluster *cluster, unsigned node, struct boot_
         .magic = BOOT_FIRST_MAGIC, .version = BOOT_FIRST_VERSION, .bytes = sizeof *first};
     memcpy(first->cluster_id, cluster->id, sizeof first->cluster_id);
     for (unsigned at = 0; at < cluster->nodes; at++) {
-        first->incarnations[at] = raft_id_incarnation(superblock.members[at].raft_id);
+        first->incarnations[at] = incarnation_of(&superblock, at);
     }
     first->checksum = boot_first_checksum(first);
     return true;

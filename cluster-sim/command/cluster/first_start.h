@@ -1,5 +1,6 @@
 /* What lets a machine of its own make the first disk of a node: the incarnations that `create` drew,
- * as the node's first disk in the cluster's folder names them. */
+ * as the node's first disk in the cluster's folder names them. Such a disk has no world: a fresh one is
+ * born, and `start` brings its system. */
 #ifndef EIDOLON_COMMAND_FIRST_START_H
 #define EIDOLON_COMMAND_FIRST_START_H
 
