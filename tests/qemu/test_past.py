@@ -25,6 +25,64 @@ root.site['index.html'] = 'grün'
 root.site['logo'] = b'\\0\\xff' * 5000
 root.books = {'account': Account(41), 'numbers': list(range(1000))}
 """
+MIXED = """
+import collections, enum, os, re, socket, threading
+class Link:
+    def __init__(self, rest): self.rest = rest
+    def __del__(self): pass
+class Kind(type): pass
+class Odd(metaclass=Kind): pass
+def counter(count):
+    def step():
+        nonlocal count
+        count += unit
+        return count, root
+    return step
+unit = 1
+mixed = root.mixed = Directory()
+mixed.text, mixed.raw, mixed.inner = 'abc', b'abc', Directory()
+os.chmod('/mixed/text', 0o751)
+os.symlink('text', '/mixed/link')
+shared = [1.5, 2 ** 80]
+shared.append(shared)
+root.outside = Directory()
+root.outside.note, root.outside.shared = 'aside', shared
+mixed.inner.shared, mixed.inner.up, mixed.again = shared, mixed, mixed.inner
+mixed.step, mixed.chain = counter(5), None
+for _ in range(3000):
+    mixed.chain = Link(mixed.chain)
+mixed.all = {'inner': mixed.inner, 'outside': root.outside, 'lock': threading.Lock(),
+             'large': bytearray(range(256)) * 2000, 'pattern': re.compile('a+'),
+             'pair': collections.namedtuple('Pair', 'a b')(1, {2}),
+             'color': enum.Enum('Color', 'red green').green,
+             'lost': [socket.socket(), (step for step in ()), Odd()]}
+mixed.all['lost'].append(mixed.all['lost'][0].recv)
+root.run = [7]
+class Fragile:
+    def __getstate__(self): return 1
+    def __setstate__(self, state): raise ValueError('not again')
+root.fragile = Directory()
+root.fragile.file, root.fragile.thing = 'text', Fragile()
+del mixed, shared
+"""
+CHECK_MIXED = """
+import os
+back = root.old.mixed
+assert (back.text, back.raw, os.readlink('/old/mixed/link')) == ('abc', b'abc', 'text')
+assert os.stat('/old/mixed/text').st_mode & 0o777 == 0o751
+assert back.inner.up is back and back.again is back.inner is back.all['inner']
+assert back.inner.shared[2] is back.inner.shared is back.all['outside'].shared
+assert back.inner.shared[:2] == [1.5, 2 ** 80] and back.all['outside'].note == 'aside'
+assert root.outside.note == 'changed' and 'mixed' not in root
+assert back.step() == (6, root) and back.orphan() == 'of then'
+link, count = back.chain, 0
+while link:
+    link, count = link.rest, count + 1
+assert count == 3000 and back.all['large'] == bytes(range(256)) * 2000
+assert back.all['lock'].acquire(False) and back.all['pattern'].match('aa')
+assert back.all['pair'].b == {2} and back.all['color'].name == 'green'
+assert back.all['lost'] == [None] * 4
+"""
 # It writes as soon as it finds that it lives a second time.
 WIPER = """
 import eidolon, time, _thread
@@ -159,18 +217,42 @@ class OneNode(Moments):
         cluster, here = self.cluster, self.folder()
         cluster.execute(THINGS)
         cluster.command("history", "keep", "then")
+        self.addCleanup(cluster.execute, "del root.old")
         cluster.execute("del root.site; root.books = 'other'; rate = 3")
         cluster.command("get", "site", here, "--at", "then")
         self.assertEqual(read(here, "site", "index.html").decode(), "grün")
         self.assertEqual(read(here, "site", "logo"), b"\0\xff" * 5000)
         taken = cluster.try_command("get", "books", "--at", "then", "--to", "books")
-        self.assertExit(taken, FAILED, "root/books is taken")
+        self.assertExit(taken, FAILED, "/books is taken")
         cluster.command("get", "books", "--at", "then", "--to", "old/books")
         self.assertEqual(self.value("root.old.books['account'].owed(), root.books, 'site' in root, "
                                     "root.old.books['numbers'] == list(range(1000))"),
                          [41 * 3, "other", False, True])
         self.assertEqual(self.value("[name for name in root.keys() if name < ' ']"), [])
         self.assertFalse(os.path.exists(os.path.join(cluster.directory, "moment-copy")))
+
+    def test_one_thing_of_objects_and_files_comes_whole_or_not_at_all(self):
+        cluster = self.cluster
+        cluster.execute(MIXED)
+        cluster.execute("word = 'of then'; root.mixed.orphan = lambda: word", session="gone")
+        cluster.command("history", "keep", "then")
+        cluster.command("session", "end", "gone")
+        cluster.execute("del root.mixed; root.outside.note = 'changed'")
+        traces = ("root.keys(), __import__('eidolon').sessions(), "
+                  "os.listdir('/usr/lib/eidolon/loose')")
+        before = self.value(traces)
+        failed = cluster.try_command("get", "fragile", "--at", "then", "--to", "new/fragile")
+        self.assertExit(failed, FAILED, "nothing was changed: ValueError: not again")
+        self.assertEqual(self.value(traces), before)
+
+        came = cluster.try_command("get", "mixed", "--at", "then", "--to", "old/mixed")
+        self.assertExit(came, OK, "4 objects in it")
+        self.assertIn("root.mixed.all['lost'][0]: a socket", came.stderr)
+        self.addCleanup(cluster.execute, "del root.old")
+        cluster.execute(CHECK_MIXED)
+        cluster.command("get", "run", "--at", "then", "--to", "/srv/run")  # not the folder /run
+        self.assertEqual(self.value("root['/srv'].run"), [7])
+        self.assertEqual(self.value(traces)[1:], before[1:])
 
     def test_programs_of_then_do_not_touch_what_is_read(self):
         self.cluster.execute(WIPER, session="wiper")

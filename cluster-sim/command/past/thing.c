@@ -41,7 +41,7 @@ static enum outcome check_free(const struct cluster *cluster, const char *to)
                         remote_top(cluster), to);
 }
 
-static enum outcome carry(const struct thing_way *way)
+static enum outcome carry_by_path(const struct thing_way *way)
 {
     enum status status = STATUS_OK;
     uint64_t things;
@@ -53,6 +53,17 @@ static enum outcome carry(const struct thing_way *way)
     }
     if (outcome == OUTCOME_OK) {
         outcome = remote_is_system(way->now) ? thing_carry_files(way) : thing_carry_object(way);
+    }
+    return outcome;
+}
+
+static enum outcome carry(const struct thing_way *way)
+{
+    bool is_left = true;
+    enum outcome outcome =
+        remote_is_system(way->now) ? thing_carry_python(way, &is_left) : OUTCOME_OK;
+    if (outcome == OUTCOME_OK && is_left) {
+        outcome = carry_by_path(way);
     }
     if (outcome == OUTCOME_OK) {
         printf("%s%s of then is %s%s now\n", remote_top(way->now), way->from, remote_top(way->now),
@@ -120,8 +131,11 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
     progress("reading %s", past_moment_text(&moment, which));
     outcome = copy_open(&copy, cluster, &moment);
     if (outcome == OUTCOME_OK) {
-        const struct thing_way way = {
-            .then = &copy.cluster, .now = cluster, .from = from, .to = to};
+        const struct thing_way way = {.then = &copy.cluster,
+                                      .now = cluster,
+                                      .from = from,
+                                      .to = to,
+                                      .is_absolute = arguments_word(arguments, 1)[0] == '/'};
         outcome = into_world ? carry(&way) : transfer_get(&copy.cluster, arguments);
     }
     copy_close(&copy);

@@ -4,9 +4,10 @@
  * inside. It comes to this machine as by `get`; with `--to` into the present world, under a name
  * that is free there or has an empty folder:
  *
- *   of a Linux system   by that system's own `tar`, with owners, rights, times and links
- *   of Python           any object, with all that hangs from it, as a renewal brings it over
- *                       (keep/renewal_objects.h). `root` and names of sessions are the present's */
+ *   files     by the system's own `tar`, with owners, rights, times and links
+ *   objects   any, with all that hangs from it. `root` and names of sessions are the present's. In
+ *             a world of an earlier release, which has no system, as a renewal brings them over
+ *             (keep/renewal_objects.h) */
 #ifndef EIDOLON_COMMAND_PAST_THING_H
 #define EIDOLON_COMMAND_PAST_THING_H
 
@@ -20,10 +21,15 @@ MUST_CHECK enum outcome thing_get(struct cluster *cluster, const struct argument
 struct thing_way {
     const struct cluster *then, *now;
     const char *from, *to;
+    bool is_absolute; /* `from` means the system's folder, where an object has that name, too */
+    bool is_aside;    /* the caller removes what has come to `to` if it fails */
 };
 
-/* The two kinds of world. They begin in the folder of `then`. Whatever fails is said. */
+/* These begin in the folder of `then`. Whatever fails is said.
+ * *is_left: the world's Python has no part in it, and nothing was done. */
+MUST_CHECK enum outcome thing_carry_python(const struct thing_way *way, bool *is_left);
 MUST_CHECK enum outcome thing_carry_files(const struct thing_way *way);
+/* Of a world without a system. */
 MUST_CHECK enum outcome thing_carry_object(const struct thing_way *way);
 
 #endif

@@ -103,7 +103,7 @@ static const char *rename_all(const struct thing_way *way, struct stretch *packe
 static enum outcome unpack(const struct thing_way *way, int tar)
 {
     enum outcome outcome = system_add(way->now, "get", tar);
-    if (outcome != OUTCOME_OK) {
+    if (outcome != OUTCOME_OK && !way->is_aside) {
         progress("whole files that have come stay in /%s; remove that before you try again",
                  way->to);
     }

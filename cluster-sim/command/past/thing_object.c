@@ -1,6 +1,6 @@
-/* An object of a Python world, from then to now. The copy is thrown away afterwards, so all else is
- * removed from it, and what is left goes over as in a renewal. It has a name that nobody can type
- * until it is whole. */
+/* An object of a MicroPython world, as earlier releases made them, from then to now. The copy is
+ * thrown away afterwards, so all else is removed from it, and what is left goes over as in a
+ * renewal. It has a name that nobody can type until it is whole. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,0 +1,231 @@
+/* A thing of a world with CPython, from then to now. objects/cpython/world/past.py does the work in
+ * both, and has the lines that it prints. They pass through a file without a name. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/world/exec.h"
+#include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/world/system.h"
+
+/* It goes by itself once it has no name. A cluster has one copy at a time, so one is enough. */
+#define SESSION "eidolon-get"
+#define PAST "__import__('_sessions').imports.own_part('past')"
+
+enum {
+    LOOK_S = 60, /* a program of then may sit in C code for ever, with the interpreter's lock */
+    DIGITS_BYTES = 2 * REMOTE_NAME_BYTES_MAX + 1,
+};
+
+struct passage {
+    const struct thing_way *way;
+    bool has_files;
+    char from[REMOTE_NAME_BYTES_MAX], aside[REMOTE_NAME_BYTES_MAX]; /* of the files */
+    FILE *lines;
+    char source[COMMAND_SOURCE_BYTES_MAX];
+    char *answer; /* the last one; from malloc */
+};
+
+static struct exec_request request_for(const struct passage *passage, const struct cluster *cluster)
+{
+    return (struct exec_request){.cluster = cluster,
+                                 .what = "get",
+                                 .target = SESSION,
+                                 .source = passage->source,
+                                 .bytes = strlen(passage->source)};
+}
+
+static const char *last_line(char *text)
+{
+    size_t end = strlen(text);
+    while (end > 0 && strchr("\r\n", text[end - 1]) != NULL) {
+        text[--end] = 0;
+    }
+    const char *before = strrchr(text, '\n');
+    return before == NULL ? text : before + 1;
+}
+
+static enum outcome fail(const struct passage *passage, const char *why)
+{
+    return outcome_fail(OUTCOME_FAILED,
+                        "/%s was not brought, and nothing was changed: %.400s; look at it in a "
+                        "clone: %s restore %s NEW_DIR --at MOMENT",
+                        passage->way->from, why, command_name(), passage->way->now->shown);
+}
+
+/* Run passage->source. *said: the last line that it printed. */
+static enum outcome run(struct passage *passage, const struct cluster *cluster, unsigned timeout_s,
+                        const char **said)
+{
+    struct exec_request request = request_for(passage, cluster);
+    size_t bytes;
+    request.timeout_s = timeout_s;
+    free(passage->answer);
+    enum outcome outcome = exec_ask(&request, &passage->answer, &bytes);
+    *said = passage->answer == NULL ? "" : last_line(passage->answer);
+    return outcome;
+}
+
+static enum outcome run_now(struct passage *passage, const char **said)
+{
+    enum outcome outcome = run(passage, passage->way->now, 0, said);
+    return outcome == OUTCOME_OK || **said == 0 ? outcome : fail(passage, *said);
+}
+
+/* The first word of `digits`. False: it is no path. */
+static bool take_path(const char *digits, char path[REMOTE_NAME_BYTES_MAX])
+{
+    char word[DIGITS_BYTES];
+    size_t count = strcspn(digits, " ");
+    if (count == 0 || count / 2 >= REMOTE_NAME_BYTES_MAX) {
+        return false;
+    }
+    text_copy(word, count + 1, digits);
+    path[count / 2] = 0;
+    return parse_hex(word, (uint8_t *)path, count / 2);
+}
+
+/* False: files are all that can come. */
+static bool look_then(struct passage *passage)
+{
+    const struct thing_way *way = passage->way;
+    char from[DIGITS_BYTES], to[DIGITS_BYTES];
+    const char *said;
+    format_hex((const uint8_t *)way->from, strlen(way->from), from);
+    format_hex((const uint8_t *)way->to, strlen(way->to), to);
+    (void)snprintf(passage->source, sizeof passage->source,
+                   "leaving = " PAST ".Leaving('%s', '%s', %s, %s)", from, to,
+                   way->is_absolute ? "True" : "False", way->now->python_first ? "True" : "False");
+    if (run(passage, way->then, LOOK_S, &said) != OUTCOME_OK) {
+        progress("the Python of that moment tells no objects, so only files come: %.400s", said);
+        return false;
+    }
+    passage->has_files = strncmp(said, "both ", 5) == 0 && take_path(said + 5, passage->from);
+    return passage->has_files || strcmp(said, "object") == 0;
+}
+
+/* It leaves the source that packs in passage->source. */
+static enum outcome begin_now(struct passage *passage)
+{
+    const char *said;
+    text_copy(passage->source, sizeof passage->source, "coming = " PAST ".Coming()");
+    enum outcome outcome = run_now(passage, &said);
+    if (outcome == OUTCOME_OK && !take_path(said, passage->aside)) {
+        return fail(passage, "the present world has no place for it");
+    }
+    (void)snprintf(passage->source, sizeof passage->source, "leaving.pack('%s')",
+                   said + strcspn(said, " "));
+    return outcome;
+}
+
+static enum outcome pack_then(struct passage *passage)
+{
+    struct exec_request request = request_for(passage, passage->way->then);
+    char line[512] = "the copy of that moment has ended";
+    request.output = passage->lines;
+    request.output_bytes_max = UINT64_MAX / 2;
+    enum outcome outcome = exec_send(&request);
+    if (fflush(passage->lines) != 0 || fseeko(passage->lines, 0, SEEK_SET) != 0) {
+        return fail(passage, strerror(errno));
+    }
+    while (outcome != OUTCOME_OK && fgets(line, sizeof line, passage->lines) != NULL) {
+    }
+    return outcome == OUTCOME_OK ? outcome : fail(passage, last_line(line));
+}
+
+/* The next line that begins with `kind` and a space, without those. NULL: there is none. */
+static const char *next_line(struct passage *passage, char kind)
+{
+    static char line[COMMAND_SOURCE_BYTES_MAX - 32];
+    while (fgets(line, sizeof line, passage->lines) != NULL) {
+        if (line[0] == kind && line[1] == ' ') {
+            line[strcspn(line, "\r\n")] = 0;
+            return line + 2;
+        }
+    }
+    return NULL;
+}
+
+static enum outcome make_now(struct passage *passage)
+{
+    char to[DIGITS_BYTES];
+    const char *line, *said;
+    enum outcome outcome = OUTCOME_OK;
+    while (outcome == OUTCOME_OK && (line = next_line(passage, 'p')) != NULL) {
+        (void)snprintf(passage->source, sizeof passage->source, "coming.take('%s')", line);
+        outcome = run_now(passage, &said);
+    }
+    format_hex((const uint8_t *)passage->way->to, strlen(passage->way->to), to);
+    (void)snprintf(passage->source, sizeof passage->source, "coming.finish('%s')", to);
+    outcome = outcome == OUTCOME_OK ? run_now(passage, &said) : outcome;
+    outcome = outcome == OUTCOME_OK && fseeko(passage->lines, 0, SEEK_SET) != 0
+                  ? outcome_fail(OUTCOME_FAILED, "cannot read what is None: %s", strerror(errno))
+                  : outcome;
+    while (outcome == OUTCOME_OK && (line = next_line(passage, '-')) != NULL) {
+        progress("%s", line);
+    }
+    return outcome;
+}
+
+static enum outcome pass(struct passage *passage)
+{
+    const struct thing_way *way = passage->way;
+    const char *said;
+    enum outcome outcome = copy_turn_to(way->now);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    outcome = begin_now(passage);
+    outcome = outcome == OUTCOME_OK ? copy_turn_to(way->then) : outcome;
+    outcome = outcome == OUTCOME_OK ? pack_then(passage) : outcome;
+    if (outcome == OUTCOME_OK && passage->has_files) {
+        struct thing_way aside = *way;
+        aside.from = passage->from;
+        aside.to = passage->aside;
+        aside.is_aside = true;
+        outcome = thing_carry_files(&aside);
+    }
+    if (copy_turn_to(way->now) != OUTCOME_OK) {
+        return OUTCOME_FAILED;
+    }
+    outcome = outcome == OUTCOME_OK ? make_now(passage) : outcome;
+    text_copy(passage->source, sizeof passage->source, "coming = None; del coming");
+    enum outcome tidied = run(passage, way->now, 0, &said);
+    if (tidied != OUTCOME_OK) {
+        progress("what is left of the work goes by: %s session end %s " SESSION, command_name(),
+                 way->now->shown);
+    }
+    return outcome;
+}
+
+enum outcome thing_carry_python(const struct thing_way *way, bool *is_left)
+{
+    static struct passage passage;
+    struct system_look look;
+    struct stretch file = {.file = -1};
+    passage.way = way;
+    enum outcome outcome = system_ask(way->then, "get", &look);
+    *is_left = outcome == OUTCOME_OK && (look.python < PYTHON_THERE || !look_then(&passage));
+    if (outcome == OUTCOME_OK && !*is_left) {
+        scratch_choose(way->then->directory);
+        const char *wrong = scratch_new(&file);
+        passage.lines = wrong == NULL ? fdopen(file.file, "w+") : NULL;
+        outcome = passage.lines != NULL ? pass(&passage)
+                                        : fail(&passage, wrong != NULL ? wrong : strerror(errno));
+    }
+    if (passage.lines != NULL) {
+        (void)fclose(passage.lines);
+    } else if (file.file >= 0) {
+        close(file.file);
+    }
+    free(passage.answer);
+    passage.answer = NULL;
+    passage.lines = NULL;
+    return outcome;
+}
