@@ -97,8 +97,3 @@ size_t hash_digest_bytes(enum hash_kind kind)
         [HASH_SHA256] = 32, [HASH_SHA512] = 64, [HASH_SHA1] = 20, [HASH_MD5] = 16};
     return bytes[kind];
 }
-
-size_t hash_block_bytes(enum hash_kind kind)
-{
-    return kind == HASH_SHA512 ? 128 : 64;
-}

@@ -1,4 +1,4 @@
-/* Hashes of data that comes in pieces, for all of the world: Python's `hashlib` and protocols.
+/* Hashes of data that comes in pieces, for the world's protocols.
  *
  * SHA-256 and SHA-512 are libsodium's, SHA-1 and MD5 lwIP's. The last two are for protocols that ask
  * for them, such as WebSocket; neither protects anything. A struct hash is plain memory and may be
@@ -25,6 +25,5 @@ void hash_add(struct hash *hash, const void *data, size_t bytes);
 size_t hash_digest(const struct hash *hash, uint8_t digest[HASH_DIGEST_BYTES_MAX]);
 
 size_t hash_digest_bytes(enum hash_kind kind);
-size_t hash_block_bytes(enum hash_kind kind);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a language provides to sessions. Python does (objects/python/language.c), and so do Linux
+/* What a language provides to sessions. Python does (objects/linux/python/jobs.c), and so do Linux
  * programs with their terminals (objects/linux/login/sessions.c). Each session has one language.
  *
  * A session has a thread of its own in which its language talks with whoever watches: it reads keys
@@ -27,22 +27,19 @@ struct language {
      * thread `running` when new code comes is called again without a source. */
     int (*run)(struct session *session, char *source, size_t bytes);
 
-    /* Do work that is no program, but uses objects (objects/core/storage.h), in the running thread of the
-     * session. */
+    /* Unused, as are `enter`, `leave` and `collect`: the state's form has them. */
     void (*serve)(struct session *session, void (*work)(void *argument), void *argument);
 
-    /* Memory for a source that arrives piece by piece; NULL: there is none. exec_source names it as
-     * long as it waits. */
+    /* Memory for a source that arrives piece by piece; NULL: there is none. */
     char *(*new_source)(size_t bytes);
     void (*free_source)(char *source);
 
     /* Interrupt what runs in the thread, out of any wait, as Ctrl-C does. */
     void (*interrupt)(struct thread *thread);
 
-    /* May the running code be held up? Not amid a collection of garbage. */
+    /* May the running code be held up? */
     bool (*may_wait)(void);
 
-    /* Before a thread of the session runs, and after it stopped running. */
     void (*enter)(struct thread *thread);
     void (*leave)(struct thread *thread);
 
@@ -53,7 +50,6 @@ struct language {
      * own thread, or while that waits for a line and will not run again. */
     void (*forget)(struct session *session);
 
-    /* Take back what nobody has any more, such as sockets of sessions that ended. May be NULL. */
     void (*collect)(void);
 
     /* --- For programs that run outside of the session's threads. Each may be NULL. Such a language

@@ -5,16 +5,14 @@
 #include <assert.h>
 
 #include "include/abi.h"
-#include "world_bounds.h" /* of the program that this world is */
+#include "world_bounds.h"
 
 /* Sessions: enough for a team at work; each has a fixed block of static memory (terminal, replay). */
 #define SESSIONS_MAX 32
 #define SESSION_NAME_BYTES_MAX 32
 #define SESSION_REPLAY_BYTES 16384u   /* a power of two; several screenfuls of text */
 #define SESSION_REPLAY_LINES_MAX 60   /* of the last output, shown to a viewer that comes (a terminal: as many as it has rows) */
-#define SESSION_HISTORY_LINES 50
 #define PICTURE_LINES_MAX SESSION_REPLAY_LINES_MAX /* above the screen, in what a terminal that comes is shown */
-#define SCREENS_MEMORY_SHARE 48       /* 1/48 of the memory behind the image is for pictures of screens: of 64 MiB, one of 240x65 and 390 KB kept */
 #define PICTURE_SIDE_MAX 1000         /* columns and rows of a screen that is kept */
 #define FAILURES_MAX 40               /* last exceptions, one of a thread, that are kept of all sessions together */
 #define FAILURES_SESSION_MAX 16       /* ... of them of one session: others find room */
@@ -36,7 +34,6 @@
 #define VIEWER_SKIPS_MAX 8            /* own lines not shown again to the viewer that typed them */
 #define PORT_SENTENCE_BYTES_MAX 256   /* of a refusal */
 #define PORT_STATE_BYTES 256          /* what the service of a connection keeps of it */
-#define CHANNEL_PATIENCE_MS 60000ull  /* likewise for a client of a channel: ways in repeat what was lost after up to 12 s */
 #define EXEC_SOURCE_BYTES_MAX (256u * 1024u)
 #define EXEC_OUTPUT_BYTES 1400u       /* gathered before a piece of output is framed: a segment with its head. Each connection has a buffer of it */
 
@@ -55,49 +52,21 @@
 #define THREADS_FILES_KEPT 2          /* of both together, for files and for the keys that may enter: programs leave them */
 #define THREADS_PROGRAM_SESSION_MAX 48 /* of one session: others find some left */
 #define THREADS_MAX (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_PROGRAM_MAX)
-#define THREAD_PLACE_WAIT_MS 10000    /* for which a program waits that starts one too many */
 #define THREAD_SESSION_STACK_BYTES (192u * 1024u)
 #define THREAD_PROGRAM_STACK_BYTES (96u * 1024u)
 #define THREAD_RUNS_BYTES_MAX 47      /* of the line that a thread runs, for those who ask what it does */
-#define THREAD_TURN_BRANCHES 256      /* of the interpreter, before others get a turn; 0.2 ms under software emulation */
 #define THREAD_FIRST_TURNS_MAX 7      /* in a row of threads that come first, while others can run: those get an eighth at least */
-#define FINALISER_TURNS_MAX 1000      /* then a finaliser is ended by an exception: nothing else runs while it does */
-#define CALLBACK_TURNS_MAX 1000       /* of a scheduled callback, then it is ended likewise: it holds up a thread that may be another session's */
-#define THREAD_STACK_MARGIN_BYTES (12u * 1024u) /* what C code may use between two checks of the runtime */
 
-/* Heap. */
-#define HEAP_RESERVE_SHARE 8          /* 1/8 of the heap is for sessions below their share only, */
-#define HEAP_RESERVE_BYTES_MIN (1088u * 1024u) /* ... and so much at least: a session's share of it must let it read a line */
-#define HEAP_PROMPT_BYTES (64u * 1024u) /* for reading and compiling a line in any session, when the heap is full */
-#define HEAP_PROMPTS_KEPT_BYTES (2 * HEAP_PROMPT_BYTES) /* programs leave so much free: two lines at once */
-#define HEAP_COLLECT_BYTES_MIN (512u * 1024u) /* allocated between two collections, or half of what is alive: so much a program writes anew again and again */
-#define TREE_DEPTH_MAX 16             /* levels that ls() descends */
-#define TREE_ENTRIES_MAX 200          /* entries of a directory that ls() shows */
-#define TREE_LINES_MAX 2000           /* ... and of all of them */
-
-/* Files (objects/core/storage.h). */
-#define STORAGE_DEPTH_MAX 32          /* names in a path */
-#define STORAGE_PATH_BYTES_MAX 4096u
-#define FILE_PIECE_BYTES_MIN 64u      /* of what is appended: a quarter of the file, but at least and */
-#define FILE_PIECE_BYTES_MAX 65536u   /* ... at most so much room at once */
-#define FILE_NEAR_BYTES 1024u         /* what lies so near to a change amid a file is put into one piece with it: many changes
-                                       * make no more pieces than one for so many bytes */
-
-/* Files by sftp and scp (objects/ssh/sftp.h). */
-#define SFTP_CLIENTS_MAX 4            /* at once; each has a thread, and 75 KB while it is connected: programs find some left */
-#define SFTP_HANDLES_MAX 32           /* open files and folders of one; scp and sftp open one at a time */
+/* Files by sftp and scp (objects/linux/login/server/sftp.c). */
 #define SFTP_DATA_BYTES_MAX 65536u    /* of one read: what sshfs may be told to ask for, and takes a shorter answer for the file's end */
-#define SFTP_REQUEST_BYTES_MAX 8448u  /* besides a write's data: two paths */
 #define SFTP_PACKET_BYTES_MAX (256u * 1024u) /* what clients may send at most, as OpenSSH's server takes it */
 
 /* Who may enter by ssh (objects/ssh/authorized.h). */
-#define AUTHORIZED_KEYS_MAX 1000       /* in the world's list: a company's */
-#define AUTHORIZED_REFUSALS_MAX 50     /* lines that do not count and are told to whoever has their key */
-#define AUTHORIZED_LINE_BYTES_MAX 8192 /* of one: RSA of 16384 bits has 2800, and a comment */
+#define AUTHORIZED_LINE_BYTES_MAX 8192 /* of a line of keys: RSA of 16384 bits has 2800, and a comment */
 
 /* Network. */
 #define WORLD_PORT 7000
-#define NETWORK_FRAMES_PER_POLL 64    /* taken in before Python gets the processor again */
+#define NETWORK_FRAMES_PER_POLL 64    /* taken in before programs get the processor again */
 #define NETWORK_TICKS_PER_POLL 8      /* TCP timer ticks made up for at once: a gap must not end connections */
 #define NETWORK_CONNECTIONS_KEPT 32   /* of all connections, for the world's own port */
 #define NETWORK_UNREAD_BYTES 1024      /* of a viewer's input: with them and one segment more it holds NETWORK_UNREAD_BUFFERS at most */
@@ -146,9 +115,7 @@
 #define SSH_WINDOW_BYTES 32768u       /* a power of two; input of a channel that waits. With a commit between two windows 2 MB/s */
 #define TYPED_AHEAD_BYTES_MAX 4096u   /* at a terminal, for a program that does not read; then they are forgotten, as Ctrl-C has to come through */
 #define SSH_DATA_BYTES_MAX 8192u      /* of a channel's input in one packet */
-#define SSH_MEMORY_SHARE 32           /* 1/32 of the memory behind the image is for clients: of 64 MiB, 1.7 MiB; one at a session has 64 KiB */
-#define SSH_MEMORY_BYTES_MIN (256u * 1024u) /* in the smallest worlds: four of them */
-#define SSH_MEMORY_PAGES_MAX 2048u    /* of it: for as many connections as there can be, with some channels each */
+#define SSH_MEMORY_PAGES_MAX 2048u    /* for clients: for as many connections as there can be, with some channels each */
 #define SSH_KEY_PACKETS_MAX (1u << 30) /* with one key; counts repeat after 1 << 32 */
 #define SSH_KEY_USE_MAX (1ull << 30)  /* bytes with one key, as OpenSSH has it */
 
@@ -165,13 +132,9 @@
 #define WEB_KEYS_BYTES 4096u          /* of a terminal, typed or pasted ahead of its session */
 
 static_assert((SESSION_REPLAY_BYTES & (SESSION_REPLAY_BYTES - 1)) == 0, "positions wrap by masking");
-static_assert(HEAP_RESERVE_BYTES_MIN / SESSIONS_MAX > HEAP_PROMPT_BYTES / 2 && HEAP_RESERVE_BYTES_MIN / 2 > HEAP_PROMPTS_KEPT_BYTES,
-              "the least reserve lets each session read a line");
 static_assert(MAILBOX_DATAGRAM_BYTES_MAX / 1480 < ABI_FRAME_SLOTS_LOW, "who waits for room for a datagram has it then");
 static_assert(THREADS_PROGRAM_SESSION_MAX < THREADS_PROGRAM_MAX, "one session cannot take all");
-static_assert(SFTP_CLIENTS_MAX < THREADS_EXEC_MAX, "file managers that stay connected leave places for programs");
 static_assert(THREADS_FILES_KEPT < THREADS_EXEC_MAX, "programs have some places");
-static_assert(THREAD_STACK_MARGIN_BYTES * 4 <= THREAD_PROGRAM_STACK_BYTES, "the margin leaves room to run");
 static_assert(THREAD_PROGRAM_STACK_BYTES % ABI_PAGE_BYTES == 0 && THREAD_SESSION_STACK_BYTES % ABI_PAGE_BYTES == 0, "whole pages");
 
 #endif

@@ -232,12 +232,7 @@ struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void 
     thread->comes_first = false;
     thread->any_events_seen = any_events;
     thread->gives_way = thread->ending = false;
-    thread->callback_turns = 0;
-    thread->outermost = NULL;
-    thread->deadline = (struct thread_deadline){.is_on = false};
-    thread->in_editor = false;
     thread->at_prompt = false;
-    thread->prompt_bytes = 0;
     thread->language_state = NULL;
     thread->awaited = NULL;
     thread_set_runs(thread, NULL, 0);
@@ -440,11 +435,6 @@ void thread_stack_range(const struct thread *thread, uintptr_t *low, uintptr_t *
 {
     *low = thread->stack_pointer;
     *high = (uintptr_t)thread->stack + thread->stack_bytes;
-}
-
-uintptr_t threads_scheduler_stack_pointer(void)
-{
-    return scheduler_stack_pointer;
 }
 
 /* --- The scheduler -------------------------------------------------------------------------------------- */

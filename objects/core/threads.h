@@ -23,7 +23,7 @@ struct session;
 enum thread_kind { THREAD_SESSION, THREAD_EXEC, THREAD_PROGRAM, THREAD_KINDS };
 enum thread_state { THREAD_FREE, THREAD_RUNNABLE, THREAD_PARKED, THREAD_RESTS };
 
-/* Until when the call that runs in a thread may take; the language's (python/deadline.h). */
+/* Unused, as are the members of a thread that say so: the state's form has them. */
 struct thread_deadline {
     uint64_t due_ns, span_ns;    /* ABI_NEVER: any time */
     uint64_t resumed;            /* the world's count when that was set */
@@ -39,7 +39,7 @@ struct thread {
     uintptr_t stack_pointer;     /* while it does not run */
     uint8_t *stack;
     size_t stack_bytes;
-    void (*entry)(void *);       /* a gate in worlds whose code may be replaced (core/gates.h): it begins again there */
+    void (*entry)(void *);       /* a gate (core/gates.h): it begins again there in new code */
     void *argument;
     void *rests_at;              /* THREAD_RESTS: what new code goes on with; NULL: the thread begins again */
     unsigned rests_how;
@@ -56,12 +56,12 @@ struct thread {
     bool comes_first;            /* it steers something outside: as soon as it can run it does, before others */
     bool gives_way;              /* it ends for somebody who waits for its place (objects/session/places.h) */
     bool ending;                 /* it is interrupted at every step until it is through */
-    unsigned callback_turns;     /* taken by the scheduled callback that runs in it, and one; 0: none does */
-    const void *outermost;       /* the handler outside of it */
-    struct thread_deadline deadline;
-    bool in_editor;              /* the session's line editor is loaded while it runs */
+    unsigned callback_turns;     /* unused */
+    const void *outermost;       /* unused */
+    struct thread_deadline deadline; /* unused */
+    bool in_editor;              /* unused */
     bool at_prompt;              /* reads or compiles a line: may use a little of the heap's reserve */
-    size_t prompt_bytes;         /* allocated so, for the present line */
+    size_t prompt_bytes;         /* unused */
     uint64_t since_ns;           /* since 1970: it does so since then */
     char runs[THREAD_RUNS_BYTES_MAX + 1]; /* the first words of what it runs; empty: nothing, it waits for a line */
 };
@@ -151,9 +151,6 @@ extern const struct thread *threads_observer;
 
 /* The stack range in use of a thread that does not run. */
 void thread_stack_range(const struct thread *thread, uintptr_t *low, uintptr_t *high);
-
-/* The scheduler's own stack while a thread runs. */
-uintptr_t threads_scheduler_stack_pointer(void);
 
 /* An epoch whose commit somebody waits for (0: nobody): the wait in the kernel ends with it too, and then those who are parked for
  * &threads_commit_event look again. */

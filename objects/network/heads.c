@@ -12,7 +12,7 @@ struct heads heads_of_packet(const uint8_t *packet, size_t bytes)
 {
     if (bytes < IP_HLEN)
         return (struct heads){.protocol = 0};
-    if (LWIP_IPV6 && packet[0] >> 4 == 6 && bytes >= IP6_HLEN)
+    if (packet[0] >> 4 == 6 && bytes >= IP6_HLEN)
         return (struct heads){.source = packet + 8,
                               .target = packet + 24,
                               .content = packet + IP6_HLEN,

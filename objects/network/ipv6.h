@@ -1,5 +1,4 @@
-/* IPv6 on the world's interface. Worlds of Linux programs have it (ipv6/link.c); others have
- * ipv4_only.c, where none of this does anything.
+/* IPv6 on the world's interface (ipv6/link.c).
  *
  * Owns the interface's addresses, and the clock of lwIP's neighbours, routers and pieces. All
  * addresses end in the same 64 bits, made of the hardware address (RFC 4291, appendix A): that is how

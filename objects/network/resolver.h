@@ -1,11 +1,6 @@
-/* Names of hosts, for programs of any language: lwIP's DNS client asks one resolver.
- *
- * Nothing tells a world its resolver, so it takes the address after its gateway's: there a cluster on
- * one machine, like QEMU's own network, passes questions on to the resolver that this machine uses.
- * resolver_set names another one.
- *
- * A question is repeated for some seconds; then the resolver is silent. Answers are kept for as long
- * as they say. Timers run only while a question is open (IDLE). */
+/* lwIP's DNS client. Nothing asks it for a name: programs ask the resolver themselves, as on Linux.
+ * Its variables and its gate belong to the form of the state (objects/linux/README.md), which keeps
+ * them here. */
 #ifndef OBJECTS_RESOLVER_H
 #define OBJECTS_RESOLVER_H
 
@@ -14,21 +9,10 @@
 
 #include "objects/network/endpoint.h"
 
-struct lookup;
 
-/* Ask for the address of `name`. NULL: LOOKUPS_MAX names are looked up already. */
-struct lookup *lookup_begin(const char *name);
-
-/* WAIT, as endpoint.h says; UNREACHABLE: nobody knows it; TIMED_OUT: the resolver says nothing,
- * or that it has failed. */
-enum network_status lookup_result(const struct lookup *lookup, uint8_t address[4]);
-
-/* Give the lookup back, whatever its result. */
-void lookup_end(struct lookup *lookup);
 
 /* The resolver's address; 0.0.0.0: none. */
 void resolver_set(const uint8_t address[4]);
-void resolver_get(uint8_t address[4]);
 
 /* For network.c: lwIP is given this packet next. It tells nobody why an answer has no address. */
 void resolver_hear(const uint8_t *packet, size_t bytes);

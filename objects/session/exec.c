@@ -79,9 +79,8 @@ static bool is_there(const struct exec *exec)
 /* False: the running code may not wait for it, and what it prints beyond the buffer is lost. */
 static bool flush_waiting(struct exec *exec)
 {
-    const struct thread *thread = thread_current();
     while (is_there(exec) && !flush(exec)) {
-        if (thread->callback_turns > 0 || !session_language(exec->session)->may_wait())
+        if (!session_language(exec->session)->may_wait())
             return false;
         (void)thread_park(exec, ABI_NEVER);
     }
@@ -421,11 +420,6 @@ struct exec *execs_next(const struct session *session, const struct exec *previo
     while (exec < EXECS_END && exec->session != session)
         exec++;
     return exec < EXECS_END ? exec : NULL;
-}
-
-char *exec_source(const struct exec *exec)
-{
-    return exec->source;
 }
 
 void execs_end(struct session *session)

@@ -93,10 +93,8 @@ struct exec *exec_of_threads(void);
 
 /* The session ends: sources that are not whole are refused. None runs. */
 void execs_end(struct session *session);
-/* The source that waits, of the exec behind `previous` (NULL: the first) of the session; NULL at
- * the end. */
+/* The session's exec behind `previous` (NULL: the first); NULL at the end. */
 struct exec *execs_next(const struct session *session, const struct exec *previous);
-char *exec_source(const struct exec *exec);
 
 /* Send what programs have printed. */
 void execs_poll(void);

@@ -96,16 +96,6 @@ static void add(const struct thread *thread, const char *text, size_t bytes)
     failure->bytes += bytes;
 }
 
-void failure_begin(void)
-{
-    begin(thread_current());
-}
-
-void failure_write(const char *text, size_t bytes)
-{
-    add(thread_current(), text, bytes);
-}
-
 void failure_keep(const struct thread *thread, const char *text, size_t bytes)
 {
     begin(thread);

@@ -24,11 +24,7 @@ struct failure {
     char text[FAILURE_BYTES_MAX]; /* as it was told */
 };
 
-/* The running thread tells an exception from now on, in place of an earlier one. */
-void failure_begin(void);
-/* What it tells. */
-void failure_write(const char *text, size_t bytes);
-/* Both at once, for any thread of a session. */
+/* What a thread of a session has ended by, in place of an earlier one. */
 void failure_keep(const struct thread *thread, const char *text, size_t bytes);
 
 /* The session's failures, the oldest first: the one behind `previous` (NULL: the first); NULL at

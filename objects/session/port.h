@@ -4,7 +4,7 @@
  *   terminal NAME COLSxROWS   a raw terminal with line editing
  *   exec NAME BYTES           BYTES of source follow; the answer is output and how it ended
  *                             (port_exec.c, with further forms of it)
- *   exec /files 1             requests for files follow (port_files.c)
+ *   exec /files 1             requests for files follow (objects/linux/login/server/files.c)
  *   exec /sessions/... 0      looking after sessions (port_sessions.c)
  *
  * anything else, or nothing for VIEWER_GREETING_MS: `session main`, and a first line that comes
@@ -12,8 +12,8 @@
  * behind PORT_LATE_MARK.
  *
  * Each word is a service of its own: a struct port_service in a file of its own, named in the list
- * of the world's program. These are those of a world of Python; one of Linux programs has others
- * (objects/linux/ways/). What a client sends stays here, bounded by its TCP window, until the service takes it.
+ * of the world's program. objects/linux/ways/ has further ones. What a client sends stays here,
+ * bounded by its TCP window, until the service takes it.
  *
  * When there are VIEWERS_MAX connections, one whose client has closed its end gives way to a new
  * one, else the one of which nothing was heard for longest; one that its service keeps only if there

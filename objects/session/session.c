@@ -33,7 +33,7 @@ struct session {
 
 static struct session sessions[SESSIONS_MAX];
 static const struct language *language; /* of those that are made for whoever asks */
-static bool collection_is_due;
+static volatile bool collection_is_due; /* unused: the state's form has it */
 static const char last_words[] =
     "(session ended)\r\n"; /* cluster-sim/command/world/terminal.c knows it */
 
@@ -109,12 +109,6 @@ void *session_language_state(struct session *session)
     return session->language_state;
 }
 
-struct session *session_current(void)
-{
-    struct thread *thread = thread_current();
-    return thread == NULL ? NULL : thread->session;
-}
-
 /* --- Their ends ------------------------------------------------------------------------------- */
 
 unsigned session_count_threads(const struct session *session)
@@ -151,7 +145,7 @@ static void forget(struct session *session)
     notices_forget(session);
     screen_forget(&session->screen);
     memset(&session->used, 0, sizeof *session - offsetof(struct session, used));
-    collection_is_due = language != NULL && language->collect != NULL;
+    collection_is_due = false;
 }
 
 void session_end(struct session *session)
@@ -223,14 +217,6 @@ bool session_press_to_end(uint32_t number)
             session_interrupt_thread(thread);
     }
     return true;
-}
-
-void sessions_poll(void)
-{
-    if (!collection_is_due)
-        return;
-    collection_is_due = false;
-    language->collect();
 }
 
 /* --- New ones --------------------------------------------------------------------------------- */
@@ -415,14 +401,4 @@ bool session_interrupt(struct session *session)
 void session_interrupt_thread(struct thread *thread)
 {
     session_language(thread->session)->interrupt(thread);
-}
-
-void session_enter(struct thread *thread)
-{
-    language->enter(thread);
-}
-
-void session_leave(struct thread *thread)
-{
-    language->leave(thread);
 }

@@ -59,9 +59,6 @@ unsigned session_number(
 const struct language *session_language(const struct session *session);
 void *session_language_state(struct session *session);
 
-/* The session of the running thread; NULL in the scheduler. */
-struct session *session_current(void);
-
 /* --- The screen ------------------------------------------------------------------------------- */
 
 /* Say something. From a thread: may hold it up for lagging viewers. */
@@ -108,14 +105,5 @@ bool session_press_to_end(uint32_t thread);
 unsigned session_count_threads(const struct session *session);
 unsigned session_count_viewers(const struct session *session);
 struct thread *session_thread(const struct session *session);
-
-/* Collect what sessions left that have ended: their sockets are closed by it. Before any thread
- * runs. */
-void sessions_poll(void);
-
-/* --- For the scheduler ------------------------------------------------------------------------ */
-
-void session_enter(struct thread *thread);
-void session_leave(struct thread *thread);
 
 #endif

@@ -123,12 +123,6 @@ static bool take_options(struct part options, struct ssh_grant *grant)
 
 /* --- Lines ------------------------------------------------------------------------------------ */
 
-enum status authorized_line_parse(const char *line, size_t bytes, uint8_t *key, size_t *key_bytes,
-                                  const char **why)
-{
-    return authorized_line_parse_options(line, bytes, key, key_bytes, NULL, why);
-}
-
 enum status authorized_line_parse_options(const char *line, size_t bytes, uint8_t *key,
                                           size_t *key_bytes, struct ssh_grant *grant,
                                           const char **why)

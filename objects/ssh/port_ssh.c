@@ -16,7 +16,7 @@ struct client {
     struct ssh *ssh;
     struct client *next; /* newest last */
     uint64_t until_ns;   /* the login, or the client's own end, has to come; 0: nothing */
-    uint32_t list;       /* of the keys that may enter, as it was read for this client */
+    uint32_t list;       /* unused: the state's form has it */
     unsigned programs;   /* that run for it */
     bool due;            /* there is something to carry */
     bool over;           /* it was told so; it is to close the connection */
@@ -24,7 +24,7 @@ struct client {
 
 static struct client *clients;
 static bool work_waits;
-static bool list_awaited; /* by a client */
+static volatile bool list_awaited; /* unused: the state's form has it */
 
 /* --- What the engine asks for ------------------------------------------------------------------ */
 
@@ -74,10 +74,6 @@ static bool send_output(struct connection *connection, struct client *client)
 static bool take_input(struct connection *connection, struct client *client)
 {
     uint8_t piece[PIECE_BYTES];
-    if (!authorized_was_read(client->list)) {
-        client->due = list_awaited = true;
-        return false;
-    }
     size_t bytes = connection_peek(connection, 0, piece, sizeof piece);
     size_t taken = client->over ? bytes : ssh_receive(client->ssh, piece, bytes);
     connection_take(connection, taken);
@@ -117,7 +113,7 @@ static void carry(struct connection *connection, struct client *client)
 void port_ssh_poll(void)
 {
     ways_poll();
-    if (!work_waits && !list_awaited)
+    if (!work_waits)
         return;
     work_waits = false;
     list_awaited = false;
@@ -243,7 +239,6 @@ static void begin(struct connection *connection, struct words words)
         return;
     }
     bound_strangers();
-    client->list = authorized_read();
     client->ssh = ssh_begin(memory, &host, seed, client);
     struct client **link = &clients;
     while (*link != NULL)

@@ -138,6 +138,3 @@ const struct ssh_service way_source = {.begin = begin,
                                        .writable = writable,
                                        .interrupted = interrupted,
                                        .gone = gone};
-
-/* A world that has other commands, too, decides for itself. */
-extern const struct ssh_service way_command __attribute__((weak, alias("way_source")));

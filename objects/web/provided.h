@@ -1,6 +1,5 @@
-/* What each kind of world provides for this room: the page's files, the program that serves browsers,
- * and news of what pages may show. A world of MicroPython has embedded.c, one of Linux programs
- * objects/linux/python/. */
+/* What objects/linux/python/ provides for this room: the page's files, the program that serves
+ * browsers, and news of what pages may show. */
 #ifndef OBJECTS_WEB_PROVIDED_H
 #define OBJECTS_WEB_PROVIDED_H
 

@@ -20,7 +20,8 @@ static enum status parse(const char *line, const char **why)
 {
     uint8_t key[LINE_BYTES], expected[LINE_BYTES];
     size_t key_bytes = 0, expected_bytes;
-    enum status status = authorized_line_parse(line, strlen(line), key, &key_bytes, why);
+    enum status status =
+        authorized_line_parse_options(line, strlen(line), key, &key_bytes, NULL, why);
     if (status == STATUS_OK || strstr(*why, "options") != NULL) {
         assert_int_equal(sodium_base642bin(expected, sizeof expected, signatures_good[0].key,
                                            strlen(signatures_good[0].key), NULL, &expected_bytes,

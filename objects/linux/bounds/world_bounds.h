@@ -1,13 +1,11 @@
-/* What a world of Linux programs has room for (objects/core/limits.h): more than servers open. */
+/* What the world has room for (objects/core/limits.h): more than servers open. */
 #ifndef WORLD_BOUNDS_H
 #define WORLD_BOUNDS_H
 
 #define THREADS_PROGRAM_MAX 1024
-/* 4,096 of one program, 512 for others then, and those of the world's own ports. */
+/* 4,096 of one program, 512 for others then, and those of the world's own ports. When there are no
+ * more, who comes has to wait, as on Linux. */
 #define NETWORK_CONNECTIONS_MAX 4688
-/* When there are no more, who comes has to wait, as on Linux. */
-#define NETWORK_IDLE_GIVES_WAY false
-#define NETWORK_HAS_IPV6 1
 /* What routers advertise beyond these is left aside. */
 #define IPV6_ADDRESSES_MAX 4 /* of the link; a global and a local one, and one that ends */
 #define IPV6_PREFIXES_MAX 5

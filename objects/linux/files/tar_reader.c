@@ -324,11 +324,6 @@ uint64_t tar_reader_made(const struct tar_reader *reader)
     return reader->count.made;
 }
 
-uint64_t tar_reader_left_out(const struct tar_reader *reader)
-{
-    return reader->count.left_out;
-}
-
 /* What packs files without being an archive of them. NULL: it is none of these. */
 static const char *packer_of(const uint8_t *block)
 {

@@ -28,9 +28,8 @@ bool tar_reader_take(struct tar_reader *reader, const void *data, size_t bytes);
 /* No more will come. False: the archive was not whole, or was wrong before. */
 bool tar_reader_end(struct tar_reader *reader);
 
-/* How many members have been made, and how many were left out. */
+/* How many members have been made. */
 uint64_t tar_reader_made(const struct tar_reader *reader);
-uint64_t tar_reader_left_out(const struct tar_reader *reader);
 /* One sentence, without a newline: what has been made, or what is wrong and what to do. */
 void tar_reader_tell(const struct tar_reader *reader, char *text, size_t bytes_max);
 

@@ -1,4 +1,4 @@
-/* Who may enter a world of Linux programs by ssh, and as what (objects/ssh/authorized.h).
+/* Who may enter the world by ssh, and as what (objects/ssh/authorized.h).
  *
  * A name is a user's if that has a login shell and no session has the name; else it is a session's.
  * The owner's key and those of /ssh/authorized_keys open both, those of ~/.ssh/authorized_keys that
@@ -40,17 +40,6 @@ const char authorized_how[] =
     "No key of yours may enter under this name, and there are no passwords. `eidolon ssh DIR "
     "--config` names\r\nthe key of the cluster's owner; further ones stand in " WORLD_KEYS
     ", those of a user\r\nin ~" USER_KEYS ", one a line.\r\n";
-
-uint32_t authorized_read(void)
-{
-    return 0;
-}
-
-bool authorized_was_read(uint32_t number)
-{
-    (void)number;
-    return true;
-}
 
 static const struct node *node_at(const char *path)
 {

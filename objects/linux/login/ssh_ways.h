@@ -1,4 +1,4 @@
-/* What ssh runs in a world of Linux programs, as sshd does: a user's login shell, a command by that
+/* What ssh runs in the world, as sshd does: a user's login shell, a command by that
  * shell, the server of files. This is the world's way_command and way_files (objects/ssh/port_ssh.h).
  *
  * Under the name of a session a shell is a viewer of it (objects/ssh/way_shell.c); commands and files are

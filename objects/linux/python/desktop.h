@@ -1,4 +1,4 @@
-/* The desktop in a world of Linux programs: objects/web, and what its program asks (requests.h).
+/* The world's desktop: objects/web, and what its program asks (requests.h).
  *
  * Promises:
  * - Its port opens when Python and the page have come. A program that has the port then keeps it, and

@@ -161,12 +161,6 @@ int64_t socket_number(struct socket *socket, uint32_t flags)
     return file_number(open_socket(socket, flags), 0, (flags & O_CLOEXEC) != 0);
 }
 
-struct file *socket_file(struct stream *stream, uint32_t flags)
-{
-    struct socket *socket = ip_socket_of_stream(stream, FAMILY_IP);
-    return socket == NULL ? NULL : open_socket(socket, flags);
-}
-
 struct credentials credentials_own(void)
 {
     const struct identity *identity = identity_current();

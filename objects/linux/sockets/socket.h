@@ -129,10 +129,6 @@ void socket_end(struct socket *socket);
 const struct socket *sockets_next(const struct socket *previous);
 struct credentials credentials_own(void);
 
-/* A connection as a file of a program. Takes the stream. NULL: there is no memory, and it is
- * closed. */
-struct file *socket_file(struct stream *stream, uint32_t flags);
-
 /* Wait as long as the socket may, if it may. They return what was sent or came, or an error. */
 int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct letter *letter);
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,

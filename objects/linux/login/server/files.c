@@ -1,9 +1,23 @@
-/* What `eidolon put` and `get` say (objects/session/port_files.c), on the system's files.
+/* What `eidolon put` and `get` say, on the system's files.
  *
- * Paths count from the root. Files have rights here: `put` has them as a third number, for a file that
- * is new, and `is` as a fourth. A file that is replaced keeps its owner and its rights, and a link to it
- * stays. In a listing a link to a file is that file; one to a folder is `other`, as it may lead in a
- * circle. */
+ * The first line is `exec /files 1`: a world that does not know it refuses the name and does
+ * nothing. One that does answers `files 1`. Then the client may send one request after another,
+ * without waiting for the answers, which come in that order:
+ *
+ *   folder PATH_BYTES               make the folder, and those above it
+ *   put PATH_BYTES BYTES [RIGHTS]   BYTES follow: the file is made, or replaced, when all are there
+ *   look PATH_BYTES                 what is there?
+ *   list PATH_BYTES                 ... and what is in it?
+ *   get PATH_BYTES                  the file as it is now
+ *
+ * each a line, with a path of so many bytes behind it. Answers are lines too: `is KIND BYTES
+ * NAME_BYTES RIGHTS` with a name of so many bytes behind it, and for `get` the file; `no STATUS`;
+ * and `ok` at the end of each answer that is not `no`. KIND: folder, bytes, other. Whatever else
+ * comes ends the connection.
+ *
+ * Paths count from the root. The rights of `put` are for a file that is new: one that is replaced
+ * keeps its owner and its rights, and a link to it stays. In a listing a link to a file is that
+ * file; one to a folder is `other`, as it may lead in a circle. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
