@@ -1,17 +1,26 @@
-"""The small system with CPython beside a world of MicroPython, in turns: from `create` to the first
-answer, and an echo."""
+"""A new cluster: from `create` to the first answer, and an echo. With EARLIER=COMMAND, the `eidolon`
+of an earlier release, that one's clusters take turns with ours and are the reference."""
+import os
 import resource
 import statistics
 import time
+from unittest import mock
 
 from instruments import ProcessorTime, percentile  # first: it finds the modules of tests
+import lab
 import programs
 from lab import Connection, wait_until
 from scenario import WatchedCluster
 
-KINDS = {"MicroPython": {}, "CPython": {"system": "small"}}
+EARLIER = os.environ.get("EARLIER")
+COMMANDS = [lab.EIDOLON, *([os.path.abspath(EARLIER)] if EARLIER else [])]
+FORMULA = "the earlier release's" if EARLIER else ""
 STEPS = ("create", "start", "first answer", "all three")
-ECHOES = 500  # in a row, before the other kind has its turn
+ECHOES = 500  # in a row, before the other release has its turn
+
+
+def using(command):
+    return mock.patch.object(lab, "EIDOLON", command)
 
 
 def used_ns(cluster):
@@ -21,10 +30,10 @@ def used_ns(cluster):
     return (commands.ru_utime + commands.ru_stime + nodes) * 1e9
 
 
-def begin(options):
+def begin(command):
     """Of each step its time and its processor time."""
     marks = [(time.monotonic_ns(), used_ns(None))]
-    with WatchedCluster(3, **options) as cluster:
+    with using(command), WatchedCluster(3) as cluster:
         marks.append((time.monotonic_ns(), used_ns(None)))
         for step in cluster.start, lambda: cluster.execute("1"):
             step()
@@ -34,14 +43,17 @@ def begin(options):
 
 
 def measure_beginning(results, quick):
-    WatchedCluster(1, **KINDS["CPython"]).remove()  # the cache has its world from now on
-    rounds = [[begin(options) for options in KINDS.values()] for _ in range(1 if quick else 5)]
+    for command in COMMANDS:
+        with using(command):
+            WatchedCluster(3).remove()  # the cache has its world from now on
+    rounds = [[begin(command) for command in COMMANDS] for _ in range(1 if quick else 5)]
     for step, name in enumerate(STEPS):
         for clock, unit in enumerate(("", ", processor time")):
-            micro, small = (statistics.median(one[kind][step][clock] for one in rounds)
-                            for kind in range(len(KINDS)))
-            results.add(f"CPython's {name}{unit}", len(rounds), small, reference=micro,
-                        formula="MicroPython's", note=f"{(small - micro) / 1e9:+.2f} s")
+            ours, *earlier = (statistics.median(one[step][clock] for one in of_command)
+                              for of_command in zip(*rounds))
+            results.add(f"a new cluster: {name}{unit}", len(rounds), ours,
+                        reference=earlier[0] if earlier else None, formula=FORMULA,
+                        note=f"{(ours - earlier[0]) / 1e9:+.2f} s" if earlier else "")
 
 
 def connect(cluster):
@@ -67,17 +79,18 @@ def echo_times(connection):
 
 
 def measure_echo(results, quick):
-    times = {kind: [] for kind in KINDS}
+    times = [[] for _ in COMMANDS]
     for _ in range(1 if quick else 3):
-        for kind, options in KINDS.items():
-            with WatchedCluster(3, **options) as cluster:
+        for command, of_command in zip(COMMANDS, times):
+            with using(command), WatchedCluster(3) as cluster:
                 cluster.start()
                 cluster.wait_ok()
                 cluster.execute(programs.ECHO)
                 connection = wait_until(lambda: connect(cluster), "the echo listens")
-                times[kind] += echo_times(connection)
+                of_command += echo_times(connection)
                 connection.close()
     for percent in 50, 99:
-        micro, small = (percentile(times[kind], percent) for kind in KINDS)
-        results.add(f"CPython's echo, p{percent}", len(times["CPython"]), small, reference=micro,
-                    formula="MicroPython's", aim50=1.2 if percent == 99 else None)
+        ours, *earlier = (percentile(of_command, percent) for of_command in times)
+        results.add(f"an echo, p{percent}", len(times[0]), ours,
+                    reference=earlier[0] if earlier else None, formula=FORMULA,
+                    aim50=1.2 if percent == 99 else None)

@@ -71,6 +71,7 @@ kept = [bytes(1000) for _ in range(3000)]
 while True:
     some = [bytes(100) for _ in range(1000)]
 """,
+    "beside one that sits in C code": "while True: sum(range(3_000_000))",
 }
 
 
@@ -82,8 +83,11 @@ def neighbour(cluster, source):
         return
     command = [EIDOLON, "exec", cluster.directory, "--session", "other", source]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
-        yield
-        cluster.execute("import eidolon; eidolon.stop('other')")
+        try:
+            wait_until(lambda: "other" in cluster.command("session", "list"), "the neighbour runs")
+            yield
+        finally:
+            cluster.try_command("session", "end", "other")
 
 
 def lateness(marks):
@@ -144,15 +148,19 @@ def measure_gap(results, cluster, name, harm, mend, times):
     results.add(name, times, percentile(gaps, 50), percentile(gaps, 99), note=note)
 
 
-def measure_control(results, quick):
-    seconds, times = (5, 2) if quick else (20, 10)
+def measure_scans(results, quick):
     with started_cluster(3) as cluster:
         cluster.execute(WORLD, session="plant")
         for name, source in NEIGHBOURS.items():
-            measure_lateness(results, cluster, name, source, seconds)
+            measure_lateness(results, cluster, name, source, 5 if quick else 20)
+
+
+def measure_gaps(results, quick):
+    with started_cluster(3) as cluster:
+        cluster.execute(WORLD, session="plant")
         for name, harm, mend in (
             ("its host dies", cluster.kill, cluster.start_node),
             ("a move", lambda host: cluster.move(cluster.others(host)[0]), lambda host: None),
         ):
             name = f"a scan of 20 ms: from one to the next, {name}"
-            measure_gap(results, cluster, name, harm, mend, times)
+            measure_gap(results, cluster, name, harm, mend, 2 if quick else 10)

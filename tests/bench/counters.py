@@ -18,23 +18,25 @@ def serve():
     listener.listen(8)
     poll = select.poll()
     poll.register(listener, select.POLLIN)
+    clients = dict()
     while True:
         for ready, event in poll.poll():
-            try:
-                if ready is listener:
-                    poll.register(listener.accept()[0], select.POLLIN)
-                elif not answer(ready):
-                    poll.unregister(ready)
-                    ready.close()
-            except OSError:
+            if ready == listener.fileno():
+                client = listener.accept()[0]
+                clients[client.fileno()] = client
+                poll.register(client, select.POLLIN)
+            elif not answer(clients[ready]):
                 poll.unregister(ready)
-                ready.close()
+                clients.pop(ready).close()
 
 def answer(connection):
-    data = connection.recv(64)
-    for _ in range(data.count(b"\\n")):
-        root.counter += 1
-        connection.send(b"%d\\n" % root.counter)
+    try:
+        data = connection.recv(64)
+        for _ in range(data.count(b"\\n")):
+            root.counter += 1
+            connection.send(b"%d\\n" % root.counter)
+    except OSError:
+        return b""
     return data
 
 root.counter = 0

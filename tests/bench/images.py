@@ -8,14 +8,14 @@ from lab import EIDOLON
 from load import READ_BYTES
 from pipeline import DIRTY, run_epochs
 
-BESIDE_MIB = 128         # of a world: its program, and what measures; an eighth of the heap no single session may take
+BESIDE_MIB = 128         # of a world: its system, its Python, and what measures; a quarter of it no program may take
 STOPS_A_MEAN = 100       # a histogram's p50 is too rough, and the mean of very many is what the host's scheduler did to one of them
 FILL_MIB_A_SECOND = 1    # at the very least, on a busy machine
 
 
 def large_cluster(mebibytes):
     """Three nodes with room for a world that holds so much data."""
-    world = mebibytes * 8 // 7 + BESIDE_MIB
+    world = mebibytes * 4 // 3 + BESIDE_MIB
     return started_cluster(3, world_memory=world, memory=world + world // 8 + 192, disk=4 * world)
 
 

@@ -44,7 +44,7 @@ def disk_bytes(metrics):
 def measure_throughput(results, quick):
     """A world that writes whole pages as fast as it can: how long a MiB takes until it is committed."""
     mebibytes = 32 if quick else 256
-    with started_cluster(3, world_memory=64) as cluster:
+    with started_cluster(3) as cluster:
         probes = probe_all(cluster, ("seal", "compare", "hash", "memcpy", "stream", "bulk"))
         cluster.execute(PUMP, timeout_s=300)
         host = cluster.wait_host()
@@ -156,7 +156,8 @@ def make_checkpoint(cluster, host):
 def measure_catchup(results, quick):
     """A node loses its disk and comes back: what travels, and what a client of the host notices."""
     mebibytes = 32 if quick else 64
-    with started_cluster(3, world_memory=2 * mebibytes + 32, memory=2 * mebibytes + 224, disk=6 * mebibytes + 128) as cluster:
+    world = 2 * mebibytes + 96
+    with started_cluster(3, world_memory=world, memory=world + 192, disk=4 * world) as cluster:
         probes = results.probes["catch-up"] = probe_all(cluster, ("echo", "write", "gap"))
         cluster.execute(programs.ECHO)
         cluster.execute(programs.ballast("ballast", mebibytes), timeout_s=600)

@@ -110,7 +110,7 @@ def measure_latency(results, quick):
 
 def measure_epochs(results, quick):
     """Epochs of known size: the stop, processor time for a page, epochs a second, bytes of the delta."""
-    with started_cluster(3, world_memory=128) as cluster:
+    with started_cluster(3) as cluster:
         cluster.execute(DIRTY)
         for pages in (1, 16, 64, 256, 1000):
             count = max(30, (3000 if quick else 20000) // max(pages, 20))
