@@ -49,6 +49,11 @@ $(build)/linux/file_server: $(file_server_objects) $(build)/world/libc.a
 flags_objects/linux/login/file_server_image.S.o = -DFILE_SERVER='"$(build)/linux/file_server"'
 $(build)/linux/objects/linux/login/file_server_image.S.o: $(build)/linux/file_server
 
+sftp_fuzzed := $(call objects_of,fuzz,$(addprefix objects/linux/login/server/,facts.c sftp.c system.c))
+# Beside the host's C library Linux's headers leave the modes of files out.
+$(sftp_fuzzed): private own_flags += '-DS_ISLNK(mode)=((mode) >> 12 == 012)'
+$(build)/fuzz/tests/fuzz/fuzz_sftp: $(sftp_fuzzed) $(call objects_of,fuzz,objects/ssh/wire.c)
+
 # Fixed places of what state may point to (objects/core/gates.h): by number, 16 and 256 bytes each.
 places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d))\n' $$((i * $(2))) $$i; done; \
 	printf '        . = %d;\n' $$((200 * $(2)))

@@ -207,16 +207,23 @@ def sftp(kind, *parts):
     return text(bytes([kind]) + b"".join(parts))
 
 
-handle, nothing = text(number(0) + number(1)), number(0)
+handle, other_handle, nothing = text(number(3)), text(number(4)), number(0)
 init = sftp(1, number(3))
 seed("sftp", "write_and_read", [40], init, sftp(3, number(1), text(b"/f"), number(27), nothing), sftp(6, number(2), handle, bytes(8), text(b"some data")),
      sftp(5, number(3), handle, bytes(8), number(100)), sftp(8, number(4), handle), sftp(10, number(5), handle, number(1), bytes(7), b"\3"),
      sftp(4, number(6), handle))
-seed("sftp", "folders", [255], init, sftp(14, number(1), text(b"/d"), nothing), sftp(14, number(2), text(b"d/e"), nothing), sftp(11, number(3), text(b"/")),
+seed("sftp", "folders", [255], init, sftp(14, number(1), text(b"/d"), nothing), sftp(14, number(2), text(b"d/e"), nothing), sftp(11, number(3), text(b"/d")),
      sftp(12, number(4), handle), sftp(12, number(5), handle), sftp(18, number(6), text(b"/d/e"), text(b"/g")), sftp(15, number(7), text(b"/d")),
      sftp(13, number(8), text(b"/other")), sftp(16, number(9), text(b"~/a/../b")), sftp(17, number(10), text(b"/g")), sftp(9, number(11), text(b"/g"), nothing))
 seed("sftp", "extensions", [7], init, *[sftp(200, number(at), text(name + b"@openssh.com"), text(b"/a"), text(b"/b"))
                                         for at, name in enumerate((b"limits", b"statvfs", b"fsync", b"posix-rename", b"expand-path", b"hardlink"))])
+wanted = number(0x8000000f) + bytes(28) + number(1) + text(b"name") + text(b"value")
+seed("sftp", "attributes", [3], init, sftp(3, number(1), text(b"/f"), number(3), wanted), sftp(3, number(2), text(b"/g"), number(10), nothing),
+     sftp(200, number(3), text(b"copy-data"), handle, bytes(16), other_handle, bytes(8)), sftp(200, number(4), text(b"fstatvfs@openssh.com"), handle),
+     sftp(200, number(5), text(b"users-groups-by-id@openssh.com"), text(number(0) + number(7)), text(number(1000))),
+     sftp(200, number(6), text(b"lsetstat@openssh.com"), text(b"/l"), wanted), sftp(200, number(7), text(b"expand-path@openssh.com"), text(b"~anna/n")),
+     sftp(9, number(8), text(b"/f"), wanted), sftp(10, number(9), handle, wanted), sftp(19, number(10), text(b"/l")), sftp(7, number(11), text(b"/l")),
+     sftp(20, number(12), text(b"/f"), text(b"/l")), sftp(16, number(13), text(b"/w")))
 
 
 def frame(first, content):
