@@ -223,7 +223,7 @@ seed("sftp", "attributes", [3], init, sftp(3, number(1), text(b"/f"), number(3),
      sftp(200, number(5), text(b"users-groups-by-id@openssh.com"), text(number(0) + number(7)), text(number(1000))),
      sftp(200, number(6), text(b"lsetstat@openssh.com"), text(b"/l"), wanted), sftp(200, number(7), text(b"expand-path@openssh.com"), text(b"~anna/n")),
      sftp(9, number(8), text(b"/f"), wanted), sftp(10, number(9), handle, wanted), sftp(19, number(10), text(b"/l")), sftp(7, number(11), text(b"/l")),
-     sftp(20, number(12), text(b"/f"), text(b"/l")), sftp(16, number(13), text(b"/w")))
+     sftp(20, number(12), text(b"/f"), text(b"/l")), sftp(16, number(13), text(b"/w")), sftp(19, number(14), text(b"/w")))
 
 
 def frame(first, content):
