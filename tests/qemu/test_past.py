@@ -26,7 +26,11 @@ root.site['logo'] = b'\\0\\xff' * 5000
 root.books = {'account': Account(41), 'numbers': list(range(1000))}
 """
 MIXED = """
-import collections, enum, os, re, socket, threading
+import asyncio, collections, enum, logging, os, re, socket, threading
+class Refusal(Exception):
+    def __init__(self, who, why):
+        super().__init__(why)
+        self.who = who
 class Link:
     def __init__(self, rest): self.rest = rest
     def __del__(self): pass
@@ -55,6 +59,7 @@ mixed.all = {'inner': mixed.inner, 'outside': root.outside, 'lock': threading.Lo
              'large': bytearray(range(256)) * 2000, 'pattern': re.compile('a+'),
              'pair': collections.namedtuple('Pair', 'a b')(1, {2}),
              'color': enum.Enum('Color', 'red green').green,
+             'refusal': Refusal('anna', 'late'), 'log': logging.getLogger('books'),
              'lost': [socket.socket(), (step for step in ()), Odd()]}
 mixed.all['lost'].append(mixed.all['lost'][0].recv)
 root.run = [7]
@@ -81,6 +86,8 @@ while link:
 assert count == 3000 and back.all['large'] == bytes(range(256)) * 2000
 assert back.all['lock'].acquire(False) and back.all['pattern'].match('aa')
 assert back.all['pair'].b == {2} and back.all['color'].name == 'green'
+assert (back.all['refusal'].who, str(back.all['refusal'])) == ('anna', 'late')
+assert back.all['log'].name == 'books'
 assert back.all['lost'] == [None] * 4
 """
 # It writes as soon as it finds that it lives a second time.

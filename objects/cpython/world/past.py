@@ -58,6 +58,10 @@ def names_of_sessions() -> dict[str, dict[str, Any]]:
             if (one := jobs.sessions.get(number)) is not None}
 
 
+def make_bare(kind: Any) -> Any:
+    return kind.__new__(kind)
+
+
 # --- In the copy
 
 
@@ -143,8 +147,14 @@ class Packer(values.Packer):
 
     def of_instance(self, thing: Any) -> Any:
         kind = type(thing)
-        if issubclass(kind, (threading.Thread, remote.Remote)):
+        if issubclass(kind, remote.Remote):
+            raise TypeError("it cannot leave a plant's Python, or come there")
+        if issubclass(kind, threading.Thread):
             raise TypeError(f"a {kind.__name__} belongs to its process")
+        if issubclass(kind, BaseException) and isinstance(kind.__init__, types.FunctionType) and (
+                not isinstance(kind.__reduce__, types.FunctionType)):  # `args` may not fit that
+            told = ("args", "errno", "strerror") if issubclass(kind, OSError) else ("args",)
+            return make_bare, (kind,), {**vars(thing), **{one: getattr(thing, one) for one in told}}
         if kind in LOCKS:
             return LOCKS[kind], ()
         if kind is Directory or hasattr(kind, "__del__") and is_users_own(kind):

@@ -172,7 +172,8 @@ class Packer(_pickle.Pickler):
         if below(imports.shared.get(module), name) is thing or (
                 isinstance(thing, type) and not thing.__flags__ & HEAP_TYPE):
             return NotImplemented
-        if module not in imports.shared and "<" not in name and is_library(module):
+        is_own = module not in imports.shared or str(module).partition(".")[0] in imports.OWN
+        if is_own and "<" not in name and is_library(module):
             found.setdefault((module, name), thing)
             return find, (module, name)
         return of_class(thing) if isinstance(thing, type) else self.of_function(thing)
