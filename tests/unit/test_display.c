@@ -101,14 +101,15 @@ static void test_display_letters_are_drawn_upright_and_in_their_cell(void **stat
         }
     }
     assert_true(lit > 10);
-    /* An L has its foot below: more is lit in the lower half. */
-    unsigned below = 0;
-    for (unsigned y = CELL_HEIGHT / 2; y < CELL_HEIGHT; y++) {
-        for (unsigned x = 0; x < PICTURE_WIDTH; x++) {
-            below += picture[y][x] != 0;
+    /* An L reaches the right half of its cell only with its foot, which is below. */
+    unsigned right = 0;
+    for (unsigned y = 0; y < CELL_HEIGHT; y++) {
+        for (unsigned x = CELL_WIDTH + CELL_WIDTH / 2; x < 2 * CELL_WIDTH; x++) {
+            assert_true(picture[y][x] == 0 || y >= CELL_HEIGHT / 2);
+            right += picture[y][x] != 0;
         }
     }
-    assert_true(below > lit / 2);
+    assert_true(right > 0);
 }
 
 static void test_display_mode_that_cannot_be_shows_nothing(void **state)

@@ -11,7 +11,7 @@
 
 #include "objects/network/heap.c" /* NOLINT(bugprone-suspicious-include): no library has it */
 
-#define PIECES 2500
+#define PIECES (NETWORK_HEAP_BYTES / 1680) /* the half that is taken at a time fills the heap */
 _Noreturn void world_check_failed(const char *what, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: %s\n", file, line, what);
