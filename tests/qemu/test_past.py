@@ -248,6 +248,7 @@ class OneNode(Moments):
         traces = ("root.keys(), __import__('eidolon').sessions(), "
                   "os.listdir('/usr/lib/eidolon/loose')")
         before = self.value(traces)
+        self.assertNotIn("eidolon-get", before[1])  # nor has another test left it
         failed = cluster.try_command("get", "fragile", "--at", "then", "--to", "new/fragile")
         self.assertExit(failed, FAILED, "nothing was changed: ValueError: not again")
         self.assertEqual(self.value(traces), before)

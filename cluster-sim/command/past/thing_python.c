@@ -12,9 +12,10 @@
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec.h"
 #include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/system.h"
 
-/* It goes by itself once it has no name. A cluster has one copy at a time, so one is enough. */
+/* In both worlds. A cluster has one copy at a time, so one name is enough. */
 #define SESSION "eidolon-get"
 #define PAST "__import__('_sessions').imports.own_part('past')"
 
@@ -197,7 +198,7 @@ static enum outcome pass(struct passage *passage)
     outcome = outcome == OUTCOME_OK ? make_now(passage) : outcome;
     text_copy(passage->source, sizeof passage->source, "coming = None; del coming");
     enum outcome tidied = run(passage, way->now, 0, &said);
-    if (tidied != OUTCOME_OK) {
+    if (tidied != OUTCOME_OK || sessions_end_if_there(way->now, SESSION) != OUTCOME_OK) {
         progress("what is left of the work goes by: %s session end %s " SESSION, command_name(),
                  way->now->shown);
     }
