@@ -9,8 +9,6 @@
 
 #include "objects/network/endpoint.h"
 
-
-
 /* The resolver's address; 0.0.0.0: none. */
 void resolver_set(const uint8_t address[4]);
 

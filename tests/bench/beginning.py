@@ -1,5 +1,5 @@
-"""A new cluster: from `create` to the first answer, and an echo. With EARLIER=COMMAND, the `eidolon`
-of an earlier release, that one's clusters take turns with ours and are the reference."""
+"""A new cluster: from `create` to the first answer, and an echo. With EARLIER=COMMAND, the
+`eidolon` of an earlier release, that one's clusters take turns with ours and are the reference."""
 import os
 import resource
 import statistics
