@@ -245,13 +245,16 @@ class OneNode(Moments):
         cluster.command("history", "keep", "then")
         cluster.command("session", "end", "gone")
         cluster.execute("del root.mixed; root.outside.note = 'changed'")
-        traces = ("root.keys(), __import__('eidolon').sessions(), "
-                  "os.listdir('/usr/lib/eidolon/loose')")
-        before = self.value(traces)
-        self.assertNotIn("eidolon-get", before[1])  # nor has another test left it
+        aside = "os.listdir('/usr/lib/eidolon/loose')"  # what was deleted may go from there
+        names, was_aside = self.value(f"root.keys(), {aside}")
+
+        def assert_no_remains():
+            self.assertNotIn("eidolon-get", cluster.command("session", "list"))
+            self.assertLessEqual(set(self.value(aside)), set(was_aside))
         failed = cluster.try_command("get", "fragile", "--at", "then", "--to", "new/fragile")
         self.assertExit(failed, FAILED, "nothing was changed: ValueError: not again")
-        self.assertEqual(self.value(traces), before)
+        self.assertEqual(self.value("root.keys()"), names)
+        assert_no_remains()
 
         came = cluster.try_command("get", "mixed", "--at", "then", "--to", "old/mixed")
         self.assertExit(came, OK, "4 objects in it")
@@ -260,7 +263,7 @@ class OneNode(Moments):
         cluster.execute(CHECK_MIXED)
         cluster.command("get", "run", "--at", "then", "--to", "/srv/run")  # not the folder /run
         self.assertEqual(self.value("root['/srv'].run"), [7])
-        self.assertEqual(self.value(traces)[1:], before[1:])
+        assert_no_remains()
 
     def test_programs_of_then_do_not_touch_what_is_read(self):
         self.cluster.execute(WIPER, session="wiper")
