@@ -8,10 +8,10 @@ import subprocess
 import time
 
 import lab
+import programs
 from lab import EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE, Cluster, eidolon, wait_until
 from scenario import Scenario
 from test_backup import SMALL, passphrase_file
-from test_stopped_world import CORRUPT
 
 REWINDS = int(os.environ.get("EIDOLON_REWINDS", "1"))
 
@@ -304,7 +304,7 @@ class OneNode(Moments):
         cluster = self.cluster
         cluster.execute("root.kept = 7")
         cluster.command("history", "keep", "well")
-        faulty = self.begin("exec", "DIR", CORRUPT)
+        faulty = self.begin("exec", "DIR", programs.CORRUPT)
         wait_until(lambda: cluster.status()["worlds"][0]["state"] == "stopped", "the fault")
         faulty.kill()
         self.assertIn(f"history {cluster.directory}", cluster.summary())

@@ -7,6 +7,7 @@ import subprocess
 
 import programs
 from lab import EIDOLON, FAILED, NO_QUORUM, OK, TestCase, wait_until
+from scenario import CATCH_UP_S
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
 
@@ -147,4 +148,8 @@ class TwoOfFive(TestCase):
         result = cluster.try_command("recover", "--yes")
         self.assertExit(result, OK, "node 5 has its disk, but knows less", "node 4 goes on")
         self.assertEqual(cluster.execute("print(root.kept)").strip(), "42")
+        for count in range(2, 6):  # one after another gets all of the world
+            wait_until(lambda count=count: sum(
+                one["state"] == "up" for one in cluster.status()["nodes"]) >= count,
+                "one more node votes", CATCH_UP_S)
         cluster.wait_ok()

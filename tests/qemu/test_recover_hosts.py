@@ -62,6 +62,13 @@ class MostHostsAreLost(OnHosts):
         self.assertIn(f"node {node + 1} ({host.address}) has come back", said)
         self.assertEqual(self.text_of(CHECK), "True True")
 
+    def wait_advice_to_recover(self):
+        """It comes when the last node misses the others."""
+        wait_until(
+            lambda: f"recover {self.directory}" in self.eidolon("status", self.directory).stdout,
+            "status names the way",
+        )
+
     def assert_world_goes_on(self):
         self.assertEqual(self.text_of(CHECK), "True False")
         ticks = int(self.text_of("print(ticks)"))
@@ -72,7 +79,7 @@ class MostHostsAreLost(OnHosts):
         self.burn(0)
         back = self.hosts[1]  # is taken for lost, and turns up with its old disk
         back.die()
-        self.assertIn(f"recover {self.directory}", self.eidolon("status", self.directory).stdout)
+        self.wait_advice_to_recover()
         self.recover(lab.FAILED, self.hosts[0].address, "ago", "--yes", options=())
         self.come_back_while_it_asks(back)
         back.die()
@@ -101,7 +108,7 @@ class MostHostsAreLost(OnHosts):
             lambda: [node["role"] for node in self.status()["nodes"]].count("joining") == 2,
             "the new machines ask to join",
         )
-        self.assertIn(f"recover {self.directory}", self.eidolon("status", self.directory).stdout)
+        self.wait_advice_to_recover()
         survivor = self.hosts[1]
         command = subprocess.Popen(
             self.client.command(EIDOLON, "recover", self.directory, "--yes"),
