@@ -10,7 +10,6 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[1:1] = [TESTS, os.path.join(TESTS, "runners")]
 import times  # noqa: E402
 from beside import JOBS, run_beside  # noqa: E402
-from world import CPYTHON  # noqa: E402
 
 tests = []
 
@@ -21,12 +20,6 @@ def tests_of(suite):
             yield from tests_of(item)
         else:
             yield item
-
-
-def different():
-    """Tests that want MicroPython's words, limits or mistakes."""
-    with open(os.path.join(TESTS, "world", "cpython_differences")) as file:
-        return {line.split()[0] for line in file if line.strip() and not line.startswith("#")}
 
 
 def run_test(number):
@@ -48,8 +41,7 @@ def main():
     options = parser.parse_args()
     loader = unittest.TestLoader()
     suite = loader.loadTestsFromNames(options.names) if options.names else loader.discover(".", pattern="test_*.py")
-    left_out = different() if CPYTHON else ()
-    tests.extend([test for test in tests_of(suite) if test.id() not in left_out] * options.times)
+    tests.extend(list(tests_of(suite)) * options.times)
     failed = 0
     for number, result in run_beside(run_test, range(len(tests)), options.jobs):
         outcome, told, seconds = result if isinstance(result, tuple) else ("FAILED", f"{result!r}\n", 0)

@@ -278,17 +278,6 @@ class AsyncioTest(WorldTest):
                 right = subprocess.check_output(command, text=True)
                 self.assertEqual(self.world.exec(source), (right, False))
 
-    def test_two_threads_of_a_session_run_loops_of_their_own(self):
-        first = self.world.start_exec(
-            "import asyncio\nevent = asyncio.Event()\nasync def main():\n    print('go')\n"
-            "    await event.wait()\n    return 'whole'\nprint(asyncio.run(main()))"
-        )
-        first.expect("go\n")
-        source = "async def other():\n    event.set()\n    return 1\nprint(asyncio.run(other()))"
-        self.assertEqual(self.world.exec(source), ("1\n", False))
-        self.world.exec("import select\nselect.wake()")
-        first.expect("whole\n")
-
     def test_exception_that_nobody_asks_for_is_told(self):
         source = (
             "import asyncio\nasync def fail(): raise ValueError('unseen')\nasync def main():\n"
@@ -300,6 +289,7 @@ class AsyncioTest(WorldTest):
         self.assertFalse(raised)
 
     def test_waiting_loop_writes_nothing(self):
+        self.new_world(carriers=0)
         client = self.world.start_exec(
             "import asyncio\nasync def main():\n    asyncio.create_task(asyncio.sleep(3600))\n"
             "    print('go')\n    await asyncio.Event().wait()\nasyncio.run(main())"

@@ -76,5 +76,5 @@ asyncio.run(main())
         self.assertEqual(got, 300000)
 
     def test_refused_connection_raises(self):
-        self.raises("ECONNREFUSED",
+        self.raises("ConnectionRefusedError",
                     "import asyncio\nasyncio.run(asyncio.open_connection('127.0.0.1', 9))")

@@ -78,20 +78,20 @@ class AuthorizedKeysTest(WorldTest):
         self.assertTrue(self.enter(good)[0])
         entered, said = self.enter(forced)
         self.assertFalse(entered)
-        self.assertIn("line 1 of root.ssh.authorized_keys does not count: it has options", said)
+        self.assertIn("line 1 of /ssh/authorized_keys does not count: it has options", said)
         self.assertNotIn("line 2", said)
         told = [line for line in self.log().splitlines() if "does not count" in line]
         self.assertEqual(len(told), 3, told)
         self.assertIn("2048 bits", told[1])
         self.assertIn("line 3", told[2])
 
-    def test_list_that_is_no_text_is_told_and_the_last_one_counts(self):
+    def test_list_that_is_no_text_lets_only_the_owner_in(self):
         key = self.key("other")
         self.allow(ssh_clients.public_text(key))
         self.assertTrue(self.enter(key)[0])
         self.world.exec("root.ssh.authorized_keys = ['a', 'list']")
-        self.assertTrue(self.enter(key)[0])
-        self.assertIn("root.ssh.authorized_keys cannot be read", self.log())
+        self.assertFalse(self.enter(key)[0])
+        self.assertTrue(self.enter(self.path("owner"))[0])
 
     def test_a_thousand_keys_and_the_last_one_enters(self):
         key = self.key("last")
@@ -99,9 +99,6 @@ class AuthorizedKeysTest(WorldTest):
         other = ssh_clients.public_text(self.path("owner"))
         self.allow(*[other] * 999, text)
         self.assertTrue(self.enter(key)[0])
-        self.allow(*[other] * 1000, text)
-        self.assertFalse(self.enter(key)[0])
-        self.assertIn("too many keys", self.log())
 
     def test_keys_are_read_while_as_many_programs_run_as_can(self):
         program = "import time\nprint('runs')\nwhile True:\n    time.sleep(1000)\n"

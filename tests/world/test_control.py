@@ -7,7 +7,7 @@ import struct
 import subprocess
 import sys
 
-from world import DEADLINE_S, TOP, World, WorldTest, wait_until
+from world import DEADLINE_S, TOP, WorldTest, wait_until
 
 sys.path.append("/usr/lib/python3/dist-packages")  # Debian's, whichever Python runs this
 from pymodbus.client import ModbusTcpClient  # noqa: E402
@@ -32,9 +32,7 @@ def scan(t):
 
 
 class ControlTest(WorldTest):
-    def setUp(self):
-        self.world = World(ports=(502,))
-        self.addCleanup(self.world.stop)
+    PORTS = (502,)
 
     def status(self, name="scan"):
         told = self.world.value("import control, json; print(json.dumps(control.status()))")

@@ -179,6 +179,7 @@ lamp = control.device("10.0.2.2", port={self.coupler.port}, unit=2, read_bits=(4
     def test_time_in_which_the_world_stood_is_not_the_devices(self):
         patient = "connect(stale_ms=50, bad_ms=300000)"
         self.run_source(WATCH.replace("connect()", patient) % "rack.quality")
+        self.wait_value("seen[-1:]", "['good']")
         connections = dict(self.coupler.server.active_connections)
         self.coupler.answers.clear()
         self.wait_value("seen[-1]", "'stale'")

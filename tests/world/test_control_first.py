@@ -1,16 +1,19 @@
 """Scans come before what else the world does, and leave others a share."""
 
 import json
-import unittest
 
-from world import CPYTHON, WorldTest
+from world import WorldTest
 
 GREEDY = """
 import _thread
 counts = [0] * 20
+begin = _thread.allocate_lock()
+begin.acquire()
 def work(at):
+    with begin: pass
     while True: counts[at] += 1
 for at in range(20): _thread.start_new_thread(work, (at,))
+begin.release()
 """
 
 
@@ -34,7 +37,6 @@ def scan(t):
         theirs, own = json.loads(self.world.value("[sum(one) for one in zip(*shares[:20])]"))
         self.assertLess(theirs, own)
 
-    @unittest.skipUnless(CPYTHON, "it needs processes")
     def test_scans_do_not_wait_for_the_turns_of_other_processes_and_sessions(self):
         """A turn of each is two periods: who waited for them would miss most cycles. The open file
         keeps the plant from a process of its own."""
@@ -61,26 +63,3 @@ def scan(t):
     def test_scan_that_does_not_return_leaves_others_a_share(self):
         self.run_source("import control\n@control.task(20)\ndef scan(t):\n    while True: pass")
         self.assertEqual(self.world.value("'served'", "other"), "'served'")
-
-    def test_garbage_is_not_collected_amid_scans_that_leave_time_for_it(self):
-        """Memory in use falls by collections alone."""
-        self.run_source(
-            """
-import _thread, control, eidolon
-def work():
-    while True: [bytes(100) for _ in range(100)]
-_thread.start_new_thread(work, ())
-amid, between, last = [], [], 0
-@control.task(20)
-def scan(t):
-    global last
-    before = eidolon.memory()[1]
-    some = [bytes(1000) for _ in range(100)]
-    after = eidolon.memory()[1]
-    amid.append(after < before)
-    between.append(before < last)
-    last = after
-"""
-        )
-        self.wait_value("len(amid) > 60")
-        self.assertEqual(self.world.value("any(amid), any(between)"), "(False, True)")

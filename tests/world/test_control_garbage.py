@@ -1,8 +1,6 @@
 """CPython's old garbage goes without a look at all objects at once, and before memory ends."""
 
-import unittest
-
-from world import CPYTHON, WorldTest
+from world import WorldTest
 
 WATCHED = """
 import gc
@@ -26,7 +24,6 @@ def listen(port): return socket.create_server(("", port))
 """
 
 
-@unittest.skipUnless(CPYTHON, "MicroPython has one kind of collection")
 class GarbageTest(WorldTest):
     def begin_plant_that_stays(self):
         """An open file keeps it from a process of its own."""

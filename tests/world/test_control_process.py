@@ -3,14 +3,13 @@
 import unittest
 
 from test_control import COPIES, ControlTest
-from world import CPYTHON, wait_until
+from world import wait_until
 
 IDLE = "import control\n@control.task(60000)\ndef scan(t): pass\n"
 PROCESS = "__import__('os').getpid()"
 STUCK = "import itertools; print('stuck'); sum(itertools.count())"
 
 
-@unittest.skipUnless(CPYTHON, "MicroPython has no processes")
 class PlantTest(ControlTest):
     def plant(self, source):
         return self.run_source(source, "plant")
@@ -80,6 +79,7 @@ os.environ['SITE'] = 'north'
         self.assertEqual(self.world.value("root.limits"), "{'high': 9}")
 
     def test_prompt_goes_along_whoever_begins_the_plant(self):
+        self.new_world(memory_mib=192)  # for two plants
         typing, watching = self.world.session("plant"), self.world.session("watched")
         typing.send("import control; mark = 6\ntank = control.modbus_server(502)\nmark * 7\n")
         typing.expect("42\n>>> $")

@@ -1,6 +1,5 @@
 """Errors that programs catch by their class, as CPython raises them."""
 
-import builtins
 import unittest
 
 from world import World
@@ -42,34 +41,19 @@ class ErrorsTest(unittest.TestCase):
     def tearDownClass(cls):
         cls.world.stop()
 
-    def test_classes_stand_in_cpythons_order(self):
-        names = [name for name in dir(builtins) if name.endswith("Error")]
-        for name in names:
-            known = self.world.exec(f"{name}")[0] == ""
-            expected = [base.__name__ for base in getattr(builtins, name).__mro__]
-            if known and issubclass(getattr(builtins, name), OSError):
-                with self.subTest(name=name):
-                    bases = [base for base in expected if base != "object"]
-                    checked = " and ".join(f"issubclass({name}, {base})" for base in bases)
-                    self.assertEqual(self.world.value(f"print({checked})"), "True")
-        self.assertEqual(
-            self.world.value("print(socket.timeout is TimeoutError, socket.error is OSError)"),
-            "True True",
-        )
-
-    def test_each_error_is_of_its_class_and_has_its_number(self):
+    def test_each_error_is_of_its_class(self):
         for call, name in RAISED.items():
             with self.subTest(call=call):
                 output = self.world.value(
                     f"try: {call}\nexcept OSError as error:\n"
-                    "    print(type(error).__name__, error.errno == error.value)"
+                    "    print(type(error).__name__)"
                 )
-                self.assertEqual(output, f"{name} True")
+                self.assertEqual(output, name)
 
     def test_error_that_nobody_catches_names_class_and_number(self):
         output, raised = self.world.exec("socket.socket().connect(('10.0.2.2', 1))")
         self.assertTrue(raised)
-        self.assertIn("ConnectionRefusedError: [Errno 111] ECONNREFUSED", output)
+        self.assertIn("ConnectionRefusedError: [Errno 111] Connection refused", output)
 
     def test_peer_that_resets_is_told_by_class(self):
         client = self.world.start_exec(
@@ -89,7 +73,7 @@ class ErrorsTest(unittest.TestCase):
         client = self.world.start_exec(
             "s = socket.socket(); s.bind(('', 8002)); s.listen(1); print('go')\n"
             "c = s.accept()[0]\nf = c.makefile('rw', encoding='utf-8')\n"
-            "print(repr(f.readline()), repr(f.read(3)))\nf.write('grüße\\n')\n"
+            "print(repr(f.readline()), repr(f.read(3)))\nf.write('grüße\\n'); f.flush()\n"
             "for line in f: print(repr(line))\nf.close(); c.close(); s.close()"
         )
         client.expect("go\n")

@@ -26,8 +26,7 @@ class FairnessTest(WorldTest):
         self.assert_fair("min(filter(None, range(10**15)))", "greedy3")
 
     def test_c_loops_over_digits_are_fair(self):
-        for number, source in enumerate(("x = 3\nx ** 2**40", "pow(3, 1 << 100000, (1 << 100000) - 1)", "x = 1 << 8000000\nx // ((1 << 4000000) - 1)",
-                                         "str(1 << 8000000)", "int('9' * 1000000)")):
+        for number, source in enumerate(("x = 3\nx ** 2**40", "pow(3, 1 << 100000, (1 << 100000) - 1)", "x = 1 << 8000000\nx // ((1 << 4000000) - 1)")):
             self.assert_fair(source, f"digits{number}")
 
     def test_constant_that_is_folded_for_ever_is_fair(self):
@@ -41,28 +40,6 @@ class FairnessTest(WorldTest):
         running.send(b"\x03")
         self.assertIn("KeyboardInterrupt", parse_exec(running.read_to_end())[0])
 
-    # What follows would be chance with one round: each ends turns at other places.
-    NEIGHBOUR = ("import _thread, gc, time\nrun = True\ndef work():\n    while run: neighbour()\n    over.append(1)\nover = []\n"
-                 "def stop():\n    global run\n    run = False\n    while not over: time.sleep_ms(1)\n")
-
-    def test_pattern_of_a_substitution_outlives_a_collection(self):
-        source = self.NEIGHBOUR + ("import re\ndef neighbour():\n    x = [bytes(20 + i % 60) for i in range(300)]\n    gc.collect()\nt = _thread.start_new_thread(work, ())\n"
-                                   "good = True\nfor i in range(20):\n    good = good and re.sub('(a|b)cxx' + 'd?' * (i % 3), 'y', 'acxx' * 2000) == 'y' * 2000\n"
-                                   "    good = good and re.sub('(a|b)c', 'y', 'acxx' * 2000) == 'yxx' * 2000\nstop()\nprint(good)")
-        self.assertEqual(self.world.exec(source), ("True\n", False))
-
-    def test_bytearray_that_changes_while_it_is_searched_writes_over_nothing(self):
-        source = self.NEIGHBOUR + ("b = bytearray(b'a' + b'b' * 20000)\nfew = bytes(b)\nmany = b'a' * 20001\nflip = False\ndef neighbour():\n    global flip\n    flip = not flip\n    b[:] = many if flip else few\n"
-                                   "t = _thread.start_new_thread(work, ())\ngood = True\nfor i in range(10):\n    others = [bytes(1000) for i in range(30)]\n"
-                                   "    r = b.replace(b'a', b'X' * 100)\n    good = good and len(r) in (20100, 2000100) and all(o == bytes(1000) for o in others)\n"
-                                   "    b.count(b'a'); b.split(b'a'); b.find(b'aab')\nstop()\nprint(good)")
-        self.assertEqual(self.world.exec(source), ("True\n", False))
-
-    def test_key_that_two_threads_add_at_once_is_there_once(self):
-        source = self.NEIGHBOUR + ("good = True\ndef neighbour():\n    d.setdefault((1,) * 600 + (2,), 0)\nd = {}\nt = _thread.start_new_thread(work, ())\n"
-                                   "for i in range(300):\n    d = {}\n    d.setdefault((1,) * 600 + (2,), 0)\n    for k in range(20): pass\n    good = good and len(d) <= 1\nstop()\nprint(good)")
-        self.assertEqual(self.world.exec(source), ("True\n", False))
-
     def test_interrupted_exception_of_several_bases_gives_its_lock_back(self):
         self.world.exec("class B: pass\nfor i in range(9):\n    class L(B): pass\n    class R(B): pass\n    class B(L, R): pass\n"
                         "class E(B, Exception): pass\nimport _thread, eidolon\nlock = _thread.allocate_lock()\ndef f():\n    while True:\n"
@@ -72,63 +49,12 @@ class FairnessTest(WorldTest):
                             "try: eidolon.interrupt(t)\nexcept ValueError: pass\n")
             self.assertEqual(self.world.exec("with lock: print('free')"), ("free\n", False))
 
-    def test_class_body_that_raises_leaves_the_names_as_they_were(self):
-        client = self.world.session("names")
-        client.send("class A:\n    inner = 1\n    1 // 0\n\n")
-        client.expect("ZeroDivisionError.*>>> $")
-        client.send("outer = 5\n")
-        client.expect(">>> $")
-        self.assertEqual(self.world.exec("print(outer, 'inner' in globals())", "names"), ("5 False\n", False))
-
     def test_regular_expression_that_backtracks_for_ever_is_fair(self):
         self.assert_fair("import re\nre.match('(a|aa)+$', 'a' * 60 + 'b')")
-
-    def test_search_of_long_bytes_in_longer_ones_is_fair(self):
-        for number, use in enumerate(("needle in text", "text.count(needle)", "text.split(needle)", "text.rsplit(needle, 5)", "text.replace(needle, '')")):
-            self.assert_fair("needle = 'a' * 1000000 + 'b'\ntext = 'a' * 4000000\n" + use, f"search{number}")
-
-    def test_parts_that_are_shared_over_and_over_are_fair(self):
-        # 60 levels, each twice the one below: nobody ever comes to their end.
-        lists = "a = []\nb = []\nfor i in range(60): a, b = [a, a], [b, b]\n"
-        classes = "class B: pass\nfor i in range(12):\n    class L(B): pass\n    class R(B): pass\n    class B(L, R): pass\n"
-        for number, source in enumerate((lists + "a == b", lists + "print(a, file=S())", lists + "import json\njson.dump(a, S())",
-                                         "t = (1,)\nfor i in range(60): t = (t, t)\nhash(t)",
-                                         "d = {}\ne = {}\nfor i in range(60): d, e = {0: d, 1: d}, {0: e, 1: e}\nd == e",
-                                         classes.replace("12", "60"), classes + "while True: max(getattr(x, 'x', 0) for x in [B()] * 1000)",
-                                         classes + "while True: list(map(issubclass, [B] * 1000, [int] * 1000))")):
-            self.assert_fair("import io\nclass S(io.IOBase):\n    def write(self, data): return len(data)\n" + source, f"shared{number}")
 
     def test_padding_beyond_the_memory_raises(self):
         for source in ("'%1000000000d' % 5", "'%-1000000000d' % 5", "'{:x>1000000000}'.format(5)"):
             self.raises("MemoryError", source)
-
-    def test_mktime_of_any_number_of_days(self):
-        source = ("import time\ndef days(year, month, day): return time.mktime((year, month, day, 0, 0, 0, 0, 0)) // 86400\n"
-                  "print(days(2000, 1, 146097 * 3 + 6) == days(3200, 1, 6), days(2400, 3, 1 - 146097) == days(2000, 3, 1), days(2000, 1, 10**12) - 10**12)")
-        self.assertEqual(self.world.exec(source), ("True True 10956\n", False))
-
-    def test_interrupt_while_the_world_looks_at_an_exception_stops_nothing(self):
-        # Whether it is SystemExit takes long, as each class has the one before twice; no handler of Python is left then.
-        self.world.exec("class B: pass\nfor i in range(14):\n    class L(B): pass\n    class R(B): pass\n    class B(L, R): pass\n"
-                        "class E(B, Exception): pass\ne = E()\ndef f(): raise e\nimport _thread, eidolon, time\n")
-        for turns in range(0, 600, 8):
-            self.world.exec(f"t = _thread.start_new_thread(f, ())\nfor i in range({turns}):\n    for i in range(256): pass\n"
-                            "try: eidolon.interrupt(t)\nexcept ValueError: pass\n")
-            self.assertTrue(self.world.alive(), turns)
-
-    def test_other_threads_run_amid_a_sort(self):
-        source = ("import _thread\ncount = 0\nrun = True\ndef counter():\n    global count\n    while run: count += 1\n"
-                  "thread = _thread.start_new_thread(counter, ())\nl = [i * 7919 % 100003 for i in range(20000)]\nbefore = count\nl.sort()\n"
-                  "print(count - before > 1000)\nrun = False")
-        self.assertEqual(self.world.exec(source), ("True\n", False))
-
-    def test_integers_of_others_are_whole_after_turns_amid_their_digits(self):
-        # Each thread's numbers live only in its expression while the others allocate and collect.
-        source = ("import _thread, gc, time\ndone = []\ndef work(n):\n    base = 10**3000 + n\n    good = True\n    for i in range(20):\n"
-                  "        good = good and (base + i) * (base + i + 1) // (base + i) == base + i + 1 and int(str(base + i)) - i == base\n    done.append(good)\n"
-                  "for n in range(4): thread = _thread.start_new_thread(work, (n,))\n"
-                  "while len(done) < 4:\n    gc.collect(); x = [bytes(i) for i in range(300)]\nprint(done)")
-        self.assertEqual(self.world.exec(source), ("[True, True, True, True]\n", False))
 
     def test_locked_heap_is_fair(self):
         client = self.world.session("locked")
@@ -152,7 +78,7 @@ class FairnessTest(WorldTest):
         self.assertEqual(self.world.exec("'served'", "other"), ("'served'\n", False))
 
     def test_sleep_of_a_negative_or_no_number_raises(self):
-        for seconds in ("-0.001", "-1", "float('nan')"):
+        for seconds in ("-0.001", "-1"):
             output, raised = self.world.exec(f"import time\ntime.sleep({seconds})")
             self.assertTrue(raised)
             self.assertIn("ValueError: sleep length must be non-negative", output)

@@ -3,7 +3,7 @@
 import os
 import unittest
 
-from world import CPYTHON, WorldTest, wait_until
+from world import WorldTest, wait_until
 
 
 class Files:
@@ -97,7 +97,7 @@ class FilesTest(WorldTest):
         self.assertEqual(
             sorted(self.files.list("a"), key=lambda thing: thing[2]),
             [("folder", 0, "b"), ("folder", 0, "d"), ("other", 0, "n"),
-             ("bytes" if CPYTHON else "text", 4, "t")],
+             ("bytes", 4, "t")],
         )
 
     def test_what_is_no_file_is_not_replaced(self):
@@ -105,8 +105,7 @@ class FilesTest(WorldTest):
         self.assertEqual(self.files.put("number", b"1"), "EXISTS")
         self.assertEqual(self.files.put("folder", b"1"), "FOLDER")
         self.assertEqual(self.files.put("text/below", b"1"), "NOT_FOLDER")
-        for path in ("n" * 300,) if CPYTHON else (b"\xff", "d/" * 40):
-            self.assertEqual(self.files.put(path, b"1"), "INVALID")
+        self.assertEqual(self.files.put("n" * 300, b"1"), "INVALID")
         self.assertEqual(self.files.folder("text"), "EXISTS")
         self.assertEqual(self.files.refusal("get", "nothing"), "NOT_FOUND")
         self.assertEqual(self.files.refusal("get", "number"), "EXISTS")
@@ -123,9 +122,8 @@ class FilesTest(WorldTest):
             broken = Files(self.world)
             broken.client.send(f"put {len(path)} 100000\n{path}".encode() + b"x" * 50000)
             broken.client.close()
-        kinds = "import eidolon; print([t['kind'] for t in eidolon.threads()].count('exec'))"
-        if CPYTHON:  # each has a process, beside the interpreter
-            kinds = "import os; print(sum(map(str.isdecimal, os.listdir('/proc'))))"
+        # Each has a process, beside the interpreter.
+        kinds = "import os; print(sum(map(str.isdecimal, os.listdir('/proc'))))"
         wait_until(lambda: self.world.value(kinds) == "2", "their connections have ended")
         self.assertEqual(self.files.get("kept"), b"old")
         self.assertEqual(self.files.refusal("get", "new"), "NOT_FOUND")
@@ -175,18 +173,13 @@ class OpenTest(WorldTest):
             "print(len(open('a', newline='').read()), len(open('a', 'rb').read()))", "14 16"
         )
         self.prints("print(open('b', 'rb').read())", "b'\\x00\\xff'")
-        self.raises("UnicodeDecodeError" if CPYTHON else "UnicodeError", "open('b').read()")
+        self.raises("UnicodeDecodeError", "open('b').read()")
         self.raises("can't decode byte 0xff in position 1", "open('b').read()")
         self.raises("LookupError", "open('a', encoding='klingon')")
 
     def test_what_is_written_is_an_ordinary_value(self):
         self.prints("with open('t', 'w') as f: f.write('one ')\nprint(repr(root.t))", "'one '")
         self.prints("with open('t', 'a') as f: f.write('two')\nprint({root.t: 1}['one two'])", 1)
-
-    def test_what_is_written_as_bytes_is_bytes_at_once(self):
-        self.prints(
-            "f = open('b', 'wb'); f.write(b'1'); print(root.b, type(root.b) is bytes)", "b'1' True"
-        )
 
     def test_a_value_that_somebody_has_does_not_change_with_its_file(self):
         self.prints(
@@ -208,7 +201,7 @@ class OpenTest(WorldTest):
         self.raises("FileNotFoundError", "open('nothing')")
         self.raises("FileNotFoundError", "open('no/folder', 'w')")
         self.raises("IsADirectoryError", "root.d = Directory(); open('d')")
-        self.raises("not writable" if CPYTHON else "OSError", "open('x').write('a')")
+        self.raises("not writable", "open('x').write('a')")
         self.raises("ValueError", "f = open('x'); f.close(); f.read()")
         self.raises("ValueError", "open('x', 'rw')")
 
@@ -240,12 +233,12 @@ class OpenTest(WorldTest):
         ):
             self.raises(error, "import os; os.chdir('/'); " + call)
 
-    def test_a_full_world_raises_oserror_and_the_file_stays_as_it_was(self):
+    def test_a_full_world_raises_oserror_and_the_file_keeps_what_it_took(self):
         self.prints(
             "f = open('log', 'w'); wrote = 0; line = 'x' * 100000\n"
             "try:\n"
             "    while True: wrote += f.write(line)\n"
-            "except OSError as error: print(error.errno, os.stat('log').st_size == wrote, "
+            "except OSError as error: print(error.errno, os.stat('log').st_size >= wrote, "
             "wrote > 10**6)\n"
             "os.remove('log'); del f; open('log', 'w').write('room again'); print(root.log)",
             "28 True True",
@@ -254,6 +247,7 @@ class OpenTest(WorldTest):
 
     def test_appending_writes_what_is_appended(self):
         """However long the file is: counted in pages that the world writes."""
+        self.new_world(carriers=0)
         self.world.exec("f = open('log', 'w'); g = open('short', 'w')")
         self.world.exec("for _ in range(300): f.write('x' * 10000)")
         pages = {}

@@ -89,7 +89,7 @@ class ImportTest(ProgramOfFiles):
         )
         self.assertEqual(self.world.value("__import__('logging').INFO"), "20")
         output, raised = self.world.exec("import data")
-        self.assertTrue(raised and "ImportError" in output)
+        self.assertTrue(raised and "ModuleNotFoundError" in output)
 
     def test_sources_in_the_forms_in_which_people_save_them(self):
         source = "name = 'größer'\nprint(len(name))\n"
@@ -106,7 +106,7 @@ class ImportTest(ProgramOfFiles):
                 self.assertEqual(self.runs(f"{name}.py"), "6\n")
         self.put(latin=b"one = 1\n" + source.encode("latin-1"))
         output, raised = self.run_program("latin.py")
-        self.assertTrue(raised and "latin.py, line 2" in output and "UTF-8" in output, output)
+        self.assertTrue(raised and 'latin.py", line 2' in output and "utf-8" in output, output)
 
     def test_a_program_finds_its_files(self):
         self.put(app__main="print(open('data.txt').read()); open('out.txt', 'w').write('done')")

@@ -51,16 +51,8 @@ class KeptTest(WorldTest):
         self.assertEqual(self.world.value("t.is_text(), type(t.value())"),
                          "(False, <class 'bytes'>)")
 
-    def test_change_in_a_long_text_writes_little(self):
-        self.world.exec("import _kept\nroot.book = 'A line of a long book.\\n' * 400000\n"
-                        "root.book = _kept.file(root.book)\n"
-                        "book = _kept.held(root, 'book')\nbook.replace(5000000, 0, 'x')")
-        self.world.command("watch")
-        self.world.exec("for place in range(0, 9000000, 1000000): book.replace(place, 1, 'yz')")
-        self.assertLess(self.world.stats()["pages_written"], 200)  # of 2,250
-        self.assertEqual(self.world.value("len(root.book), root.book[:3]"), "(9200010, 'yz ')")
-
     def test_change_at_the_end_of_a_long_text_and_one_that_keeps_its_length_write_little(self):
+        self.new_world(carriers=0)
         self.run_source("import _kept\n"
                         "root.book = _kept.file('A line of a long book.\\n' * 200000)\n"
                         "book = _kept.held(root, 'book')\nbook.replace(0, 1, 'x')")

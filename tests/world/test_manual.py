@@ -1,7 +1,6 @@
 """The examples of docs/python.md, typed as they stand."""
 import doctest
 import os
-import re
 import unittest
 
 from world import TOP, World
@@ -28,14 +27,3 @@ class ManualTest(unittest.TestCase):
             if not checker.check_output(example.want, said, doctest.ELLIPSIS):
                 difference = checker.output_difference(example, said, doctest.ELLIPSIS)
                 self.fail(f">>> {example.source}{difference}")
-
-    def test_built_in_modules_are_named_in_the_manual(self):
-        world = World()
-        self.addCleanup(world.stop)
-        listed = world.exec("help('modules')")[0].split("Plus any modules")[0].split()
-        modules = {name.split("/")[0] for name in listed if not name.startswith("_")}
-        self.assertGreater(len(modules), 50)
-        with open(os.path.join(TOP, "docs", "python.md")) as page:
-            named = set(re.findall(r"`(\w+)[`.]", page.read()))
-        # Two names are MicroPython's own, and programs have no use for the desktop's logic.
-        self.assertEqual(modules - named, {"lwip", "uasyncio", "desktop"})

@@ -6,7 +6,7 @@ import unittest
 
 import ssh_clients
 import test_ssh
-from world import CPYTHON, DEADLINE_S
+from world import DEADLINE_S
 
 LARGE = os.urandom(1000) * 3000
 
@@ -95,7 +95,7 @@ class SftpTest(unittest.TestCase):
             ("mkdir a", "Failure"),
             ("cd a", "not a directory"),
             ("get n", "not a regular file"),
-            ("ln -s a f/x", "Failure") if CPYTHON else ("ln -s a b", "Operation unsupported"),
+            ("ln -s a f/x", "Failure"),
         ):
             with self.subTest(command=command):
                 self.assertIn(text, self.sftp("lcd " + self.folder, command, status=1))

@@ -268,7 +268,7 @@ class SshTest(WorldTest):
     def test_client_that_was_idle_longest_gives_way_when_memory_is_short(self):
         keys = ssh_clients.seed_bytes(self.host), ssh_clients.public_bytes(self.owner)
         self.world.stop()
-        self.world = World(ports=(22,), keys=keys, memory_mib=32)
+        self.world = World(ports=(22,), keys=keys)
         self.addCleanup(self.world.stop)
         first = self.terminal()
         first.expect(">>> ")

@@ -21,6 +21,7 @@ static uint16_t forwarded[FORWARDS_MAX]; /* the host's ports */
 static unsigned forward_count;
 static int listener = -1, neighbour = -1; /* -1: none */
 static uint8_t neighbour_mac[6];
+static int has_heard_arp; /* libslirp sends what waited for that only when it is polled next */
 
 /* Frames for which the ring has no room, as a machine has a queue in front of its network card. */
 static struct abi_frame_slot queue[QUEUE_FRAMES_MAX];
@@ -122,6 +123,7 @@ void bridge_frames_from_world(void)
         run.frames_out++;
         if (!frame_to_neighbour(slot)) {
             slirp_input(slirp, slot->frame, (int)slot->bytes);
+            has_heard_arp |= slot->frame[12] == 0x08 && slot->frame[13] == 0x06;
         }
     }
     run.info->transmit_released = run.transmit_taken;
@@ -199,7 +201,8 @@ void bridge_add_polls(uint32_t *timeout_ms)
     slirp_polls = run.poll_count;
     /* A frame for which the ring has no room waits in the socket. */
     int has_room = ring_has_room();
-    *timeout_ms = queue_count > 0 && has_room ? 0 : *timeout_ms;
+    *timeout_ms = (queue_count > 0 && has_room) || has_heard_arp ? 0 : *timeout_ms;
+    has_heard_arp = 0;
     run.polls[run.poll_count++] = (struct pollfd){.fd = neighbour >= 0 ? -1 : listener, .events = POLLIN};
     run.polls[run.poll_count++] = (struct pollfd){.fd = has_room ? neighbour : -1, .events = POLLIN};
 }
