@@ -192,7 +192,12 @@ GATE(060, task_begin);
 
 static unsigned places_to_leave(const struct task *maker)
 {
-    return maker == NULL ? 0 : maker->seat.session == NULL ? PLACES_KEPT : PLACES_KEPT_BY_SESSIONS;
+    if (maker == NULL || maker->seat.session == NULL)
+        return maker == NULL ? 0 : PLACES_KEPT;
+    unsigned own = 0;
+    for (unsigned i = 0; i < tasks_used; i++)
+        own += tasks[i].thread != NULL && tasks[i].seat.session == maker->seat.session;
+    return own < PLACES_OF_SESSION ? PLACES_KEPT_BY_SESSIONS : PLACES_KEPT_BY_LARGE_SESSIONS;
 }
 
 struct task *task_new(struct process *process, const struct registers *begins)
