@@ -170,6 +170,23 @@ static void set_harmful(void (*handler)(int))
         (void)sigaction(harmful[i], &action, NULL);
 }
 
+static __thread sigset_t blocked_before_fork;
+
+/* A child may be sent one before its first step, when it still has our handler. */
+static void before_fork(void)
+{
+    sigset_t waiting;
+    (void)sigemptyset(&waiting);
+    for (size_t i = 0; i < sizeof harmful / sizeof *harmful; i++)
+        (void)sigaddset(&waiting, harmful[i]);
+    (void)pthread_sigmask(SIG_BLOCK, &waiting, &blocked_before_fork);
+}
+
+static void let_harmful_in(void)
+{
+    (void)pthread_sigmask(SIG_SETMASK, &blocked_before_fork, NULL);
+}
+
 /* A child is a process like any other. */
 static void after_fork(void)
 {
@@ -177,6 +194,7 @@ static void after_fork(void)
     marks = 0;
     is_ending = false;
     set_harmful(SIG_DFL);
+    let_harmful_in();
 }
 
 PyObject *interrupts_install(PyObject *module, PyObject *function)
@@ -198,6 +216,6 @@ PyObject *interrupts_install(PyObject *module, PyObject *function)
     set_harmful(on_harmful);
     plain_step = PyRangeIter_Type.tp_iternext;
     PyRangeIter_Type.tp_iternext = step_in_range;
-    (void)pthread_atfork(NULL, NULL, after_fork);
+    (void)pthread_atfork(before_fork, let_harmful_in, after_fork);
     return result;
 }
