@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from typing import TypeVar
 
+import eidolon
+
 Thing = TypeVar("Thing")
 
 
@@ -28,3 +30,13 @@ heap_unlock = heap_lock
 
 def alloc_emergency_exception_buf(size: int) -> None:
     """CPython always has a MemoryError at hand."""
+
+
+def opt_level(level: int | None = None, /) -> int | None:
+    """It stays 0: an `assert` is always made."""
+    return 0 if level is None else None
+
+
+def mem_info(verbose: object = None, /) -> None:
+    total, used = eidolon.memory()[:2]
+    print(f"GC: total: {total}, used: {used}, free: {total - used}")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import builtins
 import gc
+import os
 import sys
 import time
 
@@ -13,9 +14,11 @@ from _sessions import imports, programs, session
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Iterator
     from typing import Any, TextIO
 
 TICKS = 1 << 62  # after so many they begin again
+KIND_BITS = 0o170000  # of a file's mode
 UNSENT_S, UNSENT_LOOK_S = 10, 0.01  # for which `asyncio.run` waits at its end for a silent peer
 
 plain_mktime: Any = time.mktime
@@ -33,6 +36,25 @@ def mktime(parts: Any, /) -> float:
 
 def free_bytes() -> int:
     return session.fact(_world.FACT_MEMORY) - session.fact(_world.FACT_MEMORY_USED)
+
+
+def threshold(allocated: int | None = None, /) -> int | None:
+    """CPython counts objects, not bytes: there is none, whatever is asked for."""
+    return -1 if allocated is None else None
+
+
+def entries(folder: str = ".", /) -> Iterator[tuple[str, int, int, int]]:
+    for name in os.listdir(folder):
+        facts = os.lstat(os.path.join(folder, name))
+        yield name, facts.st_mode & KIND_BITS, facts.st_ino, facts.st_size
+
+
+def execute_file(path: str, names: Any = None, local_names: Any = None, /) -> None:
+    if names is None:
+        names, local_names = sys._getframe(1).f_globals, sys._getframe(1).f_locals
+    with open(path, "rb") as file:
+        code = compile(programs.decoded(file.read()), path, "exec", dont_inherit=True)
+    exec(code, names, local_names)
 
 
 class ThreadSafeFlag:
@@ -62,9 +84,17 @@ class ThreadSafeFlag:
 
 
 def extend_asyncio(asyncio: Any) -> None:
-    async def write_and_drain(writer: Any, content: bytes) -> None:
-        writer.write(content)
+    def write(writer: Any, content: Any) -> None:
+        plain_write(writer, content.encode() if type(content) is str else content)
+
+    async def write_and_drain(writer: Any, content: Any, off: int = 0, sz: int = -1) -> None:
+        content = content.encode() if type(content) is str else content
+        writer.write(content[off:] if sz < 0 else content[off:off + sz])
         await writer.drain()
+
+    async def close(writer: Any) -> None:
+        writer.close()
+        await writer.wait_closed()
 
     async def read_into(reader: Any, buffer: Any) -> int:
         content = await reader.read(len(buffer))
@@ -87,7 +117,9 @@ def extend_asyncio(asyncio: Any) -> None:
     vars(asyncio).update(sleep_ms=lambda ms: asyncio.sleep(ms / 1000),
                          wait_for_ms=lambda what, ms: asyncio.wait_for(what, ms / 1000),
                          ThreadSafeFlag=ThreadSafeFlag)
-    asyncio.StreamWriter.awrite = write_and_drain
+    writers = asyncio.StreamWriter
+    plain_write, writers.write, writers.aclose = writers.write, write, close
+    writers.awrite = writers.awritestr = write_and_drain
     asyncio.StreamReader.readinto = read_into
 
 
@@ -119,6 +151,9 @@ def extend_socket(socket: Any) -> None:
     def send_all(own: Any, content: Any, flags: int = 0, /) -> None:
         plain_send_all(own, content.encode() if type(content) is str else content, flags)
 
+    def send_to(own: Any, content: Any, /, *where: Any) -> Any:
+        return plain_send_to(own, content.encode() if type(content) is str else content, *where)
+
     def write(own: Any, content: Any) -> Any:
         try:
             return own.send(content.encode() if isinstance(content, str) else content)
@@ -127,6 +162,7 @@ def extend_socket(socket: Any) -> None:
 
     plain_send, plain_send_all = socket.socket.send, socket.socket.sendall
     socket.socket.send, socket.socket.sendall = send, send_all
+    plain_send_to, socket.socket.sendto = socket.socket.sendto, send_to
     socket.socket.read, socket.socket.readinto, socket.socket.write = read, read_into, write
     socket.socket.readline = lambda own, count=-1: read(own, count, ends=b"\n")
 
@@ -142,6 +178,8 @@ def install() -> None:
         ticks_add=lambda ticks, more: (ticks + more) % TICKS,
         ticks_diff=lambda late, early: (late - early + TICKS // 2) % TICKS - TICKS // 2)
     vars(sys).update(print_exception=print_exception)
-    vars(gc).update(mem_free=free_bytes, mem_alloc=lambda: session.fact(_world.FACT_MEMORY_USED))
-    vars(builtins).update(const=lambda value: value)
+    vars(gc).update(mem_free=free_bytes, mem_alloc=lambda: session.fact(_world.FACT_MEMORY_USED),
+                    threshold=threshold)
+    vars(os).update(ilistdir=entries)
+    vars(builtins).update(const=lambda value: value, execfile=execute_file)
     imports.after_import.update(asyncio=extend_asyncio, socket=extend_socket)

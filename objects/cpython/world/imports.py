@@ -22,7 +22,12 @@ if TYPE_CHECKING:
 
 bootstrap: Any = _frozen_importlib
 # Of the standard library these hold what a program has set up.
-OWN = frozenset({"logging", "random", "unittest", "control", "__main__"})
+OWN = frozenset({"logging", "random", "unittest", "multiprocessing", "control", "__main__"})
+POOLS = "concurrent.futures.process"  # likewise; the rest of its package is shared, for asyncio
+# What MicroPython called them besides. A module that has such a name itself comes first.
+SECOND_NAMES = {"lwip": "socket", **{"u" + name: name for name in (
+    "array asyncio binascii collections errno hashlib heapq io json os platform random re select "
+    "socket struct sys time").split()}}
 
 shared = sys.modules
 first_modules: dict[str, Any] = {}  # that each session has from its beginning
@@ -97,13 +102,19 @@ def adopt(wanted: str) -> None:
         is_meant = top == wanted or top in sys.stdlib_module_names and top not in OWN
         is_whole = not getattr(getattr(module, "__spec__", None), "_initializing", False)
         fits = own.get(top) is shared.get(top) if "." in name else top not in hidden
-        if is_meant and is_whole and fits:
+        if is_meant and is_whole and fits and name != POOLS:
             own[name] = module
 
 
 def load(name: str, importer: object) -> Any:
     """In the place of importlib's own `_find_and_load`."""
     top = name.partition(".")[0]
+    if name in SECOND_NAMES and name not in sys.modules and not bootstrap._find_spec(name, None):
+        return sys.modules.setdefault(name, of_library(SECOND_NAMES[name]))
+    if name == POOLS:
+        module = find_and_load(name, importer)
+        vars(sys.modules["concurrent.futures"]).pop("process", None)  # see `lead_to_pools`
+        return module
     if sys.modules is shared:
         module = find_and_load(name, importer)
         if name in after_import:
@@ -124,6 +135,17 @@ def load(name: str, importer: object) -> Any:
     adopt(top)
     sys.modules[name] = module
     return module
+
+
+def of_library(name: str) -> Any:
+    """Also where a module of the user's has that name, as one that adds to it."""
+    if name in OWN or is_shared(name):
+        return __import__(name)
+    context = _world.enter(first_context)
+    try:
+        return _world.sheltered(__import__, name)
+    finally:
+        _world.enter(context)
 
 
 def own_part(name: str) -> Any:
@@ -149,11 +171,24 @@ def forward_records(logging: Any) -> None:
     logging.lastResort.handle = emit
 
 
+def lead_to_pools(futures: Any) -> None:
+    """The shared package keeps nothing of a session's own part of it."""
+    plain = futures.__getattr__
+
+    def attribute(name: str) -> Any:
+        if name not in ("process", "ProcessPoolExecutor"):
+            return plain(name)
+        pools = __import__(POOLS, fromlist=["ProcessPoolExecutor"])
+        return pools if name == "process" else pools.ProcessPoolExecutor
+
+    futures.__getattr__ = attribute
+
+
 def install(context: list[object]) -> None:
     global first_context
     first_context = context
     first_modules.update(shared)
-    after_import["logging"] = forward_records
+    after_import.update({"logging": forward_records, "concurrent.futures": lead_to_pools})
     # Tracebacks and warnings leave out the frames of this name.
     load.__code__ = load.__code__.replace(co_filename="<frozen importlib._bootstrap>")
     bootstrap._find_and_load = load

@@ -11,6 +11,7 @@ import atexit
 import errno
 import os
 import sys
+import threading
 import time
 
 import _world
@@ -188,6 +189,7 @@ def install() -> None:
                   "getitimer": get_timer, "siginterrupt": lambda number, flag: None},
         _thread: {"interrupt_main": send},
         atexit: {"register": register_at_exit, "unregister": unregister_at_exit},
+        threading: {"_register_atexit": register_at_exit},
         os: {"kill": kill, "_exit": leave, "register_at_fork": register_at_fork,
              **{name: refusal(name) for name in REFUSED}}}
     assert "signal" not in sys.modules, "it would have taken the plain functions"
