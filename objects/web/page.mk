@@ -10,6 +10,6 @@ $(page): objects/web/bundle $(wildcard objects/web/page/*) $(addprefix $(sources
 page: $(page)
 
 # The page in a real Chromium, against tests/web/server.py and against a world with a system.
-test-web: $(page) $(addprefix $(build)/,linux.elf python.tar world_run)
+test-web: $(page) $(addprefix $(build)/,linux.elf small.tar python.tar world_run)
 	@third-party/setup.sh packages-browser
 	@BUILD=$(abspath $(build)) tests/web/run

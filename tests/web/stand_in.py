@@ -19,7 +19,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 
 
 class File:
-    """A text or bytes as folders keep them (objects/python/module_kept.c)."""
+    """A text or bytes as folders keep them (objects/cpython/modules/_kept.py)."""
 
     def __init__(self, value):
         self.text = isinstance(value, str)
@@ -211,7 +211,7 @@ class Output:
 
 
 class Browser:
-    """The seam of objects/python/modules/desktop. `deliver(client, text)` sends a frame."""
+    """The seam of objects/cpython/modules/desktop. `deliver(client, text)` sends a frame."""
 
     def __init__(self, world, deliver):
         self.world, self.deliver = world, deliver
@@ -364,7 +364,7 @@ class World:
             del sys.modules[name]  # of an earlier world
         # As a package of its own: the folder beside it has modules called like Python's.
         package = types.ModuleType("world_modules")
-        package.__path__ = [os.path.join(TOP, "objects", "python", "modules")]
+        package.__path__ = [os.path.join(TOP, "objects", "cpython", "modules")]
         sys.stdout = Output(self, sys.stdout)
         sys.modules["world_modules"] = package
         steering.install()

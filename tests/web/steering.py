@@ -40,7 +40,7 @@ def world_calls():
 
 
 def install():
-    """What it needs of MicroPython, too, which never looks at an annotation."""
+    """With the names that a world adds to Python (objects/cpython/world/former.py)."""
     sys.modules["_control"] = world_calls()
     builtins.Any = typing.Any
     time.sleep_us = lambda us: time.sleep(us / 1000000)
