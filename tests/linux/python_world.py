@@ -1,7 +1,5 @@
 """A world of Linux programs with the small system and the world's own Python."""
 
-import os
-
 import world
 from linux_world import LinuxWorld
 from system_files import archive
@@ -9,10 +7,7 @@ from system_files import archive
 
 class PythonWorld(LinuxWorld):
     def __init__(self, memory_mib=128, **options):
-        super().__init__(None, memory_mib=memory_mib, **options)
-        with open(os.path.join(world.BUILD, "small.tar"), "rb") as small:
-            self.bring(small.read())
-        self.bring_python()
+        super().__init__(None, memory_mib=memory_mib, image=None, **options)
 
     def put(self, files):
         """By their paths: a text, bytes, or a `Path` of this machine."""

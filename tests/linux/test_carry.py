@@ -19,7 +19,7 @@ class Carried(unittest.TestCase):
         self.addCleanup(self.world.stop)
         self.run_source = old_world.runner_of(self.world)
         digest, told = old_world.recorded()
-        self.assertEqual(digest, old_world.digest(), "run tests/linux/carried/record")
+        self.assertEqual(digest, old_world.digest(), "run tests/linux/carried/record DIR")
         self.said = old_world.carry(self.world, told, SESSIONS)
 
     def test_programs_go_on_as_if_cpython_had_run_them(self):

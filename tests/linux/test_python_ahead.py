@@ -1,11 +1,7 @@
 """An interpreter that has started ahead of its world has another seed of hashes there."""
 
-import os
-
-import world
 from linux_world import LinuxWorld
 from python_world import PythonTest, PythonWorld
-from system_files import archive
 
 # Whatever can be reached is looked up by a copy that has no hash yet.
 ALL_ARE_FOUND = """
@@ -54,21 +50,9 @@ class AheadWorld(PythonWorld):
 
     def __init__(self):
         LinuxWorld.__init__(self, None, memory_mib=128)
-        with open(os.path.join(world.BUILD, "small.tar"), "rb") as small:
-            self.bring(small.read())
-        self.bring_python()
-        self.bring(archive({"/.eidolon/marked": b"", "/.eidolon/later": b""}))
-        self.command("history 1")
-        world.wait_until(lambda: " python3\n" in (said := self.look()) and "\na 1\n" not in said,
-                         "the interpreter waits")
+        self.start_ahead()
         self.waiting = self.look()
         self.command("history 2")
-
-    def look(self):
-        client = self.connect(first=b"system 0\n")
-        said = client.read_to_end().decode()
-        client.close()
-        return said
 
 
 class Ahead(PythonTest):
