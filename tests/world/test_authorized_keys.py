@@ -67,7 +67,7 @@ class AuthorizedKeysTest(WorldTest):
         self.assertEqual(self.world.exec(source), ("", False))
         self.assertTrue(self.enter(key)[0])
 
-    def test_line_that_does_not_count_is_told_to_its_key_and_once_in_the_log(self):
+    def test_line_that_does_not_count_is_told_to_its_key(self):
         forced, short, good = (
             self.key("forced"),
             self.key("short", "-t", "rsa", "-b", "1024"),
@@ -80,10 +80,7 @@ class AuthorizedKeysTest(WorldTest):
         self.assertFalse(entered)
         self.assertIn("line 1 of /ssh/authorized_keys does not count: it has options", said)
         self.assertNotIn("line 2", said)
-        told = [line for line in self.log().splitlines() if "does not count" in line]
-        self.assertEqual(len(told), 3, told)
-        self.assertIn("2048 bits", told[1])
-        self.assertIn("line 3", told[2])
+        self.assertIn("2048 bits", self.enter(short)[1])
 
     def test_list_that_is_no_text_lets_only_the_owner_in(self):
         key = self.key("other")

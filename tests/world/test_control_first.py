@@ -5,7 +5,7 @@ import json
 from world import WorldTest
 
 GREEDY = """
-import _thread
+import _thread, control
 counts = [0] * 20
 begin = _thread.allocate_lock()
 begin.acquire()

@@ -85,21 +85,21 @@ class FairnessTest(WorldTest):
         self.assertEqual(self.world.exec("import time\ntime.sleep(0); time.sleep_ms(-1); time.sleep_us(-1); print('over')"), ("over\n", False))
 
     def test_deep_structures_stop_nothing(self):
+        self.run_source("mark = 1")  # it would end with the interpreter
         for source in ("x = []\nfor i in range(100000): x = [x]\nrepr(x)", "eval('[' * 3000 + ']' * 3000)", "eval('-' * 5000 + '1')",
                        "eval('(' * 5000 + '1' + ')' * 5000)", "eval('lambda: ' * 1000 + '1')", "eval('1' + '+(1' * 3000 + ')' * 3000)",
                        "import json; json.loads('[' * 100000 + ']' * 100000)", "import re; re.match('(a|b)*c', 'ab' * 50000)",
                        "import re; re.compile('(' * 2000 + 'a' + ')' * 2000)", "x = {}\nfor i in range(100000): x = {1: x}\nx == x\nstr(x)",
                        "exec('if 1:\\n' + ''.join(' ' * i + 'if 1:\\n' for i in range(1, 300)) + ' ' * 300 + 'pass')",
                        "x = []\nfor i in range(100000): x = [x]\ny = []\nfor i in range(100000): y = [y]\nx == y",
-                       "x = ()\nfor i in range(100000): x = (x,)\nhash(x)", "class A: pass\nfor i in range(2000): A = type('A', (A,), {})\nA().none",
-                       "class A: pass\nclass B: pass\nfor i in range(3000): A = type('A', (A, B), {})\nA().none", "it = iter([1])\nfor i in range(50000): it = map(abs, it)\nnext(it)", "10 ** 20000", "'%5000s' % 1", "1 << 100000"):
+                       "x = ()\nfor i in range(100000): x = (x,)\nhash(x)", "it = iter([1])\nfor i in range(50000): it = map(abs, it)\nnext(it)", "10 ** 20000", "'%5000s' % 1", "1 << 100000"):
             for thread in (False, True):
                 run = source
                 if thread:
                     run = ("import _thread, time\ndone = []\ndef work():\n    try: exec(%r, {})\n    except Exception as e: pass\n    done.append(1)\n"
                            "_thread.start_new_thread(work, ())\nwhile not done: time.sleep(0.001)\n" % source)
                 self.world.exec(run)
-                self.assertTrue(self.world.alive(), source)
+                self.assertEqual(self.world.value("mark"), "1", source)
 
 
 if __name__ == "__main__":

@@ -91,22 +91,24 @@ class HistoryTest(WorldTest):
         answer as anybody does, so only silence is answered by silence."""
         histories = iter(range(1, 1000))
 
-        def silence_is_answered_by_silence():
-            client = self.world.session("main")
-            self.world.rest()
-            self.world.command("hold")
-            came = self.world.stats()["frames_in"]
-            self.world.command(f"history {next(histories)}")
-            self.world.rest()
-            stats = self.world.stats()
-            self.world.command("release")
-            client.close()
-            if stats["frames_in"] != came:
-                return False
-            self.assertEqual(stats["held"], 0)
-            return True
+        def frames_unasked(has_peer):
+            """Those of the next history to whose beginning nobody speaks."""
+            while True:
+                client = self.world.session("main") if has_peer else None
+                self.world.rest()
+                self.world.command("hold")
+                came = self.world.stats()["frames_in"]
+                self.world.command(f"history {next(histories)}")
+                self.world.rest()
+                stats = self.world.stats()
+                self.world.command("release")
+                if client is not None:
+                    client.close()
+                if stats["frames_in"] == came:
+                    return stats["held"]
 
-        wait_until(silence_is_answered_by_silence, "nobody speaks to the second history at once")
+        announcements = frames_unasked(False)  # of its addresses of IPv6
+        self.assertEqual(frames_unasked(True), announcements)
 
     def test_connections_within_the_world_go_on(self):
         for port, address in ((9000, "127.0.0.1"), (9001, "10.0.2.15")):

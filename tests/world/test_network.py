@@ -429,9 +429,9 @@ while True:
     def test_viewer_that_does_not_read_is_dropped_and_the_program_goes_on(self):
         stuck = self.world.session("flood")
         stuck.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        stuck.send("for i in range(300000): print('line', i)\n\n")
-        wait_until(lambda: self.world.value("globals().get('i')", "flood") == "299999", "the program ends")
-        self.assertIn(b"line 299999", self.world.connect(first=b"session flood\n").expect("line 299999\n.*>>> ").group(0))
+        stuck.send("for i in range(3000): print('x' * 1200, 'line', i)\n\n")
+        wait_until(lambda: self.world.value("globals().get('i')", "flood") == "2999", "the program ends")
+        self.assertIn(b"line 2999", self.world.connect(first=b"session flood\n").expect("line 2999\n.*>>> ").group(0))
         stuck.close()
 
     def test_viewer_that_reads_gets_every_line(self):

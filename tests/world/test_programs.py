@@ -358,7 +358,7 @@ asyncio.run(main())
 
     def test_full_session_leaves_room_for_others_and_can_delete(self):
         hog = self.world.session("hog")
-        for size in (1000, 100000, 20):
+        for size in (20, 1000, 100000):
             hog.send(self.FILL % size + "\n")
             hog.expect("(full|MemoryError)\n>>> $")  # small objects leave no room for `print`
             other = f"other{size}"
