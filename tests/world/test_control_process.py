@@ -1,7 +1,5 @@
 """With CPython a plant has a process of its own: what comes along, and how it shares `root`."""
 
-import unittest
-
 from test_control import COPIES, ControlTest
 from world import wait_until
 

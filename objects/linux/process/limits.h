@@ -10,8 +10,9 @@
 #define PROCESSES_MAX 512 /* a database with some hundred clients; each has a thread at least */
 #define PLACES_KEPT 8     /* of both: programs leave them to who comes from outside to help */
 #define PLACES_KEPT_BY_SESSIONS \
-    24                 /* of threads: what Python's sessions start leaves some to new ones */
-#define PLACES_OF_SESSION 48 /* one that has so many threads leaves some to the threads of others: */
+    24 /* of threads: what Python's sessions start leaves some to new ones */
+/* A session that has so many threads leaves more, for the threads of others. */
+#define PLACES_OF_SESSION 48
 #define PLACES_KEPT_BY_LARGE_SESSIONS 40
 #define FILES_MAX 4096 /* of a process: as many connections as the world has */
 /* Up to here a program may raise its limit, as some do not begin otherwise. It does not get more. */
