@@ -64,6 +64,14 @@ class MultiprocessingTest(WorldTest):
         source = LEAVES_CHILD.replace("print(child.pid)", "child.terminate(); child.join()")
         self.assertEqual(self.run_source(source + "print(child.exitcode)"), "-15\n")
 
+    def test_child_has_its_own_sessions_sockets_and_keeps_none_of_others_open(self):
+        self.run_source("import socket; near, far = socket.socketpair()", "other")
+        self.run_source("import multiprocessing as m, socket\nnear, far = socket.socketpair()\n"
+                        "def greet(): near.send(b'own')\npool = m.Pool(1); pool.apply(greet)")
+        self.assertEqual(self.world.value("far.recv(9)"), "b'own'")
+        source = "near.close(); print(far.recv(9, socket.MSG_DONTWAIT))"
+        self.assertEqual(self.world.value(source, "other"), "b''")
+
     def test_each_session_chooses_how_its_processes_start(self):
         self.run_source("import multiprocessing as m; m.set_start_method('spawn')", "other")
         self.assertEqual(self.world.value("__import__('multiprocessing').get_start_method()"),

@@ -10,7 +10,7 @@ import time
 
 import _world
 
-from _sessions import imports, programs, session
+from _sessions import imports, process, programs, session
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -160,6 +160,7 @@ def extend_socket(socket: Any) -> None:
         except BlockingIOError:
             return None
 
+    process.note_sockets(socket)
     plain_send, plain_send_all = socket.socket.send, socket.socket.sendall
     socket.socket.send, socket.socket.sendall = send, send_all
     plain_send_to, socket.socket.sendto = socket.socket.sendto, send_to

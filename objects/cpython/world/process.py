@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import _signal
 import _thread
+import _weakref
 import atexit
 import errno
 import os
@@ -28,6 +29,7 @@ HARMLESS = (_signal.SIGCHLD, _signal.SIGCONT, _signal.SIGURG, _signal.SIGWINCH, 
 REFUSED = ("abort", "chroot", "execv", "execve", "setegid", "seteuid", "setgid", "setgroups",
            "setregid", "setresgid", "setresuid", "setreuid", "setuid", "initgroups")
 plain: dict[str, Callable[..., Any]] = {}  # what stood in the place of each of ours
+sockets: dict[int, tuple[Any, int]] = {}  # by descriptor: each weakly, with its session's `id`
 
 
 # --- Signals
@@ -146,6 +148,33 @@ def call_fork_hooks(when: str) -> None:
         hook()
 
 
+def note_sockets(socket: Any) -> None:
+    plain_init = socket.socket.__init__
+
+    def init(own: Any, *arguments: Any, **keywords: Any) -> None:
+        plain_init(own, *arguments, **keywords)
+        job = session.job_here()
+        if job is not None:
+            sockets[own.fileno()] = _weakref.ref(own), id(job.session)
+
+    socket.socket.__init__ = init
+
+
+def let_go_of_sockets(own: session.Session) -> None:
+    """Those that other sessions close must not stay open in a child. Their numbers stay taken, as
+    their objects are still there."""
+    for number, (reference, owner) in list(sockets.items()):
+        found = reference()
+        if owner != id(own) and found is not None and found.fileno() == number:
+            try:
+                if not os.get_inheritable(number):
+                    nothing = os.eventfd(0)
+                    os.dup2(nothing, number, inheritable=False)
+                    os.close(nothing)
+            except OSError:
+                pass  # it was closed behind its object
+
+
 def begin_child() -> None:
     job = session.job_here()
     handlers = {_signal.SIGINT: _signal.default_int_handler, **(job.handlers if job else {})}
@@ -153,6 +182,7 @@ def begin_child() -> None:
         plain["signal"](number, handler)
     if job is not None:
         job.handlers = {}
+        let_go_of_sockets(job.session)
     call_fork_hooks("after_in_child")
 
 
