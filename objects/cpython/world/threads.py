@@ -40,6 +40,13 @@ def name_of(function: object) -> str:
     return str(getattr(target, "__name__", ""))
 
 
+def shown(function: object) -> str:
+    try:
+        return str(_world.exposed(repr, function))
+    except BaseException:
+        return "what could not be shown"
+
+
 def run(job: session.Job, function: Callable[..., object], arguments: tuple[Any, ...],
         keywords: dict[str, Any]) -> None:
     enter(job)
@@ -47,7 +54,7 @@ def run(job: session.Job, function: Callable[..., object], arguments: tuple[Any,
         programs.say_runs(name_of(function))
         error = programs.attempt(lambda: function(*arguments, **keywords))
         if error is not None and not isinstance(error, SystemExit):
-            programs.tell(error, f"Unhandled exception in thread started by {function!r}\n")
+            programs.tell(error, f"Unhandled exception in thread started by {shown(function)}\n")
     finally:
         leave()
         if session.is_interpreter():
