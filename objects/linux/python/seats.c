@@ -167,10 +167,14 @@ bool seats_may_take(uint64_t bytes)
 {
     uint64_t free = frames_free() * PAGE_BYTES, reserve = reserve_bytes();
     bool reads_line = seats_face() != NULL && !seats_face()->running;
-    bool is_modest = reads_line || thread_current()->at_prompt || thread_current()->comes_first ||
-                     bytes <= PYTHON_CALLS_BYTES ||
-                     charge() + bytes <= reserve / PYTHON_SESSION_SHARE;
-    if (free < bytes + (is_modest && bytes < PYTHON_ARENA_BYTES ? PYTHON_LAST_BYTES : reserve))
+    uint64_t share = reserve / PYTHON_SESSION_SHARE, leaves = reserve;
+    bool is_modest =
+        thread_current()->comes_first || bytes <= PYTHON_CALLS_BYTES || charge() + bytes <= share;
+    if (bytes < PYTHON_ARENA_BYTES && is_modest)
+        leaves = PYTHON_LAST_BYTES;
+    else if (bytes < PYTHON_ARENA_BYTES && (reads_line || thread_current()->at_prompt))
+        leaves = share; /* what is typed in a full session leaves room for a new one */
+    if (free < bytes + leaves)
         return false;
     if (seats_session() != NULL)
         python_session_of(seats_session())->charge += bytes;
