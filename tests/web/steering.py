@@ -1,11 +1,10 @@
 """The module `control` for stand_in.py. Its images are served to nobody: no port is opened."""
 
-import builtins
+import _thread
 import sys
 import time
 import traceback
 import types
-import typing
 
 
 def modbus_server(port=502, **_):
@@ -36,13 +35,15 @@ def world_calls():
     module.hurry = module.name = lambda *_: None
     module.resumed = module.epoch = lambda: 1
     module.has_left = lambda epoch: True
+    module.thread_number = _thread.get_ident
+    module.start_thread = lambda *arguments: _thread.start_new_thread(*arguments)
+    module.Poll = module.Bell = None  # for ports, which are not opened here
     return module
 
 
 def install():
     """With the names that a world adds to Python (objects/cpython/world/former.py)."""
     sys.modules["_control"] = world_calls()
-    builtins.Any = typing.Any
     time.sleep_us = lambda us: time.sleep(us / 1000000)
     sys.print_exception = lambda error, file=None: traceback.print_exception(error, file=file)
     sys.modules["control"] = Control("control")
