@@ -51,9 +51,7 @@ class Carried(unittest.TestCase):
             "socket",
             "the files of root.etc stay in it, but are not be",
             "the files of root.usr stay in it, but are not be",
-            "the function deep: too many statically nested bl",
-            "uctypes, which this Python does not have",
-            "uctypes.addressof, which this Python does not ha"])
+            "the function deep: too many statically nested bl"])
         self.assertEqual(self.run_source(
             "print(by_second_name())\n"
             "print(server.port, server.socket, tangled, running, deep, root.tmp.server is server)\n"

@@ -37,11 +37,8 @@ TEXTS = """
 import usocket
 server = usocket.socket(); server.bind(('127.0.0.1', 9000)); server.listen()
 near = usocket.socket(); near.connect(('127.0.0.1', 9000))
-near.send('f\\xfc'); near.sendall('r'); near.close()
+near.write('f\\xfcr'); near.close()
 print(server.accept()[0].read())
-own = usocket.socket(usocket.AF_INET, usocket.SOCK_DGRAM); own.bind(('127.0.0.1', 9000))
-own.sendto('dir', ('127.0.0.1', 9000))
-print(own.recv(9))
 """
 
 STREAMS = """
@@ -81,8 +78,8 @@ class FormerNamesTest(WorldTest):
         self.assertNotEqual(self.world.value("os.getpid()"), before)
         self.run_source("import time, random; assert (utime, urandom) == (time, random)")
 
-    def test_sockets_and_streams_send_texts(self):
-        self.assertEqual(self.run_source(TEXTS), "b'f\\xc3\\xbcr'\nb'dir'\n")
+    def test_sockets_and_streams_write_texts(self):
+        self.assertEqual(self.run_source(TEXTS), "b'f\\xc3\\xbcr'\n")
         self.run_source("server.close()")
         self.assertEqual(self.run_source(STREAMS.replace("9000", "9001")), "b'abcd'\n")
 

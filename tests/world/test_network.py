@@ -33,7 +33,7 @@ import socket, _thread, time
 def count(c):
     n = 0
     while True:
-        c.send('%d\\n' % n)
+        c.send(b'%d\\n' % n)
         n += 1
         time.sleep(0.01)
 def listen():
@@ -442,7 +442,7 @@ while True:
         self.assertEqual(lines, [b"%d" % n for n in range(1, 100000)])  # the first stands behind a prompt
 
     def test_many_idle_connections_keep_nobody_out(self):
-        self.run_source(COUNTER.replace("_thread.start_new_thread(count, (c,))", "c.send('accepted\\n'); keep.append(c)").replace("def listen", "keep = []\ndef listen"))
+        self.run_source(COUNTER.replace("_thread.start_new_thread(count, (c,))", "c.send(b'accepted\\n'); keep.append(c)").replace("def listen", "keep = []\ndef listen"))
         clients = []
         for i in range(120):
             clients.append(self.world.connect(8001))
@@ -577,7 +577,7 @@ print(socket.socket())
         for data in ("", "hello"):
             for pause in ("", "time.sleep(0.1)\n"):
                 source = ("import socket, time\ns = socket.socket()\ns.bind(('', 8001))\ns.listen(2)\nc = socket.socket()\nc.connect(('127.0.0.1', 8001))\n"
-                          f"c.send('{data}')\n{pause}c.close()\ntime.sleep(0.1)\na, _ = s.accept()\na.settimeout(10)\ngot = b''\n"
+                          f"c.send(b'{data}')\n{pause}c.close()\ntime.sleep(0.1)\na, _ = s.accept()\na.settimeout(10)\ngot = b''\n"
                           "while True:\n    d = a.recv(100)\n    if not d: break\n    got += d\nprint(got)\na.close()\ns.close()")
                 self.assertEqual(self.run_source(source), f"b'{data}'\n")
 

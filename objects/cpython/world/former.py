@@ -145,15 +145,6 @@ def extend_socket(socket: Any) -> None:
         buffer[:len(content)] = content
         return len(content)
 
-    def send(own: Any, content: Any, flags: int = 0, /) -> Any:
-        return plain_send(own, content.encode() if type(content) is str else content, flags)
-
-    def send_all(own: Any, content: Any, flags: int = 0, /) -> None:
-        plain_send_all(own, content.encode() if type(content) is str else content, flags)
-
-    def send_to(own: Any, content: Any, /, *where: Any) -> Any:
-        return plain_send_to(own, content.encode() if type(content) is str else content, *where)
-
     def write(own: Any, content: Any) -> Any:
         try:
             return own.send(content.encode() if isinstance(content, str) else content)
@@ -161,9 +152,6 @@ def extend_socket(socket: Any) -> None:
             return None
 
     process.note_sockets(socket)
-    plain_send, plain_send_all = socket.socket.send, socket.socket.sendall
-    socket.socket.send, socket.socket.sendall = send, send_all
-    plain_send_to, socket.socket.sendto = socket.socket.sendto, send_to
     socket.socket.read, socket.socket.readinto, socket.socket.write = read, read_into, write
     socket.socket.readline = lambda own, count=-1: read(own, count, ends=b"\n")
 
