@@ -19,7 +19,7 @@ class Carried(unittest.TestCase):
         self.addCleanup(self.world.stop)
         self.run_source = old_world.runner_of(self.world)
         digest, told = old_world.recorded()
-        self.assertEqual(digest, old_world.digest(), "run tests/linux/carried/record")
+        self.assertEqual(digest, old_world.digest(), "run tests/linux/carried/record DIR")
         self.said = old_world.carry(self.world, told, SESSIONS)
 
     def test_programs_go_on_as_if_cpython_had_run_them(self):
@@ -51,9 +51,7 @@ class Carried(unittest.TestCase):
             "socket",
             "the files of root.etc stay in it, but are not be",
             "the files of root.usr stay in it, but are not be",
-            "the function deep: too many statically nested bl",
-            "uctypes, which this Python does not have",
-            "uctypes.addressof, which this Python does not ha"])
+            "the function deep: too many statically nested bl"])
         self.assertEqual(self.run_source(
             "print(by_second_name())\n"
             "print(server.port, server.socket, tangled, running, deep, root.tmp.server is server)\n"
