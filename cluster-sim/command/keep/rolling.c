@@ -212,8 +212,13 @@ enum outcome rolling_run(struct rolling *rolling)
 /* Two at once would stop two nodes at once. */
 static enum outcome be_alone(const struct cluster *cluster)
 {
+    static bool is_alone; /* until the command ends: `world renew` does both */
+    if (is_alone) {
+        return OUTCOME_OK;
+    }
     int descriptor = open("upgrade.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (descriptor >= 0 && flock(descriptor, LOCK_EX | LOCK_NB) == 0) {
+        is_alone = true;
         return OUTCOME_OK;
     }
     int error = errno;
