@@ -115,8 +115,9 @@ static enum outcome create(const struct arguments *arguments)
         options.python_first = 1;
     }
     if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0)) {
-        return outcome_fail(OUTCOME_USAGE, "--protection-keys and --env are for Linux programs, and "
-                                           "the kernel that EIDOLON_KERNEL names runs none");
+        return outcome_fail(OUTCOME_USAGE,
+                            "--protection-keys and --env are for Linux programs, and "
+                            "the kernel that EIDOLON_KERNEL names runs none");
     }
     const char *ntp = arguments_option(arguments, "--ntp");
     enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
@@ -483,8 +484,8 @@ const struct command commands[] = {
      "bring a running cluster to the release of this command, node by node;\n"
      "--to: to another kernel, as DIR/kernel.before, the one before",
      .with = upgrade},
-    {"resize", "DIR --world-memory MIB",
-     "give a running world more memory, node by node", .with = resize},
+    {"resize", "DIR --world-memory MIB", "give a running world more memory, node by node",
+     .with = resize},
     {"world reset", "DIR", "a fresh world in place of a stopped one",
      .ask_cluster = command_world_reset},
     {"world renew", "DIR [--system small] [--memory MIB] [--yes] [--back]",

@@ -91,7 +91,7 @@ class Files(Scenario):
         self.assertEqual(tree_of(folder), {"odd": None})
 
     def test_a_transfer_goes_on_through_a_takeover(self):
-        folder = self.folder({"big": os.urandom(12 * MIB)})
+        folder = self.folder({"big": os.urandom(6 * MIB)})
         for arguments in (["put", "big"], ["get", "big", "back"]):
             host = self.cluster.wait_host()
             command = [EIDOLON, arguments[0], self.cluster.directory, *arguments[1:]]

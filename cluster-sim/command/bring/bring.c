@@ -132,7 +132,8 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
     needed.disk_mib = options->disk_mib;
     needed.memory_mib = has_memory ? 0 : options->memory_mib;
     enum outcome outcome = create_fit_world(&least, COMMAND_WORLD_MEMORY_MIB_MIN);
-    outcome = outcome == OUTCOME_OK ? create_fit_world(&needed, options->world_memory_mib) : outcome;
+    outcome =
+        outcome == OUTCOME_OK ? create_fit_world(&needed, options->world_memory_mib) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -194,10 +195,11 @@ static enum outcome add_python(struct stretch *tar, const char *directory)
     close(python.file);
     return wrong == NULL
                ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED,
-                              "cannot create a cluster in %s: %s cannot be added to its system: %s; "
-                              "nothing was left behind",
-                              directory, path, wrong);
+               : outcome_fail(
+                     OUTCOME_FAILED,
+                     "cannot create a cluster in %s: %s cannot be added to its system: %s; "
+                     "nothing was left behind",
+                     directory, path, wrong);
 }
 
 /* --- All of it --- */

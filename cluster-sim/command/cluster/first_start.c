@@ -24,7 +24,8 @@ static bool read_head(const char *path, uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BY
 
 static bool never_started(const uint8_t head[HEAD_BLOCKS * DISK_BLOCK_BYTES])
 {
-    for (size_t at = (size_t)DISK_VOTE_BLOCK_FIRST * DISK_BLOCK_BYTES; at < HEAD_BLOCKS * DISK_BLOCK_BYTES; at++) {
+    for (size_t at = (size_t)DISK_VOTE_BLOCK_FIRST * DISK_BLOCK_BYTES;
+         at < HEAD_BLOCKS * DISK_BLOCK_BYTES; at++) {
         if (head[at] != 0) {
             return false;
         }

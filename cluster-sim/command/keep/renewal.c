@@ -131,8 +131,9 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
     }
     if (outcome == OUTCOME_OK) {
         progress("a new world takes over %u objects", objects.count - objects.left_out);
-        outcome = new_world_make(cluster, wish->system,
-                                 carry_world_mib(cluster->world_memory_mib, wish->world_mib, &objects));
+        outcome =
+            new_world_make(cluster, wish->system,
+                           carry_world_mib(cluster->world_memory_mib, wish->world_mib, &objects));
     }
     if (outcome == OUTCOME_OK) {
         outcome = with_world(cluster, RENEWAL_NEW, write_new, &objects);

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
