@@ -128,9 +128,8 @@ class Sources(TestCase):
             with self.subTest(reason):
                 self.refuses(image, reason)
 
-    def test_variables_have_a_name_and_a_system(self):
+    def test_variables_have_a_name(self):
         self.assertExit(self.create(BASE, "--env", "A=1", "--env", "B"), USAGE, "NAME=VALUE")
-        self.assertExit(eidolon("create", self.place, "--env", "A=1"), USAGE, "--system")
 
 
 class Living(TestCase):

@@ -191,6 +191,7 @@ enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
     if (outcome == OUTCOME_OK) {
         outcome = upgrade(cluster, named);
         unlink(KERNEL_NEXT);
+        cluster->kernel = NULL;
     }
     return outcome;
 }
