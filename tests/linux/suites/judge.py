@@ -59,8 +59,9 @@ class Judge:
         if self.ended:
             raise CancelledError
         path = os.path.join(self.folder, f"{unit.replace('/', '.')}.{where}")
+        script = self.suite.script_on_linux if place is self.linux else self.suite.script
         with open(path, "wb") as log:
-            trouble = place.run(self.suite.script(unit, tests), log, self.suite.LIMIT_S)
+            trouble = place.run(script(unit, tests), log, self.suite.LIMIT_S)
         with open(path, errors="replace") as log:
             results = self.suite.results(unit, log.read())
         if not results and not trouble:

@@ -26,6 +26,10 @@ class Base:
         """For `sh`, as root at /. If `tests` are named, the unit's others may be left out."""
         raise NotImplementedError
 
+    def script_on_linux(self, unit, tests=None):
+        """What tells whether a test can pass at all."""
+        return self.script(unit, tests)
+
     def results(self, unit, output):
         """A Result by each test's name, which has no blank, from the script's output and errors.
         The runner adds one called `end`: that the script came to its end, with status 0."""

@@ -37,6 +37,8 @@ class Suite(Base):
     PACKAGES = ("libpython3.11-testsuite", "python3", "netbase", "tzdata")
     MEMORY_MIB = 2048
     LIMIT_S = 7200
+    PYTHON = "python3"
+    BEFORE = ""  # runs before the driver
 
     def units(self):
         with tarfile.open(self.archives()[0]) as system:
@@ -48,7 +50,8 @@ class Suite(Base):
         whole = "import" in names or any("(" in test for test in tests or ())  # as setUpClass(...)
         only = "" if whole else "".join(f" -m {shlex.quote(name)}" for name in sorted(names))
         only += "".join(f" -i {shlex.quote(pattern)}" for pattern in left_out)
-        return (f"python3 -u -c {shlex.quote(DRIVER)} -v --timeout 1800{only} {unit}\n"
+        return (f"{self.PYTHON} -u -c {shlex.quote(self.BEFORE + DRIVER)} "
+                f"-v --timeout 1800{only} {unit}\n"
                 "case $? in 0|2|4) ;; *) false;; esac")  # 2: failures; 4: no test
 
     def results(self, unit, output):
