@@ -137,5 +137,5 @@ test-linux-calls: $(linux_image) $(world_run)
 	@third-party/setup.sh packages-calls
 	@BUILD=$(abspath $(build)) tests/linux/calls $(CALLS)
 
-test-linux-suites: $(linux_image) $(world_run)
+test-linux-suites: $(linux_image) $(world_run) $(build)/python.tar
 	@set -f; BUILD=$(abspath $(build)) tests/linux/suites/run $(SUITES)

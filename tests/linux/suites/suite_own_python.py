@@ -13,19 +13,23 @@ PLACE = "/usr/lib/eidolon/python"
 # tests start find them, too. All that is tested stays the archive's.
 ADD_TESTS = f"""(set -e; cd {PLACE}/lib/python3.11; [ ! -e test ] || exit 0
 debian=/usr/lib/python3.11
-cp -al $debian/test $debian/__phello__ .; cp -al $debian/lib2to3/tests lib2to3
+for part in __phello__ ctypes/test distutils/tests lib2to3/tests unittest/test test; do
+    mkdir -p $part; cp -al $debian/$part/. $part
+done
 cd $debian/lib-dynload
 ln _test* _ctypes_test* _xx* xx* {PLACE}/lib/python3.11/lib-dynload) || exit
 """
 # These have their tests inside, and stand in the zipped library.
-FIND_INNER_TESTS = """
+FIND_INNER_TESTS = f"""
 import sys
 if (name := sys.argv[-1].removeprefix("test_")) in ("ctypes", "distutils", "unittest"):
-    __import__(name).__path__.append("/usr/lib/python3.11/" + name)
+    __import__(name).__path__.append("{PLACE}/lib/python3.11/" + name)
 """
 
 
 class Suite(suite_cpython.Suite):
+    # Debian has parts of the library in packages of their own.
+    PACKAGES = (*suite_cpython.Suite.PACKAGES, "python3-distutils", "python3-venv")
     PYTHON = f"{PLACE}/bin/python3"
     BEFORE = FIND_INNER_TESTS
 
