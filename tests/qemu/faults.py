@@ -82,11 +82,11 @@ def wait_answers(clients, count):
     return longest_s
 
 
-def strike(cluster, faults, clients, answers, crowds=()):
+def strike(cluster, faults, clients, answers, crowds=(), kinds=KINDS):
     """So many faults, each kind in its turn. All clients get `answers` during each, and behind it.
     `crowds`: clients that only must not fail."""
     for number in range(faults):
-        kind = KINDS[number % len(KINDS)]
+        kind = kinds[number % len(kinds)]
         wait_answers(clients, answers)
         fault = kind(cluster, cluster.wait_host())
         next(fault)
