@@ -35,6 +35,15 @@ class Modules(PythonTest):
             "True / False\n")
         self.assertEqual(self.run_source("print(1); os.system('pwd')", "a"), "/tmp\n")
 
+    def test_the_default_timeout_of_sockets_is_each_sessions_own(self):
+        tell = ("import socket\nserver = socket.create_server(('127.0.0.1', 0))\n"
+                "client = socket.create_connection(server.getsockname())\n"
+                "print(socket.getdefaulttimeout(), client.gettimeout(), "
+                "server.accept()[0].gettimeout())")
+        self.world.value("import socket; socket.setdefaulttimeout(60)", "one")
+        self.assertEqual(self.world.value(tell, "one"), "60.0 60.0 60.0")
+        self.assertEqual(self.world.value(tell, "other"), "None None None")
+
     def test_an_import_that_never_returns_holds_up_no_other_session(self):
         self.world.put({"/lib/loop.py": "import time\nprint('in')\ntime.sleep(1000)"})
         for name in ("a", "b"):

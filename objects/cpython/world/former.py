@@ -154,6 +154,7 @@ def extend_socket(socket: Any) -> None:
     process.note_sockets(socket)
     socket.socket.read, socket.socket.readinto, socket.socket.write = read, read_into, write
     socket.socket.readline = lambda own, count=-1: read(own, count, ends=b"\n")
+    process.part_default_timeouts(socket)
 
 
 def install() -> None:

@@ -122,6 +122,36 @@ def set_alarm(seconds: int) -> int:
     return -int(-set_timer(_signal.ITIMER_REAL, seconds)[0] // 1)
 
 
+# --- Sockets
+
+
+def part_default_timeouts(socket: Any) -> None:
+    """`setdefaulttimeout` concerns the sockets of one session: those of others would give up."""
+    plain_init, plain_get, plain_set = (socket.socket.__init__, socket.getdefaulttimeout,
+                                        socket.setdefaulttimeout)
+
+    def get_timeout() -> Any:
+        job = session.jobs.get(_thread.get_ident())
+        return plain_get() if job is None else job.session.socket_timeout_s
+
+    def set_timeout(seconds: float | None, /) -> None:
+        job = session.jobs.get(_thread.get_ident())
+        if job is None:
+            plain_set(seconds)
+        elif seconds is None or seconds >= 0:
+            job.session.socket_timeout_s = None if seconds is None else float(seconds)
+        else:
+            raise ValueError("Timeout value out of range")
+
+    def init(own: Any, *arguments: Any, **keywords: Any) -> None:
+        plain_init(own, *arguments, **keywords)
+        if (seconds := get_timeout()) is not None and own.gettimeout() is None:
+            own.settimeout(seconds)
+
+    socket.socket.__init__ = init
+    socket.getdefaulttimeout, socket.setdefaulttimeout = get_timeout, set_timeout
+
+
 # --- Ends and forks
 
 

@@ -53,6 +53,7 @@ class Session:
         self.readers: list[_thread.LockType] = []  # who wants the line editor; the first has it
         self.at_exit: list[tuple[Callable[..., object], tuple[Any, ...], dict[str, Any]]] = []
         self.at_fork: list[dict[str, Callable[[], object]]] = []
+        self.socket_timeout_s: float | None = None  # of new ones
         self.prompt_runs = _thread.allocate_lock()
         self.prompt_thread = 0
         self.shows_prompt = False  # its screen does, from a thread that was called back
