@@ -36,7 +36,7 @@ RADICALE_PORT, SCHEDULER_PORT = 5232, 8001
 ANSWERS = 2  # of each client during each fault: the second one was asked for behind it
 PAUSE_S = 0.2
 ANSWER_S = faults.ANSWER_S
-START_S = 3 * ANSWER_S
+START_S = 5 * ANSWER_S  # emulated nodes import slowly
 
 EVENT = """BEGIN:VCALENDAR
 VERSION:2.0
@@ -253,8 +253,10 @@ class PythonPrograms(TestCase):
 
         def ask(number):
             connection.send(f"job-{number} 1.5\n")
+            end = time.monotonic() + ANSWER_S
             while (run := connection.wait_for("\n", ANSWER_S).decode().split())[0] == "tick":
                 ticks.append(int(run[1]))
+                self.assertLess(time.monotonic(), end, "its job is not run")
             self.assertEqual(run[0], f"job-{number}")
 
         def judge(count):
