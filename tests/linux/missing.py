@@ -9,11 +9,12 @@ import re
 
 
 class Missing:
-    def __init__(self, path):
-        self.name = os.path.basename(path)
-        self.failing, self.unsteady = [], []
-        with open(path) as file:
-            lines = [line.split(None, 1) for line in file if line.strip() and line[0] != "#"]
+    def __init__(self, *paths):
+        self.name = " or ".join(map(os.path.basename, paths))
+        self.failing, self.unsteady, lines = [], [], []
+        for path in paths:
+            with open(path) as file:
+                lines += [line.split(None, 1) for line in file if line.strip() and line[0] != "#"]
         for name, *reason in lines:
             if not reason:
                 raise ValueError(f"{name} has no reason in {self.name}: write it behind the name")

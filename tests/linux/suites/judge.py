@@ -46,7 +46,8 @@ class Judge:
 
     def __init__(self, name, suite, folder):
         self.name, self.suite, self.folder = name, suite, folder
-        self.missing = Missing(os.path.join(HERE, name + "_missing"))
+        self.missing = Missing(*(os.path.join(HERE, one + "_missing")
+                                 for one in (name, *suite.MISSES_AS)))
         self.archives = suite.archives()
         self.linux = OnLinux(self.archives)
         self.worlds = set()

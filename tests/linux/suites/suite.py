@@ -13,6 +13,7 @@ class Base:
     PACKAGES = ()  # of Debian, besides the essential ones
     MEMORY_MIB = 1024  # of a world, with the system in it
     LIMIT_S = 900  # ends a unit that hangs; a busy machine takes long
+    MISSES_AS = ()  # other suites, whose lists count for this one, too
 
     def archives(self):
         """Paths of tars: the system, and what is put into it."""

@@ -30,6 +30,7 @@ if (name := sys.argv[-1].removeprefix("test_")) in ("ctypes", "distutils", "unit
 class Suite(suite_cpython.Suite):
     # Debian has parts of the library in packages of their own.
     PACKAGES = (*suite_cpython.Suite.PACKAGES, "python3-distutils", "python3-venv")
+    MISSES_AS = ("cpython",)
     PYTHON = f"{PLACE}/bin/python3"
     BEFORE = FIND_INNER_TESTS
 
