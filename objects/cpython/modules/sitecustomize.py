@@ -15,6 +15,7 @@ def installed_path() -> list[str]:
     return [*INSTALLED, DEBIAN] if link in ("python3", "python3.11") else [*INSTALLED]
 
 
-if sys.prefix == sys.base_prefix and not sys.flags.isolated:
+# The interpreter of sessions (main.c) gives each session its path.
+if sys.prefix == sys.base_prefix and not sys.orig_argv[-1].startswith("-cimport _sessions.jobs"):
     for folder in filter(os.path.isdir, installed_path()):
         site.addsitedir(folder)
