@@ -425,7 +425,7 @@ static enum outcome choose_runner(struct program *program)
                             command_name(), program->cluster->shown);
     }
     if (program->cluster->python_first) { /* what names no other language is Python */
-        const char *end = strrchr(program->name, '.');
+        const char *end = strrchr(program->file, '.');
         program->is_linux = run_linux_is_program(program->file) &&
                             !run_linux_is_python(program->file) &&
                             (end == NULL || strcmp(end, ".py") != 0);
