@@ -131,7 +131,8 @@ class FilesTest(WorldTest):
     def test_a_full_world_says_so_and_goes_on(self):
         fill = "root.kept = []\ntry:\n    while True: root.kept.append(bytearray(500_000))\n"
         self.world.exec(fill + "except MemoryError: pass")
-        self.assertEqual(self.files.put("big", b"x" * 5_000_000), "NO_MEMORY")
+        more_than_the_reserve = b"x" * 16_000_000
+        self.assertEqual(self.files.put("big", more_than_the_reserve), "NO_MEMORY")
         self.assertEqual(self.files.refusal("get", "big"), "NOT_FOUND")
         self.world.exec("del root.kept")
         self.assertEqual(self.files.put("small", b"x"), "ok")

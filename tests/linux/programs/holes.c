@@ -87,7 +87,7 @@ static void seals(void)
     SAY(fcntl(file, F_ADD_SEALS, 0x1000));
     SAY(ftruncate(file, PAGE) + fcntl(file, F_ADD_SEALS, F_SEAL_GROW));
     SAY(ftruncate(file, PAGE + 1));
-    SAY(pwrite(file, "ab", 2, PAGE - 1));
+    SAY(pwrite(file, "ab", 2, PAGE)); /* Linuxes differ on one that begins within */
     SAY(fallocate(file, 0, PAGE, 1));
     SAY(pwrite(file, "ab", 2, 0));
     SAY(fcntl(file, F_ADD_SEALS, F_SEAL_SHRINK));
