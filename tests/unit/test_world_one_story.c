@@ -273,7 +273,11 @@ static void test_world_of_a_program_that_is_not_there_is_not_born(void **state)
     side_settle(host);
     assert_int_equal(side_facts(host).life, WORLD_LIFE_NONE);
     assert_int_equal(side_facts(host).epoch, 0);
+    assert_non_null(strstr(side_facts(host).reason, "eidolon start")); /* of an earlier release */
+    host->boot.world_program = BOOT_WORLD_LINUX + 1;
+    side_settle(host);
     assert_non_null(strstr(side_facts(host).reason, "eidolon upgrade"));
+    host->boot.world_program = BOOT_WORLD_PYTHON;
     host->fake.machine.world_elf_bytes = sizeof sides->elf;
     side_settle(host);
     assert_int_equal(side_facts(host).life, WORLD_LIFE_RUNNING);
