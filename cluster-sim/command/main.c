@@ -120,8 +120,7 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (outcome == OUTCOME_OK && !command->looks && monitor_is_here()) {
         return monitor_refuse(&cluster);
     }
-    if (outcome == OUTCOME_OK && command->prompt && cluster.world_program == BOOT_WORLD_LINUX &&
-        !cluster.python_first) {
+    if (outcome == OUTCOME_OK && command->prompt && !cluster_is_python_first(&cluster)) {
         outcome = system_need_python(&cluster, command->name);
     }
     if (outcome == OUTCOME_OK && (command->on_node != NULL || command->ask_node != NULL)) {

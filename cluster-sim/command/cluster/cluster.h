@@ -35,6 +35,7 @@
 #include "cluster-sim/command/cluster/hosts.h"
 #include "cluster-sim/command/system/limits.h"
 #include "cluster-sim/command/system/outcome.h"
+#include "include/boot_config.h"
 
 enum { CLUSTER_ID_BYTES = 16, NODE_PATH_BYTES = 64 };
 
@@ -62,6 +63,12 @@ struct cluster {
 static inline bool cluster_on_hosts(const struct cluster *cluster)
 {
     return cluster->hosts.count != 0;
+}
+
+/* Do commands take its world for one of Python? So they do where no system was named, in any release. */
+static inline bool cluster_is_python_first(const struct cluster *cluster)
+{
+    return cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first != 0;
 }
 
 /* What the nodes and the world of `cluster` have, wherever they stand. */

@@ -34,7 +34,7 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
         return form != NULL && strcmp(form, "prometheus") == 0 ? node_status_refuse(cluster, here) : node_status_print(cluster, here, json);
     }
     status_collect(cluster, &status);
-    if (status.world_answers && !monitor_is_here() && (cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first)) {
+    if (status.world_answers && !monitor_is_here() && cluster_is_python_first(cluster)) {
         status_world_ask(cluster, &status);
     }
     /* Asking costs the world epochs, which scripts that watch such a cluster do not expect. */

@@ -352,7 +352,7 @@ enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    if (cluster->world_program == BOOT_WORLD_LINUX && !cluster->python_first) {
+    if (!cluster_is_python_first(cluster)) {
         progress("the world answers after %llu ms", taken_ms);
         progress("come in with: %s shell %s", command_name(), cluster->shown);
     } else {

@@ -172,7 +172,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         print_linux(cluster, status);
     }
-    if (cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first) {
+    if (cluster_is_python_first(cluster)) {
         print_ways_in(cluster, status);
     }
     if (status->host != 0 && status->nodes[status->host].answered) {

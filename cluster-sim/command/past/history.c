@@ -164,9 +164,8 @@ enum outcome history_find(const struct cluster *cluster, const char *what, const
 void history_begin(const struct cluster *cluster)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
-    if (cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first ||
-        access("isolated", F_OK) == 0) {
-        return; /* the last is the command's own, and gone soon */
+    if (cluster_is_python_first(cluster) || access("isolated", F_OK) == 0) {
+        return; /* the latter is the command's own, and gone soon */
     }
     status_collect(cluster, &status);
     if (nodes_look(cluster, &status, &past) == STATUS_OK && past.count == 0) {

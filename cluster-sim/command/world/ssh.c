@@ -191,7 +191,7 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
                             command_name(), command_name());
     }
     bool has_users = cluster->world_program == BOOT_WORLD_LINUX;
-    if (has_users && !cluster->python_first && config && session == NULL) {
+    if (!cluster_is_python_first(cluster) && config && session == NULL) {
         session = "root";
     }
     enum outcome outcome = terminal_check_session(&session);
