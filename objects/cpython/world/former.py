@@ -151,10 +151,9 @@ def extend_socket(socket: Any) -> None:
         except BlockingIOError:
             return None
 
-    process.note_sockets(socket)
     socket.socket.read, socket.socket.readinto, socket.socket.write = read, read_into, write
     socket.socket.readline = lambda own, count=-1: read(own, count, ends=b"\n")
-    process.part_default_timeouts(socket)
+    process.part_sockets(socket)
 
 
 def install() -> None:

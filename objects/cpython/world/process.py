@@ -125,8 +125,9 @@ def set_alarm(seconds: int) -> int:
 # --- Sockets
 
 
-def part_default_timeouts(socket: Any) -> None:
-    """`setdefaulttimeout` concerns the sockets of one session: those of others would give up."""
+def part_sockets(socket: Any) -> None:
+    """A socket is its session's: a fork of another one lets go of it, and `setdefaulttimeout`
+    concerns one session alone, as the sockets of others would give up."""
     plain_init, plain_get, plain_set = (socket.socket.__init__, socket.getdefaulttimeout,
                                         socket.setdefaulttimeout)
 
@@ -145,6 +146,9 @@ def part_default_timeouts(socket: Any) -> None:
 
     def init(own: Any, *arguments: Any, **keywords: Any) -> None:
         plain_init(own, *arguments, **keywords)
+        job = session.job_here()
+        if job is not None:
+            sockets[own.fileno()] = _weakref.ref(own), id(job.session)
         if (seconds := get_timeout()) is not None and own.gettimeout() is None:
             own.settimeout(seconds)
 
@@ -176,18 +180,6 @@ def call_fork_hooks(when: str) -> None:
     found = [hooks[when] for hooks in job.session.at_fork if when in hooks] if job else []
     for hook in reversed(found) if when == "before" else found:
         hook()
-
-
-def note_sockets(socket: Any) -> None:
-    plain_init = socket.socket.__init__
-
-    def init(own: Any, *arguments: Any, **keywords: Any) -> None:
-        plain_init(own, *arguments, **keywords)
-        job = session.job_here()
-        if job is not None:
-            sockets[own.fileno()] = _weakref.ref(own), id(job.session)
-
-    socket.socket.__init__ = init
 
 
 def let_go_of_sockets(own: session.Session) -> None:
