@@ -1,7 +1,7 @@
 /* Reading the log back at start.
  *
  * 1  Read the whole region; remember each valid batch of this incarnation. Its body in memory is
- *    not needed yet.
+ *    not needed yet. Where none is expected, an empty first window ends the search.
  * 2  What must be there: from the batch that the highest `flushed` names, back along `previous`,
  *    until `live` or the checkpoint says that nothing earlier is needed. One that is missing or not
  *    in its place (behind the one before it, or at the region's start) is corruption, and so is a
@@ -82,6 +82,8 @@ static enum status read_region(struct log *log, uint64_t from, uint64_t bytes, u
 static enum status find_batches(struct recovery *recovery)
 {
     struct log *log = recovery->log;
+    bool none_expected = log->none_expected;
+    log->none_expected = false;
     uint64_t kept = 0; /* bytes of the window that were read already, too few for the largest batch */
     for (uint64_t window = 0; window < log->region_bytes;) {
         uint64_t whole_requests = kept + (WINDOW_BYTES - kept) / MACHINE_REQUEST_BYTES_MAX * MACHINE_REQUEST_BYTES_MAX;
@@ -111,6 +113,9 @@ static enum status find_batches(struct recovery *recovery)
             recovery->live = batch.live > recovery->live ? batch.live : recovery->live;
             recovery->sequence_max = batch.sequence > recovery->sequence_max ? batch.sequence : recovery->sequence_max;
             at += batch.bytes;
+        }
+        if (none_expected && recovery->count == 0) {
+            break;
         }
         window += at;
         kept = bytes - at;
@@ -412,6 +417,11 @@ static enum status play_chain(struct recovery *recovery, uint32_t first)
         }
     }
     return STATUS_OK;
+}
+
+void log_expect_none(struct log *log)
+{
+    log->none_expected = true;
 }
 
 enum status log_open(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id, uint64_t index, uint64_t term,

@@ -193,12 +193,12 @@ void *memory_reserve_raw(size_t bytes, size_t alignment)
 
 static bool is_zero(const uint64_t *words, size_t count)
 {
+    uint64_t any = 0;
+#pragma GCC unroll 32 /* the emulator takes longer for a jump than for a load */
     for (size_t at = 0; at < count; at++) {
-        if (words[at] != 0) {
-            return false;
-        }
+        any |= words[at];
     }
-    return true;
+    return any == 0;
 }
 
 /* Memory that was never written to costs the machine below nothing: so what reads as zero is left alone. */

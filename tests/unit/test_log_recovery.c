@@ -291,6 +291,36 @@ static void test_log_of_another_incarnation_is_none(void **state)
     bench_free(bench);
 }
 
+static void test_log_that_was_never_written_is_not_read_whole(void **state)
+{
+    (void)state;
+    struct bench *bench = bench_make(10);
+    uint64_t reads = bench->fake.disk.reads;
+    log_expect_none(bench->log);
+    assert_int_equal(reopen(bench), STATUS_OK);
+    assert_int_equal(bench->fake.disk.reads - reads, (1 << 20) / MACHINE_REQUEST_BYTES_MAX);
+    reads = bench->fake.disk.reads;
+    assert_int_equal(reopen(bench), STATUS_OK);
+    assert_int_equal(bench->fake.disk.reads - reads, REGION_BYTES / MACHINE_REQUEST_BYTES_MAX);
+    bench_free(bench);
+}
+
+static void test_log_that_was_not_expected_is_found_whole(void **state)
+{
+    (void)state;
+    enum { ENTRIES = 60 }; /* some 3 MiB */
+    struct bench *bench = bench_make(10);
+    for (uint64_t index = 2; index < 2 + ENTRIES; index++) {
+        append_many(bench, index, 1, 1, 50000);
+        settle(bench);
+    }
+    go_quiet(bench);
+    log_expect_none(bench->log);
+    assert_int_equal(reopen(bench), STATUS_OK);
+    assert_int_equal(log_last_index(bench->log), 1 + ENTRIES);
+    bench_free(bench);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -306,6 +336,8 @@ int main(void)
         cmocka_unit_test(test_log_entry_that_went_bad_is_not_given_out),
         cmocka_unit_test(test_log_of_many_small_writes_is_read_back_by_few_reads),
         cmocka_unit_test(test_log_of_another_incarnation_is_none),
+        cmocka_unit_test(test_log_that_was_never_written_is_not_read_whole),
+        cmocka_unit_test(test_log_that_was_not_expected_is_found_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

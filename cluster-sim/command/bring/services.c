@@ -48,6 +48,10 @@ enum outcome services_welcome(const struct cluster *cluster)
     struct system_look look;
     char *rest = look.ports;
     enum outcome outcome = system_ask(cluster, "start", &look);
+    if (outcome == OUTCOME_OK && look.state != SYSTEM_THERE) {
+        outcome = system_bring(cluster);
+        outcome = outcome == OUTCOME_OK ? system_ask(cluster, "start", &look) : outcome;
+    }
     outcome = outcome == OUTCOME_OK && look.has_services ? rename_clone(cluster) : outcome;
     for (unsigned count = 0; outcome == OUTCOME_OK && count < BRING_PORTS_MAX; count++) {
         unsigned long port = strtoul(rest, &rest, 10);

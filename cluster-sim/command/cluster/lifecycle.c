@@ -21,7 +21,6 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/process.h"
-#include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 
 static volatile sig_atomic_t interrupted;
@@ -346,8 +345,7 @@ enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
     }
     unsigned long long taken_ms = clock_ms() - from_ms;
     if (cluster->world_program == BOOT_WORLD_LINUX) {
-        outcome = system_bring(cluster);
-        outcome = outcome == OUTCOME_OK ? services_welcome(cluster) : outcome;
+        outcome = services_welcome(cluster);
     }
     if (outcome != OUTCOME_OK) {
         return outcome;

@@ -95,6 +95,7 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
         "-smp", "1,maxcpus=2",
         "-name", name, "-no-user-config", "-nodefaults",
         "-M", "q35", "-cpu", accel_processor(cluster), "-accel", kvm ? "kvm" : "tcg", "-m", memory, "-display", "none",
+        "-M", "smm=off,sata=off,smbus=off", /* the firmware would take 80 ms to set them up */
         "-kernel", kernel, "-initrd", node_path(boot, node, "boot.conf"),
         "-chardev", log, "-serial", "chardev:log",
         "-chardev", management, "-serial", "chardev:management",

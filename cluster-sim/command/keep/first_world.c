@@ -92,7 +92,7 @@ static enum status install(const struct first_world *world, uint32_t pages_max,
         status = store_install_step(store);
         store_file_work(file);
     }
-    return status == STATUS_EMPTY ? store_file_sync(file) : status;
+    return status == STATUS_EMPTY ? STATUS_OK : status;
 }
 
 /* --- For hosts --- */
@@ -146,6 +146,16 @@ static int pack(const char *image_path)
 
 /* --- For all that begin with it --- */
 
+static int add_other_disks(const struct cluster *cluster, struct store_file *file)
+{
+    char path[NODE_PATH_BYTES];
+    int error = 0;
+    for (unsigned node = 2; node <= cluster->nodes && error == 0; node++) {
+        error = store_file_add_image(file, node_path(path, node, "disk.img"));
+    }
+    return error;
+}
+
 /* `made`: the node whose disk it is on. */
 static int give_to_all(const struct cluster *cluster, const struct cluster_secrets *secrets,
                        const struct store_file *file, unsigned made, bool alone)
@@ -161,8 +171,8 @@ static int give_to_all(const struct cluster *cluster, const struct cluster_secre
         if (cluster_on_hosts(cluster)) {
             store_file_head(file, node, incarnation, head);
             error = file_write(node_path(path, node, "first-disk"), head, sizeof head);
-        } else if (node != made) {
-            error = store_file_copy(file, node_path(path, node, "disk.img"), node, incarnation);
+        } else {
+            error = store_file_finish(file, alone ? 0 : node - 1, node, incarnation);
         }
     }
     return error;
@@ -185,9 +195,13 @@ enum status first_world_put(const struct cluster *cluster, const struct cluster_
     }
     enum status status = store_file_write(&file, path, &boot);
     if (status == STATUS_OK) {
-        status = install(world, (uint32_t)(boot.world_memory_bytes / STORE_BLOCK_BYTES), file);
-        *error =
-            status == STATUS_OK ? give_to_all(cluster, secrets, file, node, world->alone != 0) : 0;
+        bool alone = world->alone != 0;
+        *error = alone || cluster_on_hosts(cluster) ? 0 : add_other_disks(cluster, file);
+        if (*error == 0) {
+            status = install(world, (uint32_t)(boot.world_memory_bytes / STORE_BLOCK_BYTES), file);
+            *error = status == STATUS_OK ? give_to_all(cluster, secrets, file, node, alone)
+                                         : store_file_error(file);
+        }
         store_file_free(file);
     }
     explicit_bzero(&boot, sizeof boot);

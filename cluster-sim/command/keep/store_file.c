@@ -9,7 +9,11 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/system/limits.h"
 #include "include/abi.h"
+#include "include/check.h"
+
+enum { SEND_BYTES = 2 << 20 };
 
 struct reserved {
     struct reserved *next;
@@ -19,7 +23,10 @@ struct reserved {
 struct store_file {
     struct machine machine;
     struct store_source source;
-    int descriptor; /* of the image that is written; -1: it is only read */
+    int images[COMMAND_NODES_MAX]; /* descriptors of those that are written; the first is read */
+    unsigned image_count;          /* 0: the source is only read */
+    size_t unsent_bytes;           /* written to each since their disk was last set to work */
+    int error;                     /* errno of the last write that failed */
     struct seal_keys keys;
     struct store *store;
     struct reserved *reserved;
@@ -58,12 +65,11 @@ static enum status read_blocks(void *context, uint64_t offset, void *buffer, siz
     return file->source.read(file->source.context, offset, buffer, bytes);
 }
 
-static enum status put(const struct store_file *file, uint64_t offset, const void *buffer,
-                       size_t bytes)
+static enum status put(int image, uint64_t offset, const void *buffer, size_t bytes)
 {
     const uint8_t *at = buffer;
     while (bytes > 0) {
-        ssize_t done = pwrite(file->descriptor, at, bytes, (off_t)offset);
+        ssize_t done = pwrite(image, at, bytes, (off_t)offset);
         if (done < 0 && errno != EINTR) {
             return STATUS_IO_ERROR;
         }
@@ -75,11 +81,23 @@ static enum status put(const struct store_file *file, uint64_t offset, const voi
     return STATUS_OK;
 }
 
-/* A store that is opened writes its superblock again; another node's disk is only read. */
+/* A store that is opened writes its superblock again; another node's disk is only read.
+ * This machine's disk works while later pages are sealed; fsync tells how that went. */
 static enum status write_blocks(void *context, uint64_t offset, const void *buffer, size_t bytes)
 {
-    const struct store_file *file = context;
-    return file->descriptor < 0 ? STATUS_OK : put(file, offset, buffer, bytes);
+    struct store_file *file = context;
+    enum status status = STATUS_OK;
+    file->unsent_bytes += bytes;
+    for (unsigned at = 0; at < file->image_count && status == STATUS_OK; at++) {
+        status = put(file->images[at], offset, buffer, bytes);
+        if (status != STATUS_OK) {
+            file->error = errno;
+        } else if (file->unsent_bytes >= SEND_BYTES) {
+            (void)sync_file_range(file->images[at], 0, 0, SYNC_FILE_RANGE_WRITE);
+        }
+    }
+    file->unsent_bytes %= SEND_BYTES;
+    return status;
 }
 
 static enum status submit(void *context, struct block_request *request)
@@ -102,7 +120,7 @@ void store_file_work(struct store_file *file)
         file->submitted = request->next;
         enum status status = STATUS_OK;
         if (request->operation == BLOCK_WRITE) {
-            status = put(file, request->offset, request->buffer, request->bytes);
+            status = write_blocks(file, request->offset, request->buffer, request->bytes);
         }
         request->done(request, status);
     }
@@ -170,7 +188,6 @@ static enum status create(struct store_file **out, const struct store_source *so
         return STATUS_NO_MEMORY;
     }
     file->source = *source;
-    file->descriptor = -1;
     file->machine = (struct machine){
         .context = file,
         .now_ns = now_ns,
@@ -247,7 +264,7 @@ enum status store_file_read(struct store_file **out, const struct store_source *
 static enum status read_image(void *context, uint64_t offset, void *buffer, size_t bytes)
 {
     const struct store_file *file = context;
-    ssize_t got = pread(file->descriptor, buffer, bytes, (off_t)offset);
+    ssize_t got = pread(file->images[0], buffer, bytes, (off_t)offset);
     return got == (ssize_t)bytes ? STATUS_OK : STATUS_IO_ERROR;
 }
 
@@ -267,7 +284,7 @@ enum status store_file_write(struct store_file **out, const char *path,
         close(descriptor);
         return status;
     }
-    file->descriptor = descriptor;
+    file->images[file->image_count++] = descriptor;
     file->source.context = file;
     status = open_store(file, reason);
     if (status != STATUS_OK) {
@@ -278,29 +295,20 @@ enum status store_file_write(struct store_file **out, const char *path,
     return STATUS_OK;
 }
 
-enum status store_file_sync(const struct store_file *file)
+int store_file_add_image(struct store_file *file, const char *path)
 {
-    return fsync(file->descriptor) == 0 ? STATUS_OK : STATUS_IO_ERROR;
+    CHECK(file->image_count < COMMAND_NODES_MAX);
+    int image = open(path, O_WRONLY | O_CLOEXEC);
+    if (image < 0) {
+        return errno;
+    }
+    file->images[file->image_count++] = image;
+    return 0;
 }
 
-/* The parts of the image that are not holes, from the log on. */
-static int copy_parts(const struct store_file *file, int descriptor)
+int store_file_error(const struct store_file *file)
 {
-    static uint8_t buffer[1 << 18];
-    off_t end = (off_t)file->source.disk_bytes, from = DISK_LOG_OFFSET;
-    while ((from = lseek(file->descriptor, from, SEEK_DATA)) >= 0 && from < end) {
-        off_t hole = lseek(file->descriptor, from, SEEK_HOLE);
-        while (from < hole) {
-            size_t bytes =
-                hole - from < (off_t)sizeof buffer ? (size_t)(hole - from) : sizeof buffer;
-            ssize_t got = pread(file->descriptor, buffer, bytes, from);
-            if (got <= 0 || pwrite(descriptor, buffer, (size_t)got, from) != got) {
-                return got < 0 || errno != 0 ? errno : EIO;
-            }
-            from += got;
-        }
-    }
-    return from < 0 && errno != ENXIO ? errno : 0; /* ENXIO: nothing but a hole follows */
+    return file->error;
 }
 
 void store_file_head(const struct store_file *file, unsigned node, uint64_t incarnation,
@@ -315,25 +323,15 @@ void store_file_head(const struct store_file *file, unsigned node, uint64_t inca
     memcpy(head + DISK_BLOCK_BYTES, &superblock, sizeof superblock);
 }
 
-int store_file_copy(const struct store_file *file, const char *path, unsigned node,
-                    uint64_t incarnation)
+int store_file_finish(const struct store_file *file, unsigned image, unsigned node,
+                      uint64_t incarnation)
 {
     uint8_t head[STORE_FILE_HEAD_BYTES];
+    CHECK(image < file->image_count);
     store_file_head(file, node, incarnation, head);
-    int descriptor = open(path, O_WRONLY | O_CLOEXEC);
-    if (descriptor < 0) {
-        return errno;
-    }
-    errno = 0;
-    int error = copy_parts(file, descriptor);
-    if (error == 0 && pwrite(descriptor, head, sizeof head, 0) != (ssize_t)sizeof head) {
-        error = errno;
-    }
-    if (error == 0 && fsync(descriptor) != 0) {
-        error = errno;
-    }
-    close(descriptor);
-    return error;
+    bool is_done = put(file->images[image], 0, head, sizeof head) == STATUS_OK &&
+                   fsync(file->images[image]) == 0;
+    return is_done ? 0 : errno;
 }
 
 const struct seal_keys *store_file_keys(const struct store_file *file)
@@ -366,8 +364,8 @@ void store_file_free(struct store_file *file)
         free(file->frames[page]);
     }
     free(file->frames);
-    if (file->descriptor >= 0) {
-        close(file->descriptor);
+    for (unsigned at = 0; at < file->image_count; at++) {
+        close(file->images[at]);
     }
     seal_keys_wipe(&file->keys);
     free(file);

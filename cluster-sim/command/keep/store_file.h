@@ -35,23 +35,28 @@ MUST_CHECK enum status store_file_read(struct store_file **out, const struct sto
 MUST_CHECK enum status store_file_write(struct store_file **out, const char *path,
                                         const struct boot_config *boot);
 
+/* What is written from now on goes to the first disk of one more node, too. Images count from 0, in
+ * the order in which they came. Returns 0 or an errno value. */
+MUST_CHECK int store_file_add_image(struct store_file *file, const char *path);
+
 /* Those of the cluster. */
 const struct seal_keys *store_file_keys(const struct store_file *file);
 const struct machine *store_file_machine(const struct store_file *file);
 struct store *store_file_store(struct store_file *file);
 
-/* Complete what was submitted to the disk; make all of it durable: IO_ERROR. */
+/* Complete what was submitted to the disk. */
 void store_file_work(struct store_file *file);
-MUST_CHECK enum status store_file_sync(const struct store_file *file);
+/* Why a write has failed: an errno value; 0: none has. */
+int store_file_error(const struct store_file *file);
 
 /* All nodes of a cluster may have the same blocks, and each its own superblocks: those of `node`. */
 enum { STORE_FILE_HEAD_BYTES = 2 * DISK_BLOCK_BYTES };
 void store_file_head(const struct store_file *file, unsigned node, uint64_t incarnation,
                      uint8_t head[STORE_FILE_HEAD_BYTES]);
 
-/* Give the image `path` of `node` these and the same blocks. Durable. Returns 0 or an errno value. */
-MUST_CHECK int store_file_copy(const struct store_file *file, const char *path, unsigned node,
-                               uint64_t incarnation);
+/* Give an image these, and make all of it durable. Returns 0 or an errno value. */
+MUST_CHECK int store_file_finish(const struct store_file *file, unsigned image, unsigned node,
+                                 uint64_t incarnation);
 
 void store_file_free(struct store_file *file);
 
