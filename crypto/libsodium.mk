@@ -10,7 +10,9 @@ sodium_wide_flags = $(if $(findstring avx2,$(1)),-mavx2 -msse4.1 -mssse3) $(if $
 	$(if $(findstring ssse3,$(1)),-mssse3) $(if $(findstring aesni,$(1)),-maes -mpclmul -msse4.1)
 
 # The emulator goes from one page of code to another by a detour: the cipher's loops begin at a page, so that none lies across two.
-sodium_loop_flags = $(if $(findstring chacha20_ref,$(1))$(findstring poly1305_donna,$(1)),-falign-functions=4096)
+# At each jump it stores all registers and flags: unrolled rounds take a tenth less time.
+sodium_loop_flags = $(if $(findstring chacha20_ref,$(1))$(findstring poly1305_donna,$(1)),-falign-functions=4096) \
+	$(if $(findstring chacha20_ref,$(1)),-funroll-loops -fpeel-loops --param=max-completely-peeled-insns=2000)
 
 third_party_flags_libsodium = -std=gnu99 -w -I$(generated_include)/sodium $(call sodium_wide_flags,$(1)) $(call sodium_loop_flags,$(1)) \
 	$(addprefix -D,CONFIGURED NATIVE_LITTLE_ENDIAN HAVE_TI_MODE HAVE_CPUID HAVE_INLINE_ASM HAVE_AMD64_ASM \

@@ -63,6 +63,10 @@ enum {
     /* ... and so long in which a world of programs heard nothing: servers wake some ten times a second to
      * look whether there is something to do. A takeover repeats that, and nobody outside can tell. */
     QUIET_DIRTY_AGE_MS = 1000,
+    /* That would be just when a program wakes whose period divides a second. So such an epoch waits,
+     * for QUIET_DELAY_MS at most, until the world sleeps for as long as closing one may take. */
+    QUIET_PAUSE_MS = 8,
+    QUIET_DELAY_MS = 100,
     /* What the management port may put in its place, to measure what snapshots cost: from faster than a commit to hardly ever. */
     DIRTY_AGE_US_MIN = 100,
     DIRTY_AGE_US_MAX = 10 * 1000 * 1000,

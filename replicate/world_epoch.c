@@ -109,6 +109,11 @@ static bool output_pending(const struct world *world)
     return gate_pending(world->gate, world->image, &pending) != STATUS_OK || pending;
 }
 
+static bool sleeps_long(const struct world *world, bool waiting)
+{
+    return waiting && world->record.wait_deadline_ns >= world_clock_ns(world) + ms(QUIET_PAUSE_MS);
+}
+
 /* The age at which the open epoch is closed, though the world has nothing to say. */
 static uint64_t age_due_ns(const struct world *world, bool waiting)
 {
@@ -117,6 +122,7 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
         return since + ms(waiting ? WAITING_DIRTY_AGE_MS : RUNNING_DIRTY_AGE_MS);
     }
     uint64_t latest = since + ms(QUIET_DIRTY_AGE_MS);
+    latest += sleeps_long(world, waiting) ? 0 : ms(QUIET_DELAY_MS);
     uint64_t runs_since = world->woke_ns > since ? world->woke_ns : since;
     uint64_t computed = runs_since + ms(RUNNING_DIRTY_AGE_MS);
     bool computes = world->record.waiting == 0; /* who is about to wake has not begun */

@@ -23,6 +23,7 @@ struct call {
 
 static struct call *calls; /* that run; the interpreter's lock guards the list */
 static __thread struct call *volatile own;
+static __thread bool was_early;
 
 static int64_t now_ns(void)
 {
@@ -63,12 +64,12 @@ static void on_due(int number)
 }
 
 /* False: an exception is set. */
-static bool limit(struct call *call, long long ms)
+static bool limit(struct call *call, int64_t span_ns)
 {
     struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGNAL_DUE};
     const struct sigaction action = {.sa_handler = on_due};
     event._sigev_un._tid = call->thread;
-    if (call->timer >= 0 && call->due_ns <= now_ns() + ms * NS_PER_MS)
+    if (call->timer >= 0 && call->due_ns <= now_ns() + span_ns)
         return true;
     if (call->timer < 0 &&
         (sigaction(SIGNAL_DUE, &action, NULL) != 0 ||
@@ -76,7 +77,7 @@ static bool limit(struct call *call, long long ms)
         (void)PyErr_SetFromErrno(PyExc_OSError);
         return false;
     }
-    begin_span(call, ms * NS_PER_MS);
+    begin_span(call, span_ns);
     return true;
 }
 
@@ -105,18 +106,24 @@ static void leave(struct call *call)
 PyObject *deadlines_call(PyObject *module, PyObject *arguments)
 {
     PyObject *function, *argument, *span;
-    if (!PyArg_ParseTuple(arguments, "OOO", &function, &argument, &span))
+    long long due_ms;
+    if (!PyArg_ParseTuple(arguments, "OOOL", &function, &argument, &span, &due_ms))
         return NULL;
     int ms = span == Py_None ? 0 : _PyLong_AsInt(span);
     if (PyErr_Occurred() != NULL)
         return NULL;
     if (own != NULL)
         return PyErr_Format(PyExc_RuntimeError, "such a call runs in this thread already");
-    int64_t begun_ns = now_ns();
+    int64_t called_ns = now_ns(), due_ns = due_ms * NS_PER_MS;
+    int64_t begun_ns = called_ns > due_ns ? called_ns : due_ns;
     struct call call = {
         .next = calls, .number = fact(PYTHON_FACT_THREAD), .thread = gettid(), .timer = -1};
     own = calls = &call;
-    bool may_begin = span == Py_None || limit(&call, ms);
+    bool may_begin = span == Py_None || limit(&call, begun_ns - called_ns + ms * NS_PER_MS);
+    if (due_ms != 0)
+        was_early = now_ns() < due_ns;
+    while (was_early && now_ns() < due_ns)
+        continue;
     PyObject *result = may_begin ? PyObject_CallOneArg(function, argument) : NULL;
     leave(&call);
     if (call.is_over)
@@ -124,6 +131,12 @@ PyObject *deadlines_call(PyObject *module, PyObject *arguments)
     if (call.is_over && result == NULL)
         raise_timeout(now_ns() - begun_ns);
     return result;
+}
+
+PyObject *deadlines_was_early(PyObject *module, PyObject *none)
+{
+    (void)module, (void)none;
+    return PyBool_FromLong(was_early);
 }
 
 PyObject *deadlines_bring_forward(PyObject *module, PyObject *arguments)
@@ -134,7 +147,7 @@ PyObject *deadlines_bring_forward(PyObject *module, PyObject *arguments)
     if (!PyArg_ParseTuple(arguments, "li", &number, &ms))
         return NULL;
     for (struct call *call = calls; call != NULL; call = call->next) {
-        if (call->number == number && !limit(call, ms))
+        if (call->number == number && !limit(call, ms * NS_PER_MS))
             return NULL;
     }
     Py_RETURN_NONE;

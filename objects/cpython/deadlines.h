@@ -8,9 +8,14 @@
 
 #include <Python.h>
 
-/* call_within(function, argument, ms): function(argument), which may take so long (None: any time).
- * Returns and raises what it does; TimeoutError, with the place where it stood, when it was ended. */
+/* call_within(function, argument, ms, due_ms): function(argument), which may take so long (None: any
+ * time). Returns and raises what it does; TimeoutError, with the place where it stood, when it was ended.
+ * It begins no sooner than the monotonic clock shows `due_ms`; until then the thread keeps the lock
+ * and the processor. */
 PyObject *deadlines_call(PyObject *module, PyObject *arguments);
+
+/* was_early() -> bool: did this thread's last call with a due time wait for it? */
+PyObject *deadlines_was_early(PyObject *module, PyObject *none);
 
 /* hurry(thread, ms): what runs so in the thread of this number (the fact THREAD) has so long left, if
  * it had more. */

@@ -226,6 +226,7 @@ static PyMethodDef functions[] = {
     {"send", interrupts_send, METH_VARARGS, NULL},
     {"come_first", lock_come_first, METH_NOARGS, NULL},
     {"call_within", deadlines_call, METH_VARARGS, NULL},
+    {"was_early", deadlines_was_early, METH_NOARGS, NULL},
     {"hurry", deadlines_bring_forward, METH_VARARGS, NULL},
     {"watch_garbage", garbage_watch, METH_NOARGS, NULL},
     {"collect_from", garbage_collect_from, METH_O, NULL},

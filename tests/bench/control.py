@@ -1,5 +1,6 @@
 """How late scans begin, beside other programs of the world and beside a Linux process that does the
-same; and how long none begins when the host dies or the world moves."""
+same; and how long none begins when the host dies or the world moves. With EARLIER=COMMAND the
+scans of an earlier release are the reference."""
 
 import contextlib
 import json
@@ -7,12 +8,15 @@ import subprocess
 import sys
 import time
 
+import lab
+from beginning import COMMANDS, FORMULA, using
 from deaths import LEARN_S
 from instruments import percentile, started_cluster
-from lab import EIDOLON, wait_until
+from lab import wait_until
 from report import show_ns
 
 PERIODS_MS = (100, 20)
+EDGE_NS = 500_000_000  # at both ends of a measurement its own commands run in the plant's session
 
 # What a scan does: one step of a controller and its plant.
 STEP = """
@@ -81,7 +85,7 @@ def neighbour(cluster, source):
     if not source:
         yield
         return
-    command = [EIDOLON, "exec", cluster.directory, "--session", "other", source]
+    command = [lab.EIDOLON, "exec", cluster.directory, "--session", "other", source]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
         try:
             wait_until(lambda: "other" in cluster.command("session", "list"), "the neighbour runs")
@@ -103,27 +107,36 @@ def missed(marks, period_ms):
     return sum(round(seconds * 1000 / period_ms) - 1 for _, seconds in marks[1:])
 
 
-def measure_lateness(results, cluster, name, source, seconds):
+def inner(marks):
+    return [mark for mark in marks if marks[0][0] + EDGE_NS < mark[0] < marks[-1][0] - EDGE_NS]
+
+
+def watch_scans(cluster, source, seconds):
+    """By period: the marks of the world, and those of a Linux process."""
     linux = {
         ms: subprocess.Popen([sys.executable, "-c", LINUX, str(ms), str(seconds)], stdout=-1)
         for ms in PERIODS_MS
     }
     with neighbour(cluster, source):
         cluster.execute("for ms in marks: marks[ms].clear()", session="plant")
-        time.sleep(seconds)
+        time.sleep(seconds + 2 * EDGE_NS / 1e9)
         marks = cluster.evaluate("list(marks.items())", session="plant")
-    for ms, world in marks:
-        process = json.loads(linux[ms].communicate()[0])
-        late, late_there = lateness(world), lateness(process)
-        results.add(
-            f"a scan of {ms} ms begins late, {name}",
-            len(late),
-            percentile(late, 50),
-            percentile(late, 99),
-            note=f"missed {missed(world, ms)}; a Linux process meanwhile "
-            f"{show_ns(percentile(late_there, 50))}, p99 {show_ns(percentile(late_there, 99))}, "
-            f"missed {missed(process, ms)}",
-        )
+    return {ms: (inner(world), json.loads(linux[ms].communicate()[0])) for ms, world in marks}
+
+
+def told(who, marks, period_ms):
+    p50, p99 = (show_ns(percentile(lateness(marks), percent)) for percent in (50, 99))
+    return f"{who} {p50}, p99 {p99}, missed {missed(marks, period_ms)}"
+
+
+def add_lateness(results, name, ms, ours, earlier=None):
+    world, process = ours[ms]
+    late = lateness(world)
+    notes = [f"missed {missed(world, ms)}", told("a Linux process meanwhile", process, ms)]
+    notes += [told("the earlier release", earlier[ms][0], ms)] if earlier else []
+    results.add(f"a scan of {ms} ms begins late, {name}", len(late), percentile(late, 50),
+                percentile(late, 99), formula=FORMULA, note="; ".join(notes),
+                reference=percentile(lateness(earlier[ms][0]), 50) if earlier else None)
 
 
 def measure_gap(results, cluster, name, harm, mend, times):
@@ -149,10 +162,15 @@ def measure_gap(results, cluster, name, harm, mend, times):
 
 
 def measure_scans(results, quick):
-    with started_cluster(3) as cluster:
-        cluster.execute(WORLD, session="plant")
-        for name, source in NEIGHBOURS.items():
-            measure_lateness(results, cluster, name, source, 5 if quick else 20)
+    watched = {name: [] for name in NEIGHBOURS}
+    for command in COMMANDS:
+        with using(command), started_cluster(3) as cluster:
+            cluster.execute(WORLD, session="plant")
+            for name, source in NEIGHBOURS.items():
+                watched[name].append(watch_scans(cluster, source, 5 if quick else 20))
+    for name, of_commands in watched.items():
+        for ms in PERIODS_MS:
+            add_lateness(results, name, ms, *of_commands)
 
 
 def measure_gaps(results, quick):

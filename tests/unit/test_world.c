@@ -243,6 +243,45 @@ static void test_world_whose_programs_only_wake_and_sleep_closes_an_epoch_a_seco
     assert_int_equal(side_facts(host).in_flight, 1);
 }
 
+/* Its programs have slept for most of a second, and wake in `sleeps_ms` when that is over. */
+static struct side *sleep_past_quiet_age(struct sides *sides, uint64_t sleeps_ms)
+{
+    struct side *host = &sides->side[0];
+    uint64_t clock_ns;
+    sides_born(sides);
+    host->world->record.abi_version = ABI_VERSION_PROGRAMS;
+    assert_true(side_poke(host, side_heap(host), "x", 1));
+    assert_true(world_call(host->world, ABI_CALL_CLOCK, (const uint64_t[4]){0}, &clock_ns));
+    while (wait_call(host, clock_ns + (QUIET_DIRTY_AGE_MS + sleeps_ms) * 1000000)) {
+    }
+    sides_pass(sides, QUIET_DIRTY_AGE_MS + 1);
+    side_settle(host);
+    return host;
+}
+
+static void test_world_whose_programs_wake_soon_closes_its_epoch_when_they_sleep(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = sleep_past_quiet_age(sides, QUIET_PAUSE_MS / 2);
+    assert_int_equal(side_facts(host).in_flight, 0);
+    sides_pass(sides, QUIET_PAUSE_MS / 2);
+    assert_true(wait_call(host, 0));
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 0);
+    assert_false(wait_call(host, UINT64_MAX));
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+}
+
+static void test_world_whose_programs_never_sleep_long_closes_its_epoch_all_the_same(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = sleep_past_quiet_age(sides, QUIET_PAUSE_MS / 2);
+    sides_pass(sides, QUIET_DELAY_MS);
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+}
+
 /* A world of programs that has answered ten times, and whose commits take COMMIT_MS. It runs. */
 enum { ANSWERS = 10, COMMIT_MS = 4 };
 static struct side *serve_programs(struct sides *sides)
@@ -536,6 +575,8 @@ int main(void)
         TEST(test_world_idle_closes_no_epoch),
         TEST(test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_age),
         TEST(test_world_whose_programs_only_wake_and_sleep_closes_an_epoch_a_second),
+        TEST(test_world_whose_programs_wake_soon_closes_its_epoch_when_they_sleep),
+        TEST(test_world_whose_programs_never_sleep_long_closes_its_epoch_all_the_same),
         TEST(test_world_whose_programs_work_on_gathers_their_answers),
         TEST(test_world_whose_programs_were_busy_comes_to_rest),
         TEST(test_world_whose_programs_are_busy_is_drained_for_a_move),

@@ -52,6 +52,50 @@ def scan(t):
         )
         self.assertEqual(told.splitlines()[-1], "True")
 
+    def test_scan_whose_cycle_was_begun_ahead_is_not_early_and_has_all_its_time(self):
+        """The lead is as long as it can be, as on a slow machine, and longer than the limit."""
+        self.run_source(
+            """
+import control, time
+from control.lead import lead
+lead.learn = lambda *cycle: setattr(lead, "us", 60000)
+early = []
+@control.task(100, limit_ms=50)
+def scan(t):
+    early.append(time.monotonic_ns() < (t._due_ms - t.ms) * 1000000)
+"""
+        )
+        self.wait_value("scan.runs + scan.failed > 5")
+        self.assertEqual(self.world.value("any(early), scan.failed"), "(False, 0)")
+
+    def test_lead_follows_the_way_to_a_scan_within_a_part_of_the_shortest_period(self):
+        told = self.run_source(
+            """
+from control.lead import Lead
+def after(cycles, was_early, shortest_ms, due_ms=1 << 40):
+    for _ in range(cycles): lead.learn(due_ms, was_early, lambda: shortest_ms)
+    return lead.us
+lead = Lead()
+print(after(50, False, 20, due_ms=0), after(50, False, 5), after(50, False, 1000),
+      after(500, True, 1000))
+"""
+        )
+        self.assertEqual(told.split(), ["100", "1000", "4000", "100"])
+
+    def test_epochs_are_closed_behind_scans_only_while_others_compute(self):
+        """Here no epoch ends unless the world asks for it."""
+        self.run_source(
+            "import control, eidolon\nepochs = []\n"
+            "@control.task(20)\ndef scan(t): epochs.append(eidolon.epoch())",
+            "plant",
+        )
+        until = "import time; epochs.clear()\nwhile len(epochs) < 30: time.sleep(0.1)\n"
+        self.run_source(until, "plant")
+        self.assertEqual(self.run_source(until + "print(len(set(epochs)))", "plant"), "1\n")
+        self.run_source("import _thread\ndef work():\n    while True: pass\n"
+                        "_thread.start_new_thread(work, ())")
+        self.run_source("import time\nwhile len(set(epochs)) < 4: time.sleep(0.1)", "plant")
+
     def test_scans_that_overrun_leave_other_tasks_their_turn(self):
         self.run_source(
             "import control, time\n@control.task(1)\ndef slow(t): time.sleep(0.01)\n"

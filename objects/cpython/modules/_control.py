@@ -20,16 +20,20 @@ _HEAD_START_S = 0.002  # of a program: its first scan may need what it defines b
 _SHARED = ("control: this plant has no process of its own, as %s. So long calls of C code in other "
            "sessions hold up its scans. In a new session it may get one.\n")
 
-hurry = _world.hurry  # deadlines.h
+_folders: Any = None  # that module of sessions: to import it each time would be much of a cycle
+
+hurry, was_early = _world.hurry, _world.was_early  # deadlines.h
 
 
-def call(function: Callable[[Any], object], task: object, limit_ms: int | None) -> object:
+def call(function: Callable[[Any], object], task: object, limit_ms: int | None,
+         due_ms: int) -> object:
     """As deadlines.h has it. What it has done to `root` is there for others afterwards."""
-    from _sessions.folders import copies
-
+    global _folders
+    _folders = _folders or __import__("_sessions.folders").folders
+    copies = _folders.copies
     if copies is None:
-        return _world.call_within(function, task, limit_ms)
-    return copies.call_scan(_world.call_within, function, task, limit_ms)
+        return _world.call_within(function, task, limit_ms, due_ms)
+    return copies.call_scan(_world.call_within, function, task, limit_ms, due_ms)
 
 
 def _tell_if_shared() -> None:

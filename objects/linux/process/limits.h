@@ -22,6 +22,9 @@
 #define GROUPS_MAX 32         /* of a task, besides its own: they are copied with each fork */
 #define ROBUST_LOCKS_MAX 2048 /* that an ended thread held: Linux looks at so many, too */
 #define TURN_NS 10000000ull   /* for which a task computes while others want to */
+/* Others have computed for half of what the kernel allows an epoch; closing one may take a pause. */
+#define TURN_EPOCH_NS 50000000ull
+#define TURN_PAUSE_NS 8000000ull
 #define TURN_FIRST_NS 1000000ull /* likewise, among those that come first */
 
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");

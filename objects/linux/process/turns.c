@@ -14,6 +14,9 @@ static struct {
     uint64_t others_until_ns; /* so long they do not come first */
 } turns;
 
+static uint64_t computed_ns; /* by others that were not through, since an epoch was last asked for */
+static bool first_ran_last;
+
 static void set_tick(uint64_t ns)
 {
     turns.is_short = ns < TURN_NS;
@@ -32,9 +35,22 @@ void turns_poll(uint64_t now_ns)
     threads_let_others_lead(turns.others_lead);
 }
 
+/* The kernel would close it at any moment, and the world stands still for that. */
+static void close_epoch_in_pause(uint64_t now_ns, uint64_t due_ns)
+{
+    if (computed_ns < TURN_EPOCH_NS || due_ns == ABI_NEVER || due_ns < now_ns + TURN_PAUSE_NS)
+        return;
+    computed_ns = 0;
+    (void)abi_call(ABI_CALL_COMMIT, 0, 0, 0);
+}
+
 void turns_begin(const struct thread *thread, uint64_t now_ns)
 {
     uint64_t due_ns = threads_first_due_ns();
+    if (!thread->comes_first && first_ran_last)
+        close_epoch_in_pause(now_ns, due_ns);
+    if (first_ran_last != thread->comes_first)
+        first_ran_last = thread->comes_first;
     if (due_ns == 0 && thread->comes_first)
         due_ns = now_ns + TURN_FIRST_NS;
     if (!thread->comes_first && due_ns < turns.others_until_ns)
@@ -50,8 +66,11 @@ void turns_begin(const struct thread *thread, uint64_t now_ns)
 
 void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns)
 {
-    if (!thread->comes_first)
+    if (!thread->comes_first) {
+        if (thread->state == THREAD_RUNNABLE)
+            computed_ns += now_ns - entered_ns;
         return;
+    }
     uint64_t made_up_ns = (entered_ns - turns.left_ns) * THREAD_FIRST_TURNS_MAX;
     turns.ahead_ns -= made_up_ns < turns.ahead_ns ? made_up_ns : turns.ahead_ns;
     turns.ahead_ns += now_ns - entered_ns;

@@ -4,6 +4,7 @@
  * - One that comes first runs at its deadline, or at the end of the call that wakes it: the turn of
  *   who computes ends then.
  * - Others keep an eighth of the time, and take it only once the first ones have computed for long.
+ * - While others compute, epochs are closed right after the first ones have run.
  * - Where none comes first, turns are TURN_NS, and the kernel is not called for them. */
 #ifndef OBJECTS_LINUX_PROCESS_TURNS_H
 #define OBJECTS_LINUX_PROCESS_TURNS_H

@@ -11,6 +11,10 @@ HANGS_MS = 1000  # longer than a takeover takes; a scan as late as that is told 
 
 HAND_ON_US = 100  # that a task pauses which is due again at once: others that wait get their turn
 
+# By which a cycle is begun ahead. Nothing else runs meanwhile, so it is a part of a period at most.
+LEAD_US_MIN, LEAD_US_MAX = 100, 4000
+LEAD_PERIOD_SHARE = 5
+
 FIRST_SCAN_LOOK_MS = 10  # who waits for the first scans of new tasks looks so often
 
 # A new program ends a scan that does not return: one that runs for its period, but between these.

@@ -27,6 +27,7 @@ from _control import start_thread, thread_number
 from .clock import now_ms
 from .dropped import dropped
 from .image import images, writer
+from .lead import lead
 from .limits import (
     ERROR_BYTES_MAX,
     FIRST_SCAN_LOOK_MS,
@@ -87,6 +88,7 @@ class Task:
         self._thread: Any = None
         self._due_ms = 0
         self._place: Any = None  # where and after which outages the last cycle ran
+        self._resumed = 0  # the world's count when that was last looked at
         self._notice = Notice(1 + place, name)
 
     def __repr__(self) -> str:
@@ -161,19 +163,21 @@ class Task:
             self._notice.renew("runs", self._due_ms)
         try:
             while self._run is run:
-                wait_us = self._due_ms * 1000 - time.monotonic_ns() // 1000
+                wait_us = self._due_ms * 1000 - lead.us - time.monotonic_ns() // 1000
                 if wait_us > 0:
-                    time.sleep_us(wait_us)
+                    time.sleep(wait_us / 1e6)
                     continue
                 error = None
                 with _turn:
                     if self._run is run:
+                        due_ms = self._due_ms
                         error = self._cycle()
                         self._is_new = False
                         self._notice.renew(self.state((self._thread,)), self._due_ms)
+                        lead.learn(due_ms, _control.was_early(), _shortest_ms)
                 if error is not None:
                     eidolon.tell(error)
-                if self._due_ms <= now_ms():
+                if self._due_ms * 1000 - lead.us <= time.monotonic_ns() // 1000:
                     time.sleep_us(HAND_ON_US)
         except SystemExit:
             pass
@@ -195,11 +199,12 @@ class Task:
     def _cycle(self) -> Any:
         """One scan. Returns an exception that nobody was told of yet."""
         try:
+            due_ms = self._due_ms
             self._change_version()
             self._account()
             for image in images:
                 image.take()
-            error = self._scan()
+            error = self._scan(due_ms)
             for image in images:
                 image.give()
             return error
@@ -214,37 +219,44 @@ class Task:
         if self._version is not None and self._version.proved:
             self._former = self._version
         self._version = new
+        lead.forget()
         self._fell_back = self._raised = False
 
     def _account(self) -> None:
-        late_ms = now_ms() - self._due_ms
+        late_ms = max(0, now_ms() - self._due_ms)
         period_ms = self._version.ms
         missed = late_ms // period_ms
         self._due_ms += (missed + 1) * period_ms  # first: what follows needs memory
         self.missed += missed
         self.late_ms, self.late_ms_max = late_ms, max(self.late_ms_max, late_ms)
+        resumed = _control.resumed()
+        if resumed != self._resumed:
+            self._note_place(late_ms)
+            self._resumed = resumed
+        self.dt = ((self.ms or period_ms) + missed * period_ms) / 1000
+        self.ms = period_ms
+
+    def _note_place(self, late_ms: int) -> None:
         place = eidolon.node(), eidolon.time_off()
         if place != self._place:
             self.takeovers += 1
             self.gap_ms = late_ms + round((place[1] - self._place[1]) * 1000)
             self.gap_ms_max = max(self.gap_ms_max, self.gap_ms)
             self._place = place
-        self.dt = ((self.ms or period_ms) + missed * period_ms) / 1000
-        self.ms = period_ms
 
-    def _call(self, function: Any, limit_ms: Any) -> None:
+    def _call(self, function: Any, limit_ms: Any, due_ms: int = 0) -> None:
         writer[0], self._begun_ms = self, now_ms()
         try:
-            _control.call(function, self, limit_ms)
+            _control.call(function, self, limit_ms, due_ms)
         finally:
             writer[0] = self._begun_ms = None
 
-    def _scan(self) -> Any:
+    def _scan(self, due_ms: int) -> Any:
         untold = None
         while True:
             version = self._version
             try:
-                self._call(version.scan, version.limit_ms)
+                self._call(version.scan, version.limit_ms, due_ms)
             except Exception as error:
                 for image in images:
                     image.undo()
@@ -282,6 +294,10 @@ class Task:
             for image in images:
                 image.undo()
             self.error = ((self.error or "") + _text(error))[-ERROR_BYTES_MAX:]
+
+
+def _shortest_ms() -> int:
+    return min([known.ms for known in tasks if known._run and known.ms], default=PERIOD_MS_MAX)
 
 
 def _end_what_hangs() -> None:
