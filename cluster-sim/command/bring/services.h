@@ -4,8 +4,9 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 
-/* For `start`, when the world has its system: a clone gets its name, and the ports of an image are
- * forwarded and printed. A world of an older release has neither. FAILED: said. */
+/* For `start`, when the world answers: it gets its system if it has none, a clone gets its name, and
+ * the ports of an image are forwarded and printed. A world of an older release has neither name nor
+ * ports. FAILED: said. */
 MUST_CHECK enum outcome services_welcome(const struct cluster *cluster);
 
 /* `eidolon log DIR --service NAME`. NOT_FOUND: there is no such service. FAILED: the world has none

@@ -69,6 +69,15 @@ static void bound_log(unsigned node, const char *name, off_t bytes_max)
     }
 }
 
+/* It comes with QEMU, and only loads the kernel: the usual one takes 0.15 s longer under emulation. */
+#define QUICK_FIRMWARE "/usr/share/qemu/qboot.rom"
+
+static bool has_quick_firmware(void)
+{
+    const char *named = getenv("EIDOLON_QEMU");
+    return (named == NULL || named[0] == 0) && access(QUICK_FIRMWARE, R_OK) == 0;
+}
+
 /* `netdev` has the id `network`. */
 static int launch(const struct cluster *cluster, unsigned node, const char *qemu, const char *kernel, const char *netdev, unsigned mtu)
 {
@@ -95,12 +104,12 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
         "-smp", "1,maxcpus=2",
         "-name", name, "-no-user-config", "-nodefaults",
         "-M", "q35", "-cpu", accel_processor(cluster), "-accel", kvm ? "kvm" : "tcg", "-m", memory, "-display", "none",
-        "-M", "smm=off,sata=off,smbus=off", /* the firmware would take 80 ms to set them up */
         "-kernel", kernel, "-initrd", node_path(boot, node, "boot.conf"),
         "-chardev", log, "-serial", "chardev:log",
         "-chardev", management, "-serial", "chardev:management",
         "-drive", drive, "-device", "virtio-blk-pci,drive=disk,disable-legacy=on",
         "-netdev", netdev, "-device", card,
+        has_quick_firmware() ? "-bios" : NULL, QUICK_FIRMWARE,
         NULL,
     };
     return process_start(arguments, node_path(pid_path, node, "qemu.pid"), node_path(log_path, node, "qemu.log"));
