@@ -46,7 +46,7 @@ def measure_beginning(results, quick):
     for command in COMMANDS:
         with using(command):
             WatchedCluster(3).remove()  # the cache has its world from now on
-    rounds = [[begin(command) for command in COMMANDS] for _ in range(1 if quick else 5)]
+    rounds = [[begin(command) for command in COMMANDS] for _ in range(1 if quick else 9)]
     for step, name in enumerate(STEPS):
         for clock, unit in enumerate(("", ", processor time")):
             ours, *earlier = (statistics.median(one[step][clock] for one in of_command)

@@ -96,6 +96,17 @@ class Backup(TestCase):
         said = backup.communicate(timeout=180)[1]
         self.assertEqual(backup.returncode, OK, said)
 
+    def test_restored_world_that_was_stopped_makes_way_for_a_fresh_one(self):
+        first = self.watched(nodes=1)
+        first.command("backup", self.file, "--passphrase-file", self.secret)
+        first.stop()
+        second = self.restore("second")
+        second.start()
+        second.try_command("exec", programs.CORRUPT)
+        wait_until(lambda: second.status()["worlds"][0]["state"] == "stopped", "it is stopped")
+        second.command("world", "reset")
+        self.assertEqual(second.execute("import socket; print(socket.gethostname())"), "second\n")
+
     def test_world_under_load_goes_on_elsewhere_and_its_clients_never_notice(self):
         first = self.watched()
         first.execute(programs.CALM_COUNTER + programs.TICKER + OBJECTS)

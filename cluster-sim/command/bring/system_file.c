@@ -107,7 +107,7 @@ static int copy(int from)
     }
     while ((done = sendfile(kept, from, NULL, 1 << 30)) > 0) {
     }
-    int error = done < 0 || fsync(kept) != 0 ? errno : 0;
+    int error = done < 0 ? errno : 0;
     close(kept);
     return error;
 }
@@ -120,9 +120,19 @@ int system_file_keep(const char *path)
     if (from < 0) {
         return errno;
     }
-    bool named = fstat(from, &facts) == 0 && facts.st_nlink == 0 && fsync(from) == 0 &&
+    bool named = fstat(from, &facts) == 0 && facts.st_nlink == 0 &&
                  linkat(AT_FDCWD, path, AT_FDCWD, SYSTEM_FILE, AT_SYMLINK_FOLLOW) == 0;
     int error = named ? 0 : copy(from);
     close(from);
+    return error;
+}
+
+int system_file_sync(void)
+{
+    int kept = open(SYSTEM_FILE, O_RDONLY | O_CLOEXEC);
+    int error = kept < 0 || fsync(kept) != 0 ? errno : 0;
+    if (kept >= 0) {
+        close(kept);
+    }
     return error;
 }

@@ -25,5 +25,7 @@ const char *system_file_join(struct stretch *tar, struct stretch more);
 
 /* Let the file `path` be SYSTEM_FILE in the working directory, too. Returns 0 or an errno value. */
 MUST_CHECK int system_file_keep(const char *path);
+/* Make that durable. Returns 0 or an errno value. */
+MUST_CHECK int system_file_sync(void);
 
 #endif

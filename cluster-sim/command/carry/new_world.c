@@ -80,6 +80,7 @@ static int give_system(void *context, const struct cluster *new,
     const struct create_heritage born = birth_heritage(&options);
     int error = draw_history(new);
     error = error == 0 ? system_file_keep(options.system) : error;
+    error = error == 0 ? system_file_sync() : error;
     if (error == 0) {
         error = file_write(SETTINGS_FILE, options.settings, options.settings_bytes);
     }

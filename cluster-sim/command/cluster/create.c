@@ -233,6 +233,15 @@ int create_bundles(const struct cluster *cluster)
     return error;
 }
 
+/* Once a world is born with the command's own system, the folder needs no copy of that. */
+static int settle_system(const struct create_options *options)
+{
+    if (options->python_first && options->heritage != NULL) {
+        return unlink(SYSTEM_FILE) == 0 ? 0 : errno;
+    }
+    return system_file_sync();
+}
+
 /* Write all files of `cluster` below the fresh folder `building`. ECANCELED: said already why not. */
 static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets, const struct create_options *options, const char *building)
 {
@@ -275,6 +284,7 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     if (error == 0 && heritage != NULL) {
         error = heritage->disks(heritage->context, cluster, secrets);
     }
+    error = error == 0 && options->system != NULL ? settle_system(options) : error;
     error = error == 0 ? cluster_write(cluster, "cluster") : error;
     return error == 0 ? create_bundles(cluster) : error;
 }

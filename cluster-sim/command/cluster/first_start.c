@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/bring/settings.h"
 #include "include/disk_format.h"
 
 enum { HEAD_BLOCKS = DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS };
@@ -42,11 +42,11 @@ static struct disk_superblock newer_superblock(const uint8_t head[HEAD_BLOCKS * 
 }
 
 /* A world that `create` bore is lost by nobody: `start` gives the same system to a fresh one. One
- * that was restored has no system in its folder, and one that was renewed or recovered a later term. */
+ * that was restored has no settings in its folder, and one that was renewed or recovered a later term. */
 static bool has_nothing_to_lose(const struct disk_superblock *superblock)
 {
     return superblock->sequence == 1 ||
-           (superblock->raft_term == 1 && access(SYSTEM_FILE, F_OK) == 0);
+           (superblock->raft_term == 1 && access(SETTINGS_FILE, F_OK) == 0);
 }
 
 /* Disks without the world must not pass for those that have it, so they are others from the start. */

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/bring/bring.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
@@ -90,21 +91,23 @@ static enum outcome send_file(struct remote *remote, int file, uint64_t bytes)
     return got > 0 ? take_end(remote) : fail_read(got < 0 ? errno : EIO);
 }
 
-enum outcome system_bring(const struct cluster *cluster)
+/* `own`: has the settings of a folder without any. */
+static enum outcome send_system(const struct cluster *cluster, const char *path,
+                                const struct create_options *own)
 {
     static struct remote remote;
     char line[REMOTE_LINE_BYTES_MAX], first[64];
     struct stat facts = {.st_size = 0};
-    int file = open(SYSTEM_FILE, O_RDONLY | O_CLOEXEC), error = file < 0 ? errno : 0;
+    int file = open(path, O_RDONLY | O_CLOEXEC), error = file < 0 ? errno : 0;
     if (error == 0 && fstat(file, &facts) != 0) {
         error = errno;
     }
-    char *settings = NULL;
-    size_t settings_bytes = 0;
-    if (error == 0) { /* a folder of an older release has none */
-        error = file_load(SETTINGS_FILE, BRING_SETTINGS_BYTES_MAX, &settings, &settings_bytes);
-        error = error == ENOENT ? 0 : error;
+    char *kept = NULL;
+    size_t settings_bytes = own->settings_bytes;
+    if (error == 0 && access(SETTINGS_FILE, F_OK) == 0) { /* a folder of an older release has none */
+        error = file_load(SETTINGS_FILE, BRING_SETTINGS_BYTES_MAX, &kept, &settings_bytes);
     }
+    const char *settings = kept != NULL ? kept : own->settings;
     (void)snprintf(first, sizeof first, "system %llu\n",
                    (unsigned long long)facts.st_size + settings_bytes);
     enum outcome outcome = remote_greet(&remote, cluster, "start", first, "p 1", "p ", line);
@@ -122,7 +125,7 @@ enum outcome system_bring(const struct cluster *cluster)
                 outcome == OUTCOME_OK ? send_file(&remote, file, (uint64_t)facts.st_size) : outcome;
         }
     }
-    free(settings);
+    free(kept);
     if (remote.descriptor >= 0) {
         remote_close(&remote);
     }
@@ -130,6 +133,14 @@ enum outcome system_bring(const struct cluster *cluster)
         close(file);
     }
     return outcome;
+}
+
+enum outcome system_bring(const struct cluster *cluster)
+{
+    struct create_options own = {.directory = cluster->directory, .system = SYSTEM_FILE};
+    bool is_own = cluster->python_first && access(SYSTEM_FILE, F_OK) != 0;
+    enum outcome outcome = is_own ? bring_small_system(&own) : OUTCOME_OK;
+    return outcome == OUTCOME_OK ? send_system(cluster, own.system, &own) : outcome;
 }
 
 enum outcome system_add(const struct cluster *cluster, const char *what, int tar)

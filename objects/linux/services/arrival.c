@@ -203,9 +203,14 @@ static void leave_cradle(void)
         keep_room();
         return;
     }
-    if (arrival.later != 0)
+    bool is_small = arrival.later != 0;
+    if (is_small)
         leave_others();
     settle();
+    if (is_small) { /* it has no unit to start */
+        own_remove(SERVICES_STARTING);
+        arrival.stage = SETTLED;
+    }
 }
 
 void arrival_poll(void)
