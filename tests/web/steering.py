@@ -31,7 +31,8 @@ class Control(types.ModuleType):
 def world_calls():
     """The module `_control`: calls end by themselves here, and nobody takes the world over."""
     module = types.ModuleType("_control")
-    module.call = lambda function, argument, ms: function(argument)
+    module.call = lambda function, argument, ms, due_ms: function(argument)
+    module.was_early = lambda: True
     module.hurry = module.name = lambda *_: None
     module.resumed = module.epoch = lambda: 1
     module.has_left = lambda epoch: True

@@ -18,10 +18,13 @@ BUFFERS_OF_WORLD = 1024
 SERVE = """
 import socket, _thread
 kept = []
-def serve(port, said, close):
+def listening(port):  # before the program ends: a neighbour sends its SYN once
     s = socket.socket()
     s.bind(('', port))
     s.listen(5)
+    return s
+
+def serve(s, said, close):
     while True:
         c, a = s.accept()
         kept.append(c)
@@ -29,18 +32,15 @@ def serve(port, said, close):
         if close:
             c.close()
 
-def echo():
-    s = socket.socket()
-    s.bind(('', 8004))
-    s.listen(5)
+def echo(s):
     while True:
         c, a = s.accept()
         c.sendall(c.recv(100))
 
-_thread.start_new_thread(echo, ())
-_thread.start_new_thread(serve, (8001, b'', False))
-_thread.start_new_thread(serve, (8002, b'x', False))
-_thread.start_new_thread(serve, (8003, b'y' * 100, True))
+_thread.start_new_thread(echo, (listening(8004),))
+_thread.start_new_thread(serve, (listening(8001), b'', False))
+_thread.start_new_thread(serve, (listening(8002), b'x', False))
+_thread.start_new_thread(serve, (listening(8003), b'y' * 100, True))
 """
 
 

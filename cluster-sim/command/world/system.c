@@ -104,7 +104,7 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
     }
     char *kept = NULL;
     size_t settings_bytes = own->settings_bytes;
-    if (error == 0 && access(SETTINGS_FILE, F_OK) == 0) { /* a folder of an older release has none */
+    if (error == 0 && access(SETTINGS_FILE, F_OK) == 0) { /* older and restored folders have none */
         error = file_load(SETTINGS_FILE, BRING_SETTINGS_BYTES_MAX, &kept, &settings_bytes);
     }
     const char *settings = kept != NULL ? kept : own->settings;

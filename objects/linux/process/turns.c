@@ -14,7 +14,7 @@ static struct {
     uint64_t others_until_ns; /* so long they do not come first */
 } turns;
 
-static uint64_t computed_ns; /* by others that were not through, since an epoch was last asked for */
+static uint64_t computed_ns; /* by others that were not through, since an epoch was asked for */
 static bool first_ran_last;
 
 static void set_tick(uint64_t ns)
