@@ -245,6 +245,25 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
     return outcome;
 }
 
+/* Nodes that started together are through with their images at nearly the same time. Who asks for
+ * the status next shall not find the cluster degraded for that moment. */
+static void wait_for_images(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    uint64_t deadline_ms = clock_ms() + COMMAND_IMAGES_MS;
+    while (!interrupted && clock_ms() < deadline_ms) {
+        bool fills = false;
+        status_collect(cluster, &status);
+        for (unsigned node = 1; node <= cluster->nodes; node++) {
+            fills = fills || strcmp(status.nodes[node].world_state, "filling") == 0;
+        }
+        if (!fills) {
+            return;
+        }
+        sleep_ms(COMMAND_IMAGES_ASK_MS);
+    }
+}
+
 /* --- Commands --- */
 
 /* All nodes tell the world the same keys for ssh, so they get them only while none runs. */
@@ -349,6 +368,9 @@ enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
     }
     if (outcome != OUTCOME_OK) {
         return outcome;
+    }
+    if (!cluster_on_hosts(cluster) && cluster->nodes > 1) {
+        wait_for_images(cluster);
     }
     if (!cluster_is_python_first(cluster)) {
         progress("the world answers after %llu ms", taken_ms);

@@ -51,6 +51,9 @@ enum {
     COMMAND_EVENTS_MAX = 16384,             /* told at once: those of five nodes */
     COMMAND_LEAVE_MS = 10000,               /* a node that is stopped has so long to give the world away: a move takes a fraction of a second */
     COMMAND_LEAVE_ASK_MS = 20,              /* how often it is asked whether it has */
+    /* `start` waits so long for nodes that still read their images when the world answers. */
+    COMMAND_IMAGES_MS = 2000,
+    COMMAND_IMAGES_ASK_MS = 30,
     COMMAND_LOG_BYTES_MAX = 32 << 20,       /* a longer node log is set aside (one generation) when the node starts */
 
     /* The switch. A frame on the stream netdev is at most QEMU's own buffer; one on our Ethernet is a jumbo frame between nodes, an ordinary one to and
