@@ -55,6 +55,23 @@ class LostDisk(Scenario):
         self.client.wait_more(10)
         self.assertEqual(self.cluster.execute(programs.digest("root.ballast")).strip(), self.ballast)
 
+    def refill(self):
+        self.__class__.ballast = self.cluster.execute(programs.ballast("root.ballast", BALLAST_MIB)).strip()
+
+    def checkpoint_epoch(self, node):
+        return int(re.findall(r"checkpoint of epoch (\d+) is durable", self.cluster.log(node))[-1])
+
+    def fill_until_logs_are_cut(self, nodes):
+        """Only a checkpoint cuts a log, and it leaves a quarter of the region before it."""
+        for _ in range(REFILLS_MISSED):
+            self.refill()
+        epoch = self.cluster.evaluate("eidolon.epoch()")
+        for _ in range(REFILLS_MAX):
+            if all(self.checkpoint_epoch(node) >= epoch for node in nodes):
+                return
+            self.refill()
+        self.fail("not every node made a checkpoint")
+
     def begin_catch_up(self, node):
         """Start `node` and return while it pulls the pages that it lacks: the process id of its machine."""
         said = len(self.cluster.log(node))
@@ -131,8 +148,7 @@ class LostDisk(Scenario):
         host = self.cluster.wait_host()
         late, _ = self.cluster.others(host)
         self.cluster.kill(late)
-        for _ in range(REFILLS_MISSED):
-            self.__class__.ballast = self.cluster.execute(programs.ballast("root.ballast", BALLAST_MIB)).strip()
+        self.fill_until_logs_are_cut(self.cluster.others(late))
         host = self.cluster.wait_host()
         self.begin_catch_up(late)
         self.cluster.kill(host)

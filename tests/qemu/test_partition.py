@@ -8,6 +8,16 @@ from scenario import Scenario
 
 UNDO_ATTEMPTS_MAX = 5
 
+# A world that nobody answers closes an epoch a second by itself, and is deposed sooner.
+CLOSER = """
+import _control
+def close_epochs():
+    while scribbling:
+        _control.epoch()
+        time.sleep_ms(20)
+_thread.start_new_thread(close_epochs, ())
+"""
+
 
 class Partition(Scenario):
     PROGRAM = programs.COUNTER + programs.SCRIBBLER
@@ -68,6 +78,7 @@ class Partition(Scenario):
         """ONE-STORY: a host that is deposed with several epochs in flight undoes them all and has the others' digest."""
         undone = 0
         for _ in range(UNDO_ATTEMPTS_MAX):
+            self.cluster.execute(CLOSER)
             said = len(self.cluster.log(self.deposed))
             self.cluster.cut_from_peers(self.deposed)
             self.assert_deposed_returns()
