@@ -16,20 +16,23 @@
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/process.h"
 
-enum outcome qemu_find(const struct cluster *cluster, char path[PATH_MAX])
+/* NULL: the user has named none. */
+static const char *named_qemu(void)
 {
     const char *named = getenv("EIDOLON_QEMU");
-    if (named == NULL || named[0] == 0) {
-        named = "qemu-system-x86_64";
-    }
+    return named != NULL && named[0] != 0 ? named : NULL;
+}
+
+enum outcome qemu_find(const struct cluster *cluster, char path[PATH_MAX])
+{
+    const char *named = named_qemu() != NULL ? named_qemu() : "qemu-system-x86_64";
     bool fits = strchr(named, '/') != NULL ? cluster_resolve(cluster, named, path) : snprintf(path, PATH_MAX, "%s", named) < PATH_MAX;
     return fits ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "EIDOLON_QEMU is too long a path");
 }
 
 bool qemu_is_there(void)
 {
-    const char *named = getenv("EIDOLON_QEMU");
-    return (named != NULL && named[0] != 0) || file_in_path("qemu-system-x86_64");
+    return named_qemu() != NULL || file_in_path("qemu-system-x86_64");
 }
 
 static enum outcome check_files(const struct cluster *cluster, unsigned node)
@@ -74,8 +77,7 @@ static void bound_log(unsigned node, const char *name, off_t bytes_max)
 
 static bool has_quick_firmware(void)
 {
-    const char *named = getenv("EIDOLON_QEMU");
-    return (named == NULL || named[0] == 0) && access(QUICK_FIRMWARE, R_OK) == 0;
+    return named_qemu() == NULL && access(QUICK_FIRMWARE, R_OK) == 0;
 }
 
 /* `netdev` has the id `network`. */

@@ -163,7 +163,7 @@ class Task:
             self._notice.renew("runs", self._due_ms)
         try:
             while self._run is run:
-                wait_us = self._due_ms * 1000 - lead.us - time.monotonic_ns() // 1000
+                wait_us = self._wait_us()
                 if wait_us > 0:
                     time.sleep(wait_us / 1e6)
                     continue
@@ -171,13 +171,13 @@ class Task:
                 with _turn:
                     if self._run is run:
                         due_ms = self._due_ms
-                        error = self._cycle()
+                        error = self._cycle(due_ms)
                         self._is_new = False
                         self._notice.renew(self.state((self._thread,)), self._due_ms)
                         lead.learn(due_ms, _control.was_early(), _shortest_ms)
                 if error is not None:
                     eidolon.tell(error)
-                if self._due_ms * 1000 - lead.us <= time.monotonic_ns() // 1000:
+                if self._wait_us() <= 0:
                     time.sleep_us(HAND_ON_US)
         except SystemExit:
             pass
@@ -196,10 +196,13 @@ class Task:
                             table.leave_to_others(self)
                         image.give()
 
-    def _cycle(self) -> Any:
+    def _wait_us(self) -> int:
+        """Until the next cycle is begun."""
+        return self._due_ms * 1000 - lead.us - time.monotonic_ns() // 1000
+
+    def _cycle(self, due_ms: int) -> Any:
         """One scan. Returns an exception that nobody was told of yet."""
         try:
-            due_ms = self._due_ms
             self._change_version()
             self._account()
             for image in images:
