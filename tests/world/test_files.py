@@ -235,10 +235,11 @@ class OpenTest(WorldTest):
             self.raises(error, "import os; os.chdir('/'); " + call)
 
     def test_a_full_world_raises_oserror_and_the_file_keeps_what_it_took(self):
+        """Only what is flushed counts: Python keeps a small rest of a short write in its buffer."""
         self.prints(
             "f = open('log', 'w'); wrote = 0; line = 'x' * 100000\n"
             "try:\n"
-            "    while True: wrote += f.write(line)\n"
+            "    while True: f.write(line); f.flush(); wrote += len(line)\n"
             "except OSError as error: print(error.errno, os.stat('log').st_size >= wrote, "
             "wrote > 10**6)\n"
             "os.remove('log'); del f; open('log', 'w').write('room again'); print(root.log)",
