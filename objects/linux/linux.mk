@@ -18,7 +18,8 @@ linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhttp.a libhashe
 own_flags_linux += -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include \
 	-isystem $(sources_dir)/libvterm/include -isystem $(sodium_world_include) \
 	-isystem $(bearssl_include) -isystem $(http_library_include)
-linux_library_sources := $(sort $(wildcard $(addsuffix /*.c,objects/core objects/network objects/network/ipv6)))
+linux_library_sources := $(sort $(wildcard $(addsuffix /*.c,objects/core objects/network \
+	objects/network/ipv6 objects/network/stream)))
 $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(linux_library_sources) $(linux_session_sources))))
 
 # Functions that tell programs the time without a call, as a library that each finds in its memory.

@@ -1,0 +1,185 @@
+/* What streams read and write, and the memory that this takes. */
+#include <lwip/pbuf.h>
+
+#include "objects/network/endpoint_lwip.h"
+#include "objects/network/network.h"
+#include "objects/network/stream/inside.h"
+#include "objects/network/window.h"
+
+enum network_status stream_take_failure(struct stream *stream)
+{
+    enum network_status failure = stream->failure;
+    if (failure != NETWORK_OK)
+        stream->failure = NETWORK_OK;
+    return failure;
+}
+
+enum network_status stream_read(struct stream *stream, void *buffer, size_t bytes, size_t *got)
+{
+    if (stream->unread != NULL && !stream->reading_ended) {
+        u16_t taken = pbuf_copy_partial(stream->unread, buffer,
+                                        bytes < UINT16_MAX ? (u16_t)bytes : UINT16_MAX, 0);
+        stream->unread = pbuf_free_header(stream->unread, taken);
+        if (stream->connection != NULL)
+            window_move(stream->connection, taken,
+                        stream->unread == NULL ? 0 : stream->unread->tot_len);
+        *got = taken;
+        return NETWORK_OK;
+    }
+    if (stream->failure != NETWORK_OK && stream->failure != NETWORK_BROKEN)
+        return stream_take_failure(stream);
+    if (stream->state == STREAM_CONNECTING)
+        return NETWORK_WAIT;
+    if (stream->state != STREAM_OPEN)
+        return NETWORK_NOT_CONNECTED;
+    if (!stream->peer_ended && !stream->reading_ended)
+        return NETWORK_WAIT;
+    *got = 0;
+    return NETWORK_OK;
+}
+
+size_t stream_peek(const struct stream *stream, void *buffer, size_t bytes)
+{
+    return stream->unread == NULL || stream->reading_ended
+               ? 0
+               : pbuf_copy_partial(stream->unread, buffer,
+                                   bytes < UINT16_MAX ? (u16_t)bytes : UINT16_MAX, 0);
+}
+
+size_t stream_unread(const struct stream *stream)
+{
+    return stream->unread == NULL || stream->reading_ended ? 0 : stream->unread->tot_len;
+}
+
+size_t stream_under_way(const struct stream *stream)
+{
+    size_t waiting = 0;
+    for (const struct stream *peer = stream->first; peer != NULL; peer = peer->next)
+        waiting++;
+    const struct tcp_pcb *connection = stream->connection;
+    return stream->state != STREAM_OPEN || connection == NULL
+               ? waiting
+               : connection->snd_lbb - connection->lastack;
+}
+
+size_t stream_room(const struct stream *stream)
+{
+    /* A piece takes two buffers of the queue at most: the rest of the last segment, and a new one.
+     */
+    if (stream->state != STREAM_OPEN || stream->writing_ended ||
+        tcp_sndqueuelen(stream->connection) + 2 > TCP_SND_QUEUELEN)
+        return 0;
+    if (stream->room_max == 0)
+        return tcp_sndbuf(stream->connection);
+    size_t used = stream_under_way(stream);
+    return used < stream->room_max ? stream->room_max - used : 0;
+}
+
+/* Of the network's memory, at most: each piece under way stands in a buffer of its own. */
+static size_t held_bytes(const struct stream *stream)
+{
+    return (size_t)tcp_sndqueuelen(stream->connection) * TCP_MSS;
+}
+
+/* A short piece waits only for an earlier short one (Minshall's change to Nagle's rule): else the end
+ * of each longer answer would wait for an acknowledgement that comes late. */
+void stream_push(struct stream *stream, bool all)
+{
+    struct tcp_pcb *connection = stream->connection;
+    if (all || TCP_SEQ_GEQ(connection->lastack, stream->short_end)) {
+        tcp_nagle_disable(connection); /* also for what goes out later */
+        stream->short_end = connection->snd_lbb;
+    } else {
+        tcp_nagle_enable(connection);
+    }
+    (void)tcp_output(connection);
+}
+
+static void send_now(struct stream *stream)
+{
+    const struct tcp_seg *next = stream->connection->unsent;
+    bool is_short = next != NULL && next->next == NULL && next->len < tcp_mss(stream->connection);
+    if (!stream->corks || !is_short) /* else lwIP sends it at its next tick */
+        stream_push(stream, stream->no_delay);
+}
+
+enum network_status stream_write(struct stream *stream, const void *data, size_t bytes,
+                                 size_t *taken)
+{
+    if (stream->failure != NETWORK_OK)
+        return stream_take_failure(stream);
+    if (stream->state == STREAM_CONNECTING)
+        return NETWORK_WAIT;
+    if (stream->state != STREAM_OPEN)
+        return NETWORK_NOT_CONNECTED;
+    if (stream->writing_ended)
+        return NETWORK_BROKEN;
+    size_t done = 0, room;
+    while (done < bytes && (room = stream_room(stream)) > 0) {
+        size_t piece = bytes - done < room ? bytes - done : room;
+        if (piece > TCP_MSS)
+            piece = TCP_MSS;
+        if (stream->room_max != 0) /* lwIP counts in 16 bits */
+            stream->connection->snd_buf = (tcpwnd_size_t)LWIP_MIN(room, TCP_SND_BUF);
+        u8_t more = done + piece < bytes ? TCP_WRITE_FLAG_MORE : 0;
+        if (!network_may_send(held_bytes(stream)) ||
+            tcp_write(stream->connection, (const char *)data + done, (u16_t)piece,
+                      TCP_WRITE_FLAG_COPY | more) != ERR_OK)
+            break;
+        done += piece;
+    }
+    if (done == 0 && bytes > 0)
+        return NETWORK_WAIT;
+    stream->acknowledges_at_once = false; /* it answers, which acknowledges too */
+    send_now(stream);                     /* what finds no frame free goes out later */
+    *taken = done;
+    return NETWORK_OK;
+}
+
+unsigned stream_ready(const struct stream *stream)
+{
+    unsigned ready = stream->failure != NETWORK_OK ? NETWORK_FAILED : 0;
+    if (stream->state == STREAM_LISTENING)
+        return stream_has_peer(stream) ? NETWORK_READABLE : 0;
+    if (stream->state == STREAM_CONNECTING)
+        return 0;
+    if (stream->unread != NULL || stream->peer_ended || stream->reading_ended)
+        ready |= NETWORK_READABLE;
+    if (stream->peer_ended || stream->reading_ended)
+        ready |= NETWORK_ENDED;
+    if (stream->writing_ended || stream->state != STREAM_OPEN ||
+        (stream_room(stream) > 0 && network_may_send(held_bytes(stream))))
+        ready |= NETWORK_WRITABLE;
+    if (stream->state != STREAM_OPEN || (stream->peer_ended && stream->writing_ended))
+        ready |= NETWORK_HUNG_UP;
+    return ready;
+}
+
+unsigned stream_buffers(const struct tcp_pcb *connection)
+{
+    unsigned buffers = 0;
+    const struct stream *stream = stream_of(connection);
+    for (const struct pbuf *piece = stream == NULL ? NULL : stream->unread; piece != NULL;
+         piece = piece->next)
+        buffers++;
+    for (const struct tcp_seg *early = connection->ooseq; early != NULL; early = early->next)
+        buffers++;
+    return buffers;
+}
+
+bool stream_keeps_up(const struct tcp_pcb *connection)
+{
+    const struct stream *stream = stream_of(connection);
+    return stream != NULL && stream->listener == NULL &&
+           pbuf_clen(stream->unread) < NETWORK_READER_BUFFERS_MAX;
+}
+
+void streams_note_memory(void)
+{
+    for (const struct tcp_pcb *connection = tcp_active_pcbs; connection != NULL;
+         connection = connection->next) {
+        const struct stream *stream = stream_of(connection);
+        if (stream != NULL)
+            network_event(stream);
+    }
+}

@@ -1,0 +1,78 @@
+/* What the files of this folder share; all others use ../stream.h. */
+#ifndef OBJECTS_STREAM_INSIDE_H
+#define OBJECTS_STREAM_INSIDE_H
+
+#include <lwip/priv/tcp_priv.h>
+
+#include "objects/core/limits.h"
+#include "objects/network/stream.h"
+
+/* clang-format off */
+/* State         left by
+ * NEW           stream_listen: LISTENING, stream_connect: CONNECTING
+ * LISTENING     stream_close, stream_unlisten: NEW
+ * CONNECTING    on_connected: OPEN, on_failed: FAILED
+ * FAILED        stream_connect: CONNECTING
+ * OPEN          stream_close
+ *
+ * 1. `connection` is NULL when lwIP has freed it, or when both ends have ended and lwIP does the rest
+ *    alone.
+ * 2. A stream is freed by its owner's stream_close, or, if its peer has not got all yet, when lwIP has
+ *    done with its connection.
+ * 3. A stream that waits for stream_accept is in its listener's queue, and nobody else knows it. */
+/* clang-format on */
+enum stream_state { STREAM_NEW, STREAM_LISTENING, STREAM_CONNECTING, STREAM_FAILED, STREAM_OPEN };
+
+struct stream {
+    enum stream_state state;
+    enum network_status failure; /* nobody was told yet */
+    struct tcp_pcb *connection;
+    struct pbuf *unread;
+    struct endpoint local, remote; /* of a connection that was open once */
+    bool has_remote;
+    bool peer_ended, reading_ended, writing_ended;
+    bool resets_at_close, as_linux;
+    bool no_delay, corks, acknowledges_at_once;
+    u32_t short_end; /* of the last short piece that was sent */
+    u32_t room_max;  /* for what was written and has not arrived; 0: as lwIP has it */
+    bool closed;     /* by its owner */
+    unsigned ticks;  /* since it was closed, or since its peer took something then */
+    struct stream *listener, *next; /* while it waits for stream_accept */
+    struct stream *first, *last; /* of those that wait for it; `last` counts if there is a first */
+    unsigned defer_s;            /* for which they may be silent before they are accepted */
+    uint64_t opened_ns;          /* if its listener wants to know */
+    bool shares_port;
+    struct stream *sharer;        /* the next in the ring of those that listen at its port */
+    void (*watcher)(void *owner); /* unused, as the next: the state's form has them */
+    void *owner;
+};
+
+/* --- connection.c --- */
+
+/* NULL: there is no memory. */
+struct stream *stream_make(struct tcp_pcb *connection);
+/* From now on lwIP tells the stream what happens to its connection. */
+void stream_take_calls(struct stream *stream);
+/* NULL: the connection is not a program's. */
+struct stream *stream_of(const struct tcp_pcb *connection);
+/* Its connection has been made. */
+void stream_open(struct stream *stream);
+/* Something came for the owner: data, a peer, the end, a failure. */
+void stream_note_arrival(const struct stream *stream);
+/* Its connection, if it has one, is left to lwIP. */
+void stream_free(struct stream *stream);
+
+/* --- listener.c --- */
+
+void stream_share_port(struct stream *stream, bool shares_port);
+/* Would stream_accept give one now? */
+bool stream_has_peer(const struct stream *listener);
+/* Reset the peers that wait, and leave the port. `connection` must not be used after that. */
+void stream_end_listening(struct stream *listener);
+
+/* --- data.c --- */
+
+/* Send what waits. `all`: a short piece, too, that would wait for an earlier one. */
+void stream_push(struct stream *stream, bool all);
+
+#endif

@@ -1,0 +1,86 @@
+/* A stream's options, and what it tells of itself. */
+#include "objects/network/endpoint_lwip.h"
+#include "objects/network/network.h"
+#include "objects/network/stream/inside.h"
+
+/* One of those that say when something leaves: what waits for them leaves now. */
+static void set_pace(struct stream *stream, enum stream_option option, bool on)
+{
+    struct tcp_pcb *connection = stream->connection;
+    if (option == STREAM_CORK)
+        stream->corks = on;
+    else if (option == STREAM_NO_DELAY)
+        stream->no_delay = on;
+    else
+        stream->acknowledges_at_once = on;
+    if (stream->state != STREAM_OPEN || connection == NULL)
+        return;
+    if (option == STREAM_QUICK_ACK && on && (connection->flags & TF_ACK_DELAY) != 0)
+        (void)tcp_send_empty_ack(connection);
+    if (option == STREAM_CORK ? !on : option == STREAM_NO_DELAY && on)
+        stream_push(stream, true);
+}
+
+enum network_status stream_set_option(struct stream *stream, enum stream_option option,
+                                      unsigned value)
+{
+    struct tcp_pcb *connection = stream->connection;
+    if (option == STREAM_RESET_AT_CLOSE)
+        stream->resets_at_close = value != 0;
+    else if (option == STREAM_AS_LINUX)
+        stream->as_linux = value != 0;
+    else if (option == STREAM_SHARE_PORT)
+        stream_share_port(stream, value != 0);
+    else if (option == STREAM_DEFER_S)
+        stream->defer_s = value;
+    else if (option == STREAM_MORE_ROOM) {
+        stream->room_max = TCP_SND_BUF + value;
+        network_event(stream);
+    } else if (option == STREAM_CORK || option == STREAM_QUICK_ACK ||
+               (option == STREAM_NO_DELAY && stream->state != STREAM_LISTENING))
+        set_pace(stream, option, value != 0);
+    else if (connection == NULL)
+        return NETWORK_OK; /* it makes no difference any more */
+    else if (option == STREAM_REUSE_ADDRESS || option == STREAM_KEEP_ALIVE) {
+        u8_t flag = option == STREAM_REUSE_ADDRESS ? SOF_REUSEADDR : SOF_KEEPALIVE;
+        if (value != 0)
+            ip_set_option(connection, flag);
+        else
+            ip_reset_option(connection, flag);
+    } else if (stream->state == STREAM_LISTENING || value == 0 || value > STREAM_KEEP_S_MAX)
+        return NETWORK_INVALID;
+    else if (option == STREAM_KEEP_IDLE_S)
+        connection->keep_idle = value * 1000u;
+    else if (option == STREAM_KEEP_INTERVAL_S)
+        connection->keep_intvl = value * 1000u;
+    else
+        connection->keep_cnt = value;
+    return NETWORK_OK;
+}
+
+enum stream_phase stream_phase(const struct stream *stream)
+{
+    if (stream->state == STREAM_LISTENING)
+        return STREAM_LISTENS;
+    if (stream->state == STREAM_CONNECTING)
+        return STREAM_SYN_SENT;
+    if (stream->state != STREAM_OPEN || stream->connection == NULL)
+        return STREAM_CLOSED;
+    if (stream->peer_ended)
+        return stream->writing_ended ? STREAM_CLOSING : STREAM_CLOSE_WAIT;
+    return stream->writing_ended ? STREAM_FIN_WAIT : STREAM_ESTABLISHED;
+}
+
+void stream_local(const struct stream *stream, struct endpoint *local)
+{
+    *local = stream->connection == NULL
+                 ? stream->local
+                 : endpoint_of(&stream->connection->local_ip, stream->connection->local_port);
+}
+
+bool stream_remote(const struct stream *stream, struct endpoint *remote)
+{
+    if (stream->has_remote)
+        *remote = stream->remote;
+    return stream->has_remote;
+}
