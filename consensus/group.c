@@ -181,10 +181,10 @@ static enum status read_disk(struct group *group, const struct disk_superblock *
         snprintf(reason, REASON_BYTES_MAX, "the vote slots (term and vote, blocks 2 and 3) cannot be read: %s", status_sentence(status));
         return status == STATUS_BUSY || status == STATUS_IO_ERROR ? status : STATUS_CORRUPT;
     }
-    if (fresh && group->start.last_index <= 1) { /* neither a vote nor a checkpoint of its own */
-        log_expect_none(group->log);
-    }
-    status = log_open(group->log, superblock->log_offset, superblock->log_bytes, group->raft_id, group->start.last_index, group->start.last_term, reason);
+    bool never_ran = fresh && group->start.last_index <= 1; /* no vote, no checkpoint of its own */
+    status = (never_ran ? log_open_first : log_open)(
+        group->log, superblock->log_offset, superblock->log_bytes, group->raft_id,
+        group->start.last_index, group->start.last_term, reason);
     if (status != STATUS_OK) {
         return status;
     }

@@ -84,9 +84,11 @@ MUST_CHECK enum status log_create(struct log **out, const struct machine *machin
  * BUSY: requests of a former life are under way.  CORRUPT: a durable record is bad; `reason` says which.  IO_ERROR: the disk cannot be read. */
 MUST_CHECK enum status log_open(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id, uint64_t index, uint64_t term,
                                 char reason[REASON_BYTES_MAX]);
-/* For the next log_open: the disk says that this incarnation has never run. Its first batch would
- * stand at the region's beginning; if none is found in the first MiB, the rest is not read. */
-void log_expect_none(struct log *log);
+/* The same where the disk says that this incarnation has never run. Its first batch would stand at
+ * the region's beginning; if none is found in the first MiB, the rest is not read. */
+MUST_CHECK enum status log_open_first(struct log *log, uint64_t offset, uint64_t bytes,
+                                      uint64_t raft_id, uint64_t index, uint64_t term,
+                                      char reason[REASON_BYTES_MAX]);
 /* A flush that was submitted after log_open has completed. */
 void log_recovered_durable(struct log *log);
 

@@ -67,7 +67,6 @@ struct log {
     uint64_t quiet_since_ns;
     uint64_t written_bytes; /* handed to the disk since creation */
     bool held;
-    bool none_expected;     /* by the next log_open */
 };
 
 static inline struct log_slot *log_slot_of(const struct log *log, uint64_t index)

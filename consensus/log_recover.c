@@ -79,11 +79,9 @@ static enum status read_region(struct log *log, uint64_t from, uint64_t bytes, u
 }
 
 /* Step 1. */
-static enum status find_batches(struct recovery *recovery)
+static enum status find_batches(struct recovery *recovery, bool none_expected)
 {
     struct log *log = recovery->log;
-    bool none_expected = log->none_expected;
-    log->none_expected = false;
     uint64_t kept = 0; /* bytes of the window that were read already, too few for the largest batch */
     for (uint64_t window = 0; window < log->region_bytes;) {
         uint64_t whole_requests = kept + (WINDOW_BYTES - kept) / MACHINE_REQUEST_BYTES_MAX * MACHINE_REQUEST_BYTES_MAX;
@@ -419,13 +417,9 @@ static enum status play_chain(struct recovery *recovery, uint32_t first)
     return STATUS_OK;
 }
 
-void log_expect_none(struct log *log)
-{
-    log->none_expected = true;
-}
-
-enum status log_open(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id, uint64_t index, uint64_t term,
-                     char reason[REASON_BYTES_MAX])
+static enum status recover(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id,
+                           uint64_t index, uint64_t term, bool none_expected,
+                           char reason[REASON_BYTES_MAX])
 {
     CHECK(bytes <= log->region_bytes_max);
     CHECK(bytes % LOG_BLOCK == 0);
@@ -444,7 +438,7 @@ enum status log_open(struct log *log, uint64_t offset, uint64_t bytes, uint64_t 
     log_restart(log, index, term);
 
     struct recovery recovery = {.log = log, .found = (struct found *)(void *)log->memory, .reason = reason};
-    enum status status = find_batches(&recovery);
+    enum status status = find_batches(&recovery, none_expected);
     if (status != STATUS_OK) {
         return status;
     }
@@ -475,6 +469,18 @@ enum status log_open(struct log *log, uint64_t offset, uint64_t bytes, uint64_t 
     log->announced_sequence = recovery.flushed;
     log->persisted = log->base_index;
     return STATUS_OK;
+}
+
+enum status log_open(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id,
+                     uint64_t index, uint64_t term, char reason[REASON_BYTES_MAX])
+{
+    return recover(log, offset, bytes, raft_id, index, term, false, reason);
+}
+
+enum status log_open_first(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id,
+                           uint64_t index, uint64_t term, char reason[REASON_BYTES_MAX])
+{
+    return recover(log, offset, bytes, raft_id, index, term, true, reason);
 }
 
 void log_recovered_durable(struct log *log)

@@ -291,13 +291,18 @@ static void test_log_of_another_incarnation_is_none(void **state)
     bench_free(bench);
 }
 
+static enum status open_first(struct bench *bench)
+{
+    return log_open_first(bench->log, REGION_OFFSET, REGION_BYTES, raft_id, bench->checkpoint,
+                          bench->checkpoint_term, bench->reason);
+}
+
 static void test_log_that_was_never_written_is_not_read_whole(void **state)
 {
     (void)state;
     struct bench *bench = bench_make(10);
     uint64_t reads = bench->fake.disk.reads;
-    log_expect_none(bench->log);
-    assert_int_equal(reopen(bench), STATUS_OK);
+    assert_int_equal(open_first(bench), STATUS_OK);
     assert_int_equal(bench->fake.disk.reads - reads, (1 << 20) / MACHINE_REQUEST_BYTES_MAX);
     reads = bench->fake.disk.reads;
     assert_int_equal(reopen(bench), STATUS_OK);
@@ -315,8 +320,7 @@ static void test_log_that_was_not_expected_is_found_whole(void **state)
         settle(bench);
     }
     go_quiet(bench);
-    log_expect_none(bench->log);
-    assert_int_equal(reopen(bench), STATUS_OK);
+    assert_int_equal(open_first(bench), STATUS_OK);
     assert_int_equal(log_last_index(bench->log), 1 + ENTRIES);
     bench_free(bench);
 }
