@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/cluster/monitor.h"
+#include "cluster-sim/command/status/monitor.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/table.h"
 #include "cluster-sim/command/world/system.h"

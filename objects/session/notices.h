@@ -2,7 +2,7 @@
  * them (struct abi_notice), so it also tells of a program that hangs.
  *
  * Each begins with its session's name. The module `control` keeps these, and `eidolon status` reads
- * them (cluster-sim/command/cluster/status_control.c):
+ * them (cluster-sim/command/status/status_control.c):
  *
  *   SESSION task runs|former|safe|stopped NAME
  *   SESSION forced N       values that are forced

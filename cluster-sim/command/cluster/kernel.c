@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/cluster/event_file.h"
 #include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/status/event_file.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/own_files.h"
 

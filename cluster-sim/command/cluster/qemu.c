@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/event_file.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/host/host_wire.h"
+#include "cluster-sim/command/status/event_file.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/process.h"
 

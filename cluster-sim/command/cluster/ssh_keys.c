@@ -9,7 +9,7 @@
 #include <sodium.h>
 
 #include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/monitor.h"
+#include "cluster-sim/command/status/monitor.h"
 #include "cluster-sim/command/system/file.h"
 #include "crypto/identity.h"
 

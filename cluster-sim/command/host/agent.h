@@ -23,10 +23,10 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/event_file.h"
 #include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/host/owner_server.h"
 #include "cluster-sim/command/network/management.h"
+#include "cluster-sim/command/status/event_file.h"
 
 /* A node that is ended in order. */
 struct agent_leave {

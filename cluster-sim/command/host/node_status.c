@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/cluster/status.h"
-#include "cluster-sim/command/cluster/status_world.h"
 #include "cluster-sim/command/host/service.h"
+#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/status/status_world.h"
 #include "cluster-sim/command/system/file.h"
 
 enum { LOG_TAIL_BYTES = 1 << 18 };

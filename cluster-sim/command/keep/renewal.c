@@ -11,12 +11,12 @@
 #include "cluster-sim/command/carry/new_world.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/cluster/status.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/renewal_hosts.h"
 #include "cluster-sim/command/keep/renewal_objects.h"
 #include "cluster-sim/command/keep/renewal_words.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"
 

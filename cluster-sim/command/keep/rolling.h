@@ -7,7 +7,7 @@
 #define EIDOLON_COMMAND_ROLLING_H
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 
 struct rolling {
     struct cluster *cluster;

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/cluster/status.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
 
 /* --- One node --- */

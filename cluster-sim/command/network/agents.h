@@ -6,8 +6,8 @@
 #include <stdbool.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/event_file.h"
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/status/status.h"
 #include "crypto/identity.h"
 
 /* Is each node's QEMU up? Sets pid, absence and host_silent of all nodes. */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec_input.h"
 #include "cluster-sim/command/world/terminal.h"

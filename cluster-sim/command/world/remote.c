@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/names.h"
 #include "cluster-sim/command/world/shell.h"

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/cluster/status.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/ssh_settings.h"

@@ -12,7 +12,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
 
 /* The last words of a session that its own program ended: objects/session/session.c. */

@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 
 /* Write it to `to`; nothing if all is well. */
 void status_advise(const struct cluster *cluster, const struct cluster_status *status, FILE *to);

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/status_control.h"
+#include "cluster-sim/command/status/status_control.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/names.h"
 
 /* What samples of this cluster bear. */

@@ -11,7 +11,7 @@
 #include <sys/types.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/status_past.h"
+#include "cluster-sim/command/status/status_past.h"
 #include "cluster-sim/command/world/system_look.h"
 #include "include/abi.h"
 

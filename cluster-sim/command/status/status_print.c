@@ -2,10 +2,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster-sim/command/cluster/monitor.h"
-#include "cluster-sim/command/cluster/status.h"
-#include "cluster-sim/command/cluster/status_advice.h"
-#include "cluster-sim/command/cluster/status_control.h"
+#include "cluster-sim/command/status/monitor.h"
+#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/status/status_advice.h"
+#include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/json.h"
 #include "cluster-sim/command/world/system.h"

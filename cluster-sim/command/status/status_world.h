@@ -4,7 +4,7 @@
 #define EIDOLON_COMMAND_STATUS_WORLD_H
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 
 /* Does it answer at its own address? Sets world_answers, or world_reason: why nobody knows. Takes
  * COMMAND_STATUS_DEADLINE_MS at most. */

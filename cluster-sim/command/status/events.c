@@ -1,15 +1,15 @@
-#include "cluster-sim/command/cluster/events.h"
+#include "cluster-sim/command/status/events.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "cluster-sim/command/cluster/event_file.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/cluster/status_past.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/status/status_past.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/json.h"
 #include "cluster-sim/command/system/when.h"

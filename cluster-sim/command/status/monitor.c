@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/monitor.h"
+#include "cluster-sim/command/status/monitor.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #define EIDOLON_COMMAND_STATUS_JUDGE_H
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 
 /* May there be a majority that no agent tells of? Then the world itself is to be asked. */
 bool status_is_blind(const struct cluster *cluster, const struct cluster_status *status);

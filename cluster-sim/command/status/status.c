@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,11 +6,11 @@
 
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/cluster/status_judge.h"
-#include "cluster-sim/command/cluster/status_world.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/management.h"
+#include "cluster-sim/command/status/status_judge.h"
+#include "cluster-sim/command/status/status_world.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/process.h"
 #include "include/release.h"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/event_file.h"
+#include "cluster-sim/command/status/event_file.h"
 
 #include <fcntl.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/status_advice.h"
+#include "cluster-sim/command/status/status_advice.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/status_past.h"
+#include "cluster-sim/command/status/status_past.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -7,8 +7,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/cluster/event_file.h"
-#include "cluster-sim/command/cluster/status.h"
+#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/json.h"
 
 static uint64_t ms_of(const struct timespec *time)

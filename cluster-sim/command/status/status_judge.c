@@ -1,9 +1,9 @@
-#include "cluster-sim/command/cluster/status_judge.h"
+#include "cluster-sim/command/status/status_judge.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/cluster/status_behind.h"
+#include "cluster-sim/command/status/status_behind.h"
 #include "cluster-sim/command/system/file.h"
 
 /* --- One node --- */
