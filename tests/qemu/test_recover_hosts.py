@@ -127,3 +127,15 @@ class MostHostsAreLost(OnHosts):
         self.wait_state("ok")
         survivor.die()
         wait_until(lambda: self.ask("len(root.kept)") == "1000", "the other two have all")
+
+
+class JustLost(OnHosts):
+    OPTIONS = (*SMALL, "--election-timeout", "1500")  # a link outlasts its peer by 4.5 s
+
+    def test_hosts_that_the_last_node_has_not_missed_yet_are_taken_for_lost(self):
+        self.wait_state("ok")
+        for host in self.hosts[:2]:
+            host.die()
+        result = self.eidolon("recover", self.directory, input="", timeout=300)
+        lost = [f"({host.address}) is taken for lost" for host in self.hosts[:2]]
+        self.assertExit(result, lab.FAILED, *lost, "say --yes")

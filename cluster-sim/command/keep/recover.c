@@ -55,28 +55,37 @@ static unsigned count_able(const struct cluster *cluster)
     return able;
 }
 
-/* Nodes that take part may be amid an election. */
-static void look(const struct cluster *cluster)
-{
-    uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
-    status_collect(cluster, &status);
-    while (status.leader == 0 && !status.world_answers &&
-           count_able(cluster) > cluster->nodes / 2 && clock_ms() < deadline_ms && !interrupted) {
-        sleep_ms(50);
-        status_collect(cluster, &status);
-    }
-}
-
 /* Who hears the node, though its host does not answer; 0: nobody. */
 static unsigned heard_by(const struct cluster *cluster, unsigned silent)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
+    for (unsigned node = 1; node <= cluster->nodes && status.nodes[silent].host_silent; node++) {
         const struct node_status *about = &status.nodes[node];
         if (about->answered && about->peers[silent].known && about->peers[silent].link) {
             return node;
         }
     }
     return 0;
+}
+
+/* A link outlasts the death of its peer by a moment; nodes may be amid an election. */
+static bool may_change(const struct cluster *cluster)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (heard_by(cluster, node) != 0) {
+            return true;
+        }
+    }
+    return status.leader == 0 && !status.world_answers && count_able(cluster) > cluster->nodes / 2;
+}
+
+static void look(const struct cluster *cluster)
+{
+    uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
+    status_collect(cluster, &status);
+    while (may_change(cluster) && clock_ms() < deadline_ms && !interrupted) {
+        sleep_ms(50);
+        status_collect(cluster, &status);
+    }
 }
 
 /* Refuse while somebody goes on without us, or may. */
@@ -96,7 +105,7 @@ static enum outcome check_alone(const struct cluster *cluster)
                             shown, name, shown);
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        unsigned hears = status.nodes[node].host_silent ? heard_by(cluster, node) : 0;
+        unsigned hears = heard_by(cluster, node);
         if (hears != 0) {
             return outcome_fail(OUTCOME_FAILED,
                                 "node %u%s is not lost: node %u hears it, though its host's agent "
