@@ -55,27 +55,31 @@ static unsigned count_able(const struct cluster *cluster)
     return able;
 }
 
-/* Who hears the node, though its host does not answer; 0: nobody. */
-static unsigned heard_by(const struct cluster *cluster, unsigned silent)
+/* A node whose host does not answer, and another one that hears it. Zeros: there is none. */
+struct heard {
+    unsigned node, by;
+};
+
+static struct heard find_heard(const struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes && status.nodes[silent].host_silent; node++) {
-        const struct node_status *about = &status.nodes[node];
-        if (about->answered && about->peers[silent].known && about->peers[silent].link) {
-            return node;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        for (unsigned by = 1; by <= cluster->nodes; by++) {
+            const struct node_peer *peer = &status.nodes[by].peers[node];
+            if (status.nodes[node].host_silent && status.nodes[by].answered && peer->known &&
+                peer->link) {
+                return (struct heard){.node = node, .by = by};
+            }
         }
     }
-    return 0;
+    return (struct heard){0};
 }
 
 /* A link outlasts the death of its peer by a moment; nodes may be amid an election. */
 static bool may_change(const struct cluster *cluster)
 {
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (heard_by(cluster, node) != 0) {
-            return true;
-        }
-    }
-    return status.leader == 0 && !status.world_answers && count_able(cluster) > cluster->nodes / 2;
+    bool may_elect =
+        status.leader == 0 && !status.world_answers && count_able(cluster) > cluster->nodes / 2;
+    return may_elect || find_heard(cluster).node != 0;
 }
 
 static void look(const struct cluster *cluster)
@@ -104,15 +108,13 @@ static enum outcome check_alone(const struct cluster *cluster)
                             "runs, though not all hosts can be asked; how all are: %s status %s",
                             shown, name, shown);
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        unsigned hears = heard_by(cluster, node);
-        if (hears != 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "node %u%s is not lost: node %u hears it, though its host's agent "
-                                "does not answer; look there (systemctl status 'eidolon-*'), or "
-                                "switch that host off, then try again",
-                                node, host_of(cluster, node), hears);
-        }
+    struct heard heard = find_heard(cluster);
+    if (heard.node != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "node %u%s is not lost: node %u hears it, though its host's agent "
+                            "does not answer; look there (systemctl status 'eidolon-*'), or "
+                            "switch that host off, then try again",
+                            heard.node, host_of(cluster, heard.node), heard.by);
     }
     return OUTCOME_OK;
 }
