@@ -81,8 +81,8 @@ static size_t held_bytes(const struct stream *stream)
     return (size_t)tcp_sndqueuelen(stream->connection) * TCP_MSS;
 }
 
-/* A short piece waits only for an earlier short one (Minshall's change to Nagle's rule): else the end
- * of each longer answer would wait for an acknowledgement that comes late. */
+/* A short piece waits only for an earlier short one (Minshall's change to Nagle's rule): else the
+ * end of each longer answer would wait for an acknowledgement that comes late. */
 void stream_push(struct stream *stream, bool all)
 {
     struct tcp_pcb *connection = stream->connection;

@@ -15,10 +15,10 @@
  * FAILED        stream_connect: CONNECTING
  * OPEN          stream_close
  *
- * 1. `connection` is NULL when lwIP has freed it, or when both ends have ended and lwIP does the rest
- *    alone.
- * 2. A stream is freed by its owner's stream_close, or, if its peer has not got all yet, when lwIP has
- *    done with its connection.
+ * 1. `connection` is NULL when lwIP has freed it, or when both ends have ended and lwIP does the
+ *    rest alone.
+ * 2. A stream is freed by its owner's stream_close, or, if its peer has not got all yet, when lwIP
+ *    has done with its connection.
  * 3. A stream that waits for stream_accept is in its listener's queue, and nobody else knows it. */
 /* clang-format on */
 enum stream_state { STREAM_NEW, STREAM_LISTENING, STREAM_CONNECTING, STREAM_FAILED, STREAM_OPEN };
