@@ -23,11 +23,25 @@ static inline volatile struct abi_ring_state *abi_ring_state(void)
     return (volatile struct abi_ring_state *)ABI_RING_STATE_ADDRESS;
 }
 
+/* Returns what include/abi.h says of the call; negative: an error. The compiler refuses code that
+ * drops the result, also by a cast to void. */
+__attribute__((warn_unused_result))
 static inline int64_t abi_call(enum abi_call number, uint64_t a, uint64_t b, uint64_t c)
 {
     int64_t result;
     __asm__ volatile("syscall" : "=a"(result) : "a"((uint64_t)number), "D"(a), "S"(b), "d"(c) : "rcx", "r11", "memory");
     return result;
+}
+
+/* Stop the world: the kernel has refused a call that only a defect of ours makes it refuse. */
+_Noreturn void abi_call_refused(enum abi_call number, int64_t result);
+
+/* A call that must succeed, and whose result says nothing else that the caller needs. */
+static inline void abi_require(enum abi_call number, uint64_t a, uint64_t b, uint64_t c)
+{
+    int64_t result = abi_call(number, a, b, c);
+    if (result < 0)
+        abi_call_refused(number, result);
 }
 
 /* The world's monotonic clock, ns. */
@@ -36,9 +50,10 @@ static inline uint64_t abi_clock(void)
     return (uint64_t)abi_call(ABI_CALL_CLOCK, 0, 0, 0);
 }
 
+/* At most 256 bytes, into the world's own memory: not into a program's (entropy.h). */
 static inline void abi_entropy(void *buffer, uint32_t bytes)
 {
-    (void)abi_call(ABI_CALL_ENTROPY, (uintptr_t)buffer, bytes, 0);
+    abi_require(ABI_CALL_ENTROPY, (uintptr_t)buffer, bytes, 0);
 }
 
 static inline int abi_frame_waits(void)

@@ -48,8 +48,18 @@ _Noreturn void world_stop(const char *reason)
     uint64_t bytes = strlen(reason);
     if (bytes > REASON_BYTES_MAX)
         bytes = REASON_BYTES_MAX;
-    for (;;)
-        (void)abi_call(ABI_CALL_EXIT, 1, (uintptr_t)reason, bytes);
+    /* The call returns only if the kernel refuses it. A fault stops the world, too. */
+    while (abi_call(ABI_CALL_EXIT, 1, (uintptr_t)reason, bytes) >= 0)
+        continue;
+    __builtin_trap();
+}
+
+_Noreturn void abi_call_refused(enum abi_call number, int64_t result)
+{
+    char reason[64];
+    (void)snprintf(reason, sizeof reason, "the kernel refused call %d with error %d", (int)number,
+                   (int)-result);
+    world_stop(reason);
 }
 
 _Noreturn void world_check_failed(const char *condition, const char *file, int line)

@@ -2,32 +2,34 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <sodium.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 
-#define CALL_BYTES_MAX 256u /* ABI_CALL_ENTROPY */
-
 static const char *name(void)
 {
     return "kernel";
 }
 
-static void fill(void *const buffer, const size_t bytes)
+void entropy_fill(void *buffer, size_t bytes)
 {
-    uint8_t *at = buffer;
-    for (size_t left = bytes, part; left > 0; at += part, left -= part) {
-        part = left < CALL_BYTES_MAX ? left : CALL_BYTES_MAX;
-        abi_entropy(at, (uint32_t)part);
-    }
+    static const uint8_t nonce[crypto_stream_chacha20_NONCEBYTES]; /* each key is used once */
+    uint8_t key[crypto_stream_chacha20_KEYBYTES];
+    abi_entropy(key, sizeof key);
+    if (bytes <= sizeof key)
+        memcpy(buffer, key, bytes);
+    else
+        CHECK(crypto_stream_chacha20(buffer, bytes, nonce, key) == 0);
+    sodium_memzero(key, sizeof key);
 }
 
 static uint32_t word(void)
 {
     uint32_t value = 0;
-    fill(&value, sizeof value);
+    entropy_fill(&value, sizeof value);
     return value;
 }
 
@@ -46,7 +48,7 @@ static void tell_functions(void)
     implementation = (struct randombytes_implementation){
         .implementation_name = name,
         .random = word,
-        .buf = fill,
+        .buf = entropy_fill,
     };
     CHECK(randombytes_set_implementation(&implementation) == 0);
 }

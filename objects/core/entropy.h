@@ -3,6 +3,12 @@
 #ifndef OBJECTS_ENTROPY_H
 #define OBJECTS_ENTROPY_H
 
+#include <stddef.h>
+
+/* Fill `buffer`, which may be a program's, with the ChaCha20 stream of a new key from the kernel.
+ * One kernel call for any size; the key is wiped. */
+void entropy_fill(void *buffer, size_t bytes);
+
 /* Once, at the world's birth, before anything draws. */
 void entropy_init(void);
 

@@ -20,6 +20,7 @@
 #include "objects/linux/python/python.h"
 #include "objects/linux/renewal.h"
 #include "objects/linux/services/arrival.h"
+#include "objects/linux/system/random.h"
 #include "objects/linux/ways/renew.h"
 #include "objects/linux/ways/run.h"
 #include "objects/network/network.h"
@@ -110,7 +111,7 @@ const struct threads_hooks world_hooks = {.poll = poll,
 
 void world_tell_places(void)
 {
-    (void)abi_call(ABI_CALL_FAULT, (uint64_t)&entry_fault, (uint64_t)&entry_fault_words, 0);
+    abi_require(ABI_CALL_FAULT, (uint64_t)&entry_fault, (uint64_t)&entry_fault_words, 0);
     turns_init();
     if (abi_call(ABI_CALL_FOREIGN, (uint64_t)&entry_call, (uint64_t)&world_code_first,
                  (uint64_t)&world_code_end) != 0)
@@ -132,6 +133,7 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     const volatile struct abi_info *info = abi_info();
     abi_entropy(&__stack_chk_guard, sizeof __stack_chk_guard);
     entropy_init();
+    random_clear_warning();
     history_init();
     look_at_processor();
     budget_init(&world_hooks);

@@ -171,11 +171,11 @@ class System(unittest.TestCase):
 
     def test_it_comes_once(self):
         before = self.ask(b"system 0\n")
-        self.assertRegex(before, r"\Ap 1\nh 0\nm \d+ 0 \d+ \d+ 0\ny 0\n\Z")
+        self.assertRegex(before, r"\Ap 1\nh 0\nz 0\nm \d+ 0 \d+ \d+ 0\ny 0\n\Z")
         self.bring()
         behind = self.ask(b"system 0\n")
-        self.assertRegex(behind, r"\Ap 1\nh 1\nm \d+ \d+ \d+ \d+ 0\ny 0\n\Z")
-        self.assertGreater(int(behind.split()[5]), int(before.split()[5]))  # bytes of files
+        self.assertRegex(behind, r"\Ap 1\nh 1\nz 0\nm \d+ \d+ \d+ \d+ 0\ny 0\n\Z")
+        self.assertGreater(int(behind.split()[7]), int(before.split()[7]))  # bytes of files
         self.assertEqual(self.ask(b"system 5\n"), "p 1\nh 1\n")
         self.assertEqual(Run(self.world, "/bin/sh", "-c", "echo here").end()[0], "here\n")
 
@@ -230,7 +230,7 @@ class Ssh(unittest.TestCase):
 
     def test_the_port_is_reached(self):
         result = self.ssh("-W", "127.0.0.1:7000", "main@127.0.0.1", said=b"system 0\n")
-        self.assertRegex(result.stdout, rb"\Ap 1\nh 1\nm ", result.stderr)
+        self.assertRegex(result.stdout, rb"\Ap 1\nh 1\nz 0\nm ", result.stderr)
 
     def test_a_connection_goes_on_with_newer_code(self):
         client = subprocess.Popen(["ssh", *self.options, "-W", "127.0.0.1:7000", "main@127.0.0.1"],
@@ -242,4 +242,4 @@ class Ssh(unittest.TestCase):
         self.world.renew()
         client.stdin.write(b" 0\n")
         client.stdin.flush()
-        self.assertRegex(client.stdout.read(), rb"\Ap 1\nh 1\nm ")
+        self.assertRegex(client.stdout.read(), rb"\Ap 1\nh 1\nz 0\nm ")

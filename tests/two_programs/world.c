@@ -138,7 +138,7 @@ void on_tick(struct registers *registers)
     from->registers = *registers;
     *registers = to->registers;
     __asm__ volatile("fxrstor64 %0; wrfsbase %1" : : "m"(to->fpu), "r"(to->fs));
-    (void)abi_call(ABI_CALL_SPACE, to->space, 0, 0);
+    abi_require(ABI_CALL_SPACE, to->space, 0, 0);
     if (abi_clock() - line_ns > LINE_NS) {
         line_ns = abi_clock();
         say();
@@ -156,22 +156,27 @@ void on_fault(struct registers *registers)
             ABI_ENTRY_WRITABLE | ABI_ENTRY_NO_EXECUTE);
     } else {
         static const char message[] = "a program went astray";
-        (void)abi_call(ABI_CALL_EXIT, 1, (uint64_t)message, sizeof message - 1);
+        abi_require(ABI_CALL_EXIT, 1, (uint64_t)message, sizeof message - 1);
     }
+}
+
+_Noreturn void abi_call_refused(enum abi_call number, int64_t result)
+{
+    static const char message[] = "the kernel refuses a call";
+    (void)number, (void)result;
+    while (abi_call(ABI_CALL_EXIT, 2, (uint64_t)message, sizeof message - 1) >= 0) {
+    }
+    __builtin_trap();
 }
 
 void world_main(void)
 {
     make_program(&programs[0]);
     make_program(&programs[1]);
-    if (abi_call(ABI_CALL_FOREIGN, (uint64_t)enter_call, (uint64_t)own_code,
-                 (uint64_t)own_code_end) != 0 ||
-        abi_call(ABI_CALL_TICK, (uint64_t)enter_tick, TICK_NS, (uint64_t)tick) != 0 ||
-        abi_call(ABI_CALL_FAULT, (uint64_t)enter_fault, (uint64_t)&fault, 0) != 0 ||
-        abi_call(ABI_CALL_SPACE, programs[0].space, 0, 0) != 0) {
-        static const char message[] = "the kernel refuses a call";
-        (void)abi_call(ABI_CALL_EXIT, 2, (uint64_t)message, sizeof message - 1);
-    }
+    abi_require(ABI_CALL_FOREIGN, (uint64_t)enter_call, (uint64_t)own_code, (uint64_t)own_code_end);
+    abi_require(ABI_CALL_TICK, (uint64_t)enter_tick, TICK_NS, (uint64_t)tick);
+    abi_require(ABI_CALL_FAULT, (uint64_t)enter_fault, (uint64_t)&fault, 0);
+    abi_require(ABI_CALL_SPACE, programs[0].space, 0, 0);
     __asm__ volatile("movq %0, %%rsp; jmp go_on" : : "r"(&programs[0].registers) : "memory");
     __builtin_unreachable();
 }

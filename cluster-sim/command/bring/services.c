@@ -52,6 +52,7 @@ enum outcome services_welcome(const struct cluster *cluster)
         outcome = system_bring(cluster);
         outcome = outcome == OUTCOME_OK ? system_ask(cluster, "start", &look) : outcome;
     }
+    system_look_warn(cluster, &look);
     outcome = outcome == OUTCOME_OK && look.has_services ? rename_clone(cluster) : outcome;
     for (unsigned count = 0; outcome == OUTCOME_OK && count < BRING_PORTS_MAX; count++) {
         unsigned long port = strtoul(rest, &rest, 10);

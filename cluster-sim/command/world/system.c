@@ -209,23 +209,21 @@ enum outcome system_need_python(const struct cluster *cluster, const char *what)
                         cluster->shown);
 }
 
-static enum outcome add_python(const struct cluster *cluster)
+static enum outcome add_python(const struct cluster *cluster, const struct system_look *look)
 {
     char path[PATH_MAX];
-    struct system_look look;
-    enum outcome outcome = system_ask(cluster, "upgrade", &look);
-    if (outcome != OUTCOME_OK || look.python != PYTHON_MISSING || look.state != SYSTEM_THERE) {
-        return outcome;
+    if (look->python != PYTHON_MISSING || look->state != SYSTEM_THERE) {
+        return OUTCOME_OK;
     }
-    if (look.free_bytes >> 20 < BRING_PYTHON_FREE_MIB) {
+    if (look->free_bytes >> 20 < BRING_PYTHON_FREE_MIB) {
         progress(
             "the world gets no Python prompt: that needs %d MiB, and %llu are free; `%s resize "
             "%s --world-memory %u` makes room, then `upgrade` brings it",
-            BRING_PYTHON_FREE_MIB, (unsigned long long)(look.free_bytes >> 20), command_name(),
+            BRING_PYTHON_FREE_MIB, (unsigned long long)(look->free_bytes >> 20), command_name(),
             cluster->shown, cluster->world_memory_mib + BRING_PYTHON_WORLD_MIB);
         return OUTCOME_OK;
     }
-    outcome = own_file_find(OWN_FILE_PYTHON, path);
+    enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
     int tar = outcome == OUTCOME_OK ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (tar < 0) {
         return outcome == OUTCOME_OK ? fail_read(errno) : outcome;
@@ -236,21 +234,55 @@ static enum outcome add_python(const struct cluster *cluster)
     return outcome;
 }
 
-enum outcome system_renew(const struct cluster *cluster)
+/* Send a request to the world's service `renew`; the answer is as read_end returns it. */
+static enum outcome ask_renew(const struct cluster *cluster, const char *request,
+                              char line[REMOTE_LINE_BYTES_MAX], char sentence[SENTENCE_BYTES])
 {
     static struct remote remote;
-    char line[REMOTE_LINE_BYTES_MAX], sentence[SENTENCE_BYTES];
-    enum outcome outcome = remote_greet(&remote, cluster, "upgrade", "renew\n", "p 1", "p ", line);
+    enum outcome outcome = remote_greet(&remote, cluster, "upgrade", request, "p 1", "p ", line);
     if (outcome == OUTCOME_OK) {
         outcome = read_end(&remote, line, sentence);
     }
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    return outcome;
+}
+
+/* The world records the warning only after it was written, so an interrupted command repeats it. */
+static enum outcome warn_of_secrets(const struct cluster *cluster)
+{
+    char line[REMOTE_LINE_BYTES_MAX], sentence[SENTENCE_BYTES];
+    printf("warning: before this upgrade, /dev/urandom and /dev/random returned no random bytes in "
+           "this world.\nReplace all keys, passwords and other secrets that were generated from "
+           "them: they are predictable.\nSecrets from getrandom(2) are not affected. The manual "
+           "lists both kinds: docs/security.md\n");
+    if (fflush(stdout) != 0 || ferror(stdout)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a security warning cannot be written to standard output; to read it: "
+                            "%s upgrade %s",
+                            command_name(), cluster->shown);
+    }
+    return ask_renew(cluster, "renew warned\n", line, sentence);
+}
+
+enum outcome system_renew(const struct cluster *cluster)
+{
+    char line[REMOTE_LINE_BYTES_MAX], sentence[SENTENCE_BYTES];
+    struct system_look look;
+    enum outcome outcome = ask_renew(cluster, "renew\n", line, sentence);
     if (outcome == OUTCOME_OK && sentence[0] != 0) {
         printf("the world goes on with its own code, not this release's: %s\n", sentence);
     } else if (outcome == OUTCOME_OK && strcmp(line, "x 0") == 0) {
         printf("the world runs this release's code, too; its programs went on\n");
     }
-    if (remote.descriptor >= 0) {
-        remote_close(&remote);
+    outcome = outcome == OUTCOME_OK ? system_ask(cluster, "upgrade", &look) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
     }
-    return outcome == OUTCOME_OK ? add_python(cluster) : outcome;
+    system_look_warn(cluster, &look);
+    if (look.random == RANDOM_WAS_BROKEN) {
+        outcome = warn_of_secrets(cluster);
+    }
+    return outcome == OUTCOME_OK ? add_python(cluster, &look) : outcome;
 }

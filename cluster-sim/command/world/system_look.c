@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/json.h"
+#include "cluster-sim/command/system/outcome.h"
 #include "cluster-sim/command/world/remote.h"
 
 enum { ANSWER_BYTES = 4096 };
@@ -21,6 +22,8 @@ void system_look_take_line(struct system_look *look, const char *line)
         look->python = line[2] == '0'   ? PYTHON_MISSING
                        : line[2] == '1' ? PYTHON_THERE
                                         : PYTHON_RIVALLED;
+    } else if (strncmp(line, "z ", 2) == 0) {
+        look->random = line[2] == '0' ? RANDOM_GOOD : RANDOM_WAS_BROKEN;
     } else if (strcmp(line, "a 1") == 0) {
         look->python_starts = true;
     } else if (strncmp(line, "o ", 2) == 0) {
@@ -59,6 +62,16 @@ void system_look(unsigned port, unsigned within_ms, struct system_look *out)
         *end = 0;
         system_look_take_line(out, line);
     }
+}
+
+void system_look_warn(const struct cluster *cluster, const struct system_look *look)
+{
+    if (look->state == SYSTEM_UNKNOWN || look->random != RANDOM_BROKEN) {
+        return;
+    }
+    progress("warning: the world runs the code of a release before 0.3.0, in which /dev/urandom "
+             "returns no random bytes; to fix this and other security defects: %s upgrade %s",
+             command_name(), cluster->shown);
 }
 
 static double mib(uint64_t bytes)

@@ -6,14 +6,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct cluster;
+
 enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
 /* UNTOLD: the world's code is older than Python's coming; RIVALLED: its system has another version. */
 enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLED };
+/* /dev/urandom (objects/linux/system/random.h). BROKEN: the world's code is older than 0.3.0;
+ * WAS_BROKEN: it was, and `upgrade` has not warned the owner yet. */
+enum system_random { RANDOM_BROKEN, RANDOM_WAS_BROKEN, RANDOM_GOOD };
 enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16, SYSTEM_PORTS_BYTES = 256 };
 
 struct system_look {
     enum system_state state; /* UNKNOWN: the world did not answer in time */
     enum system_python python;
+    enum system_random random;
     bool python_starts; /* ahead of its cluster, and is not through */
     bool has_services;  /* its system came with settings; then the ports of its image: */
     char ports[SYSTEM_PORTS_BYTES];
@@ -32,6 +38,9 @@ void system_look(unsigned port, unsigned within_ms, struct system_look *out);
 
 /* One line of its answer, without the newline. */
 void system_look_take_line(struct system_look *look, const char *line);
+
+/* Warn on standard error if the world runs code whose /dev/urandom is broken. */
+void system_look_warn(const struct cluster *cluster, const struct system_look *look);
 
 /* Lines for people; members of the world's object. */
 void system_look_print(const struct system_look *look);

@@ -13,6 +13,7 @@
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/system/calls.h"
 #include "objects/linux/system/names.h"
+#include "objects/linux/system/random.h"
 
 #define CALLS 512 /* numbers from here on are none of Linux's */
 

@@ -3,6 +3,7 @@
 #define ABI_WORLD_BASE_VALUE 0x10000000
 #define RED_ZONE 128
 #define CALL_LEAVE 18
+#define ENOSYS 38
 /* struct registers */
 #define RCX 88
 #define WHOLE 120
@@ -121,6 +122,12 @@ entry_go:
     je 6f
     movl $CALL_LEAVE, %eax
     syscall
+    cmpq $-ENOSYS, %rax
+    je 6f
+    movl $CALL_LEAVE, %edi
+    movq %rax, %rsi
+    andq $-16, %rsp
+    call abi_call_refused
 /* `iretq` would do for both ways back, but QEMU 7.2 lets it fault in ring 3 where the kernel has SMAP. */
 6:  movq %rdi, %rsp
     cmpq $0, WHOLE(%rsp)

@@ -7,6 +7,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
+#include "objects/core/entropy.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
@@ -37,8 +38,7 @@ static int64_t read_zeros(struct file *file, void *buffer, size_t bytes)
 static int64_t read_random(struct file *file, void *buffer, size_t bytes)
 {
     (void)file;
-    for (size_t at = 0; at < bytes; at += 256)
-        abi_entropy((char *)buffer + at, bytes - at < 256 ? (uint32_t)(bytes - at) : 256);
+    entropy_fill(buffer, bytes);
     return (int64_t)bytes;
 }
 

@@ -20,7 +20,7 @@ static bool first_ran_last;
 static void set_tick(uint64_t ns)
 {
     turns.is_short = ns < TURN_NS;
-    (void)abi_call(ABI_CALL_TICK, (uint64_t)&entry_tick, ns, (uint64_t)entry_tick_words);
+    abi_require(ABI_CALL_TICK, (uint64_t)&entry_tick, ns, (uint64_t)entry_tick_words);
 }
 
 void turns_init(void)
@@ -41,7 +41,7 @@ static void close_epoch_in_pause(uint64_t now_ns, uint64_t due_ns)
     if (computed_ns < TURN_EPOCH_NS || due_ns == ABI_NEVER || due_ns < now_ns + TURN_PAUSE_NS)
         return;
     computed_ns = 0;
-    (void)abi_call(ABI_CALL_COMMIT, 0, 0, 0);
+    abi_require(ABI_CALL_COMMIT, 0, 0, 0);
 }
 
 void turns_begin(const struct thread *thread, uint64_t now_ns)

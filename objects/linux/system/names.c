@@ -1,7 +1,6 @@
 #include "objects/linux/system/names.h"
 
 #include <asm-generic/errno.h>
-#include <linux/random.h>
 #include <linux/sysinfo.h>
 #include <string.h>
 
@@ -9,8 +8,6 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
-
-#define RANDOM_BYTES_MAX 0x7ffff000u /* of one call, as Linux has it */
 
 char system_names[2][SYSTEM_NAME_BYTES] = {"world", "(none)"};
 uint32_t system_name_changes[2];
@@ -52,25 +49,6 @@ int64_t linux_sethostname(uint64_t name, int bytes)
 int64_t linux_setdomainname(uint64_t name, int bytes)
 {
     return set_name(1, name, bytes);
-}
-
-/* The kernel gives 256 bytes at a time. */
-int64_t linux_getrandom(uint64_t to, size_t bytes, unsigned flags)
-{
-    const unsigned other_sources = GRND_RANDOM | GRND_INSECURE;
-    uint8_t piece[256];
-    size_t done = 0;
-    if ((flags & ~(GRND_NONBLOCK | other_sources)) != 0 || (flags & other_sources) == other_sources)
-        return -EINVAL;
-    bytes = bytes < RANDOM_BYTES_MAX ? bytes : RANDOM_BYTES_MAX;
-    while (done < bytes) {
-        size_t count = bytes - done < sizeof piece ? bytes - done : sizeof piece;
-        abi_entropy(piece, (uint32_t)count);
-        if (!program_give(to + done, piece, count))
-            return done > 0 ? (int64_t)done : -EFAULT;
-        done += count;
-    }
-    return (int64_t)done;
 }
 
 int64_t linux_sysinfo(uint64_t told)

@@ -17,7 +17,6 @@ void system_set_name(unsigned which, const char *name, size_t bytes);
 int64_t linux_uname(uint64_t told);
 int64_t linux_sethostname(uint64_t name, int bytes);
 int64_t linux_setdomainname(uint64_t name, int bytes);
-int64_t linux_getrandom(uint64_t to, size_t bytes, unsigned flags);
 int64_t linux_sysinfo(uint64_t told);
 
 #endif

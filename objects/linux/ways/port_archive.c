@@ -10,6 +10,7 @@
  * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h), and then
  * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
  * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
+ * Directly behind `h` it hears `z 1` if the warning of ../system/random.h is due, else `z 0`.
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
@@ -25,6 +26,7 @@
 #include "objects/linux/python/desktop.h"
 #include "objects/linux/python/python.h"
 #include "objects/linux/services/arrival.h"
+#include "objects/linux/system/random.h"
 #include "objects/linux/ways/answer.h"
 #include "objects/linux/ways/limits.h"
 #include "objects/linux/ways/system.h"
@@ -192,6 +194,8 @@ static void begin_system(struct connection *connection, struct words words)
     uint64_t bytes;
     (void)read_bytes(words, &bytes);
     say_line(connection, "p 1\nh %llu\n", state == THERE);
+    if (bytes == 0)
+        say_line(connection, "z %llu\n", random_warning_is_due());
     if (bytes == 0 && arrival_ports() != NULL) {
         (void)connection_write_whole(connection, "o ", 2);
         (void)connection_write_whole(connection, arrival_ports(), strlen(arrival_ports()));

@@ -1,9 +1,12 @@
 /* `renew`: newer code for this world, from the kernel of its host (../renewal.h).
  *
  * The world says `p 1`, the number of these rules, and at last `x 0`: newer code has taken over, `x 1`: it
- * had this code already, or `r BYTES` with a sentence why the older one goes on. */
+ * had this code already, or `r BYTES` with a sentence why the older one goes on.
+ *
+ * `renew warned`: the owner has read the warning of ../system/random.h. The answer ends with `x 1`. */
 #include "objects/core/gates.h"
 #include "objects/linux/renewal.h"
+#include "objects/linux/system/random.h"
 #include "objects/linux/ways/answer.h"
 #include "objects/linux/ways/renew.h"
 #include "objects/session/port.h"
@@ -25,13 +28,19 @@ void renewals_tell(void)
 
 static bool matches(struct words words)
 {
-    return words_end(&words);
+    struct word word;
+    return !words_take(&words, &word) || (word_is(word, "warned") && words_end(&words));
 }
 
 static void begin(struct connection *connection, struct words words)
 {
-    (void)words;
     (void)connection_write_whole(connection, "p 1\n", 4);
+    if (!words_end(&words)) {
+        random_clear_warning();
+        (void)connection_write_whole(connection, "x 1\n", 4);
+        connection_close(connection);
+        return;
+    }
     if (client != NULL) {
         connection_refuse(connection, "another client has asked for it just now");
         return;
