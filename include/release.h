@@ -1,13 +1,13 @@
 /* The release that this source is: the one place where its number stands. Included by the command,
  * the nodes, the simulator and the world.
  *
- * Raise PATCH for what mends, MINOR for what adds. What a released number stood for goes on working
- * in every later one. */
+ * Each release has a higher number than the one before: raise PATCH for fixes, MINOR for features.
+ * What a released number stood for keeps working in every later one. */
 #ifndef EIDOLON_RELEASE_H
 #define EIDOLON_RELEASE_H
 
 #define RELEASE_MAJOR 0
-#define RELEASE_MINOR 2
+#define RELEASE_MINOR 3
 #define RELEASE_PATCH 0
 
 #define RELEASE_WORDS_OF(major, minor, patch) #major "." #minor "." #patch
