@@ -46,6 +46,10 @@ extern uint64_t entry_xsave;
  * since what is mapped into programs goes by it (memory/vdso.S). */
 extern uint64_t entry_keys;
 
+/* The current task's x87, SSE and AVX registers become those of a new program. For a task that has
+ * not begun, they are loaded into the processor: call entry_go next. (process/handlers.c) */
+void fpu_reset(struct registers *registers);
+
 /* Go on as a program with these registers, of a stack that is not needed any more. */
 _Noreturn void entry_go(struct registers *registers);
 

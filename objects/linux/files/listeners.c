@@ -17,8 +17,9 @@ struct listener {
     struct observer observer; /* first: of the file, while it is on */
     bool on;
     int number;
-    int kind, id; /* 0: nobody */
-    int signal;   /* 0: the usual one */
+    int kind, id;  /* 0: nobody */
+    int signal;    /* 0: the usual one */
+    uint32_t user; /* who chose `id`: the signal goes only where this user may send one */
 };
 
 struct owner {
@@ -59,6 +60,11 @@ int64_t listener_switch(struct file *file, int number, bool on)
     return 0;
 }
 
+static bool may_signal(uint32_t user, const struct identity *target)
+{
+    return user == 0 || user == target->users[REAL] || user == target->users[SAVED];
+}
+
 static int64_t set_owner(struct file *file, int kind, int id)
 {
     bool exists = id == 0 || (kind == TASK ? task_of(id) != NULL : process_of(id) != NULL);
@@ -70,6 +76,8 @@ static int64_t set_owner(struct file *file, int kind, int id)
     struct listener *listener = listener_of(file);
     if (listener == NULL)
         return -ENOMEM;
+    const struct identity *own = identity_current();
+    listener->user = own->users[may_signal(own->users[EFFECTIVE], own) ? EFFECTIVE : REAL];
     listener->kind = kind;
     listener->id = id;
     return 0;
@@ -150,13 +158,14 @@ static void tell(const struct listener *listener)
     }
     if (listener->kind == TASK) {
         struct task *task = task_of(listener->id);
-        if (task != NULL)
+        if (task != NULL && may_signal(listener->user, &task->identity))
             signal_send_info(task->process, task, &info);
         return;
     }
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if ((listener->kind == GROUP ? process->group : process->id) == listener->id)
+        if ((listener->kind == GROUP ? process->group : process->id) == listener->id &&
+            may_signal(listener->user, &process->identity))
             signal_send_info(process, NULL, &info);
     }
 }

@@ -97,6 +97,8 @@ static int64_t go_down(const struct walk *walk, struct place *place)
 static int64_t jump(const struct walk *walk, struct place *place)
 {
     uint32_t bounds = walk->search->bounds;
+    if (!proc_may_look_into(place->node))
+        return -EACCES;
     struct spot target = proc_file_of(place->node)->target(place->node);
     if (target.node == NULL || (bounds & RESOLVE_NO_MAGICLINKS) != 0)
         return target.node == NULL ? -ENOENT : -ELOOP;

@@ -22,7 +22,6 @@
 
 #define PIE_FIRST 0x200000000000ull
 #define LOADER_FIRST (PIE_FIRST + BREAK_BYTES * 4)
-#define SET_FS 0x1002 /* of arch_prctl */
 
 /* What is known before the process changes. */
 struct loading {
@@ -159,7 +158,8 @@ static int64_t begin(struct process *process, struct loading *loading, struct sp
                      struct registers *registers)
 {
     identity_begin(&process->identity, loading->node,
-                   !mount_has(loading->image.mount, MOUNT_NO_SET_ID));
+                   !mount_has(loading->image.mount, MOUNT_NO_SET_ID),
+                   process->tracer != 0 && !process->tracer_is_privileged);
     process_set_image(process, loading->image);
     process_set_space(process, space);
     space_enter(space);
@@ -253,7 +253,10 @@ static void forget_program(struct task *task)
     task->identity = process->identity;
     memcpy(task->name, process->name, sizeof task->name);
     task->alternate = (struct alternate_stack){0};
-    (void)linux_arch_prctl(SET_FS, 0);
+    task_save_bases(task);
+    task->fs_base = task->gs_base = 0;
+    task_load_bases(task);
+    fpu_reset(task->registers);
 }
 
 /* The name of what was opened, for scripts. */

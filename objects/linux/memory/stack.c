@@ -127,7 +127,7 @@ int64_t stack_make(struct process *process, const struct start *start)
         {AT_EGID, identity->groups[EFFECTIVE]},
         {AT_SECURE, secure},
         {AT_RANDOM, chance},
-        {AT_HWCAP2, 0}, /* no wrfsbase: the personality would not know of it */
+        {AT_HWCAP2, 0}, /* wrfsbase works on nodes, but world_run does not notice it */
         {AT_EXECFN, named},
         {AT_PLATFORM, platform},
         {AT_NULL, 0}};

@@ -43,7 +43,7 @@ static bool take_of_file(const struct node *program, struct of_file *told)
     return told->root == 0;
 }
 
-void capabilities_begin(struct identity *identity, const struct node *program)
+void capabilities_begin(struct identity *identity, const struct node *program, bool gains_nothing)
 {
     struct of_file file = {0};
     bool has_own = take_of_file(program, &file), at_once = has_own && (file.form & AT_ONCE) != 0;
@@ -57,7 +57,7 @@ void capabilities_begin(struct identity *identity, const struct node *program)
         permitted = identity->bounding | identity->inheritable;
         at_once = at_once || users[EFFECTIVE] == 0;
     }
-    if (identity->gains_nothing)
+    if (gains_nothing)
         permitted &= identity->permitted;
     if (has_own || users[EFFECTIVE] != users[REAL] ||
         identity->groups[EFFECTIVE] != identity->groups[REAL])

@@ -92,7 +92,7 @@ static void tell_of_child(const struct task *child, const struct birth *birth)
 
 static struct task *make_task(struct process *process, const struct birth *birth)
 {
-    const struct task *task = task_current();
+    struct task *task = task_current();
     struct registers begins = *task->registers;
     begins.rax = 0;
     if (birth->stack != 0)
@@ -100,6 +100,7 @@ static struct task *make_task(struct process *process, const struct birth *birth
     struct task *child = task_new(process, &begins);
     if (child == NULL)
         return NULL;
+    task_save_bases(task);
     child->fs_base = (birth->flags & CLONE_SETTLS) != 0 ? birth->tls : task->fs_base;
     child->gs_base = task->gs_base;
     child->blocked = task->blocked;

@@ -137,6 +137,7 @@ int64_t linux_arch_prctl(int what, uint64_t value)
     struct task *task = task_current();
     if ((what == SET_GS || what == SET_FS) && value >= PROGRAM_END)
         return -EPERM;
+    task_save_bases(task);
     switch (what) {
     case SET_GS:
         task->gs_base = value;

@@ -364,6 +364,8 @@ int64_t linux_get_robust_list(int id, uint64_t head, uint64_t bytes)
     const uint64_t told = ROBUST_HEAD_BYTES;
     if (task == NULL)
         return -ESRCH;
+    if (!process_may_access(task->process, REAL))
+        return -EPERM;
     return program_give(bytes, &told, sizeof told) &&
                    program_give(head, &task->robust_list, sizeof task->robust_list)
                ? 0

@@ -50,6 +50,19 @@ static uint8_t *fpu_of(struct registers *registers)
     return registers != &task_current()->begins ? (uint8_t *)registers - FPU_BYTES : NULL;
 }
 
+void fpu_reset(struct registers *registers)
+{
+    /* The x87 control word 0x37f and MXCSR 0x1f80; all else is zero. */
+    static const _Alignas(64) uint8_t initial[FPU_BYTES] = {0x7f, 0x03, [MXCSR] = 0x80, 0x1f};
+    uint8_t *fpu = fpu_of(registers);
+    if (fpu != NULL)
+        memcpy(fpu, initial, PARTS_END);
+    else if (entry_xsave != 0)
+        __asm__ volatile("xrstor64 %0" : : "m"(initial), "a"(0xe7), "d"(0));
+    else
+        __asm__ volatile("fxrstor64 %0" : : "m"(initial));
+}
+
 /* The parts that the processor keeps, as bits. */
 static uint64_t fpu_parts(void)
 {

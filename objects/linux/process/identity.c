@@ -59,14 +59,22 @@ bool identity_owns(const struct node *node)
     return node->user == identity->users[FOR_FILES] || identity_can(identity, CAN_AS_OWNER);
 }
 
+bool identity_is_same_user(const struct identity *other, unsigned by)
+{
+    const struct identity *own = identity_current();
+    for (unsigned id = REAL; id <= SAVED; id++) {
+        if (other->users[id] != own->users[by] || other->groups[id] != own->groups[by])
+            return false;
+    }
+    return true;
+}
+
 bool identity_may_look_into(const struct identity *other, unsigned by)
 {
     const struct identity *own = identity_current();
-    bool is_same = !other->hides && (other->permitted & ~own->permitted) == 0;
-    for (unsigned id = REAL; id <= SAVED; id++)
-        is_same =
-            is_same && other->users[id] == own->users[by] && other->groups[id] == own->groups[by];
-    return is_same || identity_can(own, CAN_TRACE);
+    return identity_can(own, CAN_TRACE) ||
+           (!other->hides && (other->permitted & ~own->permitted) == 0 &&
+            identity_is_same_user(other, by));
 }
 
 /* --- Changes ---------------------------------------------------------------------------------- */
@@ -96,6 +104,7 @@ static void set_users(struct identity *identity, uint32_t real, uint32_t effecti
 
 static void set_groups(struct identity *identity, uint32_t real, uint32_t effective, uint32_t saved)
 {
+    identity->hides = identity->hides || effective != identity->groups[EFFECTIVE];
     identity->groups[REAL] = real;
     identity->groups[EFFECTIVE] = identity->groups[FOR_FILES] = effective;
     identity->groups[SAVED] = saved;
@@ -107,18 +116,21 @@ void identity_become(struct identity *identity, uint32_t user, uint32_t group)
     set_users(identity, user, user, user);
 }
 
-void identity_begin(struct identity *identity, const struct node *program, bool lends)
+void identity_begin(struct identity *identity, const struct node *program, bool lends, bool traced)
 {
-    bool sets_ids = lends && !identity->gains_nothing;
+    bool sets_ids =
+        lends && !identity->gains_nothing && (!traced || identity_can(identity, CAN_SET_USER));
+    bool is_unreadable = identity_may(identity, program, TO_READ) != 0;
     uint32_t user = identity->users[EFFECTIVE], group = identity->groups[EFFECTIVE];
     if ((program->mode & S_ISUID) != 0 && sets_ids)
         user = program->user;
     if ((program->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP) && sets_ids)
         group = program->group;
-    identity->hides = user != identity->users[REAL] || group != identity->groups[REAL];
     set_groups(identity, identity->groups[REAL], group, group);
+    identity->hides =
+        is_unreadable || user != identity->users[REAL] || group != identity->groups[REAL];
     identity->users[EFFECTIVE] = identity->users[SAVED] = identity->users[FOR_FILES] = user;
-    capabilities_begin(identity, lends ? program : NULL);
+    capabilities_begin(identity, lends ? program : NULL, traced || identity->gains_nothing);
 }
 
 int64_t identity_changed(void)

@@ -61,10 +61,13 @@ int64_t identity_may(const struct identity *identity, const struct node *node, u
 bool identity_owns(const struct node *node);
 /* Whether the current task may see another's memory and files, by its own ids REAL or FOR_FILES. */
 bool identity_may_look_into(const struct identity *other, unsigned by);
+/* Whether all real, effective and saved ids of `other` are the current task's ids `by`. */
+bool identity_is_same_user(const struct identity *other, unsigned by);
 /* The current task has changed its own: that of a process's first is what others see. Returns 0. */
 int64_t identity_changed(void);
-/* A program of this file begins: it may bring another user, if its mount `lends` rights. */
-void identity_begin(struct identity *identity, const struct node *program, bool lends);
+/* A program of this file begins: it may bring another user, if its mount `lends` rights.
+ * `traced`, by a tracer without CAP_SYS_PTRACE: it gains no ids and no capabilities (execve(2)). */
+void identity_begin(struct identity *identity, const struct node *program, bool lends, bool traced);
 void identity_become(struct identity *identity, uint32_t user, uint32_t group);
 
 #endif

@@ -9,14 +9,24 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/system/proc.h"
 
+bool process_may_access(const struct process *process, unsigned by)
+{
+    if (process == process_current())
+        return true;
+    for (const struct task *task = process->first; task != NULL; task = task->next) {
+        if (!identity_may_look_into(&task->identity, by))
+            return false;
+    }
+    return identity_may_look_into(&process->identity, by);
+}
+
 static int64_t find_other(int id, const struct process **process)
 {
     const struct task *task = task_of(id);
     if (task == NULL)
         return -ESRCH;
     *process = task->process;
-    return *process == process_current() || identity_may_look_into(&task->identity, REAL) ? 0
-                                                                                          : -EPERM;
+    return process_may_access(*process, REAL) ? 0 : -EPERM;
 }
 
 /* --- Memory ----------------------------------------------------------------------------------- */

@@ -49,9 +49,7 @@ int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags)
     struct process *process = process_of((int)id);
     if (process == NULL || process->ended)
         return -ESRCH;
-    const struct identity *own = identity_current(), *theirs = &process->identity;
-    if (!identity_can(own, CAN_TRACE) && (own->users[EFFECTIVE] != theirs->users[REAL] ||
-                                          (theirs->permitted & ~own->permitted) != 0))
+    if (!process_may_access(process, REAL))
         return -EPERM;
     struct file *file = number_file(process, wanted);
     if (file == NULL)

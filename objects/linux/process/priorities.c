@@ -16,6 +16,8 @@ int64_t linux_ioprio_set(int which, int id, int priority)
         return -EPERM;
     if (which == 1 && task == NULL)
         return -ESRCH;
+    if (which == 1 && !scheduling_may_change(&task->identity))
+        return -EPERM;
     (which == 1 ? task->process : process_current())->io_priority = priority;
     return 0;
 }
@@ -91,6 +93,8 @@ int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask)
     int64_t error = check_task(id);
     if (error != 0)
         return -ESRCH;
+    if (id != 0 && !scheduling_may_change(&task_of(id)->identity))
+        return -EPERM;
     return (first & 1) != 0 ? 0 : -EINVAL;
 }
 

@@ -36,9 +36,8 @@ int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old)
         return -EFAULT;
     if (task == NULL)
         return -ESRCH;
-    const struct identity *own = identity_current(), *theirs = &task->identity;
-    if (id != 0 && task->process != process_current() && !identity_can(own, CAN_RESOURCE) &&
-        (own->users[REAL] != theirs->users[EFFECTIVE] || own->users[REAL] != theirs->users[REAL]))
+    if (task->process != process_current() && !identity_can(identity_current(), CAN_RESOURCE) &&
+        !identity_is_same_user(&task->identity, REAL))
         return -EPERM;
     uint64_t *limits = task->process->limits[resource], before[2];
     memcpy(before, limits, sizeof before);

@@ -20,7 +20,7 @@ struct scheduling scheduling_of_child(const struct scheduling *parent)
     return child;
 }
 
-static bool may_change(const struct identity *theirs)
+bool scheduling_may_change(const struct identity *theirs)
 {
     const struct identity *own = identity_current();
     return identity_can(own, CAN_NICE) || own->users[EFFECTIVE] == theirs->users[REAL] ||
@@ -78,7 +78,7 @@ int64_t linux_setpriority(int which, int id, int wanted)
     if (which < OF_TASK || which > OF_USER)
         return -EINVAL;
     for (struct meant meant = {0}; next_meant(&meant, which, id);) {
-        if (!may_change(meant.identity)) {
+        if (!scheduling_may_change(meant.identity)) {
             result = -EPERM;
         } else if (nice < meant.scheduling->nice && !may_have_nice(meant.process, nice)) {
             result = -EACCES;
@@ -129,7 +129,7 @@ static int64_t change(struct task *task, int class, int priority, int nice, bool
         return -EINVAL;
     nice = class == IDLE ? now->nice : nice;
     bool rises = nice < now->nice || (now->class == IDLE && class != IDLE);
-    if (!may_change(&task->identity) || (rises && !may_have_nice(task->process, nice)) ||
+    if (!scheduling_may_change(&task->identity) || (rises && !may_have_nice(task->process, nice)) ||
         (now->resets && !resets && !identity_can(identity_current(), CAN_NICE)))
         return -EPERM;
     *now = (struct scheduling){.nice = (int16_t)nice, .class = (uint8_t) class, .resets = resets};

@@ -76,11 +76,22 @@ void task_load_bases(const struct task *task)
     }
 }
 
+void task_save_bases(struct task *task)
+{
+    uint64_t fs_base, gs_base;
+    __asm__ volatile("rdfsbase %0\n\trdgsbase %1" : "=r"(fs_base), "=r"(gs_base));
+    if (fs_base != loaded_fs)
+        task->fs_base = loaded_fs = fs_base;
+    if (gs_base != loaded_gs)
+        task->gs_base = loaded_gs = gs_base;
+}
+
 void task_leave(struct thread *thread)
 {
     struct task *task = thread->language_state;
     if (task == NULL)
         return;
+    task_save_bases(task);
     uint64_t now_ns = abi_clock();
     turns_end(thread, entered_ns, now_ns);
     task->cpu_ns += now_ns - entered_ns;
@@ -180,11 +191,10 @@ static void task_begin(void *argument)
     struct task *task = argument;
     thread_current()->language_state = task;
     task_enter(thread_current());
-    uint32_t control = 0x1f80;
-    __asm__ volatile("fninit\n\tldmxcsr %0" : : "m"(control));
     if (threads_rest)
         thread_rest(NULL, REST_PROGRAM);
     signals_deliver(&task->begins, -1);
+    fpu_reset(&task->begins);
     entry_go(&task->begins);
 }
 
@@ -252,6 +262,7 @@ _Noreturn void task_exit(void)
     while (*link != task)
         link = &(*link)->next;
     *link = task->next;
+    task_save_bases(task); /* task_leave will not */
     task->thread->language_state = NULL;
     task->thread = NULL;
     if (--process->tasks == 0) {

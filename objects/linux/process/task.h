@@ -91,6 +91,8 @@ struct scheduling {
 };
 
 struct scheduling scheduling_of_child(const struct scheduling *parent);
+/* Whether the current task may change how a task of this identity is scheduled. */
+bool scheduling_may_change(const struct identity *theirs);
 
 /* What changes often stands at the beginning, on one page. */
 struct process {
@@ -131,6 +133,7 @@ struct process {
     uint32_t personality;                     /* ... and so on: they are but told again */
     bool uses_barriers[2];                    /* as it has said to membarrier */
     bool is_interpreter;                      /* the world's own Python (python/python.h) */
+    bool tracer_is_privileged;                /* it had CAP_SYS_PTRACE when tracing began */
     uint64_t reserved[8];
     struct identity identity;   /* of its first task */
     uint64_t limits[LIMITS][2]; /* what holds, and how far the program may raise it */
@@ -220,6 +223,11 @@ void process_finish(struct process *process);
 int process_new_id(void);
 /* Of the current task, which has other ones now: fs_base and gs_base into the processor. */
 void task_load_bases(const struct task *task);
+/* Of the current task: the bases from the processor, where wrfsbase and wrgsbase change them. */
+void task_save_bases(struct task *task);
+/* The access check of ptrace(2), by the current task's ids REAL or FOR_FILES. All tasks of a
+ * process share its memory and files, so each one must allow it. */
+bool process_may_access(const struct process *process, unsigned by);
 /* What is told of ends, stops and the like. */
 const void *processes_events(void);
 /* All tasks of the process end at their next step. */

@@ -103,15 +103,40 @@ static int64_t move_set(struct task *task, uint64_t kind, uint64_t at, bool take
     return program_give(at, &piece, sizeof piece) ? 0 : -EFAULT;
 }
 
+/* The privilege is that of who asks, now: a tracer that gains some later lends none of it. */
+static void set_tracer(struct process *process, int tracer)
+{
+    process->tracer = tracer;
+    process->tracer_is_privileged = identity_can(identity_current(), CAN_TRACE);
+}
+
+static int64_t trace_me(void)
+{
+    struct process *process = process_current();
+    const struct process *parent = process_of(process->parent);
+    if (process->tracer != 0 ||
+        (parent != NULL && !identity_can(&parent->identity, CAN_TRACE) &&
+         (identity_current()->permitted & ~parent->identity.permitted) != 0))
+        return -EPERM;
+    set_tracer(process, process->parent);
+    return 0;
+}
+
+/* A tracee that has become non-dumpable keeps its memory from an ordinary tracer. */
+static bool copy_word(const struct task *task, uint64_t at, uint64_t *word, bool writes)
+{
+    bool may = !task->identity.hides || task->process->tracer_is_privileged ||
+               identity_can(identity_current(), CAN_TRACE);
+    return may && process_copy(task->process, at, word, sizeof *word, writes) == sizeof *word;
+}
+
 static int64_t begin(struct process *process, bool stops)
 {
-    const struct identity *own = identity_current();
     if (process == NULL || process->ended)
         return -ESRCH;
-    if (process == process_current() || process->tracer != 0 ||
-        (own->users[EFFECTIVE] != process->identity.users[REAL] && !identity_can(own, CAN_TRACE)))
+    if (process == process_current() || process->tracer != 0 || !process_may_access(process, REAL))
         return -EPERM;
-    process->tracer = process_current()->id;
+    set_tracer(process, process_current()->id);
     if (stops)
         signal_send(process, NULL, STOP);
     return 0;
@@ -131,10 +156,8 @@ static int64_t go_on(struct process *process, uint64_t signal)
 int64_t linux_ptrace(uint64_t request, int id, uint64_t at, uint64_t data)
 {
     struct process *process = process_of(id);
-    if (request == PTRACE_TRACEME) {
-        process_current()->tracer = process_current()->parent;
-        return 0;
-    }
+    if (request == PTRACE_TRACEME)
+        return trace_me();
     if (request == PTRACE_ATTACH || request == PTRACE_SEIZE)
         return begin(process, request == PTRACE_ATTACH);
     if (process == NULL || process->tracer != process_current()->id)
@@ -151,12 +174,12 @@ int64_t linux_ptrace(uint64_t request, int id, uint64_t at, uint64_t data)
     switch (request) {
     case PTRACE_PEEKTEXT:
     case PTRACE_PEEKDATA:
-        if (process_copy(process, at, &word, sizeof word, false) != sizeof word)
+        if (!copy_word(task, at, &word, false))
             return -EIO;
         return program_give(data, &word, sizeof word) ? 0 : -EFAULT;
     case PTRACE_POKETEXT:
     case PTRACE_POKEDATA:
-        return process_copy(process, at, &word, sizeof word, true) == sizeof word ? 0 : -EIO;
+        return copy_word(task, at, &word, true) ? 0 : -EIO;
     case PTRACE_GETREGS:
         tell_registers(task, &registers);
         return program_give(data, &registers, sizeof registers) ? 0 : -EFAULT;

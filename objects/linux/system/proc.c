@@ -25,7 +25,7 @@ static const struct proc_file folders[] = {
     [PROC_A_PROCESS] = {.mode = S_IFDIR | 0555, .list = list_process},
     [PROC_A_TASK] = {.mode = S_IFDIR | 0555, .list = proc_list_task},
     [PROC_A_FILE] = {.mode = S_IFLNK | 0700, .fill = proc_fill_file, .target = proc_target_file},
-    [PROC_A_FILE_STATE] = {.mode = S_IFREG | 0400, .fill = proc_fill_file_state},
+    [PROC_A_FILE_STATE] = {.mode = S_IFREG | 0400, .fill = proc_fill_file_state, .secret = true},
     [SELF] = {"self", S_IFLNK | 0777, .fill = fill_self},
     [OWN_TASK] = {"thread-self", S_IFLNK | 0777, .fill = fill_own_task},
     [TASKS] = {"task", S_IFDIR | 0555, .list = list_tasks},
@@ -68,8 +68,7 @@ struct filled {
 bool proc_may_look_into(const struct node *node)
 {
     const struct process *process = proc_process(node);
-    return process == NULL || process == process_current() ||
-           identity_may_look_into(&process->identity, FOR_FILES);
+    return process == NULL || process_may_access(process, FOR_FILES);
 }
 
 /* Anew at the beginning; then it stays, so that a program reads one state in several pieces. */
@@ -151,6 +150,8 @@ const struct file_kind file_changing = {.seeks = true,
 int64_t proc_read_link(const struct node *link, char *told, size_t bytes_max)
 {
     struct text text = {0};
+    if (proc_file_of(link)->target != NULL && !proc_may_look_into(link))
+        return -EACCES;
     int64_t result = proc_file_of(link)->fill(&text, link);
     if (result == 0 && text.failed)
         result = -ENOMEM;

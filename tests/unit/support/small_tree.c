@@ -99,6 +99,12 @@ int64_t identity_may(const struct identity *identity, const struct node *node, u
     return 0;
 }
 
+bool proc_may_look_into(const struct node *node)
+{
+    (void)node;
+    return true;
+}
+
 const struct proc_file *proc_file_of(const struct node *node)
 {
     static const struct proc_file none;
