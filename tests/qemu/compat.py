@@ -7,12 +7,13 @@ import subprocess
 import tempfile
 import unittest
 
-from lab import ROOT, Cluster
+from lab import ROOT, START_S, Cluster
 from scenario import WatchedCluster
 
 COMPAT = os.path.join(ROOT, "..", "shared", "compat")
 RELEASE_0_1 = os.path.join(COMPAT, "5ee5d5a")
 RELEASE_0_2 = os.path.join(COMPAT, "737a081")
+PACKAGE_81BB865 = os.path.join(COMPAT, "81bb865", "eidolon.deb")
 
 needs_compat = unittest.skipUnless(
     os.path.isdir(RELEASE_0_1), "shared/compat is not beside the clone")
@@ -62,6 +63,21 @@ def older_world(test, nodes=1, **options):
     cluster.stop()
     cluster.environment = {}
     cluster.start()
+    return cluster
+
+
+def released_cluster(test, *options):
+    """A running cluster that the package of 81bb865 has created with `options` and started; `test`
+    is a lab.TestCase. Its methods use today's command; `old_command` is the path of that one."""
+    folder = test.folder()
+    subprocess.run(["dpkg-deb", "-x", PACKAGE_81BB865, folder], check=True)
+    cluster = Cluster(os.path.join(folder, "c"))
+    cluster.old_command = os.path.join(folder, "usr", "bin", "eidolon")
+    test.addCleanup(test.remove_cluster, cluster)
+    for verb, *rest in ("create", *options), ("start", "--timeout", START_S):
+        result = subprocess.run([cluster.old_command, verb, cluster.directory, *map(str, rest)],
+                                stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        test.assertEqual(result.returncode, 0, result.stderr)
     return cluster
 
 
