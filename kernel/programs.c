@@ -36,22 +36,18 @@ static uint32_t page_of(uint64_t entry)
 /* --- The world's tables --- */
 
 /* An entry of the table at `place`, read once; 0: nothing that may be stands there. */
-static uint64_t read_entry(const struct heap *heap, uint64_t place, uint64_t number)
+static uint64_t read_entry(const struct heap_pages *heap, uint64_t place, uint64_t number)
 {
-    const uint64_t known = ABI_ENTRY_PRESENT | ABI_ENTRY_WRITABLE | ABI_ENTRY_OWN |
-                           ABI_ENTRY_PLACE | ABI_ENTRY_NO_EXECUTE;
     const uint8_t *frame = world_memory_page_frame(NULL, (uint32_t)(place / ABI_PAGE_BYTES));
     uint64_t entry = 0;
     if (frame != NULL) {
         memcpy(&entry, frame + number * sizeof entry, sizeof entry);
     }
-    bool valid = (entry & ABI_ENTRY_PRESENT) != 0 && (entry & ~known) == 0 &&
-                 is_in_heap(heap, entry & ABI_ENTRY_PLACE);
-    return valid ? entry : 0;
+    return world_rules_entry_maps(heap, entry) ? entry : 0;
 }
 
 /* The place of the last table for `address`; 0: there is none. */
-static uint64_t find_last_table(const struct heap *heap, uint64_t space, uint64_t address)
+static uint64_t find_last_table(const struct heap_pages *heap, uint64_t space, uint64_t address)
 {
     uint64_t place = space - ABI_WORLD_BASE;
     if (space < ABI_WORLD_BASE || !is_in_heap(heap, place) || !space_is_free(address)) {
@@ -73,7 +69,7 @@ static uint64_t number_of(uint64_t address)
 }
 
 /* Where ring 3 finds the page of `address`, as a page of the world. False: nowhere. */
-static bool find_page(const struct heap *heap, const struct user_registers *registers,
+static bool find_page(const struct heap_pages *heap, const struct user_registers *registers,
                       uint64_t address, uint32_t *page)
 {
     uint64_t place = address - ABI_WORLD_BASE;
@@ -88,8 +84,8 @@ static bool find_page(const struct heap *heap, const struct user_registers *regi
 }
 
 /* Read what ring 3 sees at `address`. */
-static bool take(const struct heap *heap, const struct user_registers *registers, uint64_t address,
-                 void *data, size_t bytes)
+static bool take(const struct heap_pages *heap, const struct user_registers *registers,
+                 uint64_t address, void *data, size_t bytes)
 {
     uint8_t *to = data;
     while (bytes > 0) {
@@ -122,8 +118,8 @@ static void show(const struct space_view *view, uint64_t address, uint64_t entry
 }
 
 /* Programs go on with the pages beside: those that have a frame come along. */
-static void show_around(const struct heap *heap, const struct space_view *view, uint64_t table,
-                        uint64_t address)
+static void show_around(const struct heap_pages *heap, const struct space_view *view,
+                        uint64_t table, uint64_t address)
 {
     uint64_t first = address & ~(PLACES_AROUND * ABI_PAGE_BYTES - 1);
     for (uint64_t at = first; at < first + PLACES_AROUND * ABI_PAGE_BYTES; at += ABI_PAGE_BYTES) {
@@ -166,7 +162,7 @@ static bool fill(struct node *node, const struct user_registers *registers,
     if (registers->space == 0 || (exit->error & FAULT_RESERVED) != 0) {
         return false;
     }
-    const struct heap heap = heap_of(node);
+    const struct heap_pages heap = heap_of(node);
     uint64_t table = find_last_table(&heap, registers->space, address);
     uint64_t entry = table == 0 ? 0 : read_entry(&heap, table, number_of(address));
     if (entry == 0 || (write && (entry & ABI_ENTRY_WRITABLE) == 0) ||
@@ -192,7 +188,7 @@ static bool tell_counter(struct node *node, struct user_registers *registers)
 {
     static const uint8_t rdtsc[2] = {0x0f, 0x31}, rdtscp[3] = {0x0f, 0x01, 0xf9};
     const uint64_t nothing[4] = {0};
-    const struct heap heap = heap_of(node);
+    const struct heap_pages heap = heap_of(node);
     uint8_t bytes[3] = {0};
     uint64_t clock_ns;
     if (!take(&heap, registers, registers->rip, bytes, 2)) {
@@ -217,7 +213,7 @@ static bool tell_counter(struct node *node, struct user_registers *registers)
 static bool return_within(struct node *node, struct user_registers *registers)
 {
     static const uint8_t iretq[2] = {0x48, 0xcf};
-    const struct heap heap = heap_of(node);
+    const struct heap_pages heap = heap_of(node);
     uint8_t bytes[2];
     uint64_t frame[5]; /* rip, cs, rflags, rsp, ss */
     if (!take(&heap, registers, registers->rip, bytes, sizeof bytes) ||
@@ -277,7 +273,7 @@ static void tell_fault(struct node *node, struct user_registers *registers,
         .open = 1,
     };
     const struct user_registers own = {.space = 0};
-    const struct heap heap = heap_of(node);
+    const struct heap_pages heap = heap_of(node);
     uint64_t open = 0;
     /* A page that has no frame yet reads as zero: no fault was told. */
     (void)take(&heap, &own, registers->fault_at + offsetof(struct abi_fault, open), &open,
@@ -339,71 +335,41 @@ void programs_count_time(struct node *node, struct user_registers *registers, ui
 
 /* --- Calls --- */
 
-static bool is_handler(uint64_t handler, uint64_t words)
+/* Its arguments are valid. False: `number` is not one of these calls. */
+static bool carry_out(struct user_registers *registers, uint64_t number,
+                      const uint64_t arguments[4])
 {
-    return handler == 0 || (handler < ABI_PROGRAMS_END && words % sizeof(uint64_t) == 0);
-}
-
-static bool set_foreign(struct user_registers *registers, const uint64_t arguments[4])
-{
-    if (!is_handler(arguments[0], 0) || arguments[1] > arguments[2] ||
-        arguments[2] >= ABI_PROGRAMS_END) {
+    switch (number) {
+    case ABI_CALL_FOREIGN:
+        registers->foreign_handler = arguments[0];
+        registers->own_first = arguments[1];
+        registers->own_end = arguments[2];
+        return true;
+    case ABI_CALL_TICK:
+        registers->tick_handler = arguments[0];
+        registers->tick_ns = arguments[1];
+        registers->tick_at = arguments[2];
+        registers->tick_used_ns = 0;
+        return true;
+    case ABI_CALL_FAULT:
+        registers->fault_handler = arguments[0];
+        registers->fault_at = arguments[1];
+        return true;
+    case ABI_CALL_SPACE:
+        registers->space = arguments[0];
+        return true;
+    case ABI_CALL_FORGET:
+        space_forget(world_memory_spaces(), registers->space, arguments[0], arguments[1]);
+        return true;
+    default:
         return false;
     }
-    registers->foreign_handler = arguments[0];
-    registers->own_first = arguments[1];
-    registers->own_end = arguments[2];
-    return true;
-}
-
-static bool set_tick(struct user_registers *registers, const uint64_t arguments[4])
-{
-    if (!is_handler(arguments[0], arguments[2]) ||
-        (arguments[0] != 0 && (arguments[1] < ABI_TICK_NS_MIN || arguments[1] > ABI_TICK_NS_MAX))) {
-        return false;
-    }
-    registers->tick_handler = arguments[0];
-    registers->tick_ns = arguments[1];
-    registers->tick_at = arguments[2];
-    registers->tick_used_ns = 0;
-    return true;
-}
-
-static bool set_fault(struct user_registers *registers, const uint64_t arguments[4])
-{
-    if (!is_handler(arguments[0], arguments[1])) {
-        return false;
-    }
-    registers->fault_handler = arguments[0];
-    registers->fault_at = arguments[1];
-    return true;
-}
-
-static bool set_space(const struct node *node, struct user_registers *registers, uint64_t root)
-{
-    const struct heap heap = heap_of(node);
-    if (root != 0 && (root < ABI_WORLD_BASE || root % ABI_PAGE_BYTES != 0 ||
-                      !is_in_heap(&heap, root - ABI_WORLD_BASE))) {
-        return false;
-    }
-    registers->space = root;
-    return true;
-}
-
-static bool forget(const struct user_registers *registers, uint64_t address, uint64_t bytes)
-{
-    if (registers->space == 0 || (address | bytes) % ABI_PAGE_BYTES != 0 ||
-        address >= ABI_PROGRAMS_END || bytes > ABI_PROGRAMS_END - address) {
-        return false;
-    }
-    space_forget(world_memory_spaces(), registers->space, address, bytes);
-    return true;
 }
 
 /* Ring 3 goes on as a program. Returns its rax, as each call returns something there. */
 static uint64_t leave(const struct node *node, struct user_registers *registers, uint64_t at)
 {
-    const struct heap heap = heap_of(node);
+    const struct heap_pages heap = heap_of(node);
     struct abi_program program;
     if (at == 0) {
         return user_has_keys;
@@ -435,34 +401,17 @@ static uint64_t leave(const struct node *node, struct user_registers *registers,
 bool programs_call(struct node *node, struct user_registers *registers, uint64_t number,
                    const uint64_t arguments[4], uint64_t *result)
 {
-    bool valid;
     if (registers->keys != 0) { /* a program has strayed into the world's code: it is its call */
         *result = registers->rax;
         user_divert(registers, registers->foreign_handler);
         return true;
     }
-    switch (number) {
-    case ABI_CALL_FOREIGN:
-        valid = set_foreign(registers, arguments);
-        break;
-    case ABI_CALL_TICK:
-        valid = set_tick(registers, arguments);
-        break;
-    case ABI_CALL_FAULT:
-        valid = set_fault(registers, arguments);
-        break;
-    case ABI_CALL_SPACE:
-        valid = set_space(node, registers, arguments[0]);
-        break;
-    case ABI_CALL_FORGET:
-        valid = forget(registers, arguments[0], arguments[1]);
-        break;
-    case ABI_CALL_LEAVE:
+    if (number == ABI_CALL_LEAVE) {
         *result = leave(node, registers, arguments[0]);
         return true;
-    default:
-        return false;
     }
-    *result = valid ? 0 : (uint64_t)-ABI_EINVAL;
-    return true;
+    const struct heap_pages heap = heap_of(node);
+    int64_t refusal = world_rules_check_programs_call(&heap, registers->space, number, arguments);
+    *result = (uint64_t)refusal;
+    return refusal != 0 || carry_out(registers, number, arguments);
 }

@@ -14,6 +14,7 @@
 #include "include/check.h"
 #include "kernel/limits.h"
 #include "kernel/paging.h"
+#include "replicate/world_rules.h"
 
 enum {
     ENTRIES = 512,
@@ -140,7 +141,7 @@ static uint32_t take_table(struct spaces *spaces, struct space *space)
 
 bool space_is_free(uint64_t address)
 {
-    return address < ABI_WORLD_BASE || (address >= ABI_OWN_END && address < ABI_PROGRAMS_END);
+    return world_rules_is_program_address(address);
 }
 
 static void drop_space(struct spaces *spaces, struct space *space)

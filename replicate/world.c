@@ -24,20 +24,10 @@ static void *reserve(const struct machine *machine, size_t bytes)
     return machine->reserve(machine->context, bytes, 64);
 }
 
-enum page_rights world_page_rights(const struct world *world, uint32_t page)
-{
-    for (uint32_t i = 0; i < world->record.segment_count; i++) {
-        const struct world_segment *segment = &world->record.segments[i];
-        if (page >= segment->first_page && page - segment->first_page < segment->pages) {
-            return (enum page_rights)segment->rights;
-        }
-    }
-    return PAGE_NONE;
-}
-
 static enum page_rights segment_rights(void *context, uint32_t page)
 {
-    return world_page_rights(context, page);
+    const struct world *world = context;
+    return world_rules_page_rights(&world->record, page);
 }
 
 static void before_change(void *context, uint32_t page, const uint8_t *captured)

@@ -10,7 +10,7 @@
 #include "replicate/node.h"
 #include "replicate/world_internal.h"
 
-enum { STACK_BYTES = 256 * 1024, GUARD_BYTES = 64 * 1024, LOAD_SEGMENTS_MAX = 6 };
+enum { LOAD_SEGMENTS_MAX = 6 };
 
 struct elf_note {
     uint32_t name_bytes, content_bytes, type; /* name and content follow, each padded to four bytes */
@@ -21,27 +21,6 @@ enum { ELF_NOTE = 4, ELF_EXECUTE = 1, ELF_WRITE = 2, ELF_MACHINE_X86_64 = 62 };
 static uint64_t round_up(uint64_t value)
 {
     return (value + ABI_PAGE_BYTES - 1) & ~(ABI_PAGE_BYTES - 1);
-}
-
-static bool add_segment(struct world_record *record, uint64_t address, uint64_t bytes, enum page_rights rights)
-{
-    if (record->segment_count == WORLD_SEGMENTS_MAX) {
-        return false;
-    }
-    record->segments[record->segment_count++] = (struct world_segment){
-        .first_page = (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES),
-        .pages = (uint32_t)(round_up(bytes) / ABI_PAGE_BYTES),
-        .rights = rights,
-    };
-    return true;
-}
-
-static bool add_fixed_segments(struct world_record *record)
-{
-    return add_segment(record, ABI_INFO_ADDRESS, 2 * ABI_PAGE_BYTES, PAGE_READ) &&
-           add_segment(record, ABI_RING_STATE_ADDRESS,
-                       ABI_TRANSMIT_ADDRESS + ABI_FRAME_SLOTS * ABI_FRAME_SLOT_BYTES - ABI_RING_STATE_ADDRESS, PAGE_WRITE) &&
-           add_segment(record, ABI_RECEIVE_ADDRESS, ABI_FRAME_SLOTS * ABI_FRAME_SLOT_BYTES, PAGE_READ);
 }
 
 /* Check and write one loadable segment; *end moves behind it. */
@@ -56,7 +35,7 @@ static bool load_segment(struct world *world, const struct elf_program *program,
         return false;
     }
     enum page_rights rights = (program->flags & ELF_EXECUTE) != 0 ? PAGE_EXECUTE : (program->flags & ELF_WRITE) != 0 ? PAGE_WRITE : PAGE_READ;
-    if (!add_segment(&world->record, program->address, program->memory_bytes, rights)) {
+    if (!world_rules_add_segment(&world->record, program->address, program->memory_bytes, rights)) {
         return false;
     }
     const uint8_t *content = (const uint8_t *)world->machine->world_elf + program->offset;
@@ -148,17 +127,13 @@ static uint32_t elf_abi(const struct machine *machine)
     return version == 0 ? ABI_VERSION_OLDEST : version;
 }
 
-static void fill_info(const struct world *world, struct abi_info *info, uint64_t stack_base, uint64_t heap_base)
+static void fill_info(const struct world *world, struct abi_info *info)
 {
     *info = (struct abi_info){
         .magic = ABI_MAGIC,
         .version = world->record.abi_version,
         .world_number = WORLD_NUMBER,
         .memory_bytes = world->boot->world_memory_bytes,
-        .stack_base = stack_base,
-        .stack_bytes = STACK_BYTES,
-        .heap_base = heap_base,
-        .heap_bytes = ABI_WORLD_BASE + world->boot->world_memory_bytes - heap_base,
         .resumed = 1,
         .resume_kind = ABI_RESUME_BIRTH,
     };
@@ -187,21 +162,17 @@ static void bear(struct world *world, uint32_t abi)
     uint64_t now_ns = world->machine->now_ns(world->machine->context);
     world_clock_set(&world->clock, now_ns, 1, world_wall_clock_ns(world), world->committed);
     gate_resume(world->gate, 0, 0);
-    bool loaded = abi <= ABI_VERSION && (abi != ABI_VERSION_OLDEST || record->memory_bytes <= ABI_WORLD_BYTES_MAX_OLDEST) && add_fixed_segments(record) && load_elf(world, &entry, &end);
-    uint64_t stack_base = end + GUARD_BYTES;
-    uint64_t heap_base = stack_base + STACK_BYTES + GUARD_BYTES;
-    if (!loaded || heap_base + (1u << 20) > ABI_WORLD_BASE + record->memory_bytes ||
-        !add_segment(record, stack_base, STACK_BYTES, PAGE_WRITE) ||
-        !add_segment(record, heap_base, ABI_WORLD_BASE + record->memory_bytes - heap_base, PAGE_WRITE)) {
+    bool loaded = abi <= ABI_VERSION && (abi != ABI_VERSION_OLDEST || record->memory_bytes <= ABI_WORLD_BYTES_MAX_OLDEST) && world_rules_add_fixed_segments(record) && load_elf(world, &entry, &end);
+    struct abi_info info;
+    fill_info(world, &info);
+    if (!loaded || !world_rules_add_stack_and_heap(record, end, &info)) {
         world_stop(world, WORLD_STOP_BIRTH,
                    "the fresh world of this build cannot be loaded: its image is missing, malformed or larger than the world's memory");
         return;
     }
-    struct abi_info info;
-    fill_info(world, &info, stack_base, heap_base);
     enum status status = world_write(world, ABI_INFO_ADDRESS, &info, sizeof info);
     CHECK(status == STATUS_OK); /* the reserve is there */
-    machine_registers_init(world->registers, entry, stack_base + STACK_BYTES);
+    machine_registers_init(world->registers, entry, info.stack_base + info.stack_bytes);
     world->freeze_asked = true;
     world->machine->world_address_hold(world->machine->context, true);
 }

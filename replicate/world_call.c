@@ -1,4 +1,5 @@
-/* What the running world does to the kernel: calls, page faults, frames. Everything it says is checked (RING). */
+/* What the running world does to the kernel: calls, page faults, frames. Everything it says is checked (RING):
+ * the arguments of calls by replicate/world_rules.h. */
 #include <stdio.h>
 #include <string.h>
 
@@ -64,22 +65,6 @@ void world_wait_for_room(struct world *world)
     world->blocked_ns = world->machine->now_ns(world->machine->context);
 }
 
-/* May the world itself write to [address, address + bytes)? */
-static bool writable_range(const struct world *world, uint64_t address, uint64_t bytes)
-{
-    if (address < ABI_WORLD_BASE || bytes > world->record.memory_bytes || address - ABI_WORLD_BASE > world->record.memory_bytes - bytes) {
-        return false;
-    }
-    uint64_t first = (address - ABI_WORLD_BASE) / ABI_PAGE_BYTES;
-    uint64_t last = (address - ABI_WORLD_BASE + (bytes == 0 ? 0 : bytes - 1)) / ABI_PAGE_BYTES;
-    for (uint64_t page = first; page <= last; page++) {
-        if (world_page_rights(world, (uint32_t)page) != PAGE_WRITE) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Give `bytes` bytes to the world. False: there is no room in the epoch, the world waits and repeats the call. */
 static bool give(struct world *world, uint64_t address, const void *data, size_t bytes, uint64_t *result)
 {
@@ -93,15 +78,7 @@ static bool give(struct world *world, uint64_t address, const void *data, size_t
 
 static bool call_entropy(struct world *world, const uint64_t arguments[4], uint64_t *result)
 {
-    uint8_t bytes[256];
-    if (arguments[1] > sizeof bytes) {
-        *result = failure(ABI_EINVAL);
-        return true;
-    }
-    if (!writable_range(world, arguments[0], arguments[1])) {
-        *result = failure(ABI_EFAULT);
-        return true;
-    }
+    uint8_t bytes[WORLD_ENTROPY_BYTES_MAX];
     world->machine->entropy(world->machine->context, bytes, (size_t)arguments[1]);
     return give(world, arguments[0], bytes, (size_t)arguments[1], result);
 }
@@ -121,14 +98,6 @@ static uint64_t call_commit(struct world *world, uint64_t epoch)
 static bool call_status(struct world *world, const uint64_t arguments[4], uint64_t *result)
 {
     struct abi_status status = {0};
-    if (arguments[1] != sizeof status) {
-        *result = failure(ABI_EINVAL);
-        return true;
-    }
-    if (!writable_range(world, arguments[0], sizeof status)) {
-        *result = failure(ABI_EFAULT);
-        return true;
-    }
     world->ops.describe(world->ops.context, &status);
     status.epoch = world->epoch + 1;
     status.epoch_committed = world->committed;
@@ -141,14 +110,6 @@ static bool call_moment(struct world *world, const uint64_t arguments[4], uint64
         world->ops.moments == NULL ? NULL : world->ops.moments(world->ops.context);
     struct abi_moment told = {0};
     static_assert(sizeof told.name == MOMENT_NAME_BYTES, "a name fits");
-    if (arguments[1] != sizeof told) {
-        *result = failure(ABI_EINVAL);
-        return true;
-    }
-    if (!writable_range(world, arguments[0], sizeof told)) {
-        *result = failure(ABI_EFAULT);
-        return true;
-    }
     if (list == NULL || arguments[2] >= list->count) {
         *result = failure(ABI_ENOENT);
         return true;
@@ -184,30 +145,15 @@ uint32_t world_abi(const struct world *world)
 
 void world_heap(const struct world *world, uint32_t *first, uint32_t *end)
 {
-    const struct world_record *record = &world->record;
-    *end = (uint32_t)(record->memory_bytes / ABI_PAGE_BYTES);
-    *first = *end;
-    for (uint32_t i = 0; i < record->segment_count; i++) {
-        const struct world_segment *segment = &record->segments[i];
-        if (segment->first_page + segment->pages == *end && segment->rights == PAGE_WRITE) {
-            *first = segment->first_page;
-        }
-    }
-}
-
-bool world_heap_has(const struct world *world, uint64_t address, uint64_t bytes)
-{
-    uint32_t first, end;
-    world_heap(world, &first, &end);
-    uint64_t base = ABI_WORLD_BASE + first * ABI_PAGE_BYTES;
-    uint64_t heap_bytes = (uint64_t)(end - first) * ABI_PAGE_BYTES;
-    return address >= base && bytes <= heap_bytes && address - base <= heap_bytes - bytes;
+    const struct heap_pages heap = world_rules_heap(&world->record);
+    *first = heap.first;
+    *end = heap.end;
 }
 
 bool world_give(struct world *world, uint64_t address, const void *data, size_t bytes)
 {
     uint64_t ignored;
-    if (!writable_range(world, address, bytes)) {
+    if (!world_rules_may_write(&world->record, address, bytes)) {
         world_stop(world, WORLD_STOP_ACCESS, "it wants to be told of a fault or a tick where its memory does not allow that");
         return false;
     }
@@ -219,10 +165,6 @@ static bool call_discard(struct world *world, const uint64_t arguments[4], uint6
 {
     uint64_t address = arguments[0], bytes = arguments[1];
     uint32_t done = 0;
-    if ((address | bytes) % ABI_PAGE_BYTES != 0 || bytes == 0 || !world_heap_has(world, address, bytes)) {
-        *result = failure(ABI_EINVAL);
-        return true;
-    }
     uint32_t first = (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES), count = (uint32_t)(bytes / ABI_PAGE_BYTES);
     for (; done < count && done < DISCARD_STEP_PAGES; done++) {
         if (image_is_zero(world->image, first + done)) {
@@ -243,6 +185,11 @@ static bool call_discard(struct world *world, const uint64_t arguments[4], uint6
 
 bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4], uint64_t *result)
 {
+    int64_t refusal = world_rules_check_call(&world->record, number, arguments);
+    if (refusal != 0) {
+        *result = (uint64_t)refusal;
+        return true;
+    }
     switch (number) {
     case ABI_CALL_WAIT:
         return call_wait(world, arguments, result);
@@ -268,15 +215,11 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
         call_exit(world, arguments);
         return false;
     case ABI_CALL_DISCARD:
+        return call_discard(world, arguments, result);
     case ABI_CALL_CODE:
+        return world_code_read(world, arguments, result);
     case ABI_CALL_RENEW:
-        if (world->record.abi_version >= ABI_VERSION_PROGRAMS) {
-            return (number == ABI_CALL_DISCARD ? call_discard
-                    : number == ABI_CALL_CODE  ? world_code_read
-                                               : world_code_exchange)(world, arguments, result);
-        }
-        *result = failure(ABI_ENOSYS);
-        return true;
+        return world_code_exchange(world, arguments, result);
     default:
         *result = failure(ABI_ENOSYS);
         return true;
@@ -302,7 +245,7 @@ bool world_allows(const struct world *world, uint64_t address, bool write, bool 
     if (address < ABI_WORLD_BASE || address - ABI_WORLD_BASE >= world->record.memory_bytes) {
         return false;
     }
-    enum page_rights rights = world_page_rights(world, (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES));
+    enum page_rights rights = world_rules_page_rights(&world->record, (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES));
     return execute ? rights == PAGE_EXECUTE : write ? rights == PAGE_WRITE : rights != PAGE_NONE;
 }
 

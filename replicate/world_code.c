@@ -21,14 +21,6 @@ bool world_code_read(struct world *world, const uint64_t arguments[4], uint64_t 
 {
     const struct machine *machine = world->machine;
     uint64_t offset = arguments[0], address = arguments[1], bytes = arguments[2];
-    if (bytes == 0 || bytes > ABI_CODE_PIECE_BYTES) {
-        *result = (uint64_t)-ABI_EINVAL;
-        return true;
-    }
-    if (!world_heap_has(world, address, bytes)) {
-        *result = (uint64_t)-ABI_EFAULT;
-        return true;
-    }
     uint64_t left = offset < machine->world_elf_bytes ? machine->world_elf_bytes - offset : 0;
     bytes = bytes < left ? bytes : left;
     if (bytes > 0 && (!world_has_room(world) ||
@@ -69,16 +61,10 @@ static bool prepare(struct world *world, uint32_t code, uint32_t heap)
 bool world_code_exchange(struct world *world, const uint64_t arguments[4], uint64_t *result)
 {
     uint32_t code = page_of(ABI_IMAGE_BASE), heap = page_of(arguments[0]), differing = 0;
-    bool overlaps = arguments[0] < ABI_IMAGE_BASE + ABI_CODE_BYTES; /* of a world that is smaller */
-    if (arguments[0] % ABI_PAGE_BYTES != 0 || overlaps ||
-        !world_heap_has(world, arguments[0], ABI_CODE_BYTES)) {
-        *result = (uint64_t)-ABI_EINVAL;
-        return true;
-    }
     for (uint32_t i = 0; i < CODE_PAGES; i++) {
         differing += read_pair(world, code + i, heap + i);
     }
-    if (2 * differing > DIRTY_PAGES_MAX - DIRTY_PAGES_RESERVE) {
+    if (!world_rules_renewal_fits(differing)) {
         *result = (uint64_t)-ABI_E2BIG;
         return true;
     }

@@ -11,7 +11,7 @@
 
 struct world;
 
-/* As world_call (world.h) for these two calls. */
+/* As world_call (world.h) for these two calls, whose arguments it has checked. */
 bool world_code_read(struct world *world, const uint64_t arguments[4], uint64_t *result);
 bool world_code_exchange(struct world *world, const uint64_t arguments[4], uint64_t *result);
 

@@ -7,6 +7,7 @@
 #include "replicate/limits.h"
 #include "replicate/world.h"
 #include "replicate/world_clock.h"
+#include "replicate/world_rules.h"
 
 /* A closed epoch on its way: CAPTURING -> SUBMITTING -> COMMITTING -> (committed: gone). Only the newest is not COMMITTING. */
 enum flight_state { FLIGHT_CAPTURING, FLIGHT_SUBMITTING, FLIGHT_COMMITTING };
@@ -127,9 +128,5 @@ void world_try_birth(struct world *world);
 /* world.c: fill in what the world is told for ssh and of its network; what it was told before stays
  * if this node knows nothing. */
 void world_tell_surroundings(const struct world *world, struct abi_info *info);
-/* Is [address, address + bytes) in the heap? */
-bool world_heap_has(const struct world *world, uint64_t address, uint64_t bytes);
-/* What the segments allow the world to do with `page`; PAGE_NONE outside of all. */
-enum page_rights world_page_rights(const struct world *world, uint32_t page);
 
 #endif

@@ -109,6 +109,19 @@ $(build)/fuzz/tests/fuzz/fuzz_tar: $(call objects_of,fuzz,$(tree_sources) tests/
 
 # --- Tests: programs that say the same on Linux itself and in a world ----------------------------
 
+# It checks the world's calls with the kernel's own code.
+$(world_run): $(call objects_of,host,replicate/world_rules.c)
+
+# A world that makes invalid calls, to show that. Linked like the Makefile's other small world.
+refusals_elf := $(build)/tests/refusals.elf
+$(refusals_elf): tests/world/refusals/world.c tests/two_programs/world.ld objects/linux/note.S include/abi.h objects/core/abi_calls.h
+	$(call say,LD,'$@')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) $(own_flags) $(programs_elf_flags) -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,max-page-size=4096 \
+		-T tests/two_programs/world.ld $(filter %.c %.S,$^) -o $@
+
+test-world: $(refusals_elf)
+
 wrong_on_purpose := -Wno-stringop-overflow -Wno-stringop-overread -Wno-nonnull
 linux_programs := $(patsubst tests/linux/programs/%.c,$(build)/tests/linux/%,$(wildcard tests/linux/programs/*.c))
 $(linux_programs): $(build)/tests/linux/%: tests/linux/programs/%.c $(wildcard tests/linux/programs/*.h)

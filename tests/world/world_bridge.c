@@ -29,7 +29,11 @@ static unsigned queue_first, queue_count;
 
 static int ring_has_room(void)
 {
-    return run.receive_info->produced - ring_state()->receive_consumed < ABI_FRAME_SLOTS;
+    uint32_t pending = run.receive_info->produced - ring_state()->receive_consumed;
+    if (pending > ABI_FRAME_SLOTS) {
+        stop_world("the world broke the rules of its receive ring");
+    }
+    return pending < ABI_FRAME_SLOTS;
 }
 
 static void put_into_ring(const void *frame, size_t bytes)
@@ -113,13 +117,19 @@ static void frame_from_neighbour(void)
 void bridge_frames_from_world(void)
 {
     const struct abi_frame_slot *slots = (const struct abi_frame_slot *)ABI_TRANSMIT_ADDRESS;
+    uint32_t used = ring_state()->transmit_produced - run.info->transmit_released;
+    if (used > ABI_FRAME_SLOTS) {
+        stop_world("the world broke the rules of its transmit ring");
+    }
     if (run.holding) {
         return;
     }
-    uint32_t used = ring_state()->transmit_produced - run.info->transmit_released;
     run.transmit_has_room |= used > ABI_FRAME_SLOTS - ABI_FRAME_SLOTS_LOW;
     while (run.transmit_taken != ring_state()->transmit_produced) {
         const struct abi_frame_slot *slot = &slots[run.transmit_taken++ % ABI_FRAME_SLOTS];
+        if (slot->bytes < 14 || slot->bytes > ABI_FRAME_BYTES_MAX) {
+            stop_world("the world broke the rules of its transmit ring");
+        }
         run.frames_out++;
         if (!frame_to_neighbour(slot)) {
             slirp_input(slirp, slot->frame, (int)slot->bytes);

@@ -69,9 +69,6 @@ int code_take_file(const char *path)
 
 int64_t call_code(uint64_t offset, uint64_t address, uint64_t bytes)
 {
-    if (bytes == 0 || bytes > ABI_CODE_PIECE_BYTES) {
-        return -ABI_EINVAL;
-    }
     uint64_t left = offset < elf_bytes ? elf_bytes - offset : 0;
     bytes = bytes < left ? bytes : left;
     memcpy((void *)address, elf + offset, bytes);
@@ -94,16 +91,20 @@ static void scan(uint64_t first, uint64_t end)
 
 int64_t call_renew(uint64_t address)
 {
+    uint8_t *code = (uint8_t *)ABI_IMAGE_BASE;
+    uint32_t differing = 0;
+    for (uint64_t at = 0; at < ABI_CODE_BYTES; at += ABI_PAGE_BYTES) {
+        differing += memcmp(code + at, (void *)(address + at), ABI_PAGE_BYTES) != 0;
+    }
+    if (!world_rules_renewal_fits(differing)) {
+        return -ABI_E2BIG;
+    }
     uint64_t allocated = run.info->heap_base + STACKS_BYTES;
     scan(run.data_base, run.data_base + run.data_bytes);
     if (run.info->heap_bytes >= STACKS_BYTES + ALLOCATED_BYTES) { /* else it stands elsewhere */
         scan(allocated, allocated + ALLOCATED_BYTES);
     }
     static uint8_t kept[ABI_CODE_BYTES];
-    uint8_t *code = (uint8_t *)ABI_IMAGE_BASE;
-    if (address % ABI_PAGE_BYTES != 0 || address < run.info->heap_base) {
-        return -ABI_EINVAL;
-    }
     protect(ABI_IMAGE_BASE, ABI_CODE_BYTES, PROT_READ | PROT_WRITE);
     memcpy(kept, code, sizeof kept);
     memcpy(code, (void *)address, sizeof kept);

@@ -43,10 +43,12 @@ void kept_write(const char *path)
     int file = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0644);
     if (file < 0 || pwrite(file, &kept, sizeof kept, (off_t)run.memory_bytes) != sizeof kept)
         fail(path);
-    write_pages(file, ABI_WORLD_BASE, ABI_IMAGE_BASE - ABI_WORLD_BASE);
-    write_pages(file, run.data_base, run.data_bytes);
-    write_pages(file, run.info->stack_base, run.info->stack_bytes);
-    write_pages(file, run.info->heap_base, run.info->heap_bytes);
+    for (uint32_t i = 0; i < run.record.segment_count; i++) {
+        const struct world_segment *segment = &run.record.segments[i];
+        uint64_t first = ABI_WORLD_BASE + segment->first_page * ABI_PAGE_BYTES;
+        if (first < ABI_IMAGE_BASE || segment->rights == PAGE_WRITE)
+            write_pages(file, first, segment->pages * ABI_PAGE_BYTES);
+    }
     close(file);
 }
 
