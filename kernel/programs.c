@@ -8,22 +8,20 @@
 #include "kernel/space.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
+#include "replicate/world_rules.h"
 
 enum { ENTRIES = 512, PLACES_AROUND = 16 };
+enum { OPCODE_INT3 = 0xcc, OPCODE_INT1 = 0xf1, INT_N_BYTES = 2 };
 
-/* Pages of the world's heap: all that a space may show. */
-struct heap {
-    uint32_t first, end;
-};
-
-static struct heap heap_of(const struct node *node)
+/* All that a space may show. */
+static struct heap_pages heap_of(const struct node *node)
 {
-    struct heap heap;
+    struct heap_pages heap;
     node_world_heap(node, &heap.first, &heap.end);
     return heap;
 }
 
-static bool is_in_heap(const struct heap *heap, uint64_t place)
+static bool is_in_heap(const struct heap_pages *heap, uint64_t place)
 {
     return place / ABI_PAGE_BYTES >= heap->first && place / ABI_PAGE_BYTES < heap->end;
 }
@@ -229,6 +227,27 @@ static bool return_within(struct node *node, struct user_registers *registers)
 
 /* --- The world's handlers --- */
 
+/* 0 where ring 3 sees nothing. */
+static uint8_t byte_at(const struct node *node, const struct user_registers *registers,
+                       uint64_t address)
+{
+    const struct heap_pages heap = heap_of(node);
+    uint8_t byte = 0;
+    (void)take(&heap, registers, address, &byte, sizeof byte);
+    return byte;
+}
+
+/* A fault comes again by itself, but a trap leaves rip behind its instruction. */
+static void repeat_trap(const struct node *node, struct user_registers *registers, uint64_t vector)
+{
+    uint8_t last = byte_at(node, registers, registers->rip - 1);
+    if (vector == TRAP_VECTOR_BREAKPOINT || vector == TRAP_VECTOR_OVERFLOW) {
+        registers->rip -= last == OPCODE_INT3 ? 1 : INT_N_BYTES;
+    } else if (vector == TRAP_VECTOR_DEBUG && last == OPCODE_INT1) {
+        registers->rip--;
+    }
+}
+
 /* Is this exception the world's handler's to deal with? Whatever a program does is, and where the
  * world's own code touches an address that is not its own. */
 static bool is_for_handler(const struct node *node, const struct user_registers *registers,
@@ -282,6 +301,8 @@ static void tell_fault(struct node *node, struct user_registers *registers,
         stop_in_handler(node, registers, exit);
     } else if (node_world_give(node, registers->fault_at, &fault, sizeof fault)) {
         user_divert(registers, registers->fault_handler);
+    } else {
+        repeat_trap(node, registers, exit->vector);
     }
 }
 
@@ -298,11 +319,18 @@ bool programs_handle(struct node *node, struct user_registers *registers,
     if (exit->vector == TRAP_VECTOR_PROTECTION && tell_counter(node, registers)) {
         return true;
     }
-    if (is_for_handler(node, registers, exit)) {
-        tell_fault(node, registers, exit);
-        return true;
+    if (!is_for_handler(node, registers, exit)) {
+        return false;
     }
-    return false;
+    /* QEMU 7.2 does not know int1. */
+    if (exit->vector == TRAP_VECTOR_INVALID &&
+        byte_at(node, registers, registers->rip) == OPCODE_INT1) {
+        registers->rip++;
+        tell_fault(node, registers, &(struct user_exit){.vector = TRAP_VECTOR_DEBUG});
+    } else {
+        tell_fault(node, registers, exit);
+    }
+    return true;
 }
 
 /* --- Time --- */

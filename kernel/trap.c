@@ -14,6 +14,7 @@
 
 enum {
     GATE_INTERRUPT = 0x8e, /* present, ring 0 only, interrupts off */
+    GATE_RING_3 = 3 << 5,  /* ring 3 may use `int` on it */
     IST_NMI = 1,
     IST_DOUBLE_FAULT = 2,
     IST_MACHINE_CHECK = 3,
@@ -108,6 +109,9 @@ static void idt_load(void)
             .offset_high = (uint32_t)(stub >> 32),
         };
     }
+    /* As on Linux. Any other `int` of ring 3 is a general protection fault. */
+    idt[TRAP_VECTOR_BREAKPOINT].type |= GATE_RING_3;
+    idt[TRAP_VECTOR_OVERFLOW].type |= GATE_RING_3;
     idt[TRAP_VECTOR_NMI].ist = IST_NMI;
     idt[TRAP_VECTOR_DOUBLE_FAULT].ist = IST_DOUBLE_FAULT;
     idt[TRAP_VECTOR_MACHINE_CHECK].ist = IST_MACHINE_CHECK;

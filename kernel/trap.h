@@ -11,6 +11,10 @@
 #include <stdint.h>
 
 enum trap_vector {
+    TRAP_VECTOR_DEBUG = 1,            /* this and the next two are traps: rip stands behind the instruction */
+    TRAP_VECTOR_BREAKPOINT = 3,
+    TRAP_VECTOR_OVERFLOW = 4,
+    TRAP_VECTOR_INVALID = 6,
     TRAP_VECTOR_NMI = 2,              /* this and the next two tell of the machine, not of what it was running */
     TRAP_VECTOR_DOUBLE_FAULT = 8,
     TRAP_VECTOR_MACHINE_CHECK = 18,

@@ -35,6 +35,7 @@ void user_describe_fault(const struct user_registers *registers, const struct us
     static const char *const names[] = {
         [0] = "division error",
         [1] = "debug trap",
+        [3] = "breakpoint",
         [4] = "overflow",
         [5] = "bound exceeded",
         [6] = "invalid instruction",

@@ -189,6 +189,30 @@ static void test_programs_fault_before_the_last_was_taken_stops_the_world(void *
     assert_non_null(strstr(world_stopped, "0x500000"));
 }
 
+static void test_programs_trap_comes_again_when_the_epoch_is_full(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t code[2];
+        uint64_t vector, rip, repeated_at;
+    } traps[] = {
+        {{0x90, 0xcc}, TRAP_VECTOR_BREAKPOINT, 2, 1}, {{0xcd, 3}, TRAP_VECTOR_BREAKPOINT, 2, 0},
+        {{0xcd, 4}, TRAP_VECTOR_OVERFLOW, 2, 0},      {{0x90, 0xf1}, TRAP_VECTOR_DEBUG, 2, 1},
+        {{0x90, 0xf1}, TRAP_VECTOR_INVALID, 1, 1},    {{0xcc, 0xce}, TRAP_VECTOR_INVALID, 1, 1}};
+    programs_world_map(ROOT, 0x400000, DATA, 0, &tables);
+    programs_world_freeze();
+    for (uint32_t i = 0; i < WORLD_DIRTY_MAX; i++) {
+        programs_world_page(DATA + i);
+    }
+    for (size_t i = 0; i < sizeof traps / sizeof traps[0]; i++) {
+        memcpy(programs_world_page(DATA), traps[i].code, sizeof traps[i].code);
+        world_registers.rip = 0x400000 + traps[i].rip;
+        assert_true(programs_handle(NULL, &world_registers,
+                                    &(struct user_exit){.vector = traps[i].vector}));
+        assert_int_equal(world_registers.rip, 0x400000 + traps[i].repeated_at);
+    }
+}
+
 static void test_programs_defect_of_own_code_is_nobody_elses(void **state)
 {
     (void)state;
@@ -386,6 +410,7 @@ int main(void)
         TEST(test_programs_tables_of_a_takeover_count_at_once),
         TEST(test_programs_address_that_is_none_leads_own_code_to_its_handler),
         TEST(test_programs_fault_before_the_last_was_taken_stops_the_world),
+        TEST(test_programs_trap_comes_again_when_the_epoch_is_full),
         TEST(test_programs_defect_of_own_code_is_nobody_elses),
         TEST(test_programs_go_on_with_all_registers_and_closed_keys),
         TEST(test_programs_leave_fails_without_registers),
