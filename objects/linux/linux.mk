@@ -136,20 +136,44 @@ $(build)/tests/linux-alone/%: tests/linux/alone/%.c
 	@mkdir -p $(@D)
 	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static $< -o $@
 
+# ON=node: test-linux runs its programs on a QEMU node instead of under world_run.
+ifneq ($(filter test-linux%,$(MAKECMDGOALS)),)
+ifneq ($(filter-out node world_run,$(ON))$(word 2,$(ON)),)
+$(error ON=$(ON): tests run on world_run or node)
+endif
+ifeq ($(ON),node)
+ifneq ($(SUITES)$(filter test-linux-suites,$(MAKECMDGOALS)),)
+$(error the suites run under world_run only: leave out ON=node)
+endif
+endif
+endif
+
 .PHONY: test-linux-programs
 linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
 test-long: $(linux_test_needs)
-test-linux-programs: $(linux_test_needs)
-	@BUILD=$(abspath $(build)) tests/linux/run
+test-qemu: $(linux_programs)
 
 # Others' tests, too: of Linux's calls (tests/linux/calls) and of programs (tests/linux/suites).
 # CALLS= or SUITES= names some, and then the rest is left out.
 .PHONY: test-linux-calls test-linux-suites
-test-linux: $(or $(strip $(if $(CALLS),test-linux-calls) $(if $(SUITES),test-linux-suites)),test-linux-programs test-linux-calls test-linux-suites)
+linux_chosen := $(strip $(if $(CALLS),test-linux-calls) $(if $(SUITES),test-linux-suites))
 
+ifeq ($(ON),node)
+test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls)
+	@echo "not run on a node: the suites, and the tests of tests/linux that control world_run"
+test-linux-calls: all
+test-linux-programs: all $(linux_programs)
+	@BUILD=$(abspath $(build)) tests/qemu/run test_linux_programs
+else
+test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls test-linux-suites)
 test-linux-calls: $(linux_image) $(world_run)
+test-linux-programs: $(linux_test_needs)
+	@BUILD=$(abspath $(build)) tests/linux/run
+endif
+
+test-linux-calls:
 	@third-party/setup.sh packages-calls
-	@BUILD=$(abspath $(build)) tests/linux/calls $(CALLS)
+	@BUILD=$(abspath $(build)) ON=$(ON) tests/linux/calls $(CALLS)
 
 test-linux-suites: $(linux_image) $(world_run) $(build)/python.tar
 	@set -f; BUILD=$(abspath $(build)) tests/linux/suites/run $(SUITES)

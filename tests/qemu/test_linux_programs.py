@@ -1,0 +1,29 @@
+"""What Linux answers to the programs of tests/linux/programs, a world on a node answers, too.
+
+tests/linux/test_calls.py runs them under world_run, which only stands in for the kernel."""
+
+import os
+import sys
+import unittest
+
+import system_files
+from lab import ROOT
+
+sys.path += [os.path.join(ROOT, "tests", "linux"), os.path.join(ROOT, "tests", "world")]
+import compared  # noqa: E402
+from node_world import NodeWorld  # noqa: E402
+
+
+@compared.with_each_program
+class LinuxPrograms(unittest.TestCase):
+    """All share one world: each program leaves nothing behind, as it also runs on Linux itself."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.world = NodeWorld(None)
+        cls.addClassCleanup(cls.world.stop)
+
+    def world_with(self, files):
+        self.assertTrue(self.world.alive(), "an earlier program has ended the world")
+        self.world.bring(system_files.archive(files))
+        return self.world
