@@ -51,10 +51,12 @@ void recovery_begin(void)
             set_recovery(pcb, RECOVERING | (u32_t)(pcb->rcv_nxt + TCP_WND));
             ask_for_more(pcb);
         }
+        u8_t retries = pcb->nrtx; /* a failover is no timeout of the peer's */
         if (pcb->unacked != NULL)
             tcp_rexmit_rto(pcb);
         else
             (void)tcp_output(pcb);
+        pcb->nrtx = retries;
     }
 }
 

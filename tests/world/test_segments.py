@@ -103,6 +103,27 @@ class SegmentsTest(unittest.TestCase):
         neighbour.say_all(1, end)
         neighbour.say(0, b"x")
 
+    def test_repeated_syns_do_not_count_as_retries(self):
+        """A world that has paused finds all copies at once, and its timer runs before the ACK."""
+        source = (self.tap.mac, self.tap.address, 40000)
+        target = (self.tap.resolve(WORLD_ADDRESS), WORLD_ADDRESS, 8004)
+
+        def answer():
+            while frame := self.tap.receive(DEADLINE_S):
+                segment = segment_of(frame)
+                if segment and segment.destination_port == source[2]:
+                    return segment
+            raise AssertionError("the world does not answer")
+        for _ in range(30):
+            self.tap.send(tcp_frame(source, target, 99, 0, Tap.SYN))
+        first = [answer() for _ in range(30)][0]
+        self.world.command("forward 1000")
+        self.world.rest()
+        self.tap.send(tcp_frame(source, target, 100, first.sequence + 1, Tap.ACK, b"hello"))
+        while not (segment := answer()).payload:
+            self.assertFalse(segment.flags & Tap.RST)
+        self.assertEqual(segment.payload, b"hello")
+
     def test_segment_past_the_window_is_cut_when_nothing_is_queued(self):
         neighbour = Neighbour(self.tap, 8001)
         window = neighbour.window_of_world

@@ -10,6 +10,7 @@
 #include "objects/network/stream.h"
 
 enum { SEND_BUFFER = 7, CORK = 3, DEFER = 9, QUICK_ACK = 12, TELL_LEFT = 36 }; /* options */
+enum { TCP_SYNCNT = 7, TCP_USER_TIMEOUT = 18 };
 
 /* Those that change what a stream does. */
 static const struct {
@@ -55,6 +56,12 @@ static bool is_owners_port(unsigned port)
     return port == WORLD_PORT || (port == WEB_PORT && desktop_listens());
 }
 
+static void limit_connect(struct socket *socket)
+{
+    stream_limit_connect(ip_of(socket)->stream, (unsigned)option_value(socket, TCP, TCP_SYNCNT),
+                         (unsigned)option_value(socket, TCP, TCP_USER_TIMEOUT));
+}
+
 static int64_t tcp_connect(struct socket *socket, const struct address *address)
 {
     struct ip_socket *ip = ip_of(socket);
@@ -84,6 +91,7 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
     status = stream_connect_from(ip->stream, &remote, &route.source);
     if (status == NETWORK_IN_USE) /* there is one between these two ends */
         return -EADDRNOTAVAIL;
+    limit_connect(socket);
     network_deliver();
     ip->connecting = status == NETWORK_OK;
     ip->was_refused = ip->connecting;
@@ -223,6 +231,8 @@ static int64_t tcp_set(struct socket *socket, int level, int option, int value)
         set_room(ip_of(socket)->stream, value);
     if (level == TCP && option == TELL_LEFT)
         ip_of(socket)->tells_left = value != 0;
+    if (level == TCP && (option == TCP_SYNCNT || option == TCP_USER_TIMEOUT))
+        limit_connect(socket);
     for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
         if (known[i].level == level && known[i].option == option)
             (void)stream_set_option(ip_of(socket)->stream, known[i].known, (unsigned)value);

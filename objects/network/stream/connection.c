@@ -186,7 +186,8 @@ static err_t on_tick(void *argument, struct tcp_pcb *connection)
 
 static err_t on_connected(void *argument, struct tcp_pcb *connection, err_t error)
 {
-    (void)connection, (void)error;
+    (void)error;
+    stream_end_syn_timer(connection);
     stream_open(argument);
     stream_note_arrival(argument);
     return ERR_OK;
@@ -258,6 +259,7 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
     stream->state = STREAM_CONNECTING;
     if (stream->as_linux)
         answer_oneself(connection);
+    stream_begin_syn_timer(stream);
     return NETWORK_OK;
 }
 

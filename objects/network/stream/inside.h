@@ -19,7 +19,8 @@
  *    rest alone.
  * 2. A stream is freed by its owner's stream_close, or, if its peer has not got all yet, when lwIP
  *    has done with its connection.
- * 3. A stream that waits for stream_accept is in its listener's queue, and nobody else knows it. */
+ * 3. A stream that waits for stream_accept is in its listener's queue, and nobody else knows it.
+ * 4. While it is CONNECTING, `short_end`, `ticks` and `opened_ns` belong to syn_timer.c. */
 /* clang-format on */
 enum stream_state { STREAM_NEW, STREAM_LISTENING, STREAM_CONNECTING, STREAM_FAILED, STREAM_OPEN };
 
@@ -61,6 +62,13 @@ void stream_open(struct stream *stream);
 void stream_note_arrival(const struct stream *stream);
 /* Its connection, if it has one, is left to lwIP. */
 void stream_free(struct stream *stream);
+
+/* --- syn_timer.c --- */
+
+/* The first SYN has left: take its retransmission over from lwIP. */
+void stream_begin_syn_timer(struct stream *stream);
+/* The connection is established: lwIP's own timer runs from now on. */
+void stream_end_syn_timer(struct tcp_pcb *connection);
 
 /* --- listener.c --- */
 
