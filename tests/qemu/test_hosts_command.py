@@ -118,6 +118,19 @@ class Command(OnHosts):
             self.assertIn("hosts", result.stderr)
 
 
+class NotInstalled(OnHosts):
+    def start(self, host, bundle=None):
+        """No host has its node yet."""
+
+    def environment_of_create(self):
+        return lab.UNBORN
+
+    def test_ssh_config_is_printed_before_any_node_answers(self):
+        stanza = self.done("ssh", self.directory, "--config")
+        self.assertIn("Host eidolon\n", stanza)
+        self.assertIn(f"HostName {self.world}\n", stanza)
+
+
 class Absent(OnHosts):
     def test_host_that_does_not_answer_is_named_and_the_others_are_started_and_stopped(self):
         self.wait_state("ok")

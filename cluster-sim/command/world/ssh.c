@@ -197,7 +197,8 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
     enum outcome outcome = terminal_check_session(&session);
     if (outcome == OUTCOME_OK && !config) {
         outcome = status_reach_world(cluster, &status, "ssh", 0);
-    } else if (outcome == OUTCOME_OK) {
+    } else if (outcome == OUTCOME_OK && !cluster_on_hosts(cluster)) {
+        /* The stanza names a forward. On hosts it names the world's address, and needs nobody. */
         status_collect(cluster, &status);
         outcome = status.state == CLUSTER_STOPPED
                       ? status_require_world(cluster, &status, "ssh --config")
