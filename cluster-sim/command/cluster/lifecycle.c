@@ -18,6 +18,7 @@
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/guard.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/process.h"
@@ -274,6 +275,13 @@ static void complete_keys(const struct cluster *cluster)
     }
 }
 
+/* Start the node unless it runs, and its guard likewise if it has one. */
+static enum outcome start_node(const struct cluster *cluster, unsigned node, bool *for_all)
+{
+    enum outcome outcome = qemu_start(cluster, node, for_all);
+    return outcome == OUTCOME_OK && guard_is_wired(node) ? guard_start(cluster, node) : outcome;
+}
+
 /* Start every node that is down. One that cannot start does not keep the others from it, as long as a majority can run. */
 static enum outcome start_nodes(const struct cluster *cluster)
 {
@@ -283,10 +291,10 @@ static enum outcome start_nodes(const struct cluster *cluster)
     for (unsigned node = 1; node <= cluster->nodes && !interrupted && !for_all && failed <= cluster->nodes / 2; node++) {
         if (!qemu_running(node, NULL)) {
             progress("starting node %u", node);
-            enum outcome one = qemu_start(cluster, node, &for_all);
-            failed = for_all ? cluster->nodes - count_running(cluster) : failed + (one != OUTCOME_OK);
-            outcome = one != OUTCOME_OK ? one : outcome;
         }
+        enum outcome one = start_node(cluster, node, &for_all);
+        failed = for_all ? cluster->nodes - count_running(cluster) : failed + (one != OUTCOME_OK);
+        outcome = one != OUTCOME_OK ? one : outcome;
     }
     return failed > cluster->nodes / 2 || failed == 0 ? outcome : OUTCOME_DEGRADED;
 }
@@ -486,7 +494,7 @@ enum outcome lifecycle_node_start(struct cluster *cluster, unsigned node)
     if (outcome == OUTCOME_OK) {
         bool for_all;
         complete_keys(cluster);
-        outcome = qemu_start(cluster, node, &for_all);
+        outcome = start_node(cluster, node, &for_all);
         if (outcome != OUTCOME_OK) {
             end_switch_without_nodes(cluster);
         }

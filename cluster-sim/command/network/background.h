@@ -1,6 +1,7 @@
 /* The background process of a cluster: owns the switch, the ways in and out, the management ports and the control socket.
  *
- * `eidolon start` starts it; the hidden subcommand `switch` is it. It never starts or ends a node: nodes live in their own processes
+ * `eidolon start` starts it; the hidden subcommand `switch DIR RELEASE` is it (holders.h says why it has
+ * that word). It never starts or ends a node: nodes live in their own processes
  * and outlive it; a new one finds their sockets again and takes forwards and cuts from DIR/network. One event loop; what waits for a disk (the log, a
  * capture, DIR/network) has threads of its own (thread.h): QEMU's end of the switch's
  * sockets blocks, so a node stands still until its frames are read.
@@ -8,7 +9,7 @@
  * Control socket (background_call.h is the other side): requests of one line, answered by lines and a last `ok` or `error NAME sentence`;
  * at most COMMAND_CLIENTS_MAX clients, one request of each at a time.
  *   ping                          are you there
- *   info                          `switch …`, `node N net 0|1 …`, `forward …`, `cut …`, `isolated …`, `capture …` lines
+ *   info                          `switch …`, `release …` (none up to 0.2.0), `node N net 0|1 …`, `forward …`, `cut …`, `isolated …`, `capture …` lines
  *   forward TARGET PORT HOSTPORT  open 127.0.0.1:HOSTPORT (0: any) to PORT of the world (TARGET 0) or a node: `port P`
  *   cut FROM TO | isolate N | heal      cables; 0 is the gateway
  *   capture PATH | capture-stop

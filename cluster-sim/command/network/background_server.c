@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/network/background.h"
 #include "cluster-sim/command/system/file.h"
+#include "include/release.h"
 
 void background_server_init(struct background *background)
 {
@@ -131,6 +132,7 @@ static void serve_info(struct background *background, struct background_client *
 {
     const struct ethernet_switch *ethernet = &background->ethernet;
     answer(client, "switch pid %ld frames %llu\n", (long)getpid(), (unsigned long long)ethernet->frames);
+    answer(client, "release " RELEASE_TEXT "\n");
     for (unsigned node = 1; node <= background->cluster.nodes && !cluster_on_hosts(&background->cluster); node++) {
         const struct switch_port *port = &ethernet->ports[node];
         answer(client, "node %u net %d in %llu out %llu dropped %llu\n", node, port->descriptor >= 0, (unsigned long long)port->frames_in,

@@ -114,7 +114,7 @@ static err_t far_connected(void *context, struct tcp_pcb *far, err_t error)
     (void)error;
     /* The far side has not heard of the connection until it gets our answer: a reset now, and no
      * program there ever sees it. */
-    if (!peer_holds(connection->client, NULL)) {
+    if (peer_is_gone(connection->client)) {
         client_is_gone(connection);
         return ERR_ABRT;
     }
@@ -313,7 +313,7 @@ static void look_after_client(struct connection *connection, uint64_t now_ms)
     connection->look_pause_ms = 2 * connection->look_pause_ms < LOOK_PAUSE_MOST_MS
                                     ? 2 * connection->look_pause_ms
                                     : LOOK_PAUSE_MOST_MS;
-    if (!peer_holds(connection->client, NULL)) {
+    if (peer_is_gone(connection->client)) {
         leave_far(connection);
         release(connection);
     }
@@ -324,18 +324,20 @@ void connection_tick(struct connection *connection, uint64_t now_ms)
     struct tcp_pcb *far = connection->far;
     if (connection->state == CONNECTION_OPENING) {
         far->nrtx = 0;
-        if (connection->client_hung && !peer_holds(connection->client, NULL)) {
+        if (connection->client_hung && peer_is_gone(connection->client)) {
             client_is_gone(connection);
         } else if (now_ms >= connection->deadline_ms) {
             reset_far(connection);
             reset_client(connection);
         }
-    } else if (connection->state == CONNECTION_OPEN && connection->client_ended &&
-               !connection->far_ended) {
-        look_after_client(connection, now_ms);
-    } else if (connection->state == CONNECTION_OPEN && far != NULL && !connection->client_ended) {
-        far->nrtx = LWIP_MIN(far->nrtx, RETRANSMISSIONS_COUNTED_MOST);
-        far->rto = LWIP_MAX(far->rto, RETRANSMIT_TICKS_LEAST);
-        far->persist_probe = 0;
+    } else if (connection->state == CONNECTION_OPEN) {
+        if (far != NULL) { /* also for a client that has sent all and waits for the answer */
+            far->nrtx = LWIP_MIN(far->nrtx, RETRANSMISSIONS_COUNTED_MOST);
+            far->rto = LWIP_MAX(far->rto, RETRANSMIT_TICKS_LEAST);
+            far->persist_probe = 0;
+        }
+        if (connection->client_ended && !connection->far_ended) {
+            look_after_client(connection, now_ms);
+        }
     }
 }

@@ -1,13 +1,18 @@
 #include "cluster-sim/command/network/gateway.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <slirp/libslirp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/network/admission.h"
+#include "drivers/ethernet.h"
+#include "drivers/tcp_reset.h"
 
 static struct in_addr make_address(const uint8_t bytes[4])
 {
@@ -60,6 +65,16 @@ static void slirp_timer_mod(void *timer, int64_t expire_ms, void *opaque)
     (void)opaque;
 }
 
+/* libslirp calls this for each TCP socket, before it connects. */
+static void slirp_mark_descriptor(int descriptor, void *opaque)
+{
+    (void)opaque;
+    if (!admission_mark(descriptor)) {
+        fprintf(stderr, "gateway: a socket cannot be marked as a world's: %s\n", strerror(errno));
+        abort(); /* libslirp takes no refusal here, and would connect it as the owner's */
+    }
+}
+
 static void slirp_ignore_descriptor(int descriptor, void *opaque)
 {
     (void)descriptor;
@@ -78,7 +93,7 @@ static const SlirpCb callbacks = {
     .timer_new_opaque = slirp_timer_new,
     .timer_free = slirp_timer_free,
     .timer_mod = slirp_timer_mod,
-    .register_poll_fd = slirp_ignore_descriptor,
+    .register_poll_fd = slirp_mark_descriptor,
     .unregister_poll_fd = slirp_ignore_descriptor,
     .notify = slirp_notify,
 };
@@ -109,17 +124,23 @@ bool gateway_init(struct gateway *gateway)
 
 /* libslirp takes every frame for its own, also those that the switch sends to all ports as nobody has their address: it would answer in a
  * dead node's name. Its own addresses are 52:55 and the IPv4 address, and 52:56 and the end of one of IPv6. */
-static bool is_for_gateway(const uint8_t *frame)
+bool gateway_takes(const uint8_t *frame)
 {
     return (frame[0] & 1) != 0 || (frame[0] == 0x52 && (frame[1] == 0x55 || frame[1] == 0x56));
 }
 
 void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes)
 {
-    if (!is_for_gateway(frame)) {
+    if (!gateway_takes(frame)) {
         return;
     }
-    slirp_input(gateway->slirp, frame, (int)bytes);
+    if (admission_lets_out(frame, bytes)) {
+        slirp_input(gateway->slirp, frame, (int)bytes);
+    } else if (tcp_reset_port_asked(frame, bytes) != 0) {
+        uint8_t reset[ETHERNET_FRAME_BYTES_MIN] = {0};
+        tcp_reset_make(frame, reset);
+        gateway->output(gateway->context, reset, sizeof reset);
+    }
 }
 
 /* --- Polling: libslirp's flags and the system's --- */

@@ -2,7 +2,7 @@
  * advertises fd77::/64 when it is asked, and only then; fd77::2 is this machine's ::1.
  *
  * Promises: needs no privileges and changes nothing on the host's network. A program in the world can open connections outwards, as under
- * QEMU's user network. */
+ * QEMU's user network, but never to a cluster's terminal (admission.h). */
 #ifndef EIDOLON_COMMAND_GATEWAY_H
 #define EIDOLON_COMMAND_GATEWAY_H
 
@@ -24,6 +24,9 @@ struct gateway {
 
 /* `output` and `context` are set by the caller before. False: libslirp refused. */
 bool gateway_init(struct gateway *gateway);
+
+/* Is the frame for the gateway, by its destination MAC address? */
+bool gateway_takes(const uint8_t *frame);
 
 /* A frame that reached the gateway's port, at least COMMAND_FRAME_BYTES_MIN long; borrowed. One for somebody else's address is dropped. */
 void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes);

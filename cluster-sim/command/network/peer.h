@@ -1,16 +1,16 @@
-/* Who holds the other end of a TCP connection within this host.
- *
- * The kernel tells it (sock_diag(7), what ss(8) asks too). A socket that no process holds any
- * more belongs to nobody: the kernel shows it as root's. */
+/* Who holds the other end of a TCP connection within this host (sockets.h). */
 #ifndef EIDOLON_COMMAND_PEER_H
 #define EIDOLON_COMMAND_PEER_H
 
 #include <stdbool.h>
-#include <sys/types.h>
 
-/* Does a process still hold the other end of `connected` (an IPv4 connection between two sockets
- * of this host)? `*user`: who made that socket; may be NULL. False also where it cannot be
- * known. Does not block; some microseconds. */
-bool peer_holds(int connected, uid_t *user);
+#include "cluster-sim/command/network/sockets.h"
+
+/* The other end of `connected`, an IPv4 connection between two sockets of this host.
+ * NOT_FOUND: no process holds it any more. IO_ERROR: it cannot be known. Does not block. */
+MUST_CHECK enum status peer_find(int connected, struct socket_facts *facts);
+
+/* Is the other end known to be closed? */
+bool peer_is_gone(int connected);
 
 #endif

@@ -251,7 +251,7 @@ static void look_after(struct tunnel_client *client, uint64_t now_ms)
                                 ? 2 * client->look_pause_ms
                                 : LOOK_PAUSE_MOST_MS;
     client->look_ms = now_ms + client->look_pause_ms;
-    if (!peer_holds(client->socket, NULL)) {
+    if (peer_is_gone(client->socket)) {
         release(client);
     }
 }

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/network/peer.h"
+#include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/stack.h"
 #include "cluster-sim/command/system/file.h"
 
@@ -53,26 +53,38 @@ static bool leads_to_terminal(const struct forward *forward)
     return forward->target == FORWARD_TO_WORLD && forward->port == COMMAND_WORLD_TERMINAL_PORT;
 }
 
+static const char *const refusals[] = {
+    [ADMISSION_OTHER_USER] = "only the owner of this cluster and root may use its terminal",
+    [ADMISSION_WORLD] = "programs of a world may not use a cluster's terminal",
+    [ADMISSION_HIDDEN] =
+        "your user runs a cluster whose gateway cannot be told from you; connect as "
+        "the owner of this cluster",
+    [ADMISSION_UNKNOWN] = "this host does not say who you are: neither sock_diag (the modules "
+                          "inet_diag and tcp_diag) nor /proc can be read",
+};
+
 /* May `client` come in at the terminal? Others are told why not; what they may have sent is
  * never read. */
 static bool may_enter(struct way_in *way_in, int client)
 {
-    static const char sentence[] =
-        "eidolon: only the owner of this cluster and root may use its terminal\r\n";
-    uid_t user;
-    if (!peer_holds(client, &user)) {
-        return false;
-    }
-    if (user == way_in->owner || user == 0) {
-        return true;
+    uid_t user = 0;
+    enum admission admission = admission_judge(client, way_in->owner, &user);
+    if (admission == ADMISSION_GRANTED || admission == ADMISSION_GONE) {
+        return admission == ADMISSION_GRANTED;
     }
     uint64_t now_ms = clock_ms();
     if (way_in->refusal_told_ms == 0 ||
         now_ms >= way_in->refusal_told_ms + COMMAND_REFUSAL_LOG_MS) {
         way_in->refusal_told_ms = now_ms;
-        fprintf(stderr, "way in: user %u was refused at the terminal\n", (unsigned)user);
+        if (admission == ADMISSION_OTHER_USER) {
+            fprintf(stderr, "way in: user %u was refused at the terminal\n", (unsigned)user);
+        } else {
+            fprintf(stderr, "way in: refused at the terminal: %s\n", refusals[admission]);
+        }
     }
-    if (send(client, sentence, sizeof sentence - 1, MSG_NOSIGNAL | MSG_DONTWAIT) > 0) {
+    char sentence[256];
+    int bytes = snprintf(sentence, sizeof sentence, "eidolon: %s\r\n", refusals[admission]);
+    if (send(client, sentence, (size_t)bytes, MSG_NOSIGNAL | MSG_DONTWAIT) > 0) {
         shutdown(client, SHUT_WR);
     }
     return false;
@@ -213,6 +225,7 @@ static int listen_at(uint16_t *host_port)
     if (listener < 0) {
         return -1;
     }
+    admission_prepare(listener);
     if (setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         bind(listener, (const struct sockaddr *)&address, sizeof address) != 0 ||
         listen(listener, SOMAXCONN) != 0 ||

@@ -1,0 +1,36 @@
+/* A node's guard: a filter on its cable, for as long as the cluster has an old background process.
+ *
+ * A background process of release 0.2.0 lets every program of a world use terminals (admission.h),
+ * and cannot be replaced without ending the connections that it holds. So a node that starts beside
+ * one has its card at nodeN/card.sock, and a process of its own offers nodeN/net.sock in its place.
+ * That passes all frames on but two kinds of SYN, which it answers with a reset: from the world to
+ * the terminal of an old process, and to the world's terminal from a client that is a gateway.
+ *
+ * A guard keeps no state of connections, and ends with its QEMU. If it dies, its node has no network.
+ * Works in the cluster's folder. */
+#ifndef EIDOLON_COMMAND_GUARD_H
+#define EIDOLON_COMMAND_GUARD_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "cluster-sim/command/cluster/cluster.h"
+
+#define GUARD_CARD_FILE "card.sock"
+
+/* Does the cluster have an old background process now? `*pid`, unless NULL, is set if so. */
+bool guard_is_needed(pid_t *pid);
+
+/* Was the node started with its card at GUARD_CARD_FILE? */
+bool guard_is_wired(unsigned node);
+
+/* Start the node's guard unless it runs. Its QEMU must have been started. FAILED: said. */
+MUST_CHECK enum outcome guard_start(const struct cluster *cluster, unsigned node);
+
+/* End the guard, if there is one, and remove its files. For a node whose QEMU has ended. */
+void guard_end(unsigned node);
+
+/* Be the guard of node `number` of the cluster in `directory`: the hidden subcommand `guard`. */
+enum outcome guard_run(const char *directory, const char *number);
+
+#endif
