@@ -3,11 +3,12 @@
 #
 #   bin/eidolon                    the command
 #   lib/eidolon/kernel.elf         the kernel, with the world in it
+#   lib/eidolon/qemu-system-x86_64 QEMU with our patch
 #   lib/eidolon/python.tar         the Python of worlds with a system
 #   lib/eidolon/small.tar          the system of `create --system small`
 #   lib/eidolon/demo/              `eidolon demo`
 #   share/man, share/bash-completion, share/zsh     made of `eidolon help`
-#   share/doc/eidolon/             manual and licences
+#   share/doc/eidolon/             manual, licences, and how our QEMU is built
 
 # An empty PREFIX is /usr/local, too.
 PREFIX ?=
@@ -29,19 +30,20 @@ $(from_help): $(build)/eidolon packaging/from_help packaging/completion.bash pac
 	@mkdir -p $(@D)
 	$(quiet)set -o pipefail; $< help | packaging/from_help $(made_for) $(release) >$@
 
-$(build)/packaging/copyright: LICENSE third-party/LICENCES.md $(sources_dir)/unpacked.mk
+$(build)/packaging/copyright: LICENSE third-party/LICENCES.md $(sources_dir)/unpacked.mk $(qemu)
 	@mkdir -p $(@D)
-	$(quiet)for text in LICENSE third-party/LICENCES.md $(licence_texts); do \
+	$(quiet)for text in LICENSE third-party/LICENCES.md $(licence_texts) $(build)/qemu-licences/*; do \
 		printf '\n==== %s\n\n' "$$text" && cat "$$text" || exit 1; \
 	done >$@
 
 .PHONY: install uninstall deb
 
-install: $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/packaging/copyright
+install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/packaging/copyright
 	$(call say,INSTALL,'$(prefix)')
 	$(quiet)install -d "$(prefix)"/{bin,lib/eidolon/demo,share/man/man1,share/doc/eidolon}
 	$(quiet)install -d "$(prefix)"/{share/bash-completion/completions,$(ZSH_FUNCTIONS)}
 	$(quiet)install -s $(build)/eidolon "$(prefix)/bin/eidolon"
+	$(quiet)install $(qemu) "$(prefix)/lib/eidolon"
 	$(quiet)install -m 644 $(build)/kernel.elf "$(prefix)/lib/eidolon/kernel.elf"
 	$(quiet)install -m 644 $(build)/python.tar "$(prefix)/lib/eidolon/python.tar"
 	$(quiet)[ ! -f $(build)/small.tar ] || install -m 644 $(build)/small.tar "$(prefix)/lib/eidolon/small.tar"
@@ -50,6 +52,7 @@ install: $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/packaging/co
 	$(quiet)install -m 644 $(build)/packaging/completion.bash "$(prefix)/share/bash-completion/completions/eidolon"
 	$(quiet)install -m 644 $(build)/packaging/completion.zsh "$(prefix)/$(ZSH_FUNCTIONS)/_eidolon"
 	$(quiet)install -m 644 $(build)/packaging/copyright $(wildcard docs/*.md) "$(prefix)/share/doc/eidolon"
+	$(quiet)install -D -m 644 -t "$(prefix)/share/doc/eidolon/qemu" $(wildcard cluster-sim/qemu-*.patch cluster-sim/qemu/*) third-party/lock
 
 uninstall:
 	rm -rf "$(prefix)"/{lib,share/doc}/eidolon
