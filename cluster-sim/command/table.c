@@ -59,10 +59,21 @@ static enum outcome take_place(const struct arguments *arguments, struct create_
         .node_macs_only = arguments_has(arguments, "--node-macs-only"),
     };
     const char *accel = arguments_option(arguments, "--accel");
+    options->accel = ACCEL_AUTO;
     if (accel != NULL && !accel_parse(accel, &options->accel)) {
         return outcome_fail(OUTCOME_USAGE, "--accel takes tcg, kvm or auto, not `%s`", accel);
     }
     return hosts_parse(&texts, &options->hosts);
+}
+
+/* After a cluster was made with the result `outcome`, which is returned. Hosts explain their own
+ * choice when their nodes are installed. */
+static enum outcome explain_place(enum outcome outcome, const struct create_options *place)
+{
+    if (outcome == OUTCOME_OK && place->hosts.count == 0) {
+        accel_explain(place->accel);
+    }
+    return outcome;
 }
 
 /* A cluster on hosts has a node on each, and their clocks. */
@@ -134,7 +145,7 @@ static enum outcome create(const struct arguments *arguments)
     if (options.system != NULL && birth_is_possible()) {
         options.heritage = &born;
     }
-    return outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
+    return outcome == OUTCOME_OK ? explain_place(create_cluster(&options), &options) : outcome;
 }
 
 /* The first word is a cluster's folder. */
@@ -169,14 +180,15 @@ static enum outcome restore(const struct arguments *arguments)
         .hosts = place.hosts,
     };
     if (outcome == OUTCOME_OK && arguments_has(arguments, "--at")) {
-        return restore_moment(&options, arguments_option(arguments, "--at"));
+        return explain_place(restore_moment(&options, arguments_option(arguments, "--at")), &place);
     }
     if (options.folder_only && (options.clone || options.hosts.count != 0)) {
         return outcome_fail(OUTCOME_USAGE, "--folder-only brings back the folder of a cluster that "
                                            "runs: its hosts and keys are what they were, so leave "
                                            "the other options out");
     }
-    return outcome == OUTCOME_OK ? restore_cluster(&options) : outcome;
+    outcome = outcome == OUTCOME_OK ? restore_cluster(&options) : outcome;
+    return options.folder_only ? outcome : explain_place(outcome, &place);
 }
 
 static enum outcome recover(struct cluster *cluster, const struct arguments *arguments)
@@ -417,6 +429,7 @@ const struct command commands[] = {
      "a container's image, as docker save writes it; debian; or small\n"
      "--env: a variable for its programs; as often as you like\n"
      "--protection-keys: a program that goes astray cannot end it; slower\n"
+     "--accel: auto, the default, uses KVM where it works; tcg: emulation\n"
      "LIST: machines for its nodes, as in a,b,c; the last six are for these",
      .alone = create},
     {"deploy", "DIR [HOST...] [--bridge BRIDGE]",

@@ -15,6 +15,7 @@ import unittest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 EIDOLON = os.environ.get("EIDOLON", os.path.join(ROOT, "build", "eidolon"))
+QEMU = os.path.join(ROOT, "build", "qemu-system-x86_64")
 RESULTS = os.path.join(ROOT, "build", "test-results", "qemu")
 
 # With this `create` bears no world, and so takes no time: it comes with the first start.

@@ -14,7 +14,7 @@ import time
 from typing import NamedTuple
 
 import write_log
-from lab import wait_until
+from lab import QEMU, wait_until
 from scenario import WatchedCluster
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
@@ -113,7 +113,7 @@ class Recorder:
 class RecordedCluster(WatchedCluster):
     """HARDWARE: the program that is run as QEMU."""
 
-    HARDWARE = "qemu-system-x86_64"
+    HARDWARE = QEMU
 
     def __init__(self, **options):
         super().__init__(**options)

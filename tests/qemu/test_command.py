@@ -180,9 +180,6 @@ class TestCreate(lab.TestCase):
             file.write("notes")
         self.assertExit(eidolon("create", "c", folder=folder), OK)
 
-    def test_without_qemu_a_cluster_is_made_all_the_same(self):
-        self.assertExit(eidolon("create", "c", folder=self.folder(), environment={"PATH": "/nonexistent"}), OK)
-
     def test_a_number_that_is_too_large_is_not_called_too_small(self):
         target = os.path.join(self.folder(), "c")
         for option, most in (("--memory", "16384"), ("--disk", "65536")):

@@ -1,9 +1,8 @@
 """What `eidolon` does on the hosts of a cluster, and for them, where no node has to run: options,
-bundles, services, the choice of KVM. QEMU, systemd's folder and ssh are stand-ins; all mounts are
+bundles, services. QEMU, systemd's folder and ssh are stand-ins; all mounts are
 private to a process of the test."""
 
 import os
-import re
 import shlex
 import signal
 import socket
@@ -14,12 +13,9 @@ import textwrap
 import fakes
 import hosts
 import lab
-import system_files
 from lab import eidolon, wait_until
 
 ADDRESS = ["--world-address", "192.168.70.100/24", "--gateway", "192.168.70.1"]
-KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
-MELTDOWN = "/sys/devices/system/cpu/vulnerabilities/meltdown"
 
 
 class Options(lab.TestCase):
@@ -434,66 +430,3 @@ class RunningServices(HostOfTest):
         result = self.on_host(f"eidolon status {folder}")
         self.assertIn("node 1 of 3 is down on this host", result.stdout)
         self.assertIn("systemctl start eidolon-", result.stdout)
-
-
-class Acceleration(lab.TestCase):
-    BESIDE_OTHERS = True
-
-    def create(self, meltdown, says, flags=None):
-        """`create --accel auto` where the processor is so, and QEMU under KVM says that. With
-        `flags`: it has these, and the world is to run Linux programs."""
-        hosts.need_root()
-        place = self.folder()
-        qemu, fault = os.path.join(place, "qemu"), os.path.join(place, "fault")
-        with open(qemu, "w") as file:
-            file.write(f"#!/bin/sh\ncase \"$*\" in *'-accel kvm'*-kernel*) echo '{says}';; esac\n")
-        os.chmod(qemu, 0o755)
-        with open(fault, "w") as file:
-            file.write(meltdown + "\n")
-        script = f'mount --bind "$1" {MELTDOWN} && exec "$2" create "$3" --accel auto'
-        directory = os.path.join(place, "c")
-        more = []
-        if flags is not None:
-            processor, system = os.path.join(place, "cpuinfo"), os.path.join(place, "system.tar")
-            with open(processor, "w") as file:
-                file.write(f"processor\t: 0\nflags\t\t: {flags}\nbugs\t\t:\n")
-            with open(system, "wb") as file:
-                file.write(system_files.archive({"/bin/none": b""}))
-            script = 'mount --bind "$4" /proc/cpuinfo && ' + script + ' --system "$5"'
-            more = [processor, system]
-        result = subprocess.run(
-            ["unshare", "-m", "sh", "-c", script, "sh", fault, lab.EIDOLON, directory, *more],
-            capture_output=True,
-            text=True,
-            # With a kernel of its own a cluster's world is born later: this QEMU runs none.
-            env={**os.environ, "EIDOLON_QEMU": qemu, "EIDOLON_KERNEL": KERNEL},
-        )
-        self.assertExit(result, lab.OK)
-        with open(os.path.join(directory, "cluster")) as file:
-            return re.findall("accel .*", file.read()), result.stderr
-
-    def test_kvm_that_boots_the_kernel_is_taken(self):
-        words = (
-            "0.000 info timer: counter 2 kHz\n0.001 error boot: the boot configuration is missing"
-        )
-        self.assertEqual(self.create("Not affected", words), (["accel kvm"], ""))
-
-    def test_kvm_is_taken_for_linux_programs_where_the_processor_has_what_they_need(self):
-        words = "0.000 info timer: counter 2 kHz boot configuration"
-        found, errors = self.create("Not affected", words, "fpu fsgsbase smep smap sse2")
-        self.assertEqual(found, ["accel kvm"], errors)
-        found, errors = self.create("Not affected", words, "fpu smep smapper sse2")
-        self.assertEqual(found, [])
-        self.assertIn("emulated here: this machine's processor lacks fsgsbase, smap", errors)
-
-    def test_kvm_that_fails_is_not_taken(self):
-        found, errors = self.create("Not affected", "KVM internal error")
-        self.assertEqual(found, [])
-        self.assertIn("does not start under KVM", errors)
-
-    def test_processor_with_meltdown_gets_no_kvm(self):
-        found, errors = self.create(
-            "Mitigation: PTI", "0.000 info timer: counter 2 kHz boot configuration"
-        )
-        self.assertEqual(found, [])
-        self.assertIn("Meltdown", errors)

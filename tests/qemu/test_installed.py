@@ -11,7 +11,8 @@ from lab import ROOT
 
 # What `make install` needs of a build folder.
 BUILT = ("cpython", "eidolon", "guest", "host", "include", "kernel.elf", "linux", "linux.elf",
-         "page", "python.tar", "setup.stamp", "small.tar", "third-party", "world")
+         "page", "python.tar", "qemu-licences", "qemu-system-x86_64", "setup.stamp", "small.tar",
+         "third-party", "world")
 
 
 def run(*command, folder=ROOT, **variables):
@@ -57,7 +58,7 @@ class TestPackage(lab.TestCase):
 
     def test_package_names_what_it_needs(self):
         needed = run("dpkg-deb", "--field", self.package, "Depends")
-        for name in ("libc6", "libslirp0", "qemu-system-x86", "python3"):
+        for name in ("libc6", "libglib2.0-0", "libslirp0", "qemu-system-x86", "python3"):
             self.assertIn(name, needed)
 
     def test_demo_finds_its_files_and_uses_this_command(self):
@@ -119,6 +120,9 @@ class TestMainJob(lab.TestCase):
         run(command, "create", cluster)
         try:
             run(command, "start", cluster)
+            node = lab.Cluster(cluster).node(1)
+            self.assertEqual(os.path.join(place, "usr", "lib", "eidolon", "qemu-system-x86_64"),
+                             os.readlink(f"/proc/{node['pid']}/exe"))
             run(command, "exec", cluster, "root.note = 'kept'; import eidolon")
             host = run(command, "exec", cluster, "print(eidolon.node())").strip()
             run(command, "node", "kill", cluster, host)

@@ -106,7 +106,7 @@ int cradle_bear(const struct cluster *cluster, const struct create_options *opti
     steps.options.directory = CRADLE;
     steps.options.nodes = 1;
     steps.options.hosts = (struct hosts){.count = 0};
-    /* What was found to work here. That of hosts is not known, and the processor is the same. */
+    /* The setting of a cluster on hosts is for those, and the processor is the same. */
     steps.options.accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel;
     steps.options.system_is_ready = false;
     const struct create_heritage born = birth_heritage(&steps.options);

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/birth/cradle.h"
 #include "cluster-sim/command/birth/ready_cache.h"
 #include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/cluster/tar_head.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/system/own_files.h"
@@ -49,7 +50,7 @@ static uint64_t key_of(const struct cluster *cluster, const char *kernel)
     const char *processor = accel_processor(cluster);
     const uint64_t parts[] = {
         sum_of_file(kernel), sum_of_file(SYSTEM_FILE), hash64(0, processor, strlen(processor)),
-        cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel, cluster->world_memory_mib};
+        !cluster_on_hosts(cluster) && accel_tries_kvm(cluster), cluster->world_memory_mib};
     return parts[0] == 0 || parts[1] == 0 ? 0 : hash64(0, parts, sizeof parts);
 }
 
@@ -203,8 +204,8 @@ int ready_put(const struct cluster *cluster, const struct cluster_secrets *secre
 {
     static struct own_world own;
     struct ready_world ready = {.head = NULL};
-    /* Another QEMU may have another processor behind the same name. */
-    if (!options->system_is_ready || getenv("EIDOLON_QEMU") != NULL ||
+    /* Another QEMU may have another processor behind the same name, or compute wrong results. */
+    if (!options->system_is_ready || !qemu_is_ours() ||
         options->settings_bytes + (size_t)2 * TAR_BLOCK_BYTES > SETTINGS_LATER_BYTES) {
         return ENOTSUP;
     }

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"
 
@@ -43,9 +42,42 @@ const char *accel_processor(const struct cluster *cluster)
     return cluster->protection_keys ? ACCEL_PROCESSOR_WITH_KEYS : ACCEL_PROCESSOR;
 }
 
-/* --- Proof --- */
+/* --- What this machine offers. Each reason is a sentence, or NULL if there is none. --- */
 
-const char *accel_kvm_is_unsafe(void)
+#define KVM_DEVICE "/dev/kvm"
+
+enum { REASON_BYTES = 400 };
+
+/* Is `name` among the flags in /proc/cpuinfo? */
+static bool has_flag(const char *name)
+{
+    char *line = NULL;
+    size_t room = 0;
+    bool has = false;
+    FILE *file = fopen("/proc/cpuinfo", "re");
+    if (file == NULL) {
+        return false;
+    }
+    while (getline(&line, &room, file) > 0) {
+        if (strncmp(line, "flags", 5) == 0) {
+            for (char *rest = line; rest != NULL && !has;) {
+                has = strcmp(strsep(&rest, " \t\n"), name) == 0;
+            }
+            break;
+        }
+    }
+    (void)fclose(file);
+    free(line);
+    return has;
+}
+
+static bool has_virtualization(void)
+{
+    return has_flag("vmx") || has_flag("svm");
+}
+
+/* Would KVM let a world read the kernel's memory here? */
+static const char *why_unsafe(void)
 {
     static char text[128];
     if (file_read("/sys/devices/system/cpu/vulnerabilities/meltdown", text, sizeof text, NULL) !=
@@ -57,64 +89,109 @@ const char *accel_kvm_is_unsafe(void)
                                                     "which a world could read its node's keys";
 }
 
-static bool has_flag(const char *flags, const char *name)
-{
-    size_t bytes = strlen(name);
-    for (const char *at = strstr(flags, name); at != NULL; at = strstr(at + 1, name)) {
-        if (at[-1] == ' ' && (at[bytes] == ' ' || at[bytes] == '\n' || at[bytes] == 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-const char *accel_kvm_lacks(const struct cluster *cluster)
+/* Does the processor lack something that the world of `cluster` needs? */
+static const char *why_insufficient(const struct cluster *cluster)
 {
     static const char *const wanted[] = {"fsgsbase", "smep", "smap", "pku"};
     const size_t count = cluster->protection_keys ? 4 : 3;
     static char text[96];
-    char *line = NULL;
-    size_t room = 0, length = 0;
-    FILE *file = cluster->world_program == BOOT_WORLD_PYTHON ? NULL : fopen("/proc/cpuinfo", "re");
-    if (file == NULL) {
-        return NULL;
-    }
-    while (getline(&line, &room, file) > 0 && strncmp(line, "flags", 5) != 0) {
-    }
-    (void)fclose(file);
-    for (unsigned at = 0; at < count && line != NULL; at++) {
-        if (!has_flag(line, wanted[at])) {
+    size_t length = 0;
+    for (unsigned at = 0; at < count && cluster->world_program != BOOT_WORLD_PYTHON; at++) {
+        if (!has_flag(wanted[at])) {
             length += (size_t)snprintf(text + length, sizeof text - length, "%s%s",
                                        length == 0 ? "this machine's processor lacks " : ", ",
                                        wanted[at]);
         }
     }
-    free(line);
     return length == 0 ? NULL : text;
 }
 
-/* Read what the kernel says until its clock has run, or until there is no more. */
-static bool clock_runs(int output, uint64_t deadline_ms)
+static const char *why_no_device(void)
 {
+    static char text[REASON_BYTES];
+    if (access(KVM_DEVICE, R_OK | W_OK) == 0) {
+        return NULL;
+    }
+    if (errno == ENOENT) {
+        return has_flag("vmx") ? "there is no " KVM_DEVICE "; for KVM: sudo modprobe kvm_intel "
+                                 "(in a container: pass the device in)"
+                               : "there is no " KVM_DEVICE "; for KVM: sudo modprobe kvm_amd "
+                                 "(in a container: pass the device in)";
+    }
+    (void)snprintf(text, sizeof text,
+                   KVM_DEVICE ": %s; for KVM join the group kvm (sudo adduser $USER kvm) and log "
+                              "in again",
+                   strerror(errno));
+    return text;
+}
+
+static const char *why_not_offered(void)
+{
+    if (!has_virtualization()) {
+        return "the processor reports neither VMX nor SVM; for KVM enable virtualization in the "
+               "firmware, or nested virtualization if this is a virtual machine";
+    }
+    const char *unsafe = why_unsafe();
+    return unsafe != NULL ? unsafe : why_no_device();
+}
+
+/* --- The probe --- */
+
+static const char *quote_qemu(const char *line)
+{
+    static char text[REASON_BYTES];
+    (void)snprintf(text, sizeof text, "the kernel does not start under KVM%s%.*s",
+                   line[0] != 0 ? ": " : "", (int)strcspn(line, "\r\n"), line);
+    for (char *at = text; *at != 0; at++) {
+        if ((unsigned char)*at < ' ') {
+            *at = ' ';
+        }
+    }
+    return text;
+}
+
+static const char *last_line(const char *text, size_t bytes)
+{
+    while (bytes > 0 && (text[bytes - 1] == '\n' || text[bytes - 1] == '\r')) {
+        bytes--;
+    }
+    const char *end_of_previous = memrchr(text, '\n', bytes);
+    return end_of_previous != NULL ? end_of_previous + 1 : text;
+}
+
+/* Read what QEMU and the kernel print until the kernel's clock has run. */
+static const char *await_clock(int output)
+{
+    /* After these QEMU stops the machine but does not exit. */
+    static const char *const failures[] = {"KVM internal error", "KVM: entry failed"};
     static char text[COMMAND_SMALL_FILE_BYTES_MAX];
+    uint64_t deadline_ms = clock_ms() + COMMAND_ACCEL_PROOF_MS;
     size_t bytes = 0;
-    while (bytes + 1 < sizeof text && descriptor_wait(output, POLLIN, deadline_ms)) {
+    text[0] = 0;
+    while (descriptor_wait(output, POLLIN, deadline_ms)) {
         ssize_t got = read(output, text + bytes, sizeof text - 1 - bytes);
         if (got <= 0) {
-            return false;
+            return quote_qemu(last_line(text, bytes));
         }
         bytes += (size_t)got;
         text[bytes] = 0;
         if (strstr(text, "timer: counter") != NULL && strstr(text, "boot configuration") != NULL) {
-            return true;
+            return NULL;
+        }
+        for (unsigned at = 0; at < sizeof failures / sizeof failures[0]; at++) {
+            const char *failure = strstr(text, failures[at]);
+            if (failure != NULL && strchr(failure, '\n') != NULL) {
+                return quote_qemu(failure);
+            }
         }
     }
-    return false;
+    return "the kernel did not start under KVM in time, perhaps because this machine is busy; KVM "
+           "is tried again when a node starts next";
 }
 
 /* Boot the kernel without a boot configuration: it says how fast its clock is, and that it lacks
  * one. Where KVM starts and fails later, neither comes. */
-static bool kvm_works(const char *qemu, const char *kernel)
+static const char *why_probe_fails(const char *qemu, const char *kernel)
 {
     int output[2];
     const char *const arguments[] = {
@@ -123,43 +200,80 @@ static bool kvm_works(const char *qemu, const char *kernel)
         "none", "-no-reboot", "-kernel", kernel, "-serial",       "stdio",           NULL,
     };
     if (pipe2(output, O_CLOEXEC) != 0) {
-        return false;
+        return quote_qemu(strerror(errno));
     }
     pid_t child = fork();
     if (child == 0) {
-        int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
-        if (nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 && dup2(nothing, STDERR_FILENO) >= 0 &&
-            dup2(output[1], STDOUT_FILENO) >= 0) {
+        int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+        if (nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
+            dup2(output[1], STDERR_FILENO) >= 0 && dup2(output[1], STDOUT_FILENO) >= 0) {
             execvp(qemu, (char *const *)arguments); /* which promises not to write to them */
+            perror(qemu);
         }
         _exit(1);
     }
+    const char *reason = child < 0 ? quote_qemu(strerror(errno)) : NULL;
     close(output[1]);
-    bool works = child > 0 && clock_runs(output[0], clock_ms() + COMMAND_ACCEL_PROOF_MS);
-    close(output[0]);
     if (child > 0) {
+        reason = await_clock(output[0]);
         kill(child, SIGKILL);
         while (waitpid(child, NULL, 0) < 0 && errno == EINTR) {
         }
     }
-    return works;
+    close(output[0]);
+    return reason;
 }
 
-void accel_settle(struct cluster *cluster, const char *kernel)
+/* --- The choice --- */
+
+/* Nodes that start together have the same reason: it is said once. */
+static void say_emulated(const char *reason)
 {
-    char qemu[PATH_MAX];
-    if (cluster->accel == ACCEL_TCG) {
+    static char said[REASON_BYTES];
+    if (reason != NULL && strcmp(reason, said) != 0) {
+        text_copy(said, sizeof said, reason);
+        progress("nodes are emulated here: %s", reason);
+    }
+}
+
+void accel_settle(struct cluster *cluster)
+{
+    if (cluster->accel != ACCEL_KVM) {
         return;
     }
-    const char *unsafe = accel_kvm_is_unsafe();
-    unsafe = unsafe == NULL ? accel_kvm_lacks(cluster) : unsafe;
-    bool proved = cluster->accel == ACCEL_KVM; /* says who asked for it */
-    cluster->accel = ACCEL_TCG;
-    if (unsafe != NULL) {
-        progress("nodes are emulated here: %s", unsafe);
-    } else if (proved || (qemu_find(cluster, qemu) == OUTCOME_OK && kvm_works(qemu, kernel))) {
-        cluster->accel = ACCEL_KVM;
-    } else {
-        progress("nodes are emulated here: the kernel does not start under KVM");
+    const char *reason = why_unsafe();
+    reason = reason != NULL ? reason : why_insufficient(cluster);
+    cluster->accel = reason != NULL ? ACCEL_TCG : ACCEL_KVM;
+    say_emulated(reason);
+}
+
+void accel_explain(unsigned accel)
+{
+    if (accel == ACCEL_AUTO) {
+        say_emulated(why_not_offered());
     }
+}
+
+bool accel_tries_kvm(const struct cluster *cluster)
+{
+    bool wanted =
+        cluster->accel == ACCEL_KVM || (cluster->accel == ACCEL_AUTO && why_not_offered() == NULL);
+    return wanted && why_insufficient(cluster) == NULL;
+}
+
+bool accel_choose_kvm(const struct cluster *cluster, const char *qemu, const char *kernel)
+{
+    static bool proved; /* a failure is never remembered */
+    /* That the processor has no virtualization is said when the cluster is created. */
+    if (cluster->accel == ACCEL_TCG || (cluster->accel == ACCEL_AUTO && !has_virtualization())) {
+        return false;
+    }
+    const char *reason = cluster->accel == ACCEL_AUTO ? why_not_offered() : NULL;
+    reason = reason != NULL ? reason : why_insufficient(cluster);
+    if (reason == NULL && cluster->accel == ACCEL_AUTO && !proved) {
+        reason = why_probe_fails(qemu, kernel);
+        proved = reason == NULL;
+    }
+    say_emulated(reason);
+    return reason == NULL;
 }

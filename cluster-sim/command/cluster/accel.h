@@ -1,10 +1,10 @@
 /* How the processor of a node is made: by emulation, which runs everywhere, or by the machine's own
  * processor, through KVM.
  *
- * `auto` proves once that KVM works, when a cluster is created or a node is installed, and what
- * came of it is kept. A processor on which a world could read the kernel's memory (Meltdown)
- * gets emulation: the kernel stays mapped while a world runs. So does one that lacks what a world
- * for Linux programs needs. */
+ * `auto`, the default of new clusters, decides each time a node starts and stores nothing, so it
+ * follows changes of the machine. A processor on which a world could read the kernel's memory
+ * (Meltdown) gets emulation: the kernel stays mapped while a world runs. So does one that lacks
+ * what a world for Linux programs needs. */
 #ifndef EIDOLON_COMMAND_ACCEL_H
 #define EIDOLON_COMMAND_ACCEL_H
 
@@ -30,17 +30,20 @@ const char *accel_name(unsigned accel);
 /* The one that the nodes of `cluster` have. */
 const char *accel_processor(const struct cluster *cluster);
 
-/* Put what works here in place of ACCEL_AUTO, which takes up to COMMAND_ACCEL_PROOF_MS, and
- * emulation in place of a KVM that is unsafe; say why it is no KVM if it is none. `kernel`: a
- * path. */
-void accel_settle(struct cluster *cluster, const char *kernel);
+/* For a new cluster or a newly installed node: replace ACCEL_KVM by emulation where KVM is unsafe
+ * or insufficient, and say so. */
+void accel_settle(struct cluster *cluster);
 
-/* Would KVM let a world read the kernel's memory here? NULL: no; otherwise why, or why nobody
- * knows. */
-const char *accel_kvm_is_unsafe(void);
+/* If `accel` is ACCEL_AUTO and this machine offers no KVM, say why and how to get it. */
+void accel_explain(unsigned accel);
 
-/* What keeps the nodes of `cluster` from running its world under KVM on this machine, in words; NULL:
- * nothing. They are emulated then, whatever `accel` says. */
-const char *accel_kvm_lacks(const struct cluster *cluster);
+/* Would a node of `cluster` try KVM on this machine? Starts nothing and prints nothing. */
+MUST_CHECK bool accel_tries_kvm(const struct cluster *cluster);
+
+/* Shall a node that starts now use KVM? For ACCEL_AUTO this boots the file `kernel` by the program
+ * `qemu`, for at most COMMAND_ACCEL_PROOF_MS. If a processor with VMX or SVM is not used, it says
+ * why. */
+MUST_CHECK bool accel_choose_kvm(const struct cluster *cluster, const char *qemu,
+                                 const char *kernel);
 
 #endif

@@ -274,12 +274,8 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
                                               : disk_write_first(cluster, secrets, node, node_path(path, node, "disk.img"));
         }
     }
-    if (error == 0 && !cluster_on_hosts(cluster) && cluster->accel != ACCEL_TCG) {
-        char kernel[NODE_PATH_BYTES];
-        error = kernel_for_node(cluster, 1, kernel) == OUTCOME_OK ? 0 : ECANCELED;
-        if (error == 0) {
-            accel_settle(cluster, kernel);
-        }
+    if (error == 0 && !cluster_on_hosts(cluster)) {
+        accel_settle(cluster);
     }
     if (error == 0 && heritage != NULL) {
         error = heritage->disks(heritage->context, cluster, secrets);

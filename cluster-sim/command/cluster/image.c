@@ -14,6 +14,7 @@
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/first_start.h"
 #include "cluster-sim/command/cluster/kernel.h"
+#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/system/file.h"
 
 #define MAKER "grub-mkrescue"
@@ -298,6 +299,8 @@ enum outcome image_write_iso(const struct cluster *cluster, unsigned node, const
     }
     if (outcome == OUTCOME_OK) {
         progress("%s boots node %u by BIOS and by UEFI; it holds the cluster's keys", file, node);
+        progress("warning: in a virtual machine boot it with KVM: the emulation of any QEMU but "
+                 "Eidolon's " QEMU_DEFECT);
     }
     return outcome;
 }

@@ -14,7 +14,14 @@
 #include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/status/event_file.h"
 #include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/system/own_files.h"
 #include "cluster-sim/command/system/process.h"
+
+#define DISTRIBUTION_QEMU "qemu-system-x86_64"
+
+/* It comes with the distribution's QEMU, like all firmware that ours uses, and only loads the
+ * kernel: the usual one takes 0.15 s longer under emulation. */
+#define QUICK_FIRMWARE "/usr/share/qemu/qboot.rom"
 
 /* NULL: the user has named none. */
 static const char *named_qemu(void)
@@ -23,16 +30,58 @@ static const char *named_qemu(void)
     return named != NULL && named[0] != 0 ? named : NULL;
 }
 
-enum outcome qemu_find(const struct cluster *cluster, char path[PATH_MAX])
+static bool has_quick_firmware(void)
 {
-    const char *named = named_qemu() != NULL ? named_qemu() : "qemu-system-x86_64";
+    return named_qemu() == NULL && access(QUICK_FIRMWARE, R_OK) == 0;
+}
+
+/* Without its firmware ours cannot start, and installing the distribution's QEMU is the remedy. */
+static bool find_ours(char path[PATH_MAX])
+{
+    return has_quick_firmware() && own_file_exists(OWN_FILE_QEMU, path);
+}
+
+/* The program to run: a name to look for, or a path. FAILED: EIDOLON_QEMU is too long. */
+static enum outcome qemu_find(const struct cluster *cluster, char path[PATH_MAX])
+{
+    if (find_ours(path)) {
+        return OUTCOME_OK;
+    }
+    const char *named = named_qemu() != NULL ? named_qemu() : DISTRIBUTION_QEMU;
     bool fits = strchr(named, '/') != NULL ? cluster_resolve(cluster, named, path) : snprintf(path, PATH_MAX, "%s", named) < PATH_MAX;
     return fits ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "EIDOLON_QEMU is too long a path");
 }
 
+bool qemu_is_ours(void)
+{
+    char path[PATH_MAX];
+    return find_ours(path);
+}
+
 bool qemu_is_there(void)
 {
-    return named_qemu() != NULL || file_in_path("qemu-system-x86_64");
+    return named_qemu() != NULL || qemu_is_ours() || file_in_path(DISTRIBUTION_QEMU);
+}
+
+/* Warn, once, if the running QEMU of `node` is not our build. The version that `--version` prints
+ * is read from the executable of the process, so that a script in between does not matter. */
+static void warn_of_defect(unsigned node, const char *qemu)
+{
+    static bool warned;
+    char executable[NODE_PATH_BYTES];
+    pid_t pid;
+    if (warned || !qemu_running(node, &pid)) {
+        return;
+    }
+    snprintf(executable, sizeof executable, "/proc/%ld/exe", (long)pid);
+    if (kernel_has_text(executable, " (eidolon)\nCopyright") || !qemu_running(node, NULL)) {
+        return;
+    }
+    warned = true;
+    progress("warning: %s is not Eidolon's patched QEMU: its emulation " QEMU_DEFECT
+             "; use KVM, or %s",
+             qemu, named_qemu() != NULL ? "unset EIDOLON_QEMU"
+                                        : "install Eidolon again with its QEMU");
 }
 
 static enum outcome check_files(const struct cluster *cluster, unsigned node)
@@ -72,16 +121,9 @@ static void bound_log(unsigned node, const char *name, off_t bytes_max)
     }
 }
 
-/* It comes with QEMU, and only loads the kernel: the usual one takes 0.15 s longer under emulation. */
-#define QUICK_FIRMWARE "/usr/share/qemu/qboot.rom"
-
-static bool has_quick_firmware(void)
-{
-    return named_qemu() == NULL && access(QUICK_FIRMWARE, R_OK) == 0;
-}
-
 /* `netdev` has the id `network`. */
-static int launch(const struct cluster *cluster, unsigned node, const char *qemu, const char *kernel, const char *netdev, unsigned mtu)
+static int launch(const struct cluster *cluster, unsigned node, const char *qemu, bool kvm,
+                  const char *kernel, const char *netdev, unsigned mtu)
 {
     char id[2 * CLUSTER_ID_BYTES + 1];
     format_hex(cluster->id, CLUSTER_ID_BYTES, id);
@@ -94,7 +136,6 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     snprintf(drive, sizeof drive, "if=none,id=disk,file=node%u/disk.img,format=raw,cache=writeback,werror=report,rerror=report", node);
     uint8_t mac[6];
     cluster_node_mac(cluster, node, mac);
-    bool kvm = cluster->accel == ACCEL_KVM && accel_kvm_lacks(cluster) == NULL;
     snprintf(card, sizeof card, "virtio-net-pci,netdev=network,disable-legacy=on,romfile=,host_mtu=%u,mac=%02x:%02x:%02x:%02x:%02x:%02x",
              mtu, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
     /* With room for one processor QEMU before 8.1 leaves the kernel's memory barriers out, though its devices work in threads of their own: then a device may
@@ -203,9 +244,15 @@ enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_
     char card[NODE_PATH_BYTES], network[128];
     node_path(card, node, "net.sock");
     snprintf(network, sizeof network, "stream,id=network,server=on,addr.type=unix,addr.path=%s", card);
-    outcome = explain_launch(node, qemu, launch(cluster, node, qemu, kernel, network, COMMAND_MTU));
+    bool kvm = accel_choose_kvm(cluster, qemu, kernel);
+    outcome = explain_launch(node, qemu,
+                             launch(cluster, node, qemu, kvm, kernel, network, COMMAND_MTU));
     *for_all = outcome != OUTCOME_OK;
-    return outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, card) : outcome;
+    outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, card) : outcome;
+    if (!kvm) {
+        warn_of_defect(node, qemu);
+    }
+    return outcome;
 }
 
 enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, const struct host_wire *wire)
@@ -216,10 +263,17 @@ enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, co
         forget_last_life(node);
         outcome = check_files(cluster, node);
     }
-    if (outcome == OUTCOME_OK) {
-        outcome = explain_launch(node, qemu, launch(cluster, node, qemu, node_path(kernel, node, "kernel.elf"), wire->netdev, wire->mtu));
+    if (outcome != OUTCOME_OK) {
+        return outcome;
     }
-    return outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, NULL) : outcome;
+    bool kvm = accel_choose_kvm(cluster, qemu, node_path(kernel, node, "kernel.elf"));
+    outcome = explain_launch(node, qemu,
+                             launch(cluster, node, qemu, kvm, kernel, wire->netdev, wire->mtu));
+    outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, NULL) : outcome;
+    if (!kvm) {
+        warn_of_defect(node, qemu);
+    }
+    return outcome;
 }
 
 bool qemu_running(unsigned node, pid_t *pid)

@@ -16,11 +16,17 @@ MUST_CHECK enum outcome qemu_start(const struct cluster *cluster, unsigned node,
 struct host_wire;
 MUST_CHECK enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, const struct host_wire *wire);
 
-/* The program to run as QEMU: a name to look for, or a path. FAILED: EIDOLON_QEMU is too long. */
-MUST_CHECK enum outcome qemu_find(const struct cluster *cluster, char path[PATH_MAX]);
-
-/* Has this machine such a program? */
+/* Nodes run on the QEMU that EIDOLON_QEMU names, else on ours (cluster-sim/qemu/README.md), else on
+ * the distribution's. Has this machine one of them? */
 MUST_CHECK bool qemu_is_there(void);
+
+/* Is it ours, without EIDOLON_QEMU? */
+MUST_CHECK bool qemu_is_ours(void);
+
+/* What any other QEMU does when it emulates, for warnings. */
+#define QEMU_DEFECT                                                                             \
+    "loses the processor's flags when a SETcc instruction causes a page fault, so programs can " \
+    "compute wrong results (see \"A defect of the emulator\" in linux.md)"
 
 /* Is it running? `*pid` may be NULL. */
 MUST_CHECK bool qemu_running(unsigned node, pid_t *pid);

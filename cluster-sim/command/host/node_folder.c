@@ -101,7 +101,8 @@ static int write_files(const struct bundle *bundle)
                            bundle->parts[BUNDLE_KERNEL].data, bundle->parts[BUNDLE_KERNEL].bytes);
     }
     if (error == 0) {
-        accel_settle(&cluster, path);
+        accel_settle(&cluster);
+        accel_explain(cluster.accel);
         error = cluster_write(&cluster, "cluster");
     }
     return error == 0 ? write_identity(bundle) : error;

@@ -1,6 +1,6 @@
 /* What a host keeps of its node: a folder like a cluster's (cluster.h), with this one node in it.
  *
- *   FOLDER/cluster nodeN/...   as in a cluster's folder; `accel` is what was found to work here
+ *   FOLDER/cluster nodeN/...   as in a cluster's folder; `accel kvm` is dropped where it is unsafe
  *   FOLDER/node                which node this is, and of which `cluster` in its bundle
  *   FOLDER/agent.lock          held by the agent (agent.h)
  *   FOLDER/monitor.pub         the public key of who may look (monitor.h); `none`: nobody may

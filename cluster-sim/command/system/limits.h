@@ -35,7 +35,7 @@ enum {
     COMMAND_HOSTS_MTU_MIN = 576,            /* what IPv4 lets every machine expect of another */
     COMMAND_AGENT_PORT = 7010,
     COMMAND_FIRST_WORLD_MIB_MAX = COMMAND_WORLD_MEMORY_MIB_MAX / 16 * 17, /* that goes with a bundle: all pages, and a little for each */
-    COMMAND_ACCEL_PROOF_MS = 3000,          /* to the kernel's first words: under KVM a small part of it */
+    COMMAND_ACCEL_PROOF_MS = 10000,         /* to the kernel's first words under KVM, on a very busy machine */
     COMMAND_NODE_PAUSE_MS_MAX = 30000,      /* between starts of a node that ends at once; the first is 100 ms, each twice the last */
 
     /* Names and lines. */

@@ -15,29 +15,49 @@ static const struct {
     [OWN_FILE_DEMO] = {"demonstration", "../cluster-sim/demo", "../lib/eidolon/demo/demo"},
     [OWN_FILE_SMALL_SYSTEM] = {"small system", "small.tar", "../lib/eidolon/small.tar"},
     [OWN_FILE_PYTHON] = {"Python", "python.tar", "../lib/eidolon/python.tar"},
+    [OWN_FILE_QEMU] = {"QEMU", "qemu-system-x86_64", "../lib/eidolon/qemu-system-x86_64"},
 };
 
-enum outcome own_file_find(enum own_file file, char path[PATH_MAX])
+/* False: errno says why. */
+static bool find_command(char path[PATH_MAX])
+{
+    ssize_t length = readlink("/proc/self/exe", path, PATH_MAX - 1);
+    path[length > 0 ? length : 0] = 0;
+    return length > 0;
+}
+
+bool own_file_exists(enum own_file file, char path[PATH_MAX])
 {
     static char command[PATH_MAX];
-    ssize_t length = readlink("/proc/self/exe", command, sizeof command - 1);
-    if (length <= 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot find where this command stands: %s",
-                            strerror(errno));
-    }
-    command[length] = 0;
-    if (file == OWN_FILE_COMMAND) {
-        strcpy(path, command);
-        return OUTCOME_OK;
+    if (!find_command(command)) {
+        return false;
     }
     int folder_bytes = (int)(strrchr(command, '/') - command);
     const char *const ways[] = {places[file].built, places[file].installed};
     for (unsigned at = 0; at < sizeof ways / sizeof ways[0]; at++) {
         int bytes = snprintf(path, PATH_MAX, "%.*s/%s", folder_bytes, command, ways[at]);
         if (bytes < PATH_MAX && access(path, F_OK) == 0) {
-            return OUTCOME_OK;
+            return true;
         }
     }
+    return false;
+}
+
+enum outcome own_file_find(enum own_file file, char path[PATH_MAX])
+{
+    static char command[PATH_MAX];
+    if (!find_command(command)) {
+        return outcome_fail(OUTCOME_FAILED, "cannot find where this command stands: %s",
+                            strerror(errno));
+    }
+    if (file == OWN_FILE_COMMAND) {
+        strcpy(path, command);
+        return OUTCOME_OK;
+    }
+    if (own_file_exists(file, path)) {
+        return OUTCOME_OK;
+    }
+    int folder_bytes = (int)(strrchr(command, '/') - command);
     return outcome_fail(
         OUTCOME_FAILED,
         "the %s that belongs to %s is missing: %.*s has neither %s nor %s; build it "

@@ -1,0 +1,149 @@
+"""The choice between KVM and emulation, on a pretended machine: the processor's flags, /dev/kvm and
+QEMU are stand-ins, in mounts that are private to a process of the test. tests/kvm has real KVM."""
+
+import os
+import subprocess
+
+import fakes
+import hosts
+import lab
+from lab import OK
+
+FLAGS = "fpu fsgsbase smep smap"
+BOOTS = "echo '0.000 info timer: counter 2 kHz'; echo '0.001 error boot: no boot configuration'"
+EMULATED = "nodes are emulated here: "
+
+# Without its capabilities root is refused by the mode of a file, like anyone else.
+ON_MACHINE = """
+set -e
+cd "$1"
+shift
+mount --bind cpuinfo /proc/cpuinfo
+mount --bind meltdown /sys/devices/system/cpu/vulnerabilities/meltdown
+for name in null urandom; do touch dev/$name; mount --bind /dev/$name dev/$name; done
+mount --rbind dev /dev
+exec setpriv --bounding-set=-dac_override --inh-caps=-dac_override "$@"
+"""
+
+# The probe is the only start of QEMU that has no name.
+QEMU = """#!/bin/sh
+case "$*" in *-name*) echo "$*" >{place}/node; exec {fake} "$@";; esac
+echo >>{place}/probes
+. {place}/probe
+"""
+
+
+class Accel(lab.TestCase):
+    BESIDE_OTHERS = True
+
+    def setUp(self):
+        hosts.need_root()
+        self.place = self.folder()
+        self.directory = os.path.join(self.place, "c")
+        os.mkdir(os.path.join(self.place, "dev"))
+        self.write("qemu", QEMU.format(place=self.place, fake=fakes.FAKE_QEMU), 0o755)
+        self.write("meltdown", "Not affected\n")
+        self.write("dev/kvm", "")
+        self.write("probe", BOOTS)
+        self.write("probes", "")
+        self.set_flags(f"{FLAGS} vmx")
+        self.addCleanup(lab.eidolon, "stop", self.directory)
+
+    def write(self, name, text, mode=0o644):
+        with open(os.path.join(self.place, name), "w") as file:
+            file.write(text)
+        os.chmod(os.path.join(self.place, name), mode)
+
+    def read(self, name):
+        with open(os.path.join(self.place, name)) as file:
+            return file.read()
+
+    def set_flags(self, flags):
+        self.write("cpuinfo", f"processor\t: 0\nflags\t\t: {flags}\nbugs\t\t:\n")
+
+    def command(self, *words):
+        """It must succeed and print nothing for scripts; returns its standard error."""
+        result = subprocess.run(
+            ["unshare", "-m", "sh", "-c", ON_MACHINE, "sh", self.place, lab.EIDOLON, *words],
+            env={**os.environ, **lab.UNBORN, "EIDOLON_QEMU": os.path.join(self.place, "qemu")},
+            capture_output=True,
+            text=True,
+        )
+        self.assertExit(result, OK)
+        self.assertEqual(result.stdout, "")
+        return result.stderr
+
+    def create(self, *options):
+        return self.command("create", self.directory, "--nodes", "1", *options)
+
+    def start(self, accel):
+        """Start the node, see that it has `accel`, and stop it. Returns what was printed."""
+        printed = self.command("node", "start", self.directory, "1")
+        self.assertIn(f" -accel {accel} ", self.read("node"))
+        self.assertExit(lab.eidolon("stop", self.directory), OK)
+        return printed
+
+    def test_default_is_kvm_where_it_works_and_nothing_is_warned_of(self):
+        self.assertNotIn(EMULATED, self.create())
+        for flag in ("vmx", "svm"):
+            self.set_flags(f"{FLAGS} {flag}")
+            self.assertEqual(self.start("kvm"), "")
+
+    def test_cluster_without_the_setting_stays_emulated(self):
+        """As those of earlier releases are."""
+        self.assertNotIn(EMULATED, self.create("--accel", "tcg"))
+        self.assertNotIn("accel", self.read("c/cluster"))
+        self.assertIn("SETcc", self.start("tcg"))
+        self.assertEqual(self.read("probes"), "")
+
+    def test_kvm_that_is_asked_for_is_not_probed(self):
+        self.create("--accel", "kvm")
+        self.start("kvm")
+        self.assertEqual(self.read("probes"), "")
+
+    def test_processor_without_virtualization_is_not_probed(self):
+        self.set_flags(f"{FLAGS} svm_lock")
+        self.assertRegex(self.create(), f"{EMULATED}.*neither VMX nor SVM.*firmware")
+        self.assertNotIn(EMULATED, self.start("tcg"))
+        self.assertEqual(self.read("probes"), "")
+
+    def test_missing_device_names_the_module(self):
+        os.unlink(os.path.join(self.place, "dev", "kvm"))
+        self.assertRegex(self.create(), f"{EMULATED}there is no /dev/kvm.*modprobe kvm_intel")
+        self.set_flags(f"{FLAGS} svm")
+        self.assertIn("modprobe kvm_amd", self.start("tcg"))
+
+    def test_missing_permission_names_the_group_and_the_advice_works(self):
+        self.write("dev/kvm", "", 0)
+        self.assertRegex(self.create(), f"{EMULATED}/dev/kvm: Permission denied.*group kvm")
+        self.assertIn("group kvm", self.start("tcg"))
+        self.write("dev/kvm", "")
+        self.start("kvm")
+
+    def test_failure_of_qemu_is_quoted(self):
+        self.create()
+        for probe, words in (
+            ("echo 'qemu: failed to initialize kvm: Device busy' >&2", "qemu: .*Device busy"),
+            ("printf 'KVM internal error. 1\\nEAX=0\\n' >&2; exec sleep 600", "KVM internal.* 1"),
+        ):
+            self.write("probe", probe)
+            self.assertRegex(self.start("tcg"), f"does not start under KVM: {words}\n")
+
+    def test_probe_that_timed_out_is_not_remembered(self):
+        self.write("probe", "exec sleep 600")
+        self.create()
+        self.assertIn("tried again", self.start("tcg"))
+        self.write("probe", BOOTS)
+        self.start("kvm")
+
+    def test_processor_that_lacks_what_programs_need_gets_no_kvm(self):
+        self.set_flags("fpu vmx smep smapper")
+        self.create()
+        self.assertIn("processor lacks fsgsbase, smap\n", self.start("tcg"))
+
+    def test_processor_with_meltdown_gets_no_kvm_even_if_asked(self):
+        self.write("meltdown", "Mitigation: PTI\n")
+        for options in ((), ("--accel", "kvm")):
+            self.assertIn("Meltdown", self.create(*options))
+            self.start("tcg")
+            self.directory += "2"

@@ -1,0 +1,101 @@
+"""Emulated nodes run on our QEMU and compute correct results. Any other QEMU gets a warning."""
+
+import os
+import shutil
+import subprocess
+
+import lab
+from lab import EIDOLON, FAILED, OK, QEMU, ROOT, Cluster
+
+BUILD = os.path.join(ROOT, "build")
+OTHER_QEMU = "qemu-system-x86_64"  # the distribution's
+DEFECT = "SETcc"
+ALL_RIGHT = {
+    "restart_matrix": "1460 pairs: 0 with a wrong result, 0 with wrong flags alone\n",
+    "setcc_snapshot": "10000 stores: 0 wrong\n",
+}
+
+
+def run_check(cluster, name):
+    """Run a program of tests/qemu/processor in the world."""
+    cluster.command("put", os.path.join(BUILD, "tests", "processor", name), "--to", "/tmp/")
+    return cluster.try_command("shell", "--", f"/tmp/{name}")
+
+
+def executable_of(cluster):
+    return os.readlink(f"/proc/{cluster.node(1)['pid']}/exe")
+
+
+class Emulator(lab.TestCase):
+    def start(self, **environment):
+        """A started cluster of one emulated node, and what `start` printed."""
+        cluster = self.cluster(nodes=1, start=False, accel="tcg", environment=environment)
+        result = cluster.try_command("start", "--timeout", lab.START_S)
+        self.assertExit(result, OK)
+        return cluster, result.stderr
+
+    def test_instructions_restart_correctly_after_page_faults_and_snapshots(self):
+        cluster, printed = self.start()
+        for name, expected in ALL_RIGHT.items():
+            with self.subTest(name):
+                result = run_check(cluster, name)
+                self.assertEqual((result.stdout, result.returncode), (expected, OK), result.stderr)
+        self.assertEqual(executable_of(cluster), os.path.realpath(QEMU))
+        self.assertNotIn(DEFECT, printed + cluster.log(1))
+
+    def test_other_qemu_works_and_both_command_and_node_warn(self):
+        cluster, printed = self.start(EIDOLON_QEMU=OTHER_QEMU)
+        self.assertRegex(printed, f"warning: {OTHER_QEMU} is not .*{DEFECT}.*unset EIDOLON_QEMU")
+        # The warning is true, and the checks can fail.
+        for name in ALL_RIGHT:
+            with self.subTest(name):
+                result = run_check(cluster, name)
+                self.assertEqual(result.returncode, 1, result.stdout + result.stderr)
+
+    def test_our_qemu_is_recognised_under_another_name_and_behind_a_script(self):
+        folder = self.folder()
+        copy, script = os.path.join(folder, "copy"), os.path.join(folder, "script")
+        shutil.copy(QEMU, copy)
+        with open(script, "w") as file:
+            file.write(f'#!/bin/sh\nexec {copy} "$@"\n')
+        os.chmod(script, 0o755)
+        cluster = self.cluster(nodes=1, start=False, environment={"EIDOLON_QEMU": script})
+        result = cluster.try_command("node", "start", 1)
+        self.assertExit(result, OK)
+        self.assertNotIn(DEFECT, result.stderr)
+
+    def test_boot_medium_comes_with_the_warning(self):
+        cluster = self.cluster(nodes=1, start=False)
+        result = cluster.try_command("image", 1, "--iso", os.path.join(self.folder(), "a.iso"))
+        self.assertExit(result, OK, "warning: ", DEFECT)
+
+
+class WithoutOurQemu(lab.TestCase):
+    """The command in a directory that has all its files but QEMU."""
+
+    def setUp(self):
+        self.place = self.folder()
+        shutil.copy(EIDOLON, self.place)
+        for name in ("kernel.elf", "small.tar", "python.tar"):
+            os.symlink(os.path.join(BUILD, name), os.path.join(self.place, name))
+
+    def command(self, *words, **environment):
+        return subprocess.run(
+            [os.path.join(self.place, "eidolon"), *words],
+            env={**os.environ, **environment},
+            capture_output=True,
+            text=True,
+        )
+
+    def test_nodes_fall_back_to_the_distributions_with_a_warning(self):
+        cluster = self.cluster(nodes=1, start=False, accel="tcg")
+        result = self.command("node", "start", cluster.directory, "1")
+        self.assertExit(result, OK, DEFECT, "install Eidolon again")
+        self.assertEqual(executable_of(cluster), os.path.realpath(shutil.which(OTHER_QEMU)))
+
+    def test_without_any_qemu_a_cluster_is_made_all_the_same(self):
+        cluster = Cluster(os.path.join(self.place, "c"))
+        self.addCleanup(self.remove_cluster, cluster)
+        self.assertExit(self.command("create", cluster.directory, PATH="/nonexistent"), OK)
+        result = self.command("start", cluster.directory, PATH="/nonexistent")
+        self.assertExit(result, FAILED, "apt-get install qemu-system-x86")
