@@ -23,6 +23,7 @@
 #include "cluster-sim/command/keep/resize.h"
 #include "cluster-sim/command/keep/upgrade.h"
 #include "cluster-sim/command/network/background.h"
+#include "cluster-sim/command/network/guard.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/history.h"
 #include "cluster-sim/command/past/rewind.h"
@@ -403,6 +404,11 @@ static enum outcome background(const struct arguments *arguments)
     return background_run(arguments_word(arguments, 0));
 }
 
+static enum outcome guard(const struct arguments *arguments)
+{
+    return guard_run(arguments_word(arguments, 0), arguments_word(arguments, 1));
+}
+
 static enum outcome demo(const struct arguments *arguments)
 {
     (void)arguments;
@@ -556,6 +562,8 @@ const struct command commands[] = {
      "on a cluster of its own",
      .alone = demo},
     {"--version", "", "the release of this command and of its kernel", .alone = version},
-    {"switch", "DIR", NULL, .alone = background}, /* `start` runs it in the background */
+    /* Run in the background. RELEASE is only there to be seen by others (network/holders.h). */
+    {"switch", "DIR [RELEASE]", NULL, .alone = background},
+    {"guard", "DIR NODE", NULL, .alone = guard},
     {NULL, NULL, NULL, .alone = NULL},
 };

@@ -23,6 +23,7 @@
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/process.h"
 #include "include/boot_config.h"
+#include "include/release.h"
 
 static volatile sig_atomic_t interrupted;
 
@@ -72,7 +73,7 @@ static enum outcome ensure_switch(const struct cluster *cluster)
         return outcome_fail(OUTCOME_FAILED, "cannot find where this command stands: %s", strerror(errno));
     }
     self[length] = 0;
-    const char *const arguments[] = {self, "switch", cluster->directory, NULL};
+    const char *const arguments[] = {self, "switch", cluster->directory, RELEASE_TEXT, NULL};
     int error = process_start(arguments, "switch.pid", "switch.log");
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot start the background process of %s: %s", cluster->shown, strerror(error));

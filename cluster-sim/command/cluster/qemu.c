@@ -12,6 +12,7 @@
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/host/host_wire.h"
+#include "cluster-sim/command/network/guard.h"
 #include "cluster-sim/command/status/event_file.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/own_files.h"
@@ -205,6 +206,7 @@ static void forget_last_life(unsigned node)
 {
     static const char *const stale[] = {"net.sock", "mgmt.sock", "note", "qemu.pid"};
     char path[NODE_PATH_BYTES];
+    guard_end(node);
     for (unsigned at = 0; at < sizeof stale / sizeof stale[0]; at++) {
         unlink(node_path(path, node, stale[at]));
     }
@@ -242,7 +244,7 @@ enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_
         return outcome;
     }
     char card[NODE_PATH_BYTES], network[128];
-    node_path(card, node, "net.sock");
+    node_path(card, node, guard_is_needed(NULL) ? GUARD_CARD_FILE : "net.sock");
     snprintf(network, sizeof network, "stream,id=network,server=on,addr.type=unix,addr.path=%s", card);
     bool kvm = accel_choose_kvm(cluster, qemu, kernel);
     outcome = explain_launch(node, qemu,
@@ -301,6 +303,7 @@ enum outcome qemu_end(const struct cluster *cluster, unsigned node, int signal_n
             outcome = outcome_fail(OUTCOME_FAILED, "QEMU of node %u does not end, not even by SIGKILL; look for what holds it", at);
             continue;
         }
+        guard_end(at);
         unlink(node_path(path, at, "net.sock"));
         unlink(node_path(path, at, "mgmt.sock"));
         if (was_running[at] && note != NULL && file_write(node_path(path, at, "note"), note, strlen(note)) != 0) {

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/keep/rolling.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/network/guard.h"
 #include "cluster-sim/command/past/releases.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/file.h"
@@ -42,6 +43,13 @@ static bool runs(const struct cluster *cluster, unsigned node, const char *kerne
 static bool is_changed(const struct rolling *rolling, unsigned node)
 {
     return runs(rolling->cluster, node, rolling->cluster->kernel);
+}
+
+/* Beside an old background process a node also needs its guard, which it gets when it starts. */
+static bool is_upgraded(const struct rolling *rolling, unsigned node)
+{
+    return is_changed(rolling, node) &&
+           (cluster_on_hosts(rolling->cluster) || guard_is_wired(node) || !guard_is_needed(NULL));
 }
 
 /* Also to a node that was down anyway. One on this machine takes the cluster's by itself. */
@@ -149,6 +157,26 @@ static void tell_done(const struct cluster *cluster, bool changed)
     }
 }
 
+static void report_old_background(const struct cluster *cluster)
+{
+    pid_t pid;
+    if (!guard_is_needed(&pid)) {
+        return;
+    }
+    progress("the background process is still that of release 0.2.0, as it holds the open "
+             "connections");
+    if (cluster_on_hosts(cluster)) {
+        progress("it lets the worlds of clusters on this machine that are not upgraded use this "
+                 "cluster's terminal; upgrade those, or replace it, which ends its connections: "
+                 "kill %ld; %s start %s",
+                 (long)pid, command_name(), cluster->shown);
+    } else {
+        progress("a guard at each node now keeps worlds out of terminals, and slows the network "
+                 "a little; to replace both, which ends all connections: %s stop %s; %s start %s",
+                 command_name(), cluster->shown, command_name(), cluster->shown);
+    }
+}
+
 static enum outcome upgrade(struct cluster *cluster, const char *named)
 {
     char path[PATH_MAX];
@@ -168,6 +196,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
         return outcome;
     }
     struct rolling change = change_to(cluster, KERNEL_NEXT);
+    change.is_changed = is_upgraded;
     bool changed = status.state != CLUSTER_OK || rolling_next(&change) != 0;
     if (rolling_next(&change) != 0) {
         outcome = releases_prepare(cluster, &status, KERNEL_NEXT);
@@ -178,6 +207,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     }
     if (outcome == OUTCOME_OK) {
         tell_done(cluster, changed);
+        report_old_background(cluster);
     }
     return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX
                ? system_renew(cluster)

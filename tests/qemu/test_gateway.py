@@ -1,0 +1,218 @@
+"""A connection that a world makes through a gateway never counts as the owner's at a terminal."""
+import ctypes
+import itertools
+import os
+import signal
+import socket
+import struct
+import subprocess
+import unittest
+
+import compat
+import fakes
+import lab
+import wire
+from lab import OK, wait_until
+from test_lab import alive, kill_switch, switch_pid
+from test_way_in import GATEWAY_MAC, NOBODY, REFUSED, WORLD, answer_to
+from wire import Tap
+
+NO_WORLDS = b"eidolon: programs of a world may not use a cluster's terminal\r\n"
+PROMPT = b"fake world\r\n>>> "
+RESET = "reset"
+
+source_ports = itertools.count(40000)
+needs_package = unittest.skipUnless(os.path.exists(compat.PACKAGE_81BB865),
+                                    "shared/compat is not beside the clone")
+
+
+def port_of(address):
+    return int(address.rpartition(":")[2])
+
+
+def terminal_of(cluster):
+    return port_of(cluster.forward(7000))
+
+
+class GatewayCase(fakes.FakeTestCase):
+    def first_words(self, cluster, port, address="10.77.0.2"):
+        """What a program of the cluster's world gets first from that port: bytes, or RESET."""
+        card = self.card(cluster, 1)
+        source, target = (*WORLD, next(source_ports)), (GATEWAY_MAC, address, port)
+        syn = wire.tcp_frame(source, target, 99, 0, Tap.SYN)
+        answered = []
+
+        def outcome():
+            frame = card.receive(1)
+            if frame is None and not answered:
+                card.send(syn)
+            segment = wire.segment_of(frame or b"")
+            if not segment or segment.destination_port != source[2]:
+                return None
+            if segment.flags & Tap.SYN:
+                answered.append(True)
+                card.send(wire.tcp_frame(source, target, 100, segment.sequence + 1, Tap.ACK))
+            return segment.payload or (RESET if segment.flags & (Tap.RST | Tap.FIN) else None)
+        card.send(syn)
+        words = wait_until(outcome, "the gateway answers", pause_s=0)
+        card.close()
+        return words
+
+    def assert_owner_enters(self, cluster):
+        for family, address in (socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::ffff:127.0.0.1"):
+            with socket.socket(family) as client:
+                client.settimeout(lab.DEADLINE_S)
+                client.connect((address, terminal_of(cluster)))
+                self.assertEqual(client.recv(len(PROMPT), socket.MSG_WAITALL), PROMPT)
+
+    def assert_other_ports_are_open(self, cluster, other):
+        """An ordinary server, and an ordinary forward of `other`."""
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            program = "import socket; socket.socket(fileno=0).accept()[0].sendall(b'hello')"
+            with subprocess.Popen(["python3", "-c", program], stdin=server) as process:
+                self.addCleanup(process.kill)
+                self.assertEqual(self.first_words(cluster, server.getsockname()[1]), b"hello")
+        self.set_file(other, 1, "fake-ssh", "")
+        self.assertEqual(self.first_words(cluster, port_of(other.forward(22))), b"SSH-2.0-fake\r\n")
+
+
+class Gateway(GatewayCase):
+    def test_a_world_is_refused_at_its_own_terminal_and_at_another_clusters(self):
+        cluster, other = self.fake_cluster(nodes=1), self.fake_cluster(nodes=1)
+        for target in cluster, other:
+            for address in "10.77.0.2", "127.0.0.1":
+                self.assertEqual(self.first_words(cluster, terminal_of(target), address), NO_WORLDS)
+            self.assert_owner_enters(target)
+        self.assert_other_ports_are_open(cluster, other)
+
+    def test_the_background_process_names_its_release(self):
+        cluster = self.fake_cluster(nodes=1)
+        release = lab.eidolon("--version").stdout.split()[1]
+        with socket.socket(socket.AF_UNIX) as control:
+            control.connect(os.path.join(cluster.directory, "control.sock"))
+            control.sendall(b"info\n")
+            self.assertIn(f"\nrelease {release}\n".encode(), control.recv(4096))
+        self.assertFalse(os.path.exists(self.path(cluster, 1, "guard.pid")))
+
+    def test_without_sock_diag_clients_are_judged_as_with_it(self):
+        cluster = self.fake_cluster(nodes=1)
+        kill_switch(cluster)
+        started = subprocess.run([lab.EIDOLON, "start", cluster.directory], capture_output=True,
+                                 text=True, preexec_fn=deny_netlink)
+        self.assertExit(started, OK)
+        self.assert_owner_enters(cluster)
+        self.assertEqual(answer_to(NOBODY, cluster.forward(7000), "bye"), REFUSED)
+        self.assertEqual(self.first_words(cluster, terminal_of(cluster)), NO_WORLDS)
+        self.assert_other_ports_are_open(cluster, cluster)
+        with open(os.path.join(cluster.directory, "switch.log")) as log:
+            self.assertIn("inet_diag", log.read())
+
+
+def deny_netlink():
+    """socket(AF_NETLINK, ...) fails from now on, in this process and its children (seccomp(2))."""
+    load, jump_if_equal, give = 0x20, 0x15, 0x06
+    socket_call, allow, no_protocol = 41, 0x7FFF0000, 0x50000 | 93
+    program = [(load, 0, 0, 0), (jump_if_equal, 0, 3, socket_call),
+               (load, 0, 0, 16), (jump_if_equal, 0, 1, socket.AF_NETLINK),
+               (give, 0, 0, no_protocol), (give, 0, 0, allow)]
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *line) for line in program))
+    prctl, number = ctypes.CDLL(None).prctl, ctypes.c_ulong
+    no_new_privileges, set_seccomp, mode_filter = 38, 22, 2
+    if (prctl(no_new_privileges, number(1), number(0), number(0), number(0)) != 0 or
+            prctl(set_seccomp, number(mode_filter),
+                  struct.pack("HP", len(program), ctypes.addressof(code))) != 0):
+        raise OSError("no seccomp filter can be set")
+
+
+@needs_package
+class OldBackground(GatewayCase):
+    """Fake nodes beside the background process of 81bb865."""
+
+    def old_cluster(self):
+        cluster, package = self.fake_cluster(nodes=1, start=False), self.folder()
+        subprocess.run(["dpkg-deb", "-x", compat.PACKAGE_81BB865, package], check=True)
+        command = os.path.join(package, "usr", "bin", "eidolon")
+        self.assertExit(subprocess.run([command, "start", cluster.directory], capture_output=True,
+                                       text=True, env={**os.environ, **fakes.ENVIRONMENT}), OK)
+        return cluster
+
+    def guard_pid(self, cluster):
+        with open(self.path(cluster, 1, "guard.pid")) as file:
+            return int(file.read().split()[0])
+
+    def test_a_new_cluster_and_an_old_one_keep_out_of_each_other(self):
+        old, new = self.old_cluster(), self.fake_cluster(nodes=1)
+        self.assertEqual(self.first_words(old, terminal_of(old)), PROMPT, "the fault itself")
+        self.assertEqual(self.first_words(old, terminal_of(new)), NO_WORLDS)
+        for address in "10.77.0.2", "127.0.0.1", "0.0.0.0":
+            self.assertEqual(self.first_words(new, terminal_of(old), address), RESET)
+        self.assert_other_ports_are_open(new, old)
+        self.assert_owner_enters(new)
+
+    def test_upgrade_guards_a_cluster_in_both_directions(self):
+        upgraded, old = self.old_cluster(), self.old_cluster()
+        background, terminal = switch_pid(upgraded), terminal_of(upgraded)
+        self.assertExit(upgraded.try_command("upgrade"), OK, "background process", "eidolon stop")
+        self.assertEqual((switch_pid(upgraded), terminal_of(upgraded)), (background, terminal))
+        for source, target in (upgraded, upgraded), (upgraded, old), (old, upgraded):
+            self.assertEqual(self.first_words(source, terminal_of(target)), RESET)
+        self.assert_owner_enters(upgraded)
+        self.assert_other_ports_are_open(upgraded, old)
+        self.assertIn("nothing to do", upgraded.command("upgrade"))
+
+    def test_a_guard_is_started_again_and_ends_with_its_node(self):
+        cluster = self.old_cluster()
+        cluster.command("upgrade")
+        guard = self.guard_pid(cluster)
+        os.kill(guard, signal.SIGKILL)
+        wait_until(lambda: not alive(guard), "the guard is gone")
+        cluster.start()
+        self.assertEqual(self.first_words(cluster, terminal_of(cluster)), RESET)
+        kill_switch(cluster)
+        cluster.start()
+        self.assertEqual(self.first_words(cluster, terminal_of(cluster)), NO_WORLDS)
+        guard = self.guard_pid(cluster)
+        cluster.stop()
+        self.assertFalse(alive(guard))
+        cluster.start()
+        self.assertFalse({"guard.pid", "card.sock"} & set(os.listdir(self.path(cluster, 1, ""))))
+
+
+# Prints what a user without privileges gets at the port of the host that the argument names.
+TRY = """
+import os, socket, sys
+os.setuid(65534)
+for address in "10.77.0.2", "::ffff:10.77.0.2":
+    try:
+        with socket.create_connection((address, int(sys.argv[1]))) as terminal:
+            terminal.sendall(b"exec main 5\\n6 * 7")
+            print(terminal.makefile().read().split())
+    except ConnectionError as error:
+        print(type(error).__name__)
+"""
+
+
+@needs_package
+class Upgrade(lab.TestCase):
+    def test_a_running_cluster_of_81bb865_loses_the_fault_and_keeps_its_connections(self):
+        cluster = compat.released_cluster(self, "--nodes", 1)
+        terminal = terminal_of(cluster)
+
+        def attempts():
+            return cluster.command("shell", "--", "python3", "-c", TRY, terminal).splitlines()
+        self.assertEqual(["'42'" in line for line in attempts()], [True, True], "the fault itself")
+        session = self.connect(f"127.0.0.1:{terminal}")
+        session.send("session kept\n")
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(lab.DEADLINE_S)
+            session.send("import socket; out = socket.create_connection("
+                         f"('10.77.0.2', {server.getsockname()[1]}))\n")
+            outward = server.accept()[0]
+        self.addCleanup(outward.close)
+
+        self.assertExit(cluster.try_command("upgrade"), OK, "background process")
+        self.assertEqual(terminal_of(cluster), terminal)
+        self.assertEqual(attempts(), ["ConnectionRefusedError"] * 2)
+        outward.sendall(b"still")
+        session.send("out.recv(5) + b' open'\n")
+        session.wait_for("still open")
