@@ -3,7 +3,9 @@
 import os
 import shutil
 import subprocess
+import unittest
 
+import compat
 import lab
 from lab import EIDOLON, FAILED, OK, QEMU, ROOT, Cluster
 
@@ -68,6 +70,14 @@ class Emulator(lab.TestCase):
         cluster = self.cluster(nodes=1, start=False)
         result = cluster.try_command("image", 1, "--iso", os.path.join(self.folder(), "a.iso"))
         self.assertExit(result, OK, "warning: ", DEFECT)
+
+    @unittest.skipUnless(os.path.exists(compat.PACKAGE_81BB865), "shared/compat is not there")
+    def test_upgrade_moves_a_running_cluster_of_81bb865_to_our_qemu(self):
+        cluster = compat.released_cluster(self, "--nodes", 1)
+        self.assertEqual(executable_of(cluster), os.path.realpath(shutil.which(OTHER_QEMU)))
+        cluster.command("upgrade")
+        self.assertEqual(executable_of(cluster), os.path.realpath(QEMU))
+        self.assertEqual(run_check(cluster, "setcc_snapshot").stdout, ALL_RIGHT["setcc_snapshot"])
 
 
 class WithoutOurQemu(lab.TestCase):
