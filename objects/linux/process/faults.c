@@ -8,7 +8,10 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/signal_numbers.h"
 
+#define DEBUG_TRAP 1
 #define PAGE_FAULT 14
+#define X87_FAULT 16
+#define SSE_FAULT 19
 #define FAULT_WRITES 2 /* in its error code */
 #define FAULT_EXECUTES 16
 
@@ -83,19 +86,32 @@ static bool old_call(struct registers *registers)
     return true;
 }
 
-static struct signal_info fault_info(const struct abi_fault *fault)
+static bool is_behind_int1(const struct registers *registers)
+{
+    uint8_t opcode;
+    return program_take(&opcode, registers->rip - 1, sizeof opcode) && opcode == 0xf1;
+}
+
+static struct signal_info fault_info(const struct abi_fault *fault, struct registers *registers)
 {
     static const struct {
         uint8_t number, code;
-    } faults[32] = {
-        [0] = {SIGNAL_FLOAT, 1},        [1] = {SIGNAL_TRAP, 2},    [3] = {SIGNAL_TRAP, BY_KERNEL},
-        [4] = {SIGNAL_SEGV, BY_KERNEL}, [6] = {SIGNAL_ILLEGAL, 2}, [13] = {SIGNAL_SEGV, BY_KERNEL},
-        [16] = {SIGNAL_FLOAT, 7},       [17] = {SIGNAL_BUS, 1},    [19] = {SIGNAL_FLOAT, 7}};
+    } faults[32] = {[0] = {SIGNAL_FLOAT, 1},         [DEBUG_TRAP] = {SIGNAL_TRAP, 2},
+                    [3] = {SIGNAL_TRAP, BY_KERNEL},  [4] = {SIGNAL_SEGV, BY_KERNEL},
+                    [6] = {SIGNAL_ILLEGAL, 2},       [12] = {SIGNAL_BUS, BY_KERNEL},
+                    [13] = {SIGNAL_SEGV, BY_KERNEL}, [X87_FAULT] = {SIGNAL_FLOAT, 0},
+                    [17] = {SIGNAL_BUS, 1},          [SSE_FAULT] = {SIGNAL_FLOAT, 0}};
     uint64_t trap = fault->vector & 31;
     struct signal_info info = {.number =
                                    faults[trap].number == 0 ? SIGNAL_SEGV : faults[trap].number,
                                .code = faults[trap].code,
                                .words = {fault->address}};
+    if (trap == DEBUG_TRAP || info.number == SIGNAL_FLOAT || info.number == SIGNAL_ILLEGAL)
+        info.words[0] = registers->rip;
+    if (trap == DEBUG_TRAP && is_behind_int1(registers))
+        info.code = 1; /* TRAP_BRKPT, not TRAP_TRACE */
+    if (trap == X87_FAULT || trap == SSE_FAULT)
+        info.code = fpu_exception_code(registers, trap == SSE_FAULT);
     if (trap == PAGE_FAULT) {
         const struct region *region = space_region(task_current()->process->space, fault->address);
         bool mapped = region != NULL && region->first <= fault->address;
@@ -129,7 +145,7 @@ void entry_on_fault(struct registers *registers)
     task->registers = registers;
     if (!old_call(registers)) {
         task->fault = fault;
-        const struct signal_info info = fault_info(&fault);
+        const struct signal_info info = fault_info(&fault, registers);
         bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&
                           (task->blocked & SIGNAL_BIT(info.number)) == 0;
         if (is_handled || process->tracer != 0) {

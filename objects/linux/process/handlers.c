@@ -85,16 +85,29 @@ static size_t fpu_bytes(void)
 static bool take_fpu(uint8_t *fpu, uint64_t from)
 {
     uint8_t kept[FPU_BYTES] = {0};
-    if (!program_take(kept, from, fpu_bytes()))
+    if (!program_take(kept, from, fpu_bytes()) || kept[MXCSR + 2] != 0 || kept[MXCSR + 3] != 0)
         return false;
     uint64_t parts;
     memcpy(&parts, kept + PARTS, sizeof parts);
     parts &= entry_xsave != 0 ? fpu_parts() : 0;
     memset(kept + PARTS, 0, PARTS_END - PARTS);
     memcpy(kept + PARTS, &parts, sizeof parts);
-    memset(kept + MXCSR + 2, 0, 2);
     memcpy(fpu, kept, sizeof kept);
     return true;
+}
+
+int fpu_exception_code(struct registers *registers, bool is_sse)
+{
+    /* By priority: FPE_FLTINV, FPE_FLTDIV, FPE_FLTOVF, FPE_FLTUND (also denormals), FPE_FLTRES. */
+    static const uint8_t flags[] = {0x01, 0x04, 0x08, 0x12, 0x20}, codes[] = {7, 3, 4, 5, 6};
+    uint16_t words[MXCSR / 2 + 1]; /* x87 control, x87 status, ..., MXCSR */
+    memcpy(words, fpu_of(registers), sizeof words);
+    int unmasked = is_sse ? words[MXCSR / 2] & ~(words[MXCSR / 2] >> 7) : words[1] & ~words[0];
+    for (size_t i = 0; i < sizeof flags; i++) {
+        if ((unmasked & flags[i]) != 0)
+            return codes[i];
+    }
+    return codes[0];
 }
 
 static struct machine_context context_of(const struct registers *from)

@@ -47,5 +47,7 @@ void signals_block(uint64_t blocked);
 bool registers_have_way_back(const struct registers *registers);
 /* The program goes on with the signal's handler. False: there is no stack for it. (handlers.c) */
 bool handler_call(struct registers *registers, const struct signal_info *info);
+/* The si_code for the x87 or SSE exception that the current task has just raised. (handlers.c) */
+int fpu_exception_code(struct registers *registers, bool is_sse);
 
 #endif
