@@ -6,6 +6,8 @@ import os
 import re
 import signal
 import socket
+import subprocess
+import time
 
 import lab
 from lab import DEGRADED, EIDOLON, FAILED, OK, USAGE, eidolon, wait_until
@@ -101,16 +103,13 @@ class Night(lab.TestCase):
         self.assertExit(eidolon("create", directory), OK)
         self.addCleanup(eidolon, "destroy", directory)
         self.assertExit(eidolon("start", directory), OK)
-        result = wait_until(
-            lambda: next(
-                (r for r in [eidolon("status", directory, "-o", "prometheus")] if not r.returncode),
-                None,
-            ),
-            "the cluster is ok",
-        )
-        found = samples(result.stdout)
         cluster = r'cluster="a \"b\"\\c\nd"'
-        self.assertEqual(found["eidolon_state", f'{cluster},state="ok"'], 1)
+
+        def figures_if_ok():
+            found = samples(eidolon("status", directory, "-o", "prometheus").stdout)
+            return found if found["eidolon_state", f'{cluster},state="ok"'] == 1 else None
+
+        found = wait_until(figures_if_ok, "the cluster is ok")
         for node in "123":
             self.assertEqual(found["eidolon_node_up", f'{cluster},node="{node}"'], 1)
             self.assertEqual(found["eidolon_node_disk_ok", f'{cluster},node="{node}"'], 1)
@@ -118,6 +117,24 @@ class Night(lab.TestCase):
             self.assertLess(found["eidolon_node_behind_seconds", f'{cluster},node="{node}"'], 60)
         used = found["eidolon_world_memory_used_bytes", cluster]
         self.assertTrue(0 < used < found["eidolon_world_memory_bytes", cluster] == 128 << 20)
+
+    def test_figures_of_a_cluster_that_is_down_reach_the_monitor_with_their_time(self):
+        directory = os.path.join(self.folder(), "down")
+        self.assertExit(eidolon("create", directory, "--nodes", "1"), OK)
+        self.addCleanup(eidolon, "destroy", directory)
+        before = time.time()
+        result = eidolon("status", directory, "-o", "prometheus")
+        self.assertExit(result, OK)
+        found = samples(result.stdout)
+        self.assertEqual(found["eidolon_state", 'cluster="down",state="ok"'], 0)
+        collected = found["eidolon_status_timestamp_seconds", 'cluster="down"']
+        self.assertTrue(int(before) <= collected <= time.time(), collected)
+        for form in ("table", "json"):
+            self.assertExit(eidolon("status", directory, "-o", form), lab.NO_QUORUM)
+        with open("/dev/full", "w") as full:
+            result = subprocess.run([EIDOLON, "status", directory, "-o", "prometheus"], check=False,
+                                    stdout=full, stderr=subprocess.PIPE, text=True)
+        self.assertExit(result, FAILED, "cannot be written")
 
 
 class NightOnHosts(OnHosts):

@@ -46,6 +46,7 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
         status_print_json(cluster, &status);
     } else if (form != NULL && strcmp(form, "prometheus") == 0) {
         status_print_prometheus(cluster, &status);
+        return OUTCOME_OK; /* a collector discards the output of a command that fails */
     } else {
         status_print_table(cluster, &status);
     }

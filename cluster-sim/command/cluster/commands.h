@@ -6,7 +6,8 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 
-/* `form`: json, prometheus, or any other for a table (NULL, too). */
+/* `form`: json, prometheus, or any other for a table (NULL, too). The outcome is the cluster's
+ * state, except for prometheus: there the state is in the samples, and the outcome is OK. */
 MUST_CHECK enum outcome command_status(const struct cluster *cluster, const char *form);
 
 /* `target`: 0 is the world. Prints 127.0.0.1:P. */

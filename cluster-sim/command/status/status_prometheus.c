@@ -2,6 +2,7 @@
  * no ages, so that a file of yesterday shows its age. */
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/system/names.h"
@@ -54,6 +55,16 @@ static void sample_seconds(const char *name, unsigned node, uint64_t ms)
 {
     begin(name, node);
     printf("\"} %llu.%03u\n", (unsigned long long)(ms / 1000), (unsigned)(ms % 1000));
+}
+
+static void print_time(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    metric("eidolon_status_timestamp_seconds", "gauge",
+           "When these figures were collected, since 1970; their age is time() less this.");
+    sample_seconds("eidolon_status_timestamp_seconds", 0,
+                   (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000);
 }
 
 static void print_state(const struct cluster_status *status)
@@ -134,6 +145,7 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
 {
     const struct node_past *host = &status->nodes[status->host].past;
     about = cluster;
+    print_time();
     print_state(status);
     print_nodes(status);
     if (status->host != 0 && host->memory_bytes != 0) {
