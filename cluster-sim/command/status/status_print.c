@@ -145,6 +145,8 @@ static void print_ways_in(const struct cluster *cluster, const struct cluster_st
 static void print_linux(const struct cluster *cluster, const struct cluster_status *status)
 {
     system_look_print(&status->system);
+    (void)fflush(stdout);
+    system_look_warn(cluster, &status->system);
     if (status->system.state == SYSTEM_MISSING) {
         printf("system: none yet, so no program can run; to bring it: %s start %s\n", command_name(), cluster->shown);
     } else if (status->attach_port != 0 && status->background_alive) {
