@@ -10,10 +10,15 @@
 
 #include "cluster-sim/command/system/file.h"
 
-/* A line without its end. Returns 0 or an errno value: EINTR, EFBIG, ENODATA (it is empty). */
-static int read_line(int descriptor, char line[SEALED_PASSPHRASE_BYTES_MAX])
+#define MARK "\xef\xbb\xbf" /* the byte order mark of UTF-8 */
+enum { MARK_BYTES = sizeof MARK - 1 };
+
+/* A line without its end and without a byte order mark. Returns 0 or an errno value: EINTR, EFBIG,
+ * ENODATA (it is empty), EILSEQ (it has a NUL byte, or it is a new passphrase in UTF-16). */
+static int read_line(int descriptor, bool is_new, char line[SEALED_PASSPHRASE_BYTES_MAX])
 {
     size_t bytes = 0;
+    bool had_mark = false;
     for (;;) {
         char byte;
         ssize_t got = read(descriptor, &byte, 1);
@@ -24,21 +29,30 @@ static int read_line(int descriptor, char line[SEALED_PASSPHRASE_BYTES_MAX])
             break;
         }
         if (bytes + 1 == SEALED_PASSPHRASE_BYTES_MAX || byte == 0) {
-            return EFBIG;
+            return byte == 0 ? EILSEQ : EFBIG;
         }
         line[bytes++] = byte;
+        if (!had_mark && bytes == MARK_BYTES && memcmp(line, MARK, MARK_BYTES) == 0) {
+            had_mark = true;
+            bytes = 0;
+        }
     }
     if (bytes > 0 && line[bytes - 1] == '\r') {
         bytes--;
     }
     line[bytes] = 0;
-    return bytes == 0 ? ENODATA : 0;
+    if (is_new && (strncmp(line, "\xff\xfe", 2) == 0 || strncmp(line, "\xfe\xff", 2) == 0)) {
+        return EILSEQ;
+    }
+    /* Release 0.2 accepted the mark alone as a passphrase. */
+    return bytes == 0 && (is_new || !had_mark) ? ENODATA : 0;
 }
 
-static enum outcome read_from_file(const char *file, char passphrase[SEALED_PASSPHRASE_BYTES_MAX])
+static enum outcome read_from_file(const char *file, bool is_new,
+                                   char passphrase[SEALED_PASSPHRASE_BYTES_MAX])
 {
     int descriptor = open(file, O_RDONLY | O_CLOEXEC);
-    int error = descriptor < 0 ? errno : read_line(descriptor, passphrase);
+    int error = descriptor < 0 ? errno : read_line(descriptor, is_new, passphrase);
     if (descriptor >= 0) {
         close(descriptor);
     }
@@ -47,7 +61,13 @@ static enum outcome read_from_file(const char *file, char passphrase[SEALED_PASS
                             "the first line of %s is to be the passphrase, of 1 to %d bytes; it "
                             "is %s",
                             file, SEALED_PASSPHRASE_BYTES_MAX - 1,
-                            error == ENODATA ? "empty" : "longer, or no text");
+                            error == ENODATA ? "empty" : "longer");
+    }
+    if (error == EILSEQ) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "the first line of %s is to be the passphrase, but it is UTF-16 or no "
+                            "text; save the file as UTF-8",
+                            file);
     }
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read the passphrase from %s: %s", file,
@@ -62,7 +82,8 @@ static void on_signal(int number)
 }
 
 /* The terminal echoes again whatever ends the question. */
-static int ask(int terminal, const char *question, char line[SEALED_PASSPHRASE_BYTES_MAX])
+static int ask(int terminal, const char *question, bool is_new,
+               char line[SEALED_PASSPHRASE_BYTES_MAX])
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
     enum { SIGNALS = sizeof signals / sizeof signals[0] };
@@ -82,7 +103,7 @@ static int ask(int terminal, const char *question, char line[SEALED_PASSPHRASE_B
         error = file_write_all(terminal, question, strlen(question));
     }
     if (error == 0) {
-        error = read_line(terminal, line);
+        error = read_line(terminal, is_new, line);
     }
     tcsetattr(terminal, TCSAFLUSH, &before);
     for (unsigned at = 0; at < SIGNALS; at++) {
@@ -102,6 +123,8 @@ static enum outcome explain(int error)
     case EFBIG:
         return outcome_fail(OUTCOME_USAGE, "a passphrase has at most %d bytes; nothing was done",
                             SEALED_PASSPHRASE_BYTES_MAX - 1);
+    case EILSEQ:
+        return outcome_fail(OUTCOME_USAGE, "a passphrase must be text; nothing was done");
     case EINTR:
         return outcome_fail(OUTCOME_FAILED, "interrupted; nothing was done");
     default:
@@ -113,7 +136,7 @@ enum outcome passphrase_get(const char *file, bool twice,
                             char passphrase[SEALED_PASSPHRASE_BYTES_MAX])
 {
     if (file != NULL) {
-        return read_from_file(file, passphrase);
+        return read_from_file(file, twice, passphrase);
     }
     int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
     if (terminal < 0) {
@@ -122,10 +145,10 @@ enum outcome passphrase_get(const char *file, bool twice,
     }
     char again[SEALED_PASSPHRASE_BYTES_MAX] = "";
     int error =
-        ask(terminal, twice ? "new passphrase: " : "passphrase of the backup: ", passphrase);
+        ask(terminal, twice ? "new passphrase: " : "passphrase of the backup: ", twice, passphrase);
     bool asks = error == 0 && twice;
     if (asks) {
-        error = ask(terminal, "the same again: ", again);
+        error = ask(terminal, "the same again: ", true, again);
         error = error == ENODATA ? 0 : error; /* then the two differ */
     }
     close(terminal);
@@ -135,4 +158,20 @@ enum outcome passphrase_get(const char *file, bool twice,
     }
     explicit_bzero(again, sizeof again);
     return outcome;
+}
+
+enum status passphrase_open(struct sealed_reader **out, int descriptor, const char *passphrase)
+{
+    char marked[MARK_BYTES + SEALED_PASSPHRASE_BYTES_MAX];
+    enum status status = sealed_reader_open(out, descriptor, passphrase);
+    if (status != STATUS_REFUSED) {
+        return status;
+    }
+    if (lseek(descriptor, 0, SEEK_SET) != 0) {
+        return STATUS_IO_ERROR;
+    }
+    (void)snprintf(marked, sizeof marked, MARK "%s", passphrase);
+    status = sealed_reader_open(out, descriptor, marked);
+    explicit_bzero(marked, sizeof marked);
+    return status;
 }

@@ -1,4 +1,5 @@
-/* The passphrase of a backup: asked for at the terminal, or the first line of a file. */
+/* The passphrase of a backup: asked for at the terminal, or the first line of a file. Neither the
+ * line's end (LF or CRLF) nor a byte order mark before it is a part of the passphrase. */
 #ifndef EIDOLON_COMMAND_PASSPHRASE_H
 #define EIDOLON_COMMAND_PASSPHRASE_H
 
@@ -11,5 +12,10 @@
  * `twice`: a new one, which must be typed twice alike. FAILED, USAGE: said. */
 MUST_CHECK enum outcome passphrase_get(const char *file, bool twice,
                                        char passphrase[SEALED_PASSPHRASE_BYTES_MAX]);
+
+/* As sealed_reader_open, for a descriptor at the start of its file. Also opens a backup that
+ * release 0.2 encrypted with a byte order mark before this passphrase. */
+MUST_CHECK enum status passphrase_open(struct sealed_reader **out, int descriptor,
+                                       const char *passphrase);
 
 #endif

@@ -199,7 +199,7 @@ static enum outcome restore_from(int descriptor, const struct restore_options *o
     }
     heir.options = options;
     if (outcome == OUTCOME_OK) {
-        outcome = refuse(options->file, sealed_reader_open(&heir.reader, descriptor, passphrase));
+        outcome = refuse(options->file, passphrase_open(&heir.reader, descriptor, passphrase));
     }
     explicit_bzero(passphrase, sizeof passphrase);
     if (outcome == OUTCOME_OK) {
