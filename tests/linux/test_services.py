@@ -154,6 +154,11 @@ class Services(System):
         world.wait_until(lambda: self.run_sh("test -f /deaf")[2] == 0, "it is deaf")
         self.assertNotIn("sleep", self.sh("systemctl stop deaf; ps"))
 
+    def test_a_stop_reaches_a_process_that_has_not_begun_its_program(self):
+        self.begin(*unit("held", "ExecStart=true", "StandardOutput=file:/pipe"))
+        self.assertNotRegex(self.sh("mkfifo /pipe; systemctl start held; systemctl stop held; ps"),
+                            "keeper")
+
     def test_links_enable_and_mask(self):
         (_, text), = unit("s", "ExecStart=sleep 1000", "Alias=other.service")
         self.begin(member("lib/systemd/system/s.service", text))

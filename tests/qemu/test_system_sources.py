@@ -124,6 +124,8 @@ class Sources(TestCase):
                 (oci([tar(link("a", "a"), member("a/b"))]), "no file can be called a/b"),
                 (oci([tar(member("a/" * 300 + "\033[2J"))]), "no file can be called"),
                 (oci([BASE], Cmd="ls"), "its Cmd is no list"),
+                (oci([BASE], Cmd=["ls"], User=1000), "its User is not a text"),
+                (oci([BASE], Cmd=["ls"], User=" "), "its User is not a text"),
                 (oci([BASE], Cmd=["ls"], User="a\nExecStart=b"), "a?ExecStart=b")):
             with self.subTest(reason):
                 self.refuses(image, reason)

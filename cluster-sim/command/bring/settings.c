@@ -219,6 +219,12 @@ static const char *write_unit(FILE *unit, const json_t *config, const json_t *wo
 {
     const char *user = text_at(config, "User"), *folder = text_at(config, "WorkingDir");
     const char *signal = text_at(config, "StopSignal"), *group = user + strcspn(user, ":");
+    const json_t *named = json_object_get(config, "User");
+    /* Either would leave the unit without a user, and the program would run as root. */
+    if ((named != NULL && !json_is_null(named) && !json_is_string(named)) ||
+        strpbrk(user, " \t") != NULL) {
+        return fault("its User is not a text of the form USER or USER:GROUP");
+    }
     fputs("[Unit]\nDescription=The program of the image\n\n[Service]\nExecStart=:", unit);
     for (size_t at = 0; at < json_array_size(words); at++) {
         write_word(unit, json_string_value(json_array_get(words, at)));
@@ -253,7 +259,8 @@ static void write_variables(const json_t *variables, FILE *lines, FILE *unit)
     }
     for (void *at = json_object_iter(last); at != NULL; at = json_object_iter_next(last, at)) {
         const char *text = json_string_value(json_object_iter_value(at));
-        if (strchr(text, '\n') == NULL) {
+        const char *last_cr = strrchr(text, '\r'); /* before LF it is a part of the line's end */
+        if (strchr(text, '\n') == NULL && (last_cr == NULL || last_cr[1] != 0)) {
             fprintf(lines, "%s\n", text);
         } else if (unit != NULL) {
             fputs("Environment=", unit);

@@ -1,6 +1,7 @@
 #include "objects/linux/services/arrival.h"
 
 #include <asm/fcntl.h>
+#include <assert.h>
 #include <linux/stat.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,11 +21,15 @@
 #include "objects/linux/services/names.h"
 #include "objects/linux/services/own_text.h"
 #include "objects/linux/services/places.h"
+#include "objects/linux/services/program.h"
+#include "objects/linux/services/systemctl/text_form.h"
 #include "objects/linux/ways/run_start.h"
 #include "objects/network/network.h"
 
-extern const char systemctl_image[], systemctl_image_end[];
 extern uintptr_t __stack_chk_guard;
+
+/* NOLINTNEXTLINE(misc-redundant-expression): two bounds that must agree */
+static_assert(OWN_TEXT_BYTES_MAX == TEXT_BYTES_MAX, "services and shells accept the same files");
 
 static struct {
     enum { NO_SETTINGS, MARKED, TO_BOOT, SETTLED } stage;
@@ -74,8 +79,7 @@ static void offer_link(const char *path)
 /* By the folder of systemd Debian's packages know that they may ask `systemctl`. */
 static void install_program(void)
 {
-    (void)tree_make(SERVICES_PROGRAM, S_IFREG | 0755, systemctl_image,
-                    (size_t)(systemctl_image_end - systemctl_image));
+    (void)program_install();
     if (own_node("/usr/bin/systemctl", false) != NULL || own_node("/bin/systemctl", false) != NULL)
         offer_link("/usr/local/bin/systemctl"); /* stands before systemd's own in PATH */
     offer_link("/usr/bin/systemctl");
@@ -230,21 +234,46 @@ void arrival_poll(void)
         arrival.stage = SETTLED;
 }
 
-char *arrival_environment(unsigned *count)
+/* In place. Returns what is wrong, or NULL. */
+static const char *pack_variables(char *text, unsigned *count)
 {
-    char *text = own_text_read(SERVICES_ENVIRONMENT, NULL), *kept = text;
-    *count = 0;
-    for (char *line = text, *next; line != NULL; line = next) {
-        size_t bytes = strcspn(line, "\n");
-        next = line[bytes] == 0 ? NULL : line + bytes + 1;
-        if (*line == '#' || *line == '=' || memchr(line, '=', bytes) == NULL)
-            continue;
-        memmove(kept, line, bytes);
-        kept[bytes] = 0;
-        kept += bytes + 1;
-        (*count)++;
+    char *kept = text, *rest = text, end = text_line_end(text);
+    for (const char *variable; (variable = text_take_variable(&rest, end)) != NULL; (*count)++) {
+        size_t bytes = strlen(variable) + 1;
+        if (*count == SERVICES_VARIABLES_MAX || bytes > SERVICES_VARIABLE_BYTES_MAX)
+            return SERVICES_VARIABLES_FAULT;
+        memmove(kept, variable, bytes);
+        kept += bytes;
     }
-    return text;
+    return NULL;
+}
+
+char *arrival_environment(unsigned *count, const char **fault)
+{
+    size_t bytes;
+    const struct node *node = own_node(SERVICES_ENVIRONMENT, true);
+    char *text = own_text_read(SERVICES_ENVIRONMENT, &bytes);
+    *count = 0;
+    if (text != NULL)
+        *fault = text_fault(text, bytes);
+    else if (node == NULL || S_ISCHR(node->mode)) /* a link to /dev/null is an empty file */
+        *fault = NULL;
+    else if (!S_ISREG(node->mode))
+        *fault = "it is not a regular file";
+    else
+        *fault = node->bytes > OWN_TEXT_BYTES_MAX ? TEXT_TOO_LONG : "the world's memory is full";
+    if (text != NULL && *fault == NULL)
+        *fault = pack_variables(text, count);
+    if (*fault == NULL)
+        return text;
+    free(text);
+    *count = 0;
+    return NULL;
+}
+
+bool arrival_upgrade(void)
+{
+    return arrival.stage < TO_BOOT || program_upgrade();
 }
 
 uint64_t arrival_restored_ns(void)

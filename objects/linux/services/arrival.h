@@ -5,6 +5,7 @@
 #ifndef OBJECTS_LINUX_SERVICES_ARRIVAL_H
 #define OBJECTS_LINUX_SERVICES_ARRIVAL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -15,8 +16,13 @@ void arrival_take_settings(void);
 void arrival_poll(void);
 
 /* Variables that all programs of the system shall have: NAME=VALUE with a zero behind each, and
- * `*count` of them. From malloc. NULL: there are none. */
-char *arrival_environment(unsigned *count);
+ * `*count` of them. From malloc. NULL: there are none, or their file cannot be used; then `*fault`
+ * says why (a constant: do not keep it), and otherwise it is NULL. */
+char *arrival_environment(unsigned *count, const char **fault);
+
+/* The world runs this release's code: give its system this release's `systemctl` (program.h).
+ * Does nothing if it has that already, or never got one. False: it keeps the older one. */
+bool arrival_upgrade(void);
 
 /* The moment from which the world goes on, since 1970; 0: it has only left the place of its birth. */
 uint64_t arrival_restored_ns(void);

@@ -29,6 +29,19 @@ char *own_text_read(const char *path, size_t *bytes)
     return text;
 }
 
+bool own_has_content(const struct node *node, const void *content, size_t bytes)
+{
+    char piece[1024];
+    if (node == NULL || !S_ISREG(node->mode) || node->bytes != bytes)
+        return false;
+    for (size_t at = 0; at < bytes; at += sizeof piece) {
+        size_t got = node_read(node, at, piece, sizeof piece);
+        if (memcmp(piece, (const char *)content + at, got) != 0)
+            return false;
+    }
+    return true;
+}
+
 static void make(const char *path, uint32_t mode, const char *text, size_t bytes)
 {
     char line[160];

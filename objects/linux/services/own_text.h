@@ -14,6 +14,9 @@ struct node *own_node(const char *path, bool follow);
  * OWN_TEXT_BYTES_MAX, or there is no memory. */
 char *own_text_read(const char *path, size_t *bytes);
 
+/* Is it a regular file with exactly these bytes? `node` may be NULL. */
+bool own_has_content(const struct node *node, const void *content, size_t bytes);
+
 /* A file that all may read, or a link, in place of what has that name. What cannot be is told in
  * the log. */
 void own_text_write(const char *path, const char *text, size_t bytes);

@@ -10,4 +10,19 @@
 #define SERVICES_STARTING SERVICES_STATE "/starting" /* there until those of the birth are up */
 #define SERVICES_LOGS "/var/log/services"
 
+#define SERVICES_RUNTIME_UNITS "/run/systemd/system"
+#define SERVICES_KEEPER "service-keeper"             /* the program's name as a service's keeper */
+#define SERVICES_SIGN "Services of an Eidolon world" /* stands in the program of every release */
+#define SERVICES_LOCK "lock" /* SERVICES_STATE/UNIT.lock is locked while the unit has a keeper */
+
+/* A drop-in below SERVICES_RUNTIME_UNITS, last in the order of names: the unit's keeper runs a
+ * program that has been replaced (systemctl/handover.h). */
+#define SERVICES_HANDOVER "~eidolon-upgrade.conf"
+#define SERVICES_HANDOVER_OPTION "--take-over"
+
+/* Bounds of SERVICES_ENVIRONMENT. */
+#define SERVICES_VARIABLES_MAX 4096u             /* each is compared with all before it */
+#define SERVICES_VARIABLE_BYTES_MAX (128u << 10) /* execve(2) refuses a longer one */
+#define SERVICES_VARIABLES_FAULT "it has more than 4096 variables, or one of more than 128 KiB"
+
 #endif

@@ -100,12 +100,17 @@ static bool open_files(struct run *run)
     return true;
 }
 
-static void fail(struct run *run, const char *reason, int status)
+static void put_error(struct run *run, const char *line)
 {
     if (run->terminal != NULL)
-        (void)pipe_put(terminal_screen(run->terminal), reason, strlen(reason));
+        (void)pipe_put(terminal_screen(run->terminal), line, strlen(line));
     else
-        (void)pipe_put(pipe_of(run->ends[run->way->merged ? 1 : 2]), reason, strlen(reason));
+        (void)pipe_put(pipe_of(run->ends[run->way->merged ? 1 : 2]), line, strlen(line));
+}
+
+static void fail(struct run *run, const char *reason, int status)
+{
+    put_error(run, reason);
     run->over = true;
     run->status = status << EXITED;
 }
@@ -130,6 +135,8 @@ static void run_thread(void *argument)
         fail(run, reason, status);
         return;
     }
+    if (reason[0] != 0)
+        put_error(run, reason);
     run->process = process->id;
     if (run->terminal != NULL)
         terminal_set_session(run->terminal, process->session);

@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/console.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/services/arrival.h"
+#include "objects/linux/services/places.h"
 #include "objects/linux/ways/limits.h"
 #include "objects/linux/ways/users.h"
 #include "objects/session/words.h"
@@ -102,13 +104,12 @@ static void take_shell(struct wish *wish, const char *command)
 
 /* `wish` has its user. False: there is no memory, or it is too much. */
 static bool read_wish(const char *text, const char *end, const struct node *terminal,
-                      struct wish *wish)
+                      struct wish *wish, const char **fault)
 {
     char path[32];
     const char *shell = NULL;
     unsigned words = 0, arguments = 0, variables = 0, of_system;
-    const char *variable = wish->of_system = arrival_environment(&of_system);
-    of_system = of_system < WAY_WORDS_MAX ? of_system : WAY_WORDS_MAX;
+    const char *variable = wish->of_system = arrival_environment(&of_system, fault);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1)
         words++;
     const char **memory =
@@ -230,15 +231,27 @@ static int64_t load(struct process *process, const struct wish *wish, int *statu
     return error == 0 && task_new(process, &begins) == NULL ? -EAGAIN : error;
 }
 
+/* The program starts all the same: the owner needs a shell to repair the file. */
+static void warn_of_environment(const char *fault, char *warning, size_t warning_bytes)
+{
+    char line[200];
+    warning[0] = 0;
+    if (fault == NULL)
+        return;
+    (void)snprintf(line, sizeof line, SERVICES_ENVIRONMENT " is ignored: %s", fault);
+    console_log(line);
+    (void)snprintf(warning, warning_bytes, "eidolon: %s\n", line);
+}
+
 struct process *run_start(const char *text, size_t bytes, struct file *const files[3], char *reason,
                           size_t reason_bytes, int *status)
 {
     struct wish wish = {.program = NULL};
-    const char *user = find_text(text, bytes, 'u');
+    const char *user = find_text(text, bytes, 'u'), *fault = NULL;
     unsigned columns, rows;
     struct node *terminal = wish_terminal(text, bytes, &columns, &rows) ? files[0]->node : NULL;
     bool is_known = user_find(user == NULL ? "root" : user + 1, &wish.user);
-    bool is_read = is_known && read_wish(text, text + bytes, terminal, &wish);
+    bool is_read = is_known && read_wish(text, text + bytes, terminal, &wish, &fault);
     struct process *process = wish.program != NULL ? process_new(NULL, NULL) : NULL;
     int64_t error = !is_known ? -ESRCH : !is_read ? -E2BIG : process == NULL ? -EAGAIN : 0;
     const char *name = wish.program != NULL ? wish.program : "the program";
@@ -255,6 +268,7 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
         if (files[i] != NULL)
             file_release(files[i]);
     }
+    warn_of_environment(fault, reason, reason_bytes);
     if (error != 0) {
         if (process != NULL)
             process_drop(process);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/linux/services/places.h"
 #include "objects/linux/services/systemctl/limits.h"
 #include "objects/linux/services/systemctl/pool.h"
 
@@ -21,7 +22,7 @@ static size_t read_all(void)
         const char *end = text == NULL ? NULL : strrchr(text, ')');
         char state;
         if (end != NULL && sscanf(end, ") %c %d", &state, &all[count].parent) == 2 &&
-            state != 'Z' && strstr(text, " (" KEEPER_NAME ") ") == NULL)
+            state != 'Z' && strstr(text, " (" SERVICES_KEEPER ") ") == NULL)
             all[count++].id = (pid_t)strtol(text, NULL, 10);
     }
     pool_back_to(mark);

@@ -7,8 +7,6 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define KEEPER_NAME "service-keeper"
-
 /* Those that have not ended, parents before their children. Good until the next call. */
 const pid_t *family_of(pid_t keeper, size_t *count);
 bool family_has(pid_t keeper, pid_t process);

@@ -28,6 +28,11 @@ static int refuse(const struct unit *unit)
 {
     if (unit->load == UNIT_MASKED)
         return complain("%s is masked; to undo that: systemctl unmask %s", unit->name, unit->name);
+    if (unit->load == UNIT_BAD) {
+        path_make_folders(SERVICES_LOGS);
+        log_note(unit->name, text_of("is refused: %s", unit->fault));
+        return complain("%s is refused: %s", unit->name, unit->fault);
+    }
     if (unit->load == UNIT_NOT_FOUND) {
         (void)complain("there is no unit %s; all are listed by: systemctl list-unit-files",
                        unit->name);
@@ -53,7 +58,7 @@ static void plan_others(struct plan *plan, const struct list *names)
         if (name == NULL || !text_ends(name, ".service") || is_for_machines(name))
             continue;
         struct unit unit = unit_read(name);
-        if (unit.load == UNIT_LOADED)
+        if (unit.load == UNIT_LOADED || unit.load == UNIT_BAD)
             plan_unit(plan, &unit);
     }
 }
@@ -80,6 +85,8 @@ static void plan_unit(struct plan *plan, const struct unit *unit)
 
 static int start_service(const struct unit *unit)
 {
+    if (unit->load == UNIT_BAD)
+        return refuse(unit);
     const char *unmet = unit_unmet(unit);
     struct record record = record_read(unit->name);
     if (record_is_active(&record))
@@ -94,6 +101,8 @@ static int start_service(const struct unit *unit)
         return complain("%s cannot start: the world has too many processes, or no memory",
                         unit->name);
     record_await_start(unit->name);
+    for (size_t i = 0; i < unit->warnings.count; i++)
+        (void)complain("%s", unit->warnings.items[i]);
     if (!record_read(unit->name).failed)
         return 0;
     (void)complain("%s has failed; the last that it said:", unit->name);
@@ -123,7 +132,8 @@ static int start_with(const char *name, const struct list *more)
 {
     static struct plan plan;
     struct unit unit = unit_read(name);
-    if (!text_ends(name, ".target") && (unit.load != UNIT_LOADED || !unit_is_service(&unit)))
+    if (unit.load == UNIT_BAD ||
+        (!text_ends(name, ".target") && (unit.load != UNIT_LOADED || !unit_is_service(&unit))))
         return refuse(&unit);
     plan.count = 0;
     plan_unit(&plan, &unit);
@@ -197,17 +207,26 @@ static bool ends_well(pid_t process)
     return process > 0 && waitpid(process, &status, 0) == process && status == 0;
 }
 
+static void report(const char *sentence)
+{
+    (void)complain("%s", sentence);
+}
+
 static int reload_service(const struct unit *unit)
 {
     struct record record = record_read(unit->name);
     struct list lines = unit_values(unit, "ExecReload");
+    if (unit->load == UNIT_BAD)
+        return refuse(unit);
     if (!record_is_active(&record))
         return complain("%s is not active, so it cannot reload", unit->name);
     if (lines.count == 0)
         return complain("%s has no ExecReload=; try: systemctl restart %s", unit->name, unit->name);
     for (size_t i = 0; i < lines.count; i++) {
-        const struct launch wish = {unit, "ExecReload", lines.items[i], record.main, STDERR_FILENO};
-        if (!ends_well(launch_command(&wish)) && !launch_may_fail(lines.items[i]))
+        const struct launch wish = {unit,        "ExecReload",  lines.items[i],
+                                    record.main, STDERR_FILENO, report};
+        pid_t process = launch_command(&wish);
+        if (process == 0 || (!ends_well(process) && !launch_may_fail(lines.items[i])))
             return complain("%s could not reload, and goes on as it was", unit->name);
     }
     return 0;

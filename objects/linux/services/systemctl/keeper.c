@@ -18,6 +18,7 @@
 
 #include "objects/linux/services/places.h"
 #include "objects/linux/services/systemctl/family.h"
+#include "objects/linux/services/systemctl/handover.h"
 #include "objects/linux/services/systemctl/launch.h"
 #include "objects/linux/services/systemctl/limits.h"
 #include "objects/linux/services/systemctl/record.h"
@@ -146,11 +147,9 @@ static enum end judge(const char *what, int status)
 
 static pid_t launch(const char *key, const char *line)
 {
-    const struct launch wish = {&keeper.unit, key, line, keeper.record.main, keeper.output[1]};
-    pid_t process = launch_command(&wish);
-    if (process < 0)
-        note("cannot get a process: the world has too many, or no memory");
-    return process < 0 ? 0 : process;
+    const struct launch wish = {&keeper.unit,     key, line, keeper.record.main,
+                                keeper.output[1], note};
+    return launch_command(&wish);
 }
 
 static enum end timed_out(const char *what)
@@ -259,7 +258,8 @@ static enum end start(void)
     keeper.main_status = 0;
     record_write(keeper.name, &keeper.record, PHASE_STARTS);
     note("starts");
-    launch_make_folders(&keeper.unit, keeper.output[1]);
+    if (!launch_prepare(&keeper.unit, keeper.output[1], note))
+        return END_CODE;
     enum end end = run_commands("ExecStartPre", deadline_ms);
     end = end == END_WELL ? start_main(deadline_ms) : end;
     return end == END_WELL ? run_commands("ExecStartPost", deadline_ms) : end;
@@ -377,13 +377,23 @@ static void pause_before_start(unsigned quick_ends)
     keeper.record.restarts += !keeper.asked_to_stop;
 }
 
-static void keep(void)
+static void hand_over(void)
+{
+    record_write(keeper.name, &keeper.record, PHASE_STARTS);
+    handover_give();
+    note("stays with the older systemctl: the upgraded one did not take over");
+}
+
+static void keep(bool has_ever_started)
 {
     unsigned quick_ends = 0, quick_failures = 0;
-    bool has_ever_started = false;
     for (size_t mark = pool_mark(); !keeper.asked_to_stop; pool_back_to(mark)) {
         uint64_t began_ms = now_ms();
         keeper.unit = unit_read(keeper.name);
+        if (keeper.unit.load == UNIT_BAD) {
+            note(keeper.unit.fault);
+            keeper.record.failed = true;
+        }
         if (keeper.unit.load != UNIT_LOADED)
             break;
         keeper.end = start();
@@ -397,6 +407,8 @@ static void keep(void)
         if (!starts_again(has_ever_started, quick_failures))
             break;
         pause_before_start(quick_ends);
+        if (!keeper.asked_to_stop && handover_is_due(keeper.name))
+            hand_over();
     }
     keeper.record.failed = keeper.record.failed && !keeper.asked_to_stop;
     note(keeper.asked_to_stop ? "was stopped" : keeper.record.failed ? "has failed" : "has ended");
@@ -405,28 +417,41 @@ static void keep(void)
 
 /* --- The process -------------------------------------------------------------------------------- */
 
-int keeper_main(void)
+/* Returns the name of the unit that now has this keeper, or NULL. */
+static const char *claim(bool takes_over)
+{
+    if (takes_over)
+        return handover_take(&keeper.record);
+    const char *name = getenv("UNIT");
+    name = name == NULL ? NULL : unit_name(name);
+    return name != NULL && record_claim(name) ? name : NULL;
+}
+
+int keeper_main(bool takes_over)
 {
     sigset_t signals;
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGCHLD);
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);
-    (void)prctl(PR_SET_NAME, KEEPER_NAME);
+    (void)prctl(PR_SET_NAME, SERVICES_KEEPER);
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
     umask(022);
-    const char *name = getenv("UNIT");
-    keeper.name = name == NULL ? NULL : unit_name(name);
-    if (keeper.name == NULL || chdir("/") != 0 || !record_claim(keeper.name))
+    keeper.name = chdir("/") == 0 ? claim(takes_over) : NULL;
+    if (keeper.name == NULL)
         return 1;
+    handover_clear(keeper.name);
     keeper.notices = -1;
     keeper.signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
     record_write(keeper.name, &keeper.record, PHASE_STARTS);
-    close(CLAIMED);
+    if (takes_over)
+        log_note(keeper.name, "passes to the upgraded systemctl");
+    else
+        close(CLAIMED);
     if (keeper.signals < 0 || pipe2(keeper.output, O_CLOEXEC) != 0 ||
         fcntl(keeper.output[0], F_SETFL, O_NONBLOCK) != 0)
         return 1;
-    keep();
+    keep(takes_over);
     return 0;
 }
 
@@ -440,7 +465,8 @@ static _Noreturn void become_keeper(const char *name, int claimed)
         (void)dup2(nothing, descriptor);
     (void)dup2(high, CLAIMED);
     launch_leave_caller(CLAIMED + 1);
-    execle(SERVICES_PROGRAM, KEEPER_NAME, (char *)NULL, (char *[]){text_of("UNIT=%s", name), NULL});
+    execle(SERVICES_PROGRAM, SERVICES_KEEPER, (char *)NULL,
+           (char *[]){text_of("UNIT=%s", name), NULL});
     _exit(1);
 }
 
@@ -463,9 +489,8 @@ bool keeper_begin(const char *name)
     return record.keeper != 0 || record.since != 0;
 }
 
-void keeper_end(const char *name)
+static void end_keeper(pid_t process)
 {
-    pid_t process = record_read(name).keeper;
     struct pollfd wait = {.fd = process == 0 ? -1 : (int)syscall(SYS_pidfd_open, process, 0),
                           .events = POLLIN};
     if (wait.fd < 0)
@@ -473,4 +498,12 @@ void keeper_end(const char *name)
     if (kill(process, SIGTERM) == 0)
         (void)poll(&wait, 1, -1);
     close(wait.fd);
+}
+
+void keeper_end(const char *name)
+{
+    bool may_have_successor = handover_is_due(name);
+    end_keeper(record_read(name).keeper);
+    if (may_have_successor)
+        end_keeper(record_read(name).keeper);
 }

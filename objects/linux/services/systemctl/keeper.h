@@ -21,7 +21,8 @@ bool keeper_begin(const char *name);
 /* Until its keeper has ended, if it has one. */
 void keeper_end(const char *name);
 
-/* The program, when it was called as KEEPER_NAME. Returns its exit code. */
-int keeper_main(void);
+/* The program, when it was called as SERVICES_KEEPER. `takes_over`: from the keeper that is its
+ * parent (handover.h). Returns its exit code. */
+int keeper_main(bool takes_over);
 
 #endif

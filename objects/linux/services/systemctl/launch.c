@@ -1,10 +1,7 @@
 #include "objects/linux/services/systemctl/launch.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,65 +12,13 @@
 #include <unistd.h>
 
 #include "objects/linux/services/places.h"
+#include "objects/linux/services/systemctl/directories.h"
 #include "objects/linux/services/systemctl/record.h"
+#include "objects/linux/services/systemctl/user.h"
+#include "objects/linux/services/systemctl/variables.h"
 #include "objects/linux/services/systemctl/words.h"
 
 #define PREFIXES "-@+!:"
-#define GROUPS_MAX 32 /* as a world has it */
-
-struct user {
-    const char *unknown; /* the name of a user or a group that is not there; NULL: all are */
-    const char *name, *home, *shell; /* the name is NULL for a number that /etc/passwd has not */
-    uid_t id;
-    gid_t group;
-};
-
-static const struct {
-    const char *key, *below, *variable;
-} folder_kinds[] = {{"RuntimeDirectory", "/run", "RUNTIME_DIRECTORY"},
-                    {"StateDirectory", "/var/lib", "STATE_DIRECTORY"},
-                    {"CacheDirectory", "/var/cache", "CACHE_DIRECTORY"},
-                    {"LogsDirectory", "/var/log", "LOGS_DIRECTORY"},
-                    {"ConfigurationDirectory", "/etc", "CONFIGURATION_DIRECTORY"}};
-#define FOLDER_KINDS (sizeof folder_kinds / sizeof *folder_kinds)
-
-/* --- Who ---------------------------------------------------------------------------------------- */
-
-static bool is_number(const char *text, unsigned *number)
-{
-    char *end;
-    unsigned long value = strtoul(text, &end, 10);
-    *number = (unsigned)value;
-    return isdigit((unsigned char)*text) && *end == 0 && value < UINT32_MAX;
-}
-
-static bool find_group(const char *name, gid_t *id)
-{
-    const struct group *group = getgrnam(name);
-    if (group == NULL)
-        return is_number(name, id);
-    *id = group->gr_gid;
-    return true;
-}
-
-static struct user user_of(const struct unit *unit)
-{
-    const char *name = unit_value(unit, "User", "0"), *group = unit_value(unit, "Group", NULL);
-    struct user user = {.home = "/", .shell = "/bin/sh"};
-    bool is_id = is_number(name, &user.id);
-    const struct passwd *entry = is_id ? getpwuid(user.id) : getpwnam(name);
-    if (entry != NULL)
-        user = (struct user){.name = text_of("%s", entry->pw_name),
-                             .home = text_of("%s", entry->pw_dir),
-                             .shell = text_of("%s", entry->pw_shell),
-                             .id = entry->pw_uid,
-                             .group = entry->pw_gid};
-    else if (!is_id)
-        user.unknown = name;
-    if (group != NULL && !find_group(group, &user.group))
-        user.unknown = group;
-    return user;
-}
 
 static _Noreturn void give_up(const char *what, const char *which)
 {
@@ -81,89 +26,33 @@ static _Noreturn void give_up(const char *what, const char *which)
     _exit(LAUNCH_FAILED);
 }
 
-/* Of all capabilities the one that servers ask for; the others have nothing to act on here. */
-static bool wants_low_ports(const struct unit *unit)
+bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence))
 {
-    struct list names = unit_words(unit, "AmbientCapabilities");
-    bool wants = false;
-    for (size_t i = 0; i < names.count; i++)
-        wants = wants || strcasecmp(names.items[i], "CAP_NET_BIND_SERVICE") == 0;
-    return wants;
-}
-
-static void keep_low_ports(void)
-{
-    /* As capset(2) has them; this C library has no header of them. */
-    enum { VERSION = 0x20080522, BIND_SERVICE = 10, BIT = 1 << BIND_SERVICE };
-    uint32_t head[2] = {VERSION, 0}, sets[2][3] = {{BIT, BIT, BIT}};
-    if (syscall(SYS_capset, head, sets) != 0 ||
-        prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, BIND_SERVICE, 0, 0) != 0)
-        give_up("keep the capability", "CAP_NET_BIND_SERVICE");
-}
-
-static void become(const struct unit *unit, const struct user *user)
-{
-    gid_t groups[GROUPS_MAX] = {user->group};
-    int count = GROUPS_MAX;
-    if (user->name == NULL || getgrouplist(user->name, user->group, groups, &count) < 0)
-        count = 1;
-    struct list more = unit_words(unit, "SupplementaryGroups");
-    for (size_t i = 0; i < more.count && count < GROUPS_MAX; i++)
-        count += find_group(more.items[i], &groups[count]);
-    bool keeps = user->id != 0 && wants_low_ports(unit);
-    if (prctl(PR_SET_KEEPCAPS, (long)keeps, 0, 0, 0) != 0 ||
-        setgroups((size_t)count, groups) != 0 || setgid(user->group) != 0 || setuid(user->id) != 0)
-        give_up("become the user", unit_value(unit, "User", "root"));
-    if (keeps)
-        keep_low_ports();
-}
-
-void launch_make_folders(const struct unit *unit, int output)
-{
-    struct user user = user_of(unit);
-    if (user.unknown != NULL)
-        return; /* its first command says so */
-    (void)!fchown(output, user.id, user.group);
-    for (size_t kind = 0; kind < FOLDER_KINDS; kind++) {
-        struct list names = unit_words(unit, folder_kinds[kind].key);
-        const char *mode = unit_value(unit, text_of("%sMode", folder_kinds[kind].key), "755");
-        for (size_t i = 0; i < names.count; i++) {
-            const char *path = text_of("%s/%s", folder_kinds[kind].below, names.items[i]);
-            path_make_folders(path);
-            if (!text_begins(path, "/etc/"))
-                (void)!chown(path, user.id, user.group);
-            (void)chmod(path, (mode_t)strtoul(mode, NULL, 8));
-        }
+    struct user user;
+    for (size_t i = 0; i < unit->warnings.count; i++)
+        report(unit->warnings.items[i]);
+    const char *fault = user_of(unit, &user);
+    fault = fault != NULL ? fault : directories_make(unit, &user);
+    if (fault != NULL) {
+        report(fault);
+        return false;
     }
+    if (user.is_dynamic)
+        report(
+            text_of("runs as user %u; of what DynamicUser= implies, ProtectSystem=, ProtectHome=, "
+                    "PrivateTmp=, RemoveIPC= and RestrictSUIDSGID= are not applied here",
+                    user.id));
+    (void)!fchown(output, user.id, user.group);
+    return true;
 }
 
 /* --- Variables ---------------------------------------------------------------------------------- */
 
-/* As shells write them: comments, and quotes around values. */
-static void read_variables(struct list *environment, const char *path)
-{
-    bool may_miss = *path == '-';
-    char *rest = text_of_file(path + may_miss), *line;
-    if (rest == NULL && !may_miss)
-        give_up("read", path);
-    while ((line = strsep(&rest, "\n")) != NULL) {
-        struct list words = {0};
-        line += strspn(line, " \t");
-        const char *name = strsep(&line, "=");
-        if (line == NULL || *name == '#' || *name == ';')
-            continue;
-        words_add(&words, line);
-        const char *variable = text_of("%.*s=", (int)strcspn(name, " \t"), name);
-        for (size_t i = 0; i < words.count; i++)
-            variable = text_of("%s%s%s", variable, i == 0 ? "" : " ", words.items[i]);
-        environment_set(environment, variable);
-    }
-}
-
-static struct list environment_of(const struct launch *launch, const struct user *user)
+/* Those that a command has before any file or Environment= is read. */
+static struct list first_variables(const struct launch *launch, const struct user *user)
 {
     const struct unit *unit = launch->unit;
-    struct list environment = {0}, own = unit_words(unit, "Environment");
+    struct list environment = {0};
     char host[256] = "";
     list_add(&environment, LAUNCH_PATH);
     list_add(&environment, text_of("HOME=%s", user->home));
@@ -179,20 +68,23 @@ static struct list environment_of(const struct launch *launch, const struct user
         list_add(&environment, text_of("MAINPID=%d", launch->main));
     if (text_begins(unit_value(unit, "Type", ""), "notify"))
         list_add(&environment, text_of("NOTIFY_SOCKET=%s", record_path(unit->name, "notify")));
-    for (size_t kind = 0; kind < FOLDER_KINDS; kind++) {
-        struct list names = unit_words(unit, folder_kinds[kind].key);
-        if (names.count > 0)
-            list_add(&environment, text_of("%s=%s/%s", folder_kinds[kind].variable,
-                                           folder_kinds[kind].below, names.items[0]));
-    }
-    for (char *rest = text_of_file(SERVICES_ENVIRONMENT); rest != NULL;)
-        environment_set(&environment, strsep(&rest, "\n"));
-    for (size_t i = 0; i < own.count; i++)
-        environment_set(&environment, own.items[i]);
-    struct list files = unit_values(unit, "EnvironmentFile");
-    for (size_t i = 0; i < files.count; i++)
-        read_variables(&environment, files.items[i]);
+    directories_add_variables(unit, &environment);
     return environment;
+}
+
+/* Returns NULL, or why the command cannot have them. */
+static const char *add_variables(const struct launch *launch, struct list *environment)
+{
+    struct list own = unit_words(launch->unit, "Environment"), warnings = {0};
+    struct list files = unit_values(launch->unit, "EnvironmentFile");
+    const char *fault = variables_add_system(environment);
+    for (size_t i = 0; i < own.count; i++)
+        environment_set(environment, own.items[i]);
+    for (size_t i = 0; i < files.count && fault == NULL; i++)
+        fault = variables_add_files(environment, files.items[i], &warnings);
+    for (size_t i = 0; i < warnings.count; i++)
+        launch->report(warnings.items[i]);
+    return fault;
 }
 
 /* --- The process -------------------------------------------------------------------------------- */
@@ -208,15 +100,15 @@ void launch_leave_caller(int first)
     (void)setsid();
 }
 
-static void direct(const struct unit *unit, const char *key, int descriptor, int otherwise)
+static void direct(const struct unit *unit, const char *key, int descriptor)
 {
     const char *where = unit_value(unit, key, ""), *colon = strchr(where, ':');
-    int file = otherwise;
+    int file = STDOUT_FILENO;
     int how = text_begins(where, "truncate:") ? O_TRUNC : O_APPEND;
     if (strcmp(where, "null") == 0)
-        file = open("/dev/null", O_WRONLY);
+        file = open("/dev/null", O_WRONLY | O_CLOEXEC);
     else if (colon != NULL && colon[1] == '/')
-        file = open(colon + 1, O_WRONLY | O_CREAT | how, 0644);
+        file = open(colon + 1, O_WRONLY | O_CREAT | O_CLOEXEC | how, 0644);
     if (file < 0 || dup2(file, descriptor) < 0)
         give_up("write to", where);
 }
@@ -244,47 +136,81 @@ bool launch_may_fail(const char *line)
     return has_prefix(line, '-');
 }
 
-static _Noreturn void run(const struct launch *launch)
+/* `!!` keeps root only on a system without ambient capabilities, and a world has them. */
+bool launch_stays_root(const char *line)
+{
+    const char *prefixes = text_of("%.*s", (int)strspn(line, PREFIXES), line);
+    return has_prefix(line, '+') ||
+           (has_prefix(line, '!') && strchr(prefixes, '!') == strrchr(prefixes, '!'));
+}
+
+static _Noreturn void run(const struct launch *launch, const struct user *user,
+                          const struct list *environment)
 {
     const struct unit *unit = launch->unit;
     const char *line = launch->line;
     (void)dup2(launch->output, STDERR_FILENO);
-    direct(unit, "StandardOutput", STDOUT_FILENO, launch->output);
-    direct(unit, "StandardError", STDERR_FILENO, STDOUT_FILENO);
-    launch_leave_caller(STDERR_FILENO + 1);
-    struct user user = user_of(unit);
-    if (user.unknown != NULL) {
-        (void)complain("this system has no user or group `%s`", user.unknown);
-        _exit(LAUNCH_FAILED);
-    }
-    struct list environment = environment_of(launch, &user), words = {0};
+    (void)dup2(launch->output, STDOUT_FILENO);
+    launch_leave_caller(STDERR_FILENO + 1); /* first, as opening a file may wait until a stop */
+    direct(unit, "StandardOutput", STDOUT_FILENO);
+    direct(unit, "StandardError", STDERR_FILENO);
+    struct list words = {0};
     words_add(&words, line + strspn(line, PREFIXES));
     if (!has_prefix(line, ':'))
-        words = words_expand(&words, &environment);
+        words = words_expand(&words, environment);
     set_limits(unit);
-    bool stays_root =
-        has_prefix(line, '+') || has_prefix(line, '!') ||
-        (unit_says_yes(unit, "PermissionsStartOnly") && strcmp(launch->key, "ExecStart") != 0);
+    bool is_exempt = has_prefix(line, '+') || (unit_says_yes(unit, "PermissionsStartOnly") &&
+                                               strcmp(launch->key, "ExecStart") != 0);
     const char *folder = unit_value(unit, "WorkingDirectory", "/");
     bool may_miss = *folder == '-';
-    if (chdir(strcmp(folder + may_miss, "~") == 0 ? user.home : folder + may_miss) != 0 &&
+    if (chdir(strcmp(folder + may_miss, "~") == 0 ? user->home : folder + may_miss) != 0 &&
         !may_miss)
         give_up("work in", folder);
-    if (!stays_root)
-        become(unit, &user);
+    if (!is_exempt && !launch_stays_root(line) && !user_become(unit, user))
+        give_up("become the user", text_of("%u", user->id));
+    if (!is_exempt && (user->is_dynamic || unit_says_yes(unit, "NoNewPrivileges")) &&
+        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
+        give_up("apply", "NoNewPrivileges=");
     size_t skipped = has_prefix(line, '@');
     errno = EINVAL;
     if (words.count <= skipped)
         give_up("run", line);
-    environ = environment.items;
+    environ = environment->items;
     execvp(words.items[0], words.items + skipped);
     give_up("run", words.items[0]);
 }
 
-pid_t launch_command(const struct launch *launch)
+/* As fork(2), but the child has left the keeper's name when it returns: under that name it would be
+ * no member of the service's family, and a stop would miss it. */
+static pid_t fork_member(void)
 {
+    int renamed[2];
+    char nothing;
+    if (pipe2(renamed, O_CLOEXEC) != 0)
+        return -1;
     pid_t process = fork();
     if (process == 0)
-        run(launch);
+        (void)prctl(PR_SET_NAME, "(starting)");
+    close(renamed[1]);
+    if (process > 0)
+        (void)!read(renamed[0], &nothing, 1);
+    close(renamed[0]);
     return process;
+}
+
+pid_t launch_command(const struct launch *launch)
+{
+    size_t mark = pool_mark();
+    struct user user;
+    const char *fault = user_of(launch->unit, &user);
+    struct list environment = first_variables(launch, &user);
+    fault = fault != NULL ? fault : add_variables(launch, &environment);
+    pid_t process = fault == NULL ? fork_member() : -1;
+    if (process == 0)
+        run(launch, &user, &environment);
+    if (process < 0)
+        launch->report(
+            fault != NULL ? fault : "cannot get a process: the world has too many, or no memory");
+    pool_back_to(mark);
+    return process < 0 ? 0 : process;
 }

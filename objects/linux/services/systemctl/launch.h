@@ -14,20 +14,23 @@ enum { LAUNCH_FAILED = 203 };
 
 struct launch {
     const struct unit *unit;
-    const char *key;  /* as ExecStart */
-    const char *line; /* one of its values */
-    pid_t main;       /* for $MAINPID; 0: there is none */
-    int output;       /* descriptor */
+    const char *key;                      /* as ExecStart */
+    const char *line;                     /* one of its values */
+    pid_t main;                           /* for $MAINPID; 0: there is none */
+    int output;                           /* descriptor */
+    void (*report)(const char *sentence); /* gets warnings, and why nothing runs */
 };
 
-/* Returns the process, or -1: there are too many. */
+/* Returns the process, or 0: it cannot have its user, its variables or a process; reported. */
 pid_t launch_command(const struct launch *launch);
 /* Does a dash before the command say that it may fail? */
 bool launch_may_fail(const char *line);
+/* Does a plus or an exclamation mark before it say that it runs as root? */
+bool launch_stays_root(const char *line);
 
-/* RuntimeDirectory= and its like, for the service's user. `output` becomes that one's, too, so that
- * /dev/stdout can be opened. */
-void launch_make_folders(const struct unit *unit, int output);
+/* Before a service's first command: report what of its unit is ignored, and make its directories.
+ * `output` becomes its user's, so that /dev/stdout can be opened. False: it cannot start; reported. */
+bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence));
 
 /* This process is left with the descriptors below `first` only, and with the signals of a new one. */
 void launch_leave_caller(int first);

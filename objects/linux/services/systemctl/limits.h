@@ -2,11 +2,19 @@
 #ifndef OBJECTS_LINUX_SERVICES_SYSTEMCTL_LIMITS_H
 #define OBJECTS_LINUX_SERVICES_SYSTEMCTL_LIMITS_H
 
-#define POOL_BYTES (16u << 20) /* all that a run reads and makes; untouched, it costs nothing */
-#define FILE_BYTES_MAX (256u << 10) /* of a unit, or of variables: twice what a program is given */
-#define UNIT_NAME_BYTES_MAX 200     /* with what is put behind it, it is a file's name */
-#define JOB_UNITS_MAX 512           /* started at once: a world has no more processes */
-#define FAMILY_MAX 4096             /* processes that are looked through; more than a world has */
+#define POOL_BYTES (16u << 20)  /* all that a run reads and makes; untouched, it costs nothing */
+#define UNIT_NAME_BYTES_MAX 200 /* with what is put behind it, it is a file's name */
+#define JOB_UNITS_MAX 512       /* started at once: a world has no more processes */
+#define FAMILY_MAX 4096         /* processes that are looked through; more than a world has */
+
+/* A file's length is bounded in text_form.h. */
+#define UNIT_SETTINGS_MAX 16384u /* of a unit with its drop-ins: each look-up reads them all */
+#define VARIABLES_MAX 16384u     /* of a command: each is compared with all before it */
+#define WARNINGS_MAX 8u          /* about one unit or its variables: more would fill the log */
+
+#define GROUPS_MAX 32         /* of a process, as a world has it */
+#define DYNAMIC_ID_MIN 61184u /* the range of DynamicUser=, as systemd.exec(5) has it */
+#define DYNAMIC_ID_MAX 65519u
 
 /* Of what a service said so much is kept at least, and twice as much at most: it is memory. */
 #define LOG_BYTES (256u << 10)

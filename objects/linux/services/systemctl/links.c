@@ -50,9 +50,14 @@ static int make_link(const char *to, const char *path)
 static int enable_alone(const char *name)
 {
     struct unit unit = unit_read(name);
-    if (unit.load != UNIT_LOADED)
+    if (unit.load == UNIT_MASKED || unit.load == UNIT_NOT_FOUND)
         return complain("%s cannot be enabled: it is %s", name, links_state(&unit));
     struct list paths = paths_of(&unit);
+    /* As with systemd, its [Install] is enough: a package may enable it before it is complete. */
+    if (unit.load == UNIT_BAD)
+        (void)complain("%s cannot start: %s", name, unit.fault);
+    if (unit.load == UNIT_BAD && paths.count == 0)
+        return 1;
     int result = 0;
     for (size_t i = 0; i < paths.count && result == 0; i++)
         result = make_link(unit.path, paths.items[i]);
@@ -98,12 +103,12 @@ int links_unmask(const char *name)
 
 const char *links_state(const struct unit *unit)
 {
-    if (unit->load != UNIT_LOADED)
+    if (unit->load == UNIT_MASKED || unit->load == UNIT_NOT_FOUND)
         return unit->load == UNIT_MASKED ? "masked" : "not-found";
     struct list paths = paths_of(unit);
     for (size_t i = 0; i < paths.count; i++) {
         if (is_link(paths.items[i]))
             return "enabled";
     }
-    return paths.count == 0 ? "static" : "disabled";
+    return paths.count > 0 ? "disabled" : unit->load == UNIT_BAD ? "bad" : "static";
 }

@@ -10,7 +10,7 @@ int links_disable(const char *name);
 int links_mask(const char *name);
 int links_unmask(const char *name);
 
-/* `enabled`, `disabled`, `static`, `masked` or `not-found`. */
+/* `enabled`, `disabled`, `static`, `masked`, `bad` or `not-found`. */
 const char *links_state(const struct unit *unit);
 
 #endif

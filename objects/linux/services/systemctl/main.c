@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "objects/linux/services/systemctl/family.h"
+#include "objects/linux/services/places.h"
 #include "objects/linux/services/systemctl/jobs.h"
 #include "objects/linux/services/systemctl/keeper.h"
 #include "objects/linux/services/systemctl/links.h"
@@ -19,8 +19,7 @@ static const char help[] =
     "systemctl status|is-active|is-failed|is-enabled|cat|show UNIT...\n"
     "systemctl list-units|list-unit-files|daemon-reload|reset-failed|is-system-running [--wait]\n"
     "journalctl -u UNIT [-n LINES]\n"
-    "\n"
-    "Services of an Eidolon world, by the units that systemd would read.\n";
+    "\n" SERVICES_SIGN ", by the units that systemd would read.\n";
 
 static struct {
     struct list properties, units;
@@ -248,8 +247,8 @@ static int obey(const struct verb *verb, const char *typed)
 int main(int count, char **words)
 {
     const char *called = count > 0 ? path_name(words[0]) : "";
-    if (strcmp(called, KEEPER_NAME) == 0)
-        return keeper_main();
+    if (strcmp(called, SERVICES_KEEPER) == 0)
+        return keeper_main(count > 1 && strcmp(words[1], SERVICES_HANDOVER_OPTION) == 0);
     asked.signal = words_signal("TERM");
     opterr = 0;
     for (int letter;

@@ -1,5 +1,7 @@
 #include "objects/linux/services/systemctl/pool.h"
 
+#include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <stdarg.h>
@@ -10,6 +12,7 @@
 #include <unistd.h>
 
 #include "objects/linux/services/systemctl/limits.h"
+#include "objects/linux/services/systemctl/text_form.h"
 
 static _Alignas(16) char pool[POOL_BYTES];
 static size_t used;
@@ -69,20 +72,47 @@ bool text_is_one_of(const char *text, const char *words)
     return false;
 }
 
-char *text_of_file(const char *path)
+/* Into a buffer that all calls share, with a zero behind it. NULL: errno says why not. */
+static char *read_whole(const char *path, size_t *bytes)
 {
-    static char text[FILE_BYTES_MAX];
-    size_t bytes = 0;
+    static char text[TEXT_BYTES_MAX + 2];
     ssize_t got = 1;
-    int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (file < 0)
         return NULL;
-    while (got > 0 && bytes < sizeof text) {
-        got = read(file, text + bytes, sizeof text - bytes);
-        bytes += got > 0 ? (size_t)got : 0;
-    }
+    for (*bytes = 0; got > 0 && *bytes <= TEXT_BYTES_MAX; *bytes += got > 0 ? (size_t)got : 0)
+        got = read(file, text + *bytes, TEXT_BYTES_MAX + 1 - *bytes);
+    int error = got < 0 ? errno : EFBIG;
     close(file);
-    return got < 0 ? NULL : memcpy(pool_take(bytes + 1), text, bytes);
+    text[*bytes] = 0;
+    errno = error;
+    return got == 0 ? text : NULL;
+}
+
+char *text_of_file(const char *path)
+{
+    size_t bytes;
+    const char *text = read_whole(path, &bytes);
+    return text == NULL ? NULL : memcpy(pool_take(bytes + 1), text, bytes);
+}
+
+char *text_read(const char *path, const char **fault)
+{
+    struct stat facts;
+    size_t bytes;
+    char *text = NULL;
+    const char *why = "it is not a regular file"; /* a pipe without a writer would seem empty */
+    int error = EINVAL;
+    if (stat(path, &facts) != 0 || !S_ISFIFO(facts.st_mode)) {
+        text = read_whole(path, &bytes);
+        error = text == NULL ? errno : EILSEQ;
+        why = text != NULL ? text_fault(text, bytes) : strerror(error);
+    }
+    if (why == NULL)
+        return text;
+    *fault = text_of("cannot read %s: %s", path, error == EFBIG ? TEXT_TOO_LONG : why);
+    errno = error;
+    return NULL;
 }
 
 void list_add(struct list *list, const char *text)
@@ -117,6 +147,26 @@ struct list list_of_paths(const char *pattern)
         list_add(&list, found.gl_pathv[i]);
     globfree(&found);
     return list;
+}
+
+const char *list_add_entries(struct list *names, const char *directory, const char *ending)
+{
+    const struct list before = *names;
+    DIR *entries = opendir(directory);
+    int error = entries == NULL && errno != ENOENT && errno != ENOTDIR ? errno : 0;
+    while (entries != NULL) {
+        errno = 0;
+        const struct dirent *entry = readdir(entries);
+        if (entry == NULL) {
+            error = errno;
+            (void)closedir(entries);
+            break;
+        }
+        const char *name = entry->d_name;
+        if (*name != '.' && text_ends(name, ending) && !list_has(&before, name))
+            list_add(names, name);
+    }
+    return error == 0 ? NULL : text_of("cannot list %s: %s", directory, strerror(error));
 }
 
 const char *path_name(const char *path)

@@ -23,13 +23,19 @@ bool text_begins(const char *text, const char *begin);
 bool text_ends(const char *text, const char *end);
 /* Is it one of the words, between which stand blanks? */
 bool text_is_one_of(const char *text, const char *words);
-/* The first FILE_BYTES_MAX of a file. NULL: it cannot be read. */
+/* A whole file. NULL: it cannot be read, or is longer than TEXT_BYTES_MAX. */
 char *text_of_file(const char *path);
+/* A whole configuration file (text_form.h), not in the pool: valid until the next file is read.
+ * NULL: errno is set, and `*fault` is a sentence with the path and the reason. */
+char *text_read(const char *path, const char **fault);
 
 void list_add(struct list *list, const char *text);
 bool list_has(const struct list *list, const char *text);
 /* Each path that matches the pattern, in the order of names. */
 struct list list_of_paths(const char *pattern);
+/* Add the names in a directory that have this ending, but not hidden ones nor those that the list
+ * has. A missing directory has none. Returns NULL, or a sentence why it was not read whole. */
+const char *list_add_entries(struct list *names, const char *directory, const char *ending);
 /* What stands behind the last slash. */
 const char *path_name(const char *path);
 /* With those above it. */

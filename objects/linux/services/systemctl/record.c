@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,7 +11,7 @@
 #include "objects/linux/services/places.h"
 #include "objects/linux/services/systemctl/limits.h"
 
-enum { LOCK_KEEPER, LOCK_START }; /* bytes of the file */
+enum { LOCK_KEEPER, LOCK_START, LOCK_HANDOVER }; /* bytes of the file */
 
 static int own_locks = -1;
 
@@ -28,14 +29,22 @@ static int lock(int file, int how, short kind, off_t which)
     return result != 0 ? -1 : how == F_GETLK && range.l_type != F_UNLCK ? range.l_pid : 0;
 }
 
+/* A successor holds LOCK_HANDOVER from before its predecessor ends until it has LOCK_KEEPER. */
+static pid_t find_keeper(int locks)
+{
+    pid_t keeper = lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
+    keeper = keeper != 0 ? keeper : lock(locks, F_GETLK, F_RDLCK, LOCK_HANDOVER);
+    return keeper != 0 ? keeper : lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
+}
+
 struct record record_read(const char *name)
 {
     struct record record = {.phase = PHASE_DEAD};
     unsigned phase = PHASE_DEAD, failed = 0;
     long since = 0;
     /* The keeper first: what one wrote last that has gone is there by then. */
-    int locks = open(record_path(name, "lock"), O_RDONLY | O_CLOEXEC);
-    pid_t keeper = locks < 0 ? 0 : lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
+    int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
+    pid_t keeper = locks < 0 ? 0 : find_keeper(locks);
     if (locks >= 0)
         close(locks);
     const char *text = text_of_file(record_path(name, "state"));
@@ -83,10 +92,15 @@ struct list record_names(void)
 
 void record_await_start(const char *name)
 {
-    int locks = open(record_path(name, "lock"), O_RDONLY | O_CLOEXEC);
+    int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
     if (locks < 0)
         return;
-    (void)lock(locks, F_SETLKW, F_RDLCK, LOCK_START);
+    /* The lock is free for a moment when a successor takes over. */
+    static const off_t order[] = {LOCK_START, LOCK_HANDOVER, LOCK_START};
+    for (size_t i = 0; i < sizeof order / sizeof *order; i++) {
+        (void)lock(locks, F_SETLKW, F_RDLCK, order[i]);
+        (void)lock(locks, F_SETLK, F_UNLCK, order[i]);
+    }
     close(locks);
 }
 
@@ -100,9 +114,18 @@ bool record_claim(const char *name)
 {
     path_make_folders(SERVICES_STATE);
     path_make_folders(SERVICES_LOGS);
-    own_locks = open(record_path(name, "lock"), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     return own_locks >= 0 && lock(own_locks, F_SETLK, F_WRLCK, LOCK_KEEPER) == 0 &&
            lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0;
+}
+
+bool record_take_over(const char *name, pid_t keeper)
+{
+    own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CLOEXEC);
+    return own_locks >= 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_HANDOVER) == 0 &&
+           kill(keeper, SIGKILL) == 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_KEEPER) == 0 &&
+           lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0 &&
+           lock(own_locks, F_SETLK, F_UNLCK, LOCK_HANDOVER) == 0;
 }
 
 void record_write(const char *name, struct record *record, enum phase phase)

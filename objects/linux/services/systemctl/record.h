@@ -1,7 +1,9 @@
 /* What is known of a service: how it is, in SERVICES_STATE, and what it said, in SERVICES_LOGS.
  *
  * Only its keeper writes both. That one holds a lock for as long as it lives, and a second one while
- * the service starts: so nobody believes a keeper that was killed, and waiting needs no polling. */
+ * the service starts: so nobody believes a keeper that was killed, and waiting needs no polling.
+ * Keepers of earlier releases run beside this program after `upgrade`: files and locks stay as
+ * they are. */
 #ifndef OBJECTS_LINUX_SERVICES_SYSTEMCTL_RECORD_H
 #define OBJECTS_LINUX_SERVICES_SYSTEMCTL_RECORD_H
 
@@ -40,6 +42,8 @@ const char *record_path(const char *name, const char *ending);
 
 /* Be the service's keeper, and let it be starting. False: there is another one. */
 bool record_claim(const char *name);
+/* Likewise in place of `keeper`, which is killed. Readers see one of the two at all times. */
+bool record_take_over(const char *name, pid_t keeper);
 void record_write(const char *name, struct record *record, enum phase phase);
 
 /* --- The log: the last LOG_BYTES to twice as many --- */

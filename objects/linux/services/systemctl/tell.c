@@ -7,14 +7,19 @@
 
 #include "objects/linux/services/places.h"
 #include "objects/linux/services/systemctl/family.h"
+#include "objects/linux/services/systemctl/handover.h"
+#include "objects/linux/services/systemctl/launch.h"
 #include "objects/linux/services/systemctl/limits.h"
 #include "objects/linux/services/systemctl/links.h"
 #include "objects/linux/services/systemctl/record.h"
+#include "objects/linux/services/systemctl/user.h"
 
 enum { NOT_ACTIVE = 3, NOT_KNOWN = 4 };
 
-static const char *const loads[] = {
-    [UNIT_LOADED] = "loaded", [UNIT_NOT_FOUND] = "not-found", [UNIT_MASKED] = "masked"};
+static const char *const loads[] = {[UNIT_LOADED] = "loaded",
+                                    [UNIT_NOT_FOUND] = "not-found",
+                                    [UNIT_MASKED] = "masked",
+                                    [UNIT_BAD] = "bad-setting"};
 
 /* Targets are where a machine has got to, and a world is past them. */
 static struct record record_of(const struct unit *unit)
@@ -33,6 +38,48 @@ static void print_processes(pid_t keeper)
     }
 }
 
+static bool has_process_of_root(pid_t keeper)
+{
+    size_t count, mark = pool_mark();
+    const pid_t *family = family_of(keeper, &count);
+    bool has = false;
+    for (size_t i = 0; i < count && !has; i++, pool_back_to(mark)) {
+        const char *status = text_of_file(text_of("/proc/%d/status", family[i]));
+        has = status != NULL && strstr(status, "\nUid:\t0\t") != NULL;
+    }
+    return has;
+}
+
+/* Of a service that an older `systemctl` started: a sentence if it is root against its unit. */
+static const char *wrongly_root(const struct unit *unit, const struct record *record)
+{
+    if (record->keeper == 0 || !handover_is_due(unit->name))
+        return NULL;
+    bool is_asked =
+        user_is_asked_for(unit) && !launch_stays_root(unit_value(unit, "ExecStart", ""));
+    if ((!is_asked && unit->load != UNIT_BAD) || !has_process_of_root(record->keeper))
+        return NULL;
+    return text_of("%s runs as root, as it was started before the upgrade, but %s: systemctl "
+                   "restart %s",
+                   unit->name,
+                   unit->load == UNIT_BAD ? "its unit is refused now; correct that, then"
+                                          : "its unit asks for another user; to apply that",
+                   unit->name);
+}
+
+static void print_warnings(const struct unit *unit, const struct record *record)
+{
+    const char *root = wrongly_root(unit, record);
+    if (unit->load == UNIT_BAD)
+        printf("      Error: %s\n", unit->fault);
+    if (root != NULL)
+        printf("    Warning: %s\n", root);
+    else if (record->keeper != 0 && handover_is_due(unit->name))
+        printf("     Notice: started before the upgrade, whose fixes apply from its next start\n");
+    for (size_t i = 0; i < unit->warnings.count; i++)
+        printf("    Warning: %s\n", unit->warnings.items[i]);
+}
+
 int tell_status(const char *name)
 {
     char when[48];
@@ -48,6 +95,7 @@ int tell_status(const char *name)
     printf("     Loaded: %s (%s; %s)\n", loads[unit.load], unit.path, links_state(&unit));
     printf("     Active: %s (%s)%s\n", record_state(&record), record_substate(&record),
            record.since == 0 ? "" : when);
+    print_warnings(&unit, &record);
     if (record.main != 0)
         printf("   Main PID: %d\n", record.main);
     if (record.restarts != 0)
@@ -89,6 +137,8 @@ int tell_files(const char *name)
         const char *text = text_of_file(unit.files.items[i]);
         printf("%s# %s\n%s", i == 0 ? "" : "\n", unit.files.items[i], text == NULL ? "" : text);
     }
+    if (unit.load == UNIT_BAD)
+        return complain("%s is refused: %s", unit.name, unit.fault);
     return unit.files.count > 0 ? 0 : complain("%s has no file", name);
 }
 
@@ -107,6 +157,7 @@ int tell_properties(const char *name, const struct list *wanted, bool bare)
         {"SourcePath", unit_is_script(&unit) ? unit.path : ""},
         {"Type", unit_value(&unit, "Type", "simple")},
         {"User", unit_value(&unit, "User", "")},
+        {"DynamicUser", unit_says_yes(&unit, "DynamicUser") ? "yes" : "no"},
         {"MainPID", text_of("%d", record.main)},
         {"NRestarts", text_of("%u", record.restarts)},
         {"Result", record.failed ? "exit-code" : "success"},
@@ -149,6 +200,9 @@ int tell_services(const char *state)
             printf("%-32s %-9s %-10s %-8s %s\n", names.items[i], loads[unit.load],
                    record_state(&record), record_substate(&record),
                    unit_value(&unit, "Description", ""));
+        const char *root = wrongly_root(&unit, &record);
+        if (root != NULL)
+            (void)complain("warning: %s", root);
     }
     return 0;
 }

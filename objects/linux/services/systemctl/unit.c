@@ -1,5 +1,7 @@
 #include "objects/linux/services/systemctl/unit.h"
 
+#include <ctype.h>
+#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,12 +10,15 @@
 
 #include "objects/linux/services/places.h"
 #include "objects/linux/services/systemctl/limits.h"
+#include "objects/linux/services/systemctl/unit_syntax.h"
 #include "objects/linux/services/systemctl/words.h"
 
 #define SCRIPTS "/etc/init.d/"
+#define YES "1 yes y true t on" /* in any case */
+#define NO "0 no n false f off"
 
 /* The first that has a name counts. */
-static const char *const folders[] = {SERVICES_UNITS,        "/run/systemd/system",
+static const char *const folders[] = {SERVICES_UNITS,        SERVICES_RUNTIME_UNITS,
                                       UNIT_GENERATED,        "/usr/local/lib/systemd/system",
                                       "/lib/systemd/system", "/usr/lib/systemd/system"};
 #define FOLDERS (sizeof folders / sizeof *folders)
@@ -89,53 +94,82 @@ struct list unit_names(void)
 
 /* --- Files ------------------------------------------------------------------------------------ */
 
+/* A name that leads nowhere counts, too: the next directory's unit may name another user. */
 static const char *find_file(const char *name)
 {
+    struct stat facts;
     for (size_t i = 0; i < FOLDERS; i++) {
         const char *path = text_of("%s/%s", folders[i], name);
-        if (access(path, F_OK) == 0)
+        if (lstat(path, &facts) == 0 || (errno != ENOENT && errno != ENOTDIR))
             return path;
     }
     return NULL;
 }
 
-static char *trimmed(char *text)
+static bool is_alias(const struct unit *unit, const char *name)
 {
-    text += strspn(text, " \t");
-    for (size_t bytes = strlen(text); bytes > 0 && strchr(" \t\r", text[bytes - 1]); bytes--)
-        text[bytes - 1] = 0;
-    return text;
+    char real[PATH_MAX];
+    const char *instance = instance_of(name);
+    if (*instance != 0 && strcmp(instance, instance_of(unit->name)) != 0)
+        return false;
+    const char *path = find_file(name);
+    path = path == NULL ? find_file(with_instance(name, "")) : path;
+    return path != NULL && realpath(path, real) != NULL && strcmp(real, unit->path) == 0;
 }
 
-static void read_settings(struct unit *unit, const char *path)
+/* The names of the unit's drop-in directories, the most specific first (systemd.unit(5)): its own,
+ * its template's, those of its aliases and of its prefixes up to a dash, and that of its type. */
+static const char *name_drop_in_directories(const struct unit *unit, struct list *names)
 {
-    char *rest = text_of_file(path), *line, *begun = text_of("%s", "");
-    list_add(&unit->files, path);
-    while ((line = strsep(&rest, "\n")) != NULL) {
-        line = trimmed(line);
-        if (*line == '#' || *line == ';')
-            continue;
-        line = text_of("%s%s", begun, line);
-        if (text_ends(line, "\\")) {
-            line[strlen(line) - 1] = ' ';
-            begun = line;
-            continue;
-        }
-        begun[0] = 0;
-        char *key = strsep(&line, "=");
-        if (line != NULL)
-            list_add(&unit->settings, text_of("%s=%s", trimmed(key), trimmed(line)));
+    const char *type = strrchr(unit->name, '.'), *fault = NULL;
+    struct list present = {0};
+    list_add(names, text_of("%s.d", unit->name));
+    if (*instance_of(unit->name) != 0)
+        list_add(names, text_of("%s.d", with_instance(unit->name, "")));
+    for (size_t i = 0; i < FOLDERS && fault == NULL; i++)
+        fault = list_add_entries(&present, folders[i], text_of("%s.d", type));
+    for (size_t i = 0; i < present.count; i++) {
+        size_t mark = pool_mark();
+        bool counts =
+            !list_has(names, present.items[i]) && is_alias(unit, stem_of(present.items[i]));
+        pool_back_to(mark);
+        if (counts)
+            list_add(names, present.items[i]);
     }
+    for (size_t bytes = strcspn(stem_of(unit->name), "@"); bytes > 1; bytes--) {
+        if (unit->name[bytes - 1] == '-')
+            list_add(names, text_of("%.*s%s.d", (int)bytes, unit->name, type));
+    }
+    list_add(names, text_of("%s.d", type + 1));
+    return fault;
 }
 
-static void read_additions(struct unit *unit, const char *name)
+static int compare_file_names(const void *one, const void *other)
 {
-    struct list names = names_like(text_of("%s.d/*.conf", name));
-    for (size_t i = 0; i < names.count; i++) {
-        const char *path = find_file(text_of("%s.d/%s", name, names.items[i]));
-        if (path != NULL)
-            read_settings(unit, path);
+    return strcmp(path_name(*(char *const *)one), path_name(*(char *const *)other));
+}
+
+/* Of several with one file name the first counts. Those of the type yield to all others. */
+static const char *read_drop_ins(struct unit *unit)
+{
+    struct list directories = {0}, names = {0}, paths = {0};
+    const char *fault = name_drop_in_directories(unit, &directories);
+    const size_t own = directories.count - 1;
+    list_add(&names, SERVICES_HANDOVER); /* it is for older programs */
+    for (size_t i = 0; i < FOLDERS * (own + 1) && fault == NULL; i++) {
+        bool is_own = i < FOLDERS * own;
+        const char *directory = text_of("%s/%s", folders[is_own ? i / own : i % FOLDERS],
+                                        directories.items[is_own ? i % own : own]);
+        size_t known = names.count;
+        fault = list_add_entries(&names, directory, ".conf");
+        for (; known < names.count; known++)
+            list_add(&paths, text_of("%s/%s", directory, names.items[known]));
     }
+    if (paths.count > 0)
+        qsort(paths.items, paths.count, sizeof *paths.items, compare_file_names);
+    for (size_t i = 0; i < paths.count && fault == NULL; i++)
+        fault = unit_syntax_read(unit, paths.items[i]);
+    return fault;
 }
 
 static void take_script(struct unit *unit)
@@ -152,27 +186,81 @@ static void take_script(struct unit *unit)
     list_add(&unit->settings, text_of("ExecReload=%s force-reload", path));
 }
 
-struct unit unit_read(const char *name)
+/* Returns NULL, or why it cannot be read. */
+static const char *read_main_file(struct unit *unit, const char *path)
 {
     char real[PATH_MAX];
+    struct stat facts;
+    unit->path = path;
+    if (realpath(path, real) == NULL || stat(real, &facts) != 0)
+        return text_of("cannot read %s: %s", path, strerror(errno));
+    if (strcmp(real, "/dev/null") == 0 || (S_ISREG(facts.st_mode) && facts.st_size == 0)) {
+        unit->load = UNIT_MASKED;
+        return NULL;
+    }
+    unit->path = text_of("%s", real);
+    unit->load = UNIT_LOADED;
+    const char *own = path_name(unit->path);
+    if (unit_name(own) == own && find_file(own) != NULL)
+        unit->name = with_instance(own, instance_of(unit->name));
+    return unit_syntax_read(unit, unit->path);
+}
+
+/* The last value of a key as it is written. NULL: there is none. */
+static const char *written_value(const struct unit *unit, const char *key)
+{
+    for (size_t i = unit->settings.count; i > 0; i--) {
+        const char *setting = unit->settings.items[i - 1];
+        if (text_begins(setting, key) && setting[strlen(key)] == '=')
+            return setting + strlen(key) + 1;
+    }
+    return NULL;
+}
+
+static bool is_word_of(const char *value, const char *words)
+{
+    char *lower = text_of("%s", value);
+    for (char *at = lower; *at != 0; at++)
+        *at = (char)tolower((unsigned char)*at);
+    return text_is_one_of(lower, words);
+}
+
+/* Returns NULL, or why systemd would refuse the service, too. */
+static const char *check_service(const struct unit *unit)
+{
+    static const char *const keys[] = {"User", "Group"};
+    const char *dynamic = written_value(unit, "DynamicUser");
+    if (dynamic != NULL && !is_word_of(dynamic, YES " " NO))
+        return text_of("DynamicUser=%.80s is neither yes nor no", dynamic);
+    bool is_template = strstr(unit->name, "@.") != NULL;
+    for (size_t i = 0; i < sizeof keys / sizeof *keys && !is_template; i++) {
+        const char *written = written_value(unit, keys[i]);
+        if (written != NULL && *written != 0 && unit_value(unit, keys[i], NULL) == NULL)
+            return text_of("%s=%.80s names nobody", keys[i], written);
+    }
+    bool needs_no_start = strcmp(unit_value(unit, "Type", "oneshot"), "oneshot") == 0 &&
+                          (unit_value(unit, "ExecStop", NULL) != NULL ||
+                           unit_value(unit, "SuccessAction", NULL) != NULL);
+    if (!needs_no_start && unit_value(unit, "ExecStart", NULL) == NULL)
+        return text_of("%s has no ExecStart=", unit->path);
+    return NULL;
+}
+
+struct unit unit_read(const char *name)
+{
     struct unit unit = {.name = name, .path = "", .load = UNIT_NOT_FOUND};
     const char *path = find_file(name);
     path = path == NULL ? find_file(with_instance(name, "")) : path;
-    if (path == NULL || realpath(path, real) == NULL) {
+    if (path == NULL)
         take_script(&unit);
-        return unit;
-    }
-    if (strcmp(real, "/dev/null") == 0)
-        return (struct unit){.name = name, .path = path, .load = UNIT_MASKED};
-    unit.path = text_of("%s", real);
-    unit.load = UNIT_LOADED;
-    const char *own = path_name(unit.path);
-    if (unit_name(own) == own && find_file(own) != NULL)
-        unit.name = with_instance(own, instance_of(name));
-    read_settings(&unit, unit.path);
-    if (*instance_of(unit.name) != 0)
-        read_additions(&unit, with_instance(unit.name, ""));
-    read_additions(&unit, unit.name);
+    else
+        unit.fault = read_main_file(&unit, path);
+    if (unit.fault == NULL && unit.load == UNIT_LOADED)
+        unit.fault = read_drop_ins(&unit);
+    if (unit.fault == NULL && unit.load == UNIT_LOADED && unit_is_service(&unit))
+        unit.fault = check_service(&unit);
+    if (unit.fault != NULL)
+        unit.load = UNIT_BAD;
     return unit;
 }
 
@@ -263,7 +351,7 @@ const char *unit_value(const struct unit *unit, const char *key, const char *oth
 
 bool unit_says_yes(const struct unit *unit, const char *key)
 {
-    return text_is_one_of(unit_value(unit, key, "no"), "yes true on 1");
+    return is_word_of(unit_value(unit, key, "no"), YES);
 }
 
 struct list unit_words(const struct unit *unit, const char *key)

@@ -1,5 +1,6 @@
 /* What the files of a unit say (systemd.unit(5)): its own, those in NAME.d, and its template's. A
- * script in /etc/init.d that has no unit counts as one. Sections are not told apart. */
+ * script in /etc/init.d that has no unit counts as one. Sections are not told apart, but those
+ * called X-... are ignored. A unit is read whole, or it is UNIT_BAD and does not start. */
 #ifndef OBJECTS_LINUX_SERVICES_SYSTEMCTL_UNIT_H
 #define OBJECTS_LINUX_SERVICES_SYSTEMCTL_UNIT_H
 
@@ -7,7 +8,7 @@
 
 #define UNIT_GENERATED "/run/systemd/generator"
 
-enum unit_load { UNIT_LOADED, UNIT_NOT_FOUND, UNIT_MASKED };
+enum unit_load { UNIT_LOADED, UNIT_NOT_FOUND, UNIT_MASKED, UNIT_BAD };
 
 struct unit {
     const char *name; /* with its kind behind it; of an alias the name that it stands for */
@@ -15,6 +16,8 @@ struct unit {
     enum unit_load load;
     struct list files;    /* all that were read */
     struct list settings; /* KEY=VALUE, in their order */
+    struct list warnings; /* sentences about lines that are ignored */
+    const char *fault;    /* a sentence why it is UNIT_BAD */
 };
 
 /* `name` with `.service`, if it names no kind. NULL: no unit can be called so. */

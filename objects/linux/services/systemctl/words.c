@@ -43,7 +43,7 @@ void words_add(struct list *words, const char *line)
     }
 }
 
-static size_t name_bytes(const char *text)
+size_t words_name_bytes(const char *text)
 {
     return strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_");
 }
@@ -53,7 +53,7 @@ static size_t expand_word(const char *word, const struct list *environment, char
 {
     size_t bytes = 0;
     while (*word != 0) {
-        size_t name = text_begins(word, "${") ? name_bytes(word + 2) : 0, count = 1;
+        size_t name = text_begins(word, "${") ? words_name_bytes(word + 2) : 0, count = 1;
         const char *piece = word;
         if (name > 0 && word[2 + name] == '}') {
             piece = environment_get(environment, text_of("%.*s", (int)name, word + 2));
@@ -74,7 +74,7 @@ struct list words_expand(const struct list *words, const struct list *environmen
     struct list expanded = {0};
     for (size_t i = 0; i < words->count; i++) {
         const char *word = words->items[i];
-        if (word[0] == '$' && word[1] != 0 && word[1 + name_bytes(word + 1)] == 0) {
+        if (word[0] == '$' && word[1] != 0 && word[1 + words_name_bytes(word + 1)] == 0) {
             words_add(&expanded, environment_get(environment, word + 1));
             continue;
         }

@@ -11,6 +11,9 @@
 /* Add the words of `line`: blanks part them, but in quotes; escapes are those of C. */
 void words_add(struct list *words, const char *line);
 
+/* How many bytes at its start can be a variable's name. */
+size_t words_name_bytes(const char *text);
+
 /* `$NAME` as a word becomes the words of its value, `${NAME}` anywhere the value, `$$` a dollar. */
 struct list words_expand(const struct list *words, const struct list *environment);
 

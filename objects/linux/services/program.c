@@ -1,0 +1,119 @@
+#include "objects/linux/services/program.h"
+
+#include <linux/stat.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "objects/core/console.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/services/limits.h"
+#include "objects/linux/services/own_text.h"
+#include "objects/linux/services/places.h"
+
+#define NEXT SERVICES_PROGRAM ".next"
+#define SAVED SERVICES_PROGRAM ".saved"
+#define MODE (S_IFREG | 0755)
+
+extern const char systemctl_image[], systemctl_image_end[];
+
+/* A keeper of release 0.2 reads its unit again before each restart. With this it runs none of the
+ * unit's commands, and changes no directory: it runs the new program, which takes its place. */
+static const char handover[] =
+    "# Written by `eidolon upgrade`, and removed at the next start of this service.\n"
+    "[Service]\nExecStartPre=\nExecStart=\nExecStartPost=\nExecReload=\nExecStop=\nExecStopPost=\n"
+    "User=\nGroup=\nEnvironment=\nEnvironmentFile=\nWorkingDirectory=\nStandardOutput=\n"
+    "StandardError=\nLimitNOFILE=\nNice=\nRuntimeDirectory=\nStateDirectory=\nCacheDirectory=\n"
+    "LogsDirectory=\nConfigurationDirectory=\nTimeoutStartSec=infinity\n"
+    "ExecStartPre=+@" SERVICES_PROGRAM " " SERVICES_KEEPER " " SERVICES_HANDOVER_OPTION "\n";
+
+static size_t image_bytes(void)
+{
+    return (size_t)(systemctl_image_end - systemctl_image);
+}
+
+static bool find_movable(const char *path, struct place *place)
+{
+    return tree_find(tree_root(), path, false, place) == 0 && place->folder != NULL &&
+           (place->node == NULL || (!S_ISDIR(place->node->mode) && !place_is_covered(place)));
+}
+
+static bool move(const char *from, const char *to)
+{
+    struct place old, new;
+    return find_movable(from, &old) && old.node != NULL && find_movable(to, &new) &&
+           tree_move(&old, &new) == 0;
+}
+
+/* The `systemctl` of every release has this text. */
+static bool is_of_a_release(const struct node *node)
+{
+    static const char sign[] = SERVICES_SIGN;
+    char piece[1024];
+    if (!S_ISREG(node->mode) || node->bytes > OWN_TEXT_BYTES_MAX)
+        return false;
+    for (uint64_t at = 0; at < node->bytes; at += sizeof piece - sizeof sign) {
+        size_t got = node_read(node, at, piece, sizeof piece);
+        for (size_t i = 0; i + sizeof sign <= got; i++) {
+            if (piece[i] == sign[0] && memcmp(piece + i, sign, sizeof sign - 1) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool install(bool saves)
+{
+    if (tree_make(NEXT, MODE, systemctl_image, image_bytes()) == NULL)
+        return false;
+    if (!saves || move(SERVICES_PROGRAM, SAVED)) {
+        if (move(NEXT, SERVICES_PROGRAM))
+            return true;
+        if (saves)
+            (void)move(SAVED, SERVICES_PROGRAM);
+    }
+    own_remove(NEXT);
+    return false;
+}
+
+bool program_install(void)
+{
+    return install(false);
+}
+
+/* Returns how many keepers run. */
+static unsigned mark_keepers(void)
+{
+    char path[sizeof SERVICES_RUNTIME_UNITS + NAME_BYTES_MAX + sizeof ".d/" SERVICES_HANDOVER];
+    const struct node *state = own_node(SERVICES_STATE, true);
+    unsigned count = 0;
+    for (const struct entry *at = state == NULL ? NULL : state->first; at != NULL; at = at->next) {
+        const char *dot = strrchr(at->name, '.');
+        if (dot == NULL || strcmp(dot + 1, SERVICES_LOCK) != 0 || at->node->locks == NULL)
+            continue;
+        (void)snprintf(path, sizeof path, SERVICES_RUNTIME_UNITS "/%.*s.d/" SERVICES_HANDOVER,
+                       (int)(dot - at->name), at->name);
+        own_text_write(path, handover, sizeof handover - 1);
+        count++;
+    }
+    return count;
+}
+
+bool program_upgrade(void)
+{
+    const struct node *old = own_node(SERVICES_PROGRAM, false);
+    if (own_has_content(old, systemctl_image, image_bytes()))
+        return true;
+    bool is_users = old != NULL && !is_of_a_release(old);
+    if (!install(is_users)) {
+        console_log(SERVICES_PROGRAM " cannot be replaced: there is no room, or a directory or a "
+                                     "mount is in its way; fix that and run `upgrade` again");
+        return false;
+    }
+    if (is_users)
+        console_log(SERVICES_PROGRAM " was not Eidolon's own file; it is kept as " SAVED);
+    console_log(mark_keepers() == 0
+                    ? "systemctl is upgraded"
+                    : "systemctl is upgraded; running services get its fixes at their next start, "
+                      "and `systemctl status` names those that wrongly run as root");
+    return true;
+}
