@@ -133,6 +133,49 @@ class Keys(SshTest):
     def test_a_key_that_stands_nowhere_opens_nothing(self):
         self.assert_refused("root", "there are no passwords")
 
+    def write_shadow(self, content):
+        self.addCleanup(self.as_root, "rm -rf /etc/shadow")
+        self.assertEqual(Run(self.world, "/bin/sh", "-c", "cat >/etc/shadow", input=content).end(),
+                         ("", "", 0))
+
+    def test_an_expired_account_is_closed_to_every_key_and_every_use(self):
+        self.allow()
+        self.write_shadow(b"ann:!:20000:0:99999:7::1:\n")
+        self.assert_refused("ann", "the account has expired")
+        for result in (self.ssh("ann@w", "id"), self.ssh("-W", "127.0.0.1:22", "ann@w"),
+                       self.client("sftp", "-b", "-", "ann@w", key=self.other)):
+            self.assertEqual((result.stdout, result.returncode), (b"", REFUSED))
+        self.assertEqual(self.ssh("bob@w", "id -un").stdout, b"bob\n")
+        with open(self.world.log_path) as log:
+            self.assertIn("ssh: login of ann refused: the account has expired", log.read())
+
+    def test_shadow_decides_and_one_that_cannot_be_read_opens_nothing(self):
+        self.allow()
+        for content, reason in (
+                (b"anna:!:1:::::1:\nann:!:0:0:1:7:1:9999999:\n", None),
+                (b"ann:*:1:0:1:7:::\r\n", None), (b"ann:*:1:-1:-1:-1:1:-1:", None),
+                (b"\xef\xbb\xbfann:*::::::0\r\n", "has expired"),
+                (b"ann:*:1:0:1:7:1::\n", "is inactive"),
+                (b"ann:*::::::2001-01-01:\n", "malformed"),
+                (b"ann:" + b"x" * 5000 + b"::::::1:\n", "line that is too long"),
+                ("ann:*::::::1:\n".encode("utf-16"), "is not text"),
+                ((b"#" * 999 + b"\n") * 2200 + b"ann:*::::::1:\n", "too long to be read")):
+            with self.subTest(content=content[:40]):
+                self.write_shadow(content)
+                if reason is None:
+                    self.assertEqual(self.enter("ann").stdout, b"ann\n")
+                else:
+                    self.assert_refused("ann", reason)
+        self.as_root("rm /etc/shadow; mkdir /etc/shadow")
+        self.assert_refused("ann", "not a readable file")
+
+    def test_nologin_admits_only_root(self):
+        self.allow(folder="/ssh")
+        self.addCleanup(self.as_root, "rm /etc/nologin")
+        self.as_root(": >/etc/nologin")
+        self.assert_refused("ann", "/etc/nologin")
+        self.assertEqual(self.enter("root").stdout, b"root\n")
+
     def test_a_key_of_the_world_opens_everything(self):
         self.allow(folder="/ssh")
         for name in ("root", "ann"):

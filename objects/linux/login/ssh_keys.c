@@ -2,7 +2,8 @@
  *
  * A name is a user's if that has a login shell and no session has the name; else it is a session's.
  * The owner's key and those of /ssh/authorized_keys open both, those of ~/.ssh/authorized_keys that
- * user alone. Files are read at each login.
+ * user alone. No key opens a user's account that is closed, as an expired one. Files are read at
+ * each login.
  *
  * Of a file the first line with the key decides. As for sshd it counts only if nobody but its user and
  * root can change it. Options stand in a user's file only: a key for everything has none. */
@@ -12,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/console.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/login/ssh_ways.h"
 #include "objects/linux/ways/text_file.h"
@@ -106,6 +108,19 @@ static bool user_has_key(struct key_search *search, const struct user *user,
     return true;
 }
 
+/* For a key that would open the account. The reason goes to the log and to the client. */
+static bool is_open(const struct user *user)
+{
+    char line[sizeof user->name + AUTHORIZED_SENTENCE_BYTES_MAX];
+    const char *why = user_why_closed(user);
+    if (why == NULL)
+        return true;
+    (void)snprintf(why_not, sizeof why_not, "%s", why);
+    (void)snprintf(line, sizeof line, "ssh: login of %s refused: %s", user->name, why);
+    console_log(line);
+    return false;
+}
+
 bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes,
                     struct ssh_grant *grant)
 {
@@ -129,7 +144,7 @@ bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes
         free(search);
     }
     grant->user_shell = is_user ? &way_user_shell : NULL;
-    return opens;
+    return opens && (!is_user || is_open(&user));
 }
 
 const char *authorized_why_not(const uint8_t *key_blob, size_t key_bytes)

@@ -181,7 +181,7 @@ static const char *find_user(const struct ssh_channel *channel, struct user *use
     if (!system_is_there())
         return SYSTEM_MISSING;
     if (ssh_channel_grant(channel)->user_shell != NULL)
-        return user_find(name, user) && user_may_log_in(user) ? NULL
+        return user_find(name, user) && user_may_log_in(user) ? user_why_closed(user)
                                                               : "this user may not log in any more";
     return (session_find(name, strlen(name)) != NULL || speaks_python(channel)) &&
                    user_find("root", user)

@@ -25,6 +25,12 @@ bool user_find(const char *name, struct user *user);
  * need not be there, so that files reach a system without a shell. */
 bool user_may_log_in(const struct user *user);
 
+/* Why the account is closed to logins now, as sshd with PAM decides: it has expired, its password
+ * has been expired for longer than the inactivity period (shadow(5)), or /etc/nologin exists and it
+ * is not root. An /etc/shadow that cannot be read up to the user's entry closes it, too.
+ * NULL: it is open. The text is a constant: do not keep it. */
+const char *user_why_closed(const struct user *user);
+
 /* Root's identity becomes the user's, with the first GROUPS_MAX groups that name the user. */
 void user_become(const struct user *user, struct identity *identity);
 
