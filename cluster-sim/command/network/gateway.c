@@ -11,6 +11,8 @@
 
 #include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/admission.h"
+#include "cluster-sim/command/network/syn_watch.h"
+#include "cluster-sim/command/system/file.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 
@@ -26,7 +28,9 @@ static struct in_addr make_address(const uint8_t bytes[4])
 static ssize_t slirp_send_packet(const void *frame, size_t bytes, void *opaque)
 {
     struct gateway *gateway = opaque;
-    gateway->output(gateway->context, frame, bytes);
+    if (syn_watch_passes(frame, bytes, clock_ms())) {
+        gateway->output(gateway->context, frame, bytes);
+    }
     return (ssize_t)bytes;
 }
 
@@ -135,6 +139,7 @@ void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes)
         return;
     }
     if (admission_lets_out(frame, bytes)) {
+        syn_watch_note(frame, bytes, clock_ms());
         slirp_input(gateway->slirp, frame, (int)bytes);
     } else if (tcp_reset_port_asked(frame, bytes) != 0) {
         uint8_t reset[ETHERNET_FRAME_BYTES_MIN] = {0};

@@ -13,7 +13,9 @@
 
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/admission.h"
+#include "cluster-sim/command/network/gateway.h"
 #include "cluster-sim/command/network/holders.h"
+#include "cluster-sim/command/network/syn_watch.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/process.h"
 #include "cluster-sim/command/system/thread.h"
@@ -88,13 +90,21 @@ struct side {
     uint64_t logged_ms;
 };
 
+static bool lets_out(const uint8_t *frame, size_t bytes)
+{
+    if (bytes >= ETHERNET_HEADER_BYTES && gateway_takes(frame)) {
+        syn_watch_note(frame, bytes, clock_ms());
+    }
+    return admission_lets_out(frame, bytes);
+}
+
 /* The background process connects to the world from the port that its client has. */
 static bool lets_in(const uint8_t *frame, size_t bytes)
 {
     if (tcp_reset_port_asked(frame, bytes) != COMMAND_WORLD_TERMINAL_PORT ||
         !ethernet_same_ipv4(frame + IPV4_SOURCE, private_gateway_address) ||
         !ethernet_same_ipv4(frame + IPV4_DESTINATION, private_world_address)) {
-        return true;
+        return syn_watch_passes(frame, bytes, clock_ms());
     }
     const uint8_t *segment = frame + ETHERNET_HEADER_BYTES + (size_t)(frame[IPV4_VERSION] & 15) * 4;
     return admission_judge_port(ethernet_read16(segment + TCP_SOURCE_PORT)) == ADMISSION_GRANTED;
@@ -168,7 +178,7 @@ static void serve(int background, int card)
     static struct side inner, outer;
     inner.descriptor = card;
     inner.other = &outer;
-    inner.passes = admission_lets_out;
+    inner.passes = lets_out;
     outer.descriptor = background;
     outer.other = &inner;
     outer.passes = lets_in;

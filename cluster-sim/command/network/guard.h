@@ -5,8 +5,9 @@
  * one has its card at nodeN/card.sock, and a process of its own offers nodeN/net.sock in its place.
  * That passes all frames on but two kinds of SYN, which it answers with a reset: from the world to
  * the terminal of an old process, and to the world's terminal from a client that is a gateway.
+ * It also applies syn_watch.h, which that process lacks.
  *
- * A guard keeps no state of connections, and ends with its QEMU. If it dies, its node has no network.
+ * A guard holds no connection, and ends with its QEMU. If it dies, its node has no network.
  * Works in the cluster's folder. */
 #ifndef EIDOLON_COMMAND_GUARD_H
 #define EIDOLON_COMMAND_GUARD_H
