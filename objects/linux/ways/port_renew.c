@@ -6,6 +6,7 @@
  * `renew warned`: the owner has read the warning of ../system/random.h. The answer ends with `x 1`. */
 #include "objects/core/gates.h"
 #include "objects/linux/renewal.h"
+#include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
 #include "objects/linux/ways/answer.h"
 #include "objects/linux/ways/renew.h"
@@ -20,6 +21,9 @@ void renewals_tell(void)
         return;
     if (result == RENEWAL_REFUSED)
         way_refusal(client, renewal_reason());
+    else if (!arrival_upgrade())
+        way_refusal(client, "that holds only for /usr/lib/eidolon/systemctl, which has no room, "
+                            "or a directory or a mount in its way; fix that and upgrade again");
     else
         (void)connection_write_whole(client, result == RENEWAL_SAME ? "x 1\n" : "x 0\n", 4);
     connection_close(client);
