@@ -26,6 +26,7 @@
 #include "kernel/loop.h"
 #include "kernel/machine.h"
 #include "kernel/memory.h"
+#include "kernel/processor.h"
 #include "kernel/random.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
@@ -57,6 +58,19 @@ static void start_processor(uint64_t start_info)
     apic_start();
     timer_start(power_start(info.acpi_root));
     power_listen();
+}
+
+/* QEMU's emulation reports itself in CPUID, and our patch of it (cluster-sim/qemu/README.md) adds
+ * a mark. Nobody else can warn of a node that libvirt or a boot medium started. */
+static void check_emulator(void)
+{
+    const struct cpuid_result vendor = cpuid(0x40000000, 0), mark = cpuid(0x40000001, 0);
+    const uint32_t name[] = {vendor.ebx, vendor.ecx, vendor.edx};
+    if (memcmp(name, "TCGTCGTCGTCG", sizeof name) == 0 && memcmp(&mark.ebx, "Eido", 4) != 0) {
+        log_format(LOG_WARNING, "boot: this QEMU's emulation loses the flags when a SETcc "
+                                "instruction faults, so programs can compute wrong results; use "
+                                "KVM or Eidolon's QEMU");
+    }
 }
 
 /* What the loader gave: who this node is, and what else the cluster was given. */
@@ -169,6 +183,7 @@ _Noreturn void kernel_main(uint64_t start_info)
 {
     start_processor(start_info);
     const struct boot given = read_boot_module();
+    check_emulator();
     start_devices(given.config);
     struct node *node = create_node(&given);
     node_start(node);

@@ -48,6 +48,7 @@ class Emulator(lab.TestCase):
     def test_other_qemu_works_and_both_command_and_node_warn(self):
         cluster, printed = self.start(EIDOLON_QEMU=OTHER_QEMU)
         self.assertRegex(printed, f"warning: {OTHER_QEMU} is not .*{DEFECT}.*unset EIDOLON_QEMU")
+        self.assertRegex(cluster.log(1), f"warn.* boot: .*{DEFECT}")
         # The warning is true, and the checks can fail.
         for name in ALL_RIGHT:
             with self.subTest(name):
