@@ -58,11 +58,6 @@ static void int1(void)
     AT(".byte 0xf1");
 }
 
-static void into(void)
-{
-    AT(".byte 0xce");
-}
-
 static void int_4(void)
 {
     AT("int $4");
@@ -211,6 +206,21 @@ static void stack_nowhere(void)
     _exit(!WIFSIGNALED(status) || (WTERMSIG(status) != SIGBUS && WTERMSIG(status) != SIGSEGV));
 }
 
+static void expect_refusal(int number, siginfo_t *info, void *context)
+{
+    greg_t trap = ((ucontext_t *)context)->uc_mcontext.gregs[REG_TRAPNO];
+    _exit(number == SIGILL ? info->si_code != ILL_ILLOPN : trap != 4);
+}
+
+/* A real processor has no `into` in 64-bit mode; QEMU 10 executes it, and traps on overflow. */
+static void into(void)
+{
+    handle(SIGILL, expect_refusal);
+    handle(SIGSEGV, expect_refusal);
+    __asm__ volatile("mov $127, %%al; inc %%al; .byte 0xce" : : : "rax", "cc");
+    _exit(1);
+}
+
 static void expect_division(int number, siginfo_t *info, void *context)
 {
     (void)number, (void)context;
@@ -255,7 +265,6 @@ int main(void)
     DESCRIBED(int3);
     DESCRIBED(int_3);
     DESCRIBED(int1);
-    DESCRIBED(into);
     DESCRIBED(int_4);
     DESCRIBED(int_1);
     DESCRIBED(int_14);
@@ -277,6 +286,7 @@ int main(void)
     ENDED(avx);
     ENDED(bmi2);
     ENDED(stack_nowhere);
+    ENDED(into);
     ENDED(sse_exception);
     return 0;
 }
