@@ -163,7 +163,7 @@ test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls)
 	@echo "not run on a node: the suites, and the tests of tests/linux that control world_run"
 test-linux-calls: all
 test-linux-programs: all $(linux_programs)
-	@BUILD=$(abspath $(build)) tests/qemu/run test_linux_programs
+	@BUILD=$(abspath $(build)) ON=node tests/qemu/run test_linux_programs
 else
 test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls test-linux-suites)
 test-linux-calls: $(linux_image) $(world_run)

@@ -13,6 +13,9 @@ sys.path += [os.path.join(ROOT, "tests", "linux"), os.path.join(ROOT, "tests", "
 import compared  # noqa: E402
 from node_world import NodeWorld  # noqa: E402
 
+# Together they take an emulated node twice as long as all the others: only with ON=node.
+SLOW = ("many", "unix_sockets")
+
 
 @compared.with_each_program
 class LinuxPrograms(unittest.TestCase):
@@ -27,3 +30,8 @@ class LinuxPrograms(unittest.TestCase):
         self.assertTrue(self.world.alive(), "an earlier program has ended the world")
         self.world.bring(system_files.archive(files))
         return self.world
+
+
+if os.environ.get("ON") != "node":
+    for name in SLOW:
+        delattr(LinuxPrograms, "test_" + name)
