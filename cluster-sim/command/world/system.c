@@ -256,7 +256,10 @@ static enum outcome warn_of_secrets(const struct cluster *cluster)
     printf("warning: before this upgrade, /dev/urandom and /dev/random returned no random bytes in "
            "this world.\nReplace all keys, passwords and other secrets that were generated from "
            "them: they are predictable.\nSecrets from getrandom(2) are not affected. The manual "
-           "lists both kinds: docs/security.md\n");
+           "lists both kinds: docs/security.md\n"
+           "A service that was started as root by mistake stays root until it restarts; to list "
+           "them: %s shell %s -- systemctl status\n",
+           command_name(), cluster->shown);
     if (fflush(stdout) != 0 || ferror(stdout)) {
         return outcome_fail(OUTCOME_FAILED,
                             "a security warning cannot be written to standard output; to read it: "
