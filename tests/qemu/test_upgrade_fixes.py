@@ -1,0 +1,109 @@
+"""A running cluster of 81bb865 gets the security fixes by `upgrade`, with its connections open."""
+
+import os
+import subprocess
+
+import compat
+from lab import OK, ROOT, TestCase, wait_until
+
+PROGRAMS = os.path.join(ROOT, "build", "tests", "linux")
+BASES = os.path.join(ROOT, "build", "tests", "linux-alone", "bases")
+ISOLATION = os.path.join(PROGRAMS, "isolation")
+RANDOM = "head -c 16 /dev/urandom | od -An -v -tx1 | tr -d ' \\n'"
+REPLACE = "Replace all keys, passwords and other secrets"
+STILL_BROKEN = "/dev/urandom returns no random bytes"
+SERVICE = """mkdir -p /etc/systemd/system
+cat >/etc/echo.env <<'END' && cat >/etc/systemd/system/echo.service <<'END'
+A={"port":80}
+END
+[Service]
+DynamicUser=yes
+EnvironmentFile=/etc/echo.env
+ExecStart=/bin/sh -c 'echo "$$(id -u) $$A" >/tmp/echo.$$$$; exec nc -ll -p 8000 -e cat'
+END
+systemctl start echo
+"""
+SERVICE_SAW = "cat /tmp/echo.$(systemctl show -P MainPID echo)"
+
+
+@compat.needs_compat
+class UpgradeFixes(TestCase):
+    def shell(self, source):
+        return self.running.try_command("shell", "--", "sh", "-c", source).stdout
+
+    def open_connection(self):
+        """`cat` in the world, by the old command."""
+        client = subprocess.Popen(
+            [self.running.old_command, "shell", self.running.directory, "--", "cat"],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+        self.addCleanup(client.communicate)
+        self.addCleanup(client.kill)
+        self.assert_echoes(client)
+        return client
+
+    def assert_echoes(self, client):
+        client.stdin.write(b"line\n")
+        self.assertEqual(client.stdout.readline(), b"line\n")
+
+    def service_saw(self):
+        """Its user id and its variable."""
+        return wait_until(lambda: self.shell(SERVICE_SAW).split(), "the service runs")
+
+    def connect_to_service(self):
+        wait_until(lambda: ":8000 " in self.shell("netstat -ltn"), "the service listens")
+        connection = self.connect(self.running.forward(8000))
+        connection.send("before\n")
+        connection.wait_for("before\n")
+        return connection
+
+    def assert_service_is_fixed_by_restart(self):
+        self.assertIn("echo.service runs as root", self.shell("systemctl status 2>&1"))
+        self.shell("systemctl restart echo")
+        user, variable = self.service_saw()
+        self.assertIn(int(user), range(61184, 65520))
+        self.assertEqual(variable, '{"port":80}')
+
+    def user_traces_root(self):
+        said = self.shell("/tmp/isolation").partition("effective root:\n")[2]
+        return said.partition("ptrace(PTRACE_SEIZE, target, 0, 0): ")[2].splitlines()[0]
+
+    def assert_defects_are_there(self):
+        self.assertEqual(self.shell(RANDOM), "00" * 16)
+        self.assertEqual(self.user_traces_root(), "0")
+        self.assertEqual(self.service_saw(), ["0", "{port:80}"])
+        self.assertIn("after a child", self.shell("/tmp/bases"))
+        self.assertIn(STILL_BROKEN, self.running.try_command("status").stderr)
+
+    def assert_defects_are_fixed(self):
+        values = {self.shell(RANDOM) for _ in range(2)} - {"00" * 16}
+        self.assertEqual([len(value) for value in values], [32, 32])
+        self.assertEqual(self.user_traces_root(), "EPERM")
+        self.assertEqual(self.shell("/tmp/bases"), "ok\n")
+        self.assertNotIn(STILL_BROKEN, self.running.try_command("status").stderr)
+
+    def test_upgrade_fixes_a_running_cluster_and_warns_once(self):
+        cluster = self.running = compat.released_cluster(self, "--system", "small")
+        cluster.command("put", ISOLATION, BASES, "--to", "/tmp/")
+        self.shell(SERVICE)
+        client, connection = self.open_connection(), self.connect_to_service()
+        self.assert_defects_are_there()
+
+        self.assertIn(REPLACE, cluster.command("upgrade", timeout_s=600))
+        self.assert_echoes(client)
+        connection.send("after\n")
+        connection.wait_for("after\n")
+        self.assert_defects_are_fixed()
+        self.assert_service_is_fixed_by_restart()
+        self.assertNotIn(REPLACE, cluster.command("upgrade"))
+
+        # The restore point that `upgrade` kept has the old code.
+        (kept,) = [one["number"] for one in cluster.moments() if one["kind"] == "upgrade"]
+        self.assertExit(cluster.try_command("rewind", kept, "--yes"), OK, STILL_BROKEN)
+        self.assertIn(REPLACE, cluster.command("upgrade"))
+
+    def test_new_world_gets_no_warning(self):
+        cluster = self.cluster(nodes=1)
+        for verb in "start", "status", "upgrade":
+            result = cluster.try_command(verb)
+            self.assertEqual(result.returncode, OK, result.stderr)
+            self.assertNotIn("urandom", result.stdout + result.stderr)
