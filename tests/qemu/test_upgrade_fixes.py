@@ -35,7 +35,7 @@ class UpgradeFixes(TestCase):
         """`cat` in the world, by the old command."""
         client = subprocess.Popen(
             [self.running.old_command, "shell", self.running.directory, "--", "cat"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0)
         self.addCleanup(client.communicate)
         self.addCleanup(client.kill)
         self.assert_echoes(client)
