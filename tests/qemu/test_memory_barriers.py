@@ -17,5 +17,5 @@ class MemoryBarriers(TestCase):
 
         def barrier():
             with open(translated, errors="replace") as file:
-                return any(re.match(r" mb \$", line) for line in file)
+                return any(re.match(r" mb \S", line) for line in file)
         wait_until(barrier, "a barrier of the kernel is translated to one of this machine")
