@@ -6,10 +6,5 @@ $(page): objects/web/bundle $(wildcard objects/web/page/*) $(addprefix $(sources
 	$(call say,PAGE,'$(@D)')
 	$(quiet)objects/web/bundle $(build)
 
-.PHONY: page test-web
+.PHONY: page
 page: $(page)
-
-# The page in a real Chromium, against tests/web/server.py and against a world with a system.
-test-web: $(page) $(addprefix $(build)/,linux.elf small.tar python.tar world_run)
-	@third-party/setup.sh packages-browser
-	@BUILD=$(abspath $(build)) tests/web/run

@@ -1,0 +1,88 @@
+# Tests of the Linux layer: its parts without a world, and programs in a world.
+
+sftp_fuzzed := $(call objects_of,fuzz,$(addprefix objects/linux/login/server/,facts.c sftp.c system.c))
+# Beside the host's C library Linux's headers leave the modes of files out.
+$(sftp_fuzzed): private own_flags += '-DS_ISLNK(mode)=((mode) >> 12 == 012)'
+$(build)/fuzz/tests/fuzz/fuzz_sftp: $(sftp_fuzzed) $(call objects_of,fuzz,objects/ssh/wire.c)
+
+# --- Tests of parts: the file tree without a world -------------------------------------------------
+
+tree_sources := $(addprefix objects/linux/files/,acl.c attributes.c folder.c node.c pages.c tar_format.c tar_members.c tar_reader.c tree.c) \
+	objects/linux/mounts/mount.c objects/linux/mounts/volume.c
+# The host's C library has the modes of files in a header of its own.
+$(foreach kind,asan fuzz,$(call objects_of,$(kind),$(tree_sources) tests/unit/support/small_tree.c)): \
+	private own_flags += -include sys/stat.h
+$(addprefix $(build)/asan/tests/unit/test_,file_tree tar_reader): $(call objects_of,asan,$(tree_sources) tests/unit/support/small_tree.c)
+$(build)/asan/tests/unit/test_tar_reader: test_uses := -Wl,--wrap=malloc -Wl,--wrap=calloc
+$(build)/fuzz/tests/fuzz/fuzz_tar: $(call objects_of,fuzz,$(tree_sources) tests/unit/support/small_tree.c)
+
+# --- Tests: programs that say the same on Linux itself and in a world ----------------------------
+
+# It checks the world's calls with the kernel's own code.
+$(world_run): $(call objects_of,host,replicate/world_rules.c)
+
+# A world that makes invalid calls, to show that. Linked like the Makefile's other small world.
+refusals_elf := $(build)/tests/refusals.elf
+$(refusals_elf): tests/world/refusals/world.c tests/two_programs/world.ld objects/linux/note.S include/abi.h objects/core/abi_calls.h
+	$(call say,LD,'$@')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) $(own_flags) $(programs_elf_flags) -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,max-page-size=4096 \
+		-T tests/two_programs/world.ld $(filter %.c %.S,$^) -o $@
+
+test-world: $(refusals_elf)
+
+wrong_on_purpose := -Wno-stringop-overflow -Wno-stringop-overread -Wno-nonnull
+linux_programs := $(patsubst tests/linux/programs/%.c,$(build)/tests/linux/%,$(wildcard tests/linux/programs/*.c))
+$(linux_programs): $(build)/tests/linux/%: tests/linux/programs/%.c $(wildcard tests/linux/programs/*.h)
+	$(call say,CC,'$<')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) -std=gnu17 $(own_warnings) $(wrong_on_purpose) -D_GNU_SOURCE -O1 -static -pthread $< -o $@
+
+# Programs that would harm others on Linux itself.
+linux_programs += $(patsubst tests/linux/alone/%.c,$(build)/tests/linux-alone/%,$(wildcard tests/linux/alone/*.c))
+$(build)/tests/linux-alone/%: tests/linux/alone/%.c
+	$(call say,CC,'$<')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static $< -o $@
+
+# ON=node: test-linux runs its programs on a QEMU node instead of under world_run.
+ifneq ($(filter test-linux%,$(MAKECMDGOALS)),)
+ifneq ($(filter-out node world_run,$(ON))$(word 2,$(ON)),)
+$(error ON=$(ON): tests run on world_run or node)
+endif
+ifeq ($(ON),node)
+ifneq ($(SUITES)$(filter test-linux-suites,$(MAKECMDGOALS)),)
+$(error the suites run under world_run only: leave out ON=node)
+endif
+endif
+endif
+
+.PHONY: test-linux-programs
+linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(world_run) $(linux_programs)
+test-long: $(linux_test_needs)
+test-qemu: $(linux_programs)
+
+# Others' tests, too: of Linux's calls (tests/linux/calls) and of programs (tests/linux/suites).
+# CALLS= or SUITES= names some, and then the rest is left out.
+.PHONY: test-linux-calls test-linux-suites
+linux_chosen := $(strip $(if $(CALLS),test-linux-calls) $(if $(SUITES),test-linux-suites))
+
+ifeq ($(ON),node)
+test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls)
+	@echo "not run on a node: the suites, and the tests of tests/linux that control world_run"
+test-linux-calls: all
+test-linux-programs: all $(linux_programs)
+	@BUILD=$(abspath $(build)) ON=node tests/qemu/run test_linux_programs
+else
+test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls test-linux-suites)
+test-linux-calls: $(linux_image) $(world_run)
+test-linux-programs: $(linux_test_needs)
+	@BUILD=$(abspath $(build)) tests/linux/run
+endif
+
+test-linux-calls:
+	@third-party/setup.sh packages-calls
+	@BUILD=$(abspath $(build)) ON=$(ON) tests/linux/calls $(CALLS)
+
+test-linux-suites: $(linux_image) $(world_run) $(build)/python.tar
+	@set -f; BUILD=$(abspath $(build)) tests/linux/suites/run $(SUITES)

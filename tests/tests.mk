@@ -1,0 +1,222 @@
+# How test programs are built, and the goals that run tests and linters (docs/testing.md).
+
+.PHONY: test test-docs test-runners test-unit test-modules test-world test-linux test-fuzz fuzz
+.PHONY: test-web test-sim test-qemu test-kvm test-raft-hunks test-long model sim-mutants lint
+
+test_sources := $(sort $(wildcard tests/unit/test_*.c))
+# The file tree has a function of a name that nodes have, too: only its own tests take what supports it.
+test_support_sources := $(filter-out tests/unit/support/small_tree.c,$(sort $(wildcard tests/unit/support/*.c)))
+fuzz_sources := $(sort $(wildcard tests/fuzz/fuzz_*.c))
+fuzz_support_sources := $(sort $(wildcard tests/fuzz/support/*.c)) $(addprefix tests/unit/support/,fake_machine.c fake_acpi.c check_failed.c small_world.c)
+
+include tests/linux/linux.mk
+
+# A kernel with a small world of tests in the place of the one for Linux programs: it runs programs beside its own code, too.
+programs_elf := $(build)/tests/two_programs.elf
+programs_elf_flags := $(filter-out -mcmodel=kernel,$(freestanding_flags)) -mgeneral-regs-only $(world_code_model) -mno-red-zone
+$(programs_elf): $(wildcard tests/two_programs/*.[chS] tests/two_programs/*.ld) include/abi.h objects/core/abi_calls.h
+	$(call say,LD,'$@')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) $(own_flags) $(programs_elf_flags) -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,max-page-size=4096 \
+		-T tests/two_programs/world.ld tests/two_programs/entry.S tests/two_programs/world.c -o $@
+
+$(build)/tests/two_programs_image.S.o: kernel/world_image.S $(programs_elf)
+	$(quiet)$(CC) -I. $(guest_flags) -DLINUX_IMAGE='"$(programs_elf)"' -c $< -o $@
+
+programs_kernel := $(build)/tests/two_programs_kernel.elf
+$(eval $(call kernel_rule,$(programs_kernel),$(filter-out %/world_image.S.o,$(kernel_objects)) $(build)/tests/two_programs_image.S.o))
+
+# The same with the world that makes invalid calls (objects/linux/linux.mk).
+$(build)/tests/refusals_image.S.o: kernel/world_image.S $(refusals_elf)
+	$(quiet)$(CC) -I. $(guest_flags) -DLINUX_IMAGE='"$(refusals_elf)"' -c $< -o $@
+
+$(eval $(call kernel_rule,$(build)/tests/refusals_kernel.elf,$(filter-out %/world_image.S.o,$(kernel_objects)) $(build)/tests/refusals_image.S.o))
+test-qemu: $(build)/tests/refusals_kernel.elf
+
+# The same as kernel.elf, with newer code for worlds of Linux programs: each function stands elsewhere.
+$(build)/tests/linux_moved_image.S.o: kernel/world_image.S $(linux_moved)
+	$(quiet)$(CC) -I. $(guest_flags) -DLINUX_IMAGE='"$(linux_moved)"' -c $< -o $@
+
+moved_kernel := $(build)/tests/linux_moved_kernel.elf
+$(eval $(call kernel_rule,$(moved_kernel),$(filter-out %/world_image.S.o,$(kernel_objects)) $(build)/tests/linux_moved_image.S.o))
+
+# The world without a kernel: it runs as a Linux process.
+$(world_run): $(call objects_of,host,$(sort $(wildcard tests/world/*.c)))
+	$(call say,LD,'$@')
+	$(quiet)$(CC) $(host_flags) $^ -lslirp -o $@
+
+test-world: $(linux_image) $(world_run) $(python_archive) $(build)/small.tar
+	@BUILD=$(abspath $(build)) tests/world/run
+
+test_programs := $(patsubst %.c,$(build)/asan/%,$(test_sources))
+# What tests share is a library too: a test that stands in for a module links without those who use the real one.
+test_libraries := $(addprefix $(build)/asan/,libsupport.a libportable.a libraft.a libsodium.a)
+
+$(eval $(call archive_rule,$(build)/asan/libportable.a,$(call objects_of,asan,$(portable_sources))))
+$(eval $(call archive_rule,$(build)/asan/libsupport.a,$(call objects_of,asan,$(test_support_sources))))
+
+$(test_programs): $(build)/asan/%: $(build)/asan/%.c.o $(test_libraries)
+	$(call say,LD,'$@')
+	$(quiet)$(CC) $(asan_flags) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(test_uses) -lcmocka -o $@
+
+$(build)/asan/tests/unit/test_sealed_file: test_uses := -lzstd
+
+# The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
+$(build)/asan/tests/unit/test_stopped_rewind: $(call objects_of,asan,$(addprefix cluster-sim/command/keep/,disk_knowledge.c store_file.c))
+$(build)/asan/tests/unit/test_stopped_rewind: test_uses := -Wl,--allow-multiple-definition
+
+# Two boards stand in for the same functions: each test names its own.
+$(addprefix $(build)/asan/tests/unit/test_virtio_,blk net): $(build)/asan/tests/unit/support/fake_virtio.c.o
+$(addprefix $(build)/asan/tests/unit/test_,ahci disk e1000e nvme): $(build)/asan/tests/unit/support/fake_board.c.o
+
+# Both sides of the catch-up share stand-ins, which the library would give to programs that use the real modules.
+$(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/tests/unit/catchup_pair.c.o
+
+# Programs beside a world's own code: the kernel's part of it, over a world that stands in for a node.
+programs_parts := tests/unit/programs_world.c $(programs_sources)
+$(build)/asan/tests/unit/test_programs: $(call objects_of,asan,$(programs_parts))
+$(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts))
+
+# Memory of Linux programs in a world, with a piece of the test as the world's heap.
+$(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan,$(addprefix objects/linux/memory/,frames.c regions.c shelves.c tables.c))
+
+# What a user types.
+$(build)/asan/tests/unit/test_arguments: $(call objects_of,asan,$(addprefix cluster-sim/command/system/,arguments.c file.c outcome.c))
+
+# Which moment a user means, and what a node tells of them.
+$(build)/asan/tests/unit/test_past: $(call objects_of,asan,$(addprefix cluster-sim/command/,past/past.c keep/moment.c system/when.c system/file.c))
+
+# What an old world tells, from texts.
+$(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan,cluster-sim/command/keep/renewal_words.c cluster-sim/command/system/file.c)
+
+# What `status` says of each state, from structs.
+status_judgement := $(addprefix cluster-sim/command/,status/status_behind.c status/status_judge.c system/file.c)
+$(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_judgement))
+$(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) $(addprefix cluster-sim/command/,status/status_advice.c cluster/hosts.c system/outcome.c))
+
+# What happened to a node, from its files.
+$(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan,$(addprefix cluster-sim/command/,birth/ready_cache.c system/file.c system/outcome.c))
+$(build)/asan/tests/unit/test_event_file: $(call objects_of,asan,cluster-sim/command/status/event_file.c cluster-sim/command/system/file.c)
+
+# Both ends of the owner's connection to an agent, on real sockets.
+$(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan,cluster-sim/command/network/agent_link.c cluster-sim/command/host/owner_server.c cluster-sim/command/system/file.c)
+
+# One program for each decoder. libsodium is the host's: what the fuzzer should see is our code.
+fuzz_programs := $(patsubst %.c,$(build)/fuzz/%,$(fuzz_sources))
+fuzz_libraries := $(addprefix $(build)/fuzz/,libsupport.a libportable.a libraft.a) $(build)/host/libsodium.a
+
+$(eval $(call archive_rule,$(build)/fuzz/libportable.a,$(call objects_of,fuzz,$(portable_sources))))
+$(eval $(call archive_rule,$(build)/fuzz/libsupport.a,$(call objects_of,fuzz,$(fuzz_support_sources))))
+
+# tests/fuzz/support/remembered_curves.c; and no_compares.c, for targets that build a node's part.
+fuzz_wraps := crypto_scalarmult crypto_scalarmult_base crypto_sign_ed25519_detached crypto_sign_ed25519_verify_detached
+fuzz_node_wraps := $(foreach bytes,1 2 4 8,__sanitizer_cov_trace_cmp$(bytes) __sanitizer_cov_trace_const_cmp$(bytes))
+$(patsubst %,$(build)/fuzz/tests/fuzz/fuzz_%,catchup group log management node peers store table vote world world_elf): fuzz_wraps += $(fuzz_node_wraps)
+
+$(fuzz_programs): $(build)/fuzz/%: $(build)/fuzz/%.c.o $(fuzz_libraries)
+	$(call say,LD,'$@')
+	$(quiet)$(CLANG) $(fuzz_flags) -fsanitize=fuzzer $(addprefix -Wl$(comma)--wrap=,$(fuzz_wraps)) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group -o $@
+
+# Stages of tests that mostly wait, and what is computed beside them (tests/runners/stages); ALSO=lint: the linters, too.
+waiting_stages = test-qemu test-world test-linux-programs test-web
+computing_stages = $(ALSO) test-docs test-runners test-fuzz test-sim test-modules
+
+test:
+	@third-party/setup.sh
+	@third-party/setup.sh packages-test
+	@$(whole_make) built-first
+	+@tests/runners/stages '$(whole_make)' $(waiting_stages) -- $(computing_stages)
+
+# What several stages need: no two of them build the same file.
+.PHONY: built-first
+built-first: all $(world_run) $(python_archive) $(linux_programs) $(patsubst %,$(build)/host/lib%.a,hashes kem bearssl http)
+
+# The page in a real Chromium, against tests/web/server.py and against a world with a system.
+test-web: $(page) $(addprefix $(build)/,linux.elf small.tar python.tar world_run)
+	@third-party/setup.sh packages-test
+	@BUILD=$(abspath $(build)) tests/web/run
+
+# Links between documents, and the files and functions that they name.
+test-docs:
+	@tests/docs/run
+
+# Of what runs tests and linters.
+test-runners:
+	@tests/runners/run
+
+run_modules = @tests/unit/run $(build)/test-results $(test_programs)
+test-unit: test-world $(test_programs)
+	$(run_modules)
+
+test-modules: $(test_programs)
+	$(run_modules)
+
+test-fuzz: $(fuzz_programs)
+	@tests/fuzz/run runs $(build)/fuzz-results $(fuzz_programs)
+
+# New inputs that reach more are kept in build/fuzz-results/NAME/corpus and are where the next `make fuzz` begins.
+fuzz: $(if $(FUZZ),$(build)/fuzz/tests/fuzz/fuzz_$(FUZZ),$(fuzz_programs))
+	@tests/fuzz/run minutes=$(or $(MINUTES),1) $(build)/fuzz-results $^
+
+# Takes each change of the raft library's patch out again and expects the tests of that change to fail. Not part of `test`.
+raft_patch_programs := $(filter $(build)/asan/tests/unit/test_raft_patch_%,$(test_programs))
+test-raft-hunks: $(raft_patch_programs)
+	@compile="$(CC) $(call third_party_flags_raft) $(asan_flags) $(third_party_flags_asan_raft)" link="$(CC) $(asan_flags)" \
+		tests/unit/raft-hunks.sh consensus/raft-0.22.1.patch $(build) \
+		-Wl,--start-group $(test_libraries) -Wl,--end-group -lcmocka
+
+# Gate, takeover and incarnation, exhaustively within bounds, and each property refuted once (tests/model/README.md). Not part of `test`.
+model:
+	@third-party/setup.sh packages-model
+	@tests/model/check $(build)/model
+
+# Simulated clusters; tests/sim/run says what and how long.
+test-sim: $(build)/eidolon-sim
+	@tests/sim/run $(build)/eidolon-sim
+
+# Plants defects, each alone in a build of its own, two builds at a time, and expects the simulator to notice each. Not part of `test`.
+sim-mutants: $(build)/eidolon-sim
+	@compile="$(CC) $(host_flags) $(own_flags) $(own_flags_host)" \
+		compile_raft="$(CC) $(host_flags) $(call third_party_flags_raft)" link="$(CC) $(host_flags)" \
+		tests/sim/mutants $(build) $(call objects_of,host,$(simulator_sources))
+
+# Static programs that tests put into worlds to check the processor.
+processor_checks := $(patsubst tests/qemu/processor/%.c,$(build)/tests/processor/%,$(wildcard tests/qemu/processor/*.c))
+$(processor_checks): $(build)/tests/processor/%: tests/qemu/processor/%.c
+	$(call say,CC,'$<')
+	@mkdir -p $(@D)
+	$(quiet)musl-gcc -std=c17 $(own_warnings) -D_GNU_SOURCE -O2 -static -s $< -o $@
+
+test-qemu: $(products) $(programs_kernel) $(moved_kernel) $(processor_checks)
+	@tests/qemu/run
+
+# A cluster under KVM, inside an emulated Linux machine (tests/kvm/README.md). Not part of `test`.
+test-kvm: $(products) $(processor_checks)
+	@tests/kvm/run $(build)
+
+# What takes minutes and more of its kind than `test` has.
+write_prefixes := $(build)/asan/tests/unit/test_write_prefixes
+every_sector_nodes := $(build)/asan/tests/unit/test_every_sector_nodes
+test-long: $(write_prefixes) $(every_sector_nodes) $(products)
+	@EIDOLON_TEST_IMAGES=$(or $(IMAGES),100000) $(write_prefixes)
+	@EIDOLON_TEST_SECTORS=1 $(every_sector_nodes)
+	@EIDOLON_POWER_CUTS=$(or $(CUTS),50) tests/qemu/run PowerCut
+	@EIDOLON_FAULTS=$(or $(FAULTS),100) tests/qemu/run test_system_faults again_and_again
+	@EIDOLON_FAULTS=$(or $(FAULTS),100) PYTHONPATH=tests:tests/qemu python3 -B -m unittest servers_faults
+	@EIDOLON_FAULTS=$(or $(FAULTS),10) PYTHONPATH=tests:tests/qemu python3 -B -m unittest python_faults
+	@PYTHONPATH=tests:tests/qemu python3 -B -m unittest system_installs
+	@EIDOLON_REWINDS=$(or $(REWINDS),30) PYTHONPATH=tests:tests/qemu python3 -B -m unittest history_long
+	@PYTHONPATH=tests:tests/qemu python3 -B -m unittest renewal_long
+	@BUILD=$(abspath $(build)) tests/linux/run earlier_release
+
+# tests/lint/run, with the flags of each variant. Clang does not know two of gcc's options.
+lint_host_flags = $(own_flags) $(own_flags_host) $(lwip_flags_host)
+lint_guest_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(guest_flags)) $(own_flags_guest)
+lint_linux_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(linux_flags)) $(own_flags_linux)
+# All files, or FILES.
+lint: $(headers_host) $(headers_guest) $(headers_linux) $(sodium_world_include)/sodium/version.h $(font_header)
+	@third-party/setup.sh packages-lint
+	$(call say,LINT,'$(or $(FILES),all files)')
+	@LINT_HOST_FLAGS='$(lint_host_flags)' LINT_GUEST_FLAGS='$(lint_guest_flags)' \
+		LINT_LINUX_FLAGS='$(lint_linux_flags)' LINT_CPYTHON_FLAGS='$(cpython_flags)' \
+		tests/lint/run $(FILES)
