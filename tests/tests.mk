@@ -26,7 +26,7 @@ $(build)/tests/two_programs_image.S.o: kernel/world_image.S $(programs_elf)
 programs_kernel := $(build)/tests/two_programs_kernel.elf
 $(eval $(call kernel_rule,$(programs_kernel),$(filter-out %/world_image.S.o,$(kernel_objects)) $(build)/tests/two_programs_image.S.o))
 
-# The same with the world that makes invalid calls (objects/linux/linux.mk).
+# The same with the world that makes invalid calls (tests/linux/linux.mk).
 $(build)/tests/refusals_image.S.o: kernel/world_image.S $(refusals_elf)
 	$(quiet)$(CC) -I. $(guest_flags) -DLINUX_IMAGE='"$(refusals_elf)"' -c $< -o $@
 

@@ -21,7 +21,7 @@ $(build)/fuzz/tests/fuzz/fuzz_tar: $(call objects_of,fuzz,$(tree_sources) tests/
 # It checks the world's calls with the kernel's own code.
 $(world_run): $(call objects_of,host,replicate/world_rules.c)
 
-# A world that makes invalid calls, to show that. Linked like the Makefile's other small world.
+# A world that makes invalid calls, to show that. Linked like the small world of tests.mk.
 refusals_elf := $(build)/tests/refusals.elf
 $(refusals_elf): tests/world/refusals/world.c tests/two_programs/world.ld objects/linux/note.S include/abi.h objects/core/abi_calls.h
 	$(call say,LD,'$@')

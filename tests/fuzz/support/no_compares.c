@@ -1,5 +1,5 @@
 /* What the compiler calls at each comparison, for targets that build a node's part: they make their own checksums and magic numbers, so what the fuzzer
- * would learn from comparisons is not worth half of the run. The linker puts these in their place (--wrap, in the Makefile). */
+ * would learn from comparisons is not worth half of the run. The linker puts these in their place (--wrap, in tests.mk). */
 #include <stdint.h>
 
 #define NOTHING(name, type)                     \

@@ -1,5 +1,5 @@
 /* The curve operations of libsodium, each done once for the same arguments: a handshake costs a millisecond, and most runs begin with the same one.
- * The linker puts these in their place (--wrap, in the Makefile). */
+ * The linker puts these in their place (--wrap, in tests.mk). */
 #include <sodium.h>
 #include <stdbool.h>
 #include <string.h>
