@@ -8,7 +8,6 @@ import random
 import subprocess
 import tempfile
 import time
-import unittest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BUILD = os.environ.get("BUILD", os.path.join(ROOT, "build"))
@@ -29,7 +28,7 @@ def programs():
     fetch = os.path.join(ROOT, "third-party", "fetch.sh")
     done = subprocess.run([fetch, BUILD, "--program", "mosquitto"], capture_output=True, text=True)
     if done.returncode != 0:
-        raise unittest.SkipTest(done.stderr)
+        raise AssertionError(done.stderr)
     usr = os.path.join(BUILD, "third-party", "programs", "mosquitto", "usr")
     loader = os.path.join(usr, "lib64", "ld-linux-x86-64.so.2")
     return usr, [loader, "--library-path", os.path.join(usr, "lib", "x86_64-linux-gnu")]
@@ -59,7 +58,7 @@ class Broker:
             subprocess.run([*encrypt, self.path("users")], check=True)
         self.process, self.clients = None, []
         while self.process is None:  # another program may have the port
-            self.port = random.choice(PORTS)
+            self.port = random.SystemRandom().choice(PORTS)
             self.start()
 
     def path(self, name):

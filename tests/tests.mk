@@ -1,6 +1,6 @@
 # How test programs are built, and the goals that run tests and linters (docs/testing.md).
 
-.PHONY: test test-docs test-runners test-unit test-modules test-world test-linux test-fuzz fuzz
+.PHONY: test test-all test-docs test-runners test-unit test-modules test-world test-linux test-fuzz fuzz
 .PHONY: test-web test-sim test-qemu test-kvm test-raft-hunks test-long model sim-mutants lint
 
 test_sources := $(sort $(wildcard tests/unit/test_*.c))
@@ -121,7 +121,10 @@ $(fuzz_programs): $(build)/fuzz/%: $(build)/fuzz/%.c.o $(fuzz_libraries)
 waiting_stages = test-qemu test-world test-linux-programs test-web
 computing_stages = $(ALSO) test-docs test-runners test-fuzz test-sim test-modules
 
-test:
+# The core, and the areas of tests/areas that AREAS names.
+test: export EIDOLON_TEST_AREAS = core $(AREAS)
+test-all: export EIDOLON_TEST_AREAS = all
+test test-all:
 	@third-party/setup.sh
 	@third-party/setup.sh packages-test
 	@$(whole_make) built-first

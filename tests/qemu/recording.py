@@ -50,7 +50,7 @@ class Recorder:
         self.disk_bytes = disk_bytes
         self.client = None
         self.moments = []
-        self.random = random.Random()
+        self.random = random.Random(random.getrandbits(64))
         self.tails = {}
         self.lock = threading.Lock()
         self.fault = None

@@ -2,6 +2,7 @@
 import fcntl
 import json
 import os
+import random
 import pty
 import resource
 import select
@@ -566,7 +567,7 @@ class TestBackground(fakes.FakeTestCase):
     def test_nonsense_on_its_sockets_does_no_harm(self):
         cluster = self.fake_cluster()
         for name in ("control.sock", "port.sock"):
-            for junk in (b"\0" * 100000, b"forward 9 9 9\n" * 50, b"manage 1 99999999999 status\n", b"cut 1\n", b"raw 1 100 zz\n", os.urandom(70000),
+            for junk in (b"\0" * 100000, b"forward 9 9 9\n" * 50, b"manage 1 99999999999 status\n", b"cut 1\n", b"raw 1 100 zz\n", random.randbytes(70000),
                          b"x" * 20000 + b"\n", b"\xff\xff\xff\xff"):
                 with socket.socket(socket.AF_UNIX) as client:
                     client.settimeout(0.2)

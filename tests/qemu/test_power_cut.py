@@ -13,6 +13,7 @@ import subprocess
 import time
 
 import programs
+import seeds
 from clients import CounterClient
 from lab import RESULTS, wait_until
 from recording import RecordedCluster, part_of_disk
@@ -20,7 +21,7 @@ from scenario import Scenario
 
 CUTS = int(os.environ.get("EIDOLON_POWER_CUTS", "5"))
 CUTS_OF_A_RECORDING = 10
-SEED = os.environ.get("EIDOLON_POWER_CUT_SEED") or str(random.SystemRandom().randrange(1 << 32))
+SEED = os.environ.get("EIDOLON_POWER_CUT_SEED") or str(seeds.seed())
 
 CHECKPOINTS_S = 120
 

@@ -2,6 +2,7 @@
 
 import filecmp
 import os
+import random
 import shutil
 
 from lab import DEGRADED, wait_until
@@ -43,7 +44,7 @@ class StrangeDisk(Scenario):
         self.cluster.kill(node)
         said = len(self.cluster.log(node))
         with open(self.disk(node), "r+b") as file:
-            file.write(os.urandom(16384))
+            file.write(random.randbytes(16384))
         self.cluster.start_node(node)
         self.cluster.wait_ok()
         self.assertNotEqual(self.cluster.node(node)["incarnation"], before)

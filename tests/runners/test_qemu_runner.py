@@ -1,15 +1,13 @@
-"""`tests/qemu/run`, with tests of its kinds in the place of its own."""
+"""`tests/qemu/run` and suite.py, with tests of each kind in the place of the real ones."""
 
-import os
-import shutil
-import subprocess
-import tempfile
+import signal
 import unittest
 
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+from scratch_clone import DEADLINE_S, ScratchClone
 
+RUN = "tests/qemu/run"
 MODULE = '''
-import os, time, unittest
+import os, random, time, unittest
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 
@@ -83,37 +81,122 @@ class Alone(Noted):
         self.assertEqual(0, self.others)
 '''
 
+FURTHER = '''
+class InArea(Noted):
+    def test_in_area(self):
+        pass
+
+
+class Random(Noted):
+    def test_random(self):
+        print("drawn", random.getrandbits(64))
+
+
+class Hanging(Noted):
+    def test_hangs(self):
+        self.addCleanup(note, "cleaned up")
+        self.meet("nobody")
+
+
+class SkippedFixture(Noted):
+    @classmethod
+    def setUpClass(cls):
+        raise unittest.SkipTest("it needs root")
+
+    def test_first(self):
+        pass
+
+    def test_second(self):
+        pass
+
+
+class BrokenFixture(SkippedFixture):
+    @classmethod
+    def setUpClass(cls):
+        raise OSError("on purpose")
+
+
+class Subtests(Noted):
+    def test_one_part_fails(self):
+        for part in range(3):
+            with self.subTest(part):
+                self.assertNotEqual(1, part)
+'''
+
 
 class QemuRunnerTest(unittest.TestCase):
-    def run_tests(self, *words, without=""):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.place = os.path.join(folder.name, "qemu")
-        os.makedirs(os.path.join(folder.name, "runners"))
-        os.makedirs(self.place)
-        for name in ("beside.py", "runners/times.py", "qemu/run"):
-            shutil.copy(os.path.join(TESTS, name), os.path.join(folder.name, name))
-        with open(os.path.join(self.place, "test_module.py"), "w") as file:
-            file.write(MODULE.replace(without, "no_test") if without else MODULE)
-        return subprocess.run([os.path.join(self.place, "run"), *words], capture_output=True,
-                              text=True, timeout=120)
+    def setUp(self):
+        self.clone = ScratchClone(self)
+        self.clone.write("tests/qemu/test_module.py", MODULE + FURTHER)
 
-    def ran(self):
-        with open(os.path.join(self.place, "ran")) as file:
-            return sorted(file.read().splitlines())
+    def closing(self, *words, **variables):
+        """The exit status and the last line; `output` is all of it."""
+        status, self.output = self.clone.run(RUN, *words, **variables)
+        return status, self.output.splitlines()[-1]
 
-    def test_qemu_runner_runs_each_test_once_and_counts_it(self):
-        result = self.run_tests(without="test_pair_dies")
-        self.assertEqual(1, result.returncode, result.stderr)
+    def test_each_test_runs_once_and_is_counted(self):
+        self.clone.write("tests/qemu/test_module.py", MODULE.replace("test_pair_dies", "no_test"))
+        self.assertEqual((1, "7 passed, 1 failed, 1 skipped"), self.closing(), self.output)
         names = ["alone_f", "alone_g", "beside_a", "beside_b", "beside_fails", "pair_d",
                  "sharing_c", "sharing_e", "sharing_skipped"]
-        self.assertEqual(["set up", *("test_" + name for name in names)], self.ran())
-        self.assertEqual("7 passed, 1 failed", result.stdout.splitlines()[-1], result.stdout)
+        self.assertEqual(["set up", *("test_" + name for name in names)],
+                         sorted(self.clone.lines("tests/qemu/ran")))
         for name in names:
-            self.assertEqual(1, result.stdout.count(f"test_{name} ("), result.stdout)
+            self.assertEqual(1, self.output.count(f"test_{name} ("), self.output)
 
-    def test_qemu_runner_whose_test_dies_tells_of_it(self):
-        result = self.run_tests("Pair.test_pair_dies")
-        self.assertEqual(1, result.returncode, result.stderr)
-        self.assertIn("FAILED  test_module.Pair.test_pair_dies", result.stdout)
-        self.assertEqual("0 passed, 1 failed", result.stdout.splitlines()[-1])
+    def test_a_test_whose_process_dies_fails(self):
+        self.assertEqual((1, "1 passed, 1 failed"), self.closing("pair_dies", "in_area"))
+        self.assertIn("FAILED  test_module.Pair.test_pair_dies", self.output)
+
+    def test_a_failed_subtest_fails_its_test(self):
+        self.assertEqual((1, "0 passed, 1 failed"), self.closing("Subtests"))
+
+    def test_a_failed_fixture_fails_its_tests(self):
+        self.assertEqual((1, "0 passed, 3 failed"), self.closing("BrokenFixture"))
+
+    def test_a_module_that_cannot_be_imported_fails(self):
+        self.clone.write("tests/qemu/test_disks.py", "import missing\n")
+        self.assertEqual((1, "0 passed, 1 failed"),
+                         self.closing("test_disks", EIDOLON_TEST_AREAS="core"))
+
+    def test_skips_are_listed_with_their_reason_and_fail_in_ci_only(self):
+        for ci, status in (("", 0), ("true", 1)):
+            self.assertEqual((status, "1 passed, 0 failed, 2 skipped"),
+                             self.closing("SkippedFixture", "in_area", CI=ci))
+            self.assertIn("skipped, because it needs root:\n"
+                          "    qemu:test_module.SkippedFixture.test_first\n", self.output)
+
+    def test_a_run_without_a_passed_test_fails(self):
+        self.assertEqual((1, "0 passed, 0 failed"), self.closing("misspelled"))
+
+    def test_the_core_leaves_out_the_tests_of_areas(self):
+        self.clone.write("tests/qemu/test_disks.py", "from test_module import Random as Base\n"
+                         "class Disks(Base): pass\ndel Base\n")
+        for areas, count in (("core", 1), ("core disks", 3)):
+            self.assertEqual((0, f"{count} passed, 0 failed"),
+                             self.closing("random", "in_area", EIDOLON_TEST_AREAS=areas))
+
+    def test_an_area_that_names_a_missing_test_is_refused(self):
+        self.assertEqual((1, "tests/areas names tests that do not exist: qemu:test_disks"),
+                         self.closing(EIDOLON_TEST_AREAS="core"))
+
+    def test_random_choices_follow_the_commit_or_the_given_seed(self):
+        def drawn(**variables):
+            self.closing("random", **variables)
+            return self.output.splitlines()[0]
+
+        seed = int(self.clone.commit()[:7], 16)
+        first = drawn()
+        self.assertEqual(first, drawn())
+        self.clone.commit()
+        self.assertNotEqual(first, drawn())
+        self.assertEqual(first, drawn(EIDOLON_SEED=str(seed)))
+
+    def test_sigterm_lets_the_running_test_clean_up(self):
+        with self.clone.start(RUN, "hangs") as run:
+            try:
+                self.clone.wait_for("tests/qemu/met-hangs")
+            finally:
+                run.terminate()
+            self.assertEqual(128 + signal.SIGTERM, run.wait(DEADLINE_S))
+        self.assertEqual(["test_hangs", "cleaned up"], self.clone.lines("tests/qemu/ran"))

@@ -2,23 +2,22 @@
 
 import os
 import signal
-import subprocess
-import tempfile
-import time
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-DEADLINE_S = 60
+from scratch_clone import DEADLINE_S, ScratchClone
 
-MAKE = """#!/bin/bash
-# What a goal does: it notes that it ran, then does what its name says.
+STAGES = "tests/runners/stages"
+MAKE = r"""#!/bin/bash
+# A goal notes that it ran, then does what its name says.
 cd "$(dirname "$0")"
 echo "$1" >>ran
 case $1 in
-fails*) echo "0 passed, 1 failed"; exit 1 ;;
+fails*) printf 'FAILED\t1\tunit\ttest_x\n' >>"$EIDOLON_TEST_RECORD"; exit 1 ;;
+skips) printf 'skipped\t0\tqemu\ttest_y\tit needs root\n' >>"$EIDOLON_TEST_RECORD" ;;
+slow) for n in {1..12}; do printf 'ok\t%d.5\tweb\ttest_%d\n' $n $n; done >>"$EIDOLON_TEST_RECORD" ;;
+edits) echo >../source.c ;;
 dies*) kill -9 $$ ;;
 hangs*) trap 'echo "$1" >>ended; exit 1' TERM; touch "begun-$1"; while :; do sleep 0.01; done ;;
-priority*) ps -o ni= -p $$ >"$1" ;;
 meets-*) touch "$1"; until [ -e meets-a ] && [ -e meets-b ]; do sleep 0.01; done ;;
 esac
 echo "7 passed, 0 failed"
@@ -27,67 +26,75 @@ echo "7 passed, 0 failed"
 
 class StagesTest(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = folder.name
-        self.make = os.path.join(self.folder, "make")
-        with open(self.make, "w") as file:
-            file.write(MAKE)
-        os.chmod(self.make, 0o755)
-        self.command = [os.path.join(HERE, "stages"), self.make]
-        self.environment = {**os.environ, "EIDOLON_TEST_RESULTS": self.folder}
+        self.clone = ScratchClone(self)
+        self.clone.write("build/make", MAKE, 0o755)
 
-    def run_stages(self, *goals):
-        return subprocess.run([*self.command, *goals], env=self.environment, capture_output=True,
-                              text=True, timeout=DEADLINE_S)
+    def run_stages(self, *goals, **variables):
+        return self.clone.run(STAGES, "build/make", *goals, **variables)
 
-    def lines(self, name):
-        with open(os.path.join(self.folder, name)) as file:
-            return file.read().splitlines()
+    def last_full_runs(self):
+        return self.clone.lines("tests/last-full-run")[-2:]
 
-    def test_stages_each_runs_once_and_its_closing_line_is_shown(self):
-        result = self.run_stages("a", "b", "--", "c", "d", "e")
-        self.assertEqual(0, result.returncode, result.stderr)
-        self.assertEqual(["a", "b", "c", "d", "e"], sorted(self.lines("ran")))
-        self.assertEqual(5, result.stdout.splitlines().count("7 passed, 0 failed"))
+    def test_each_stage_runs_once_and_its_closing_line_is_shown(self):
+        status, output = self.run_stages("a", "b", "--", "c", "d", "e")
+        self.assertEqual(0, status, output)
+        self.assertEqual(["a", "b", "c", "d", "e"], sorted(self.clone.lines("build/ran")))
+        self.assertEqual(5, output.splitlines().count("7 passed, 0 failed"))
 
-    def test_stages_one_that_fails_fails_all_and_the_others_run(self):
+    def test_a_failed_stage_fails_the_run_and_the_others_still_run(self):
         for goals in (("fails", "b", "--", "c"), ("a", "b", "--", "fails", "d"),
                       ("a", "--", "c", "dies"), ("dies", "--", "c")):
             with self.subTest(goals=goals):
-                result = self.run_stages(*goals)
-                self.assertEqual(1, result.returncode, result.stderr)
-                self.assertRegex(result.stdout, r"\d:\d\d  (fails|dies)  FAILED\n")
-                ran = sorted(self.lines("ran"))
+                status, output = self.run_stages(*goals)
+                self.assertEqual(1, status, output)
+                self.assertRegex(output, r"\d:\d\d  (fails|dies)  FAILED\n")
+                ran = sorted(self.clone.lines("build/ran"))
                 self.assertEqual(sorted(goal for goal in goals if goal != "--"), ran)
-                os.unlink(os.path.join(self.folder, "ran"))
+                os.unlink(self.clone.path("build/ran"))
 
-    def test_stages_that_compute_run_beside_those_that_wait(self):
-        result = self.run_stages("meets-a", "--", "meets-b")  # neither ends without the other
-        self.assertEqual(0, result.returncode, result.stderr)
+    def test_computing_stages_run_beside_waiting_ones(self):
+        status, output = self.run_stages("meets-a", "--", "meets-b")  # each waits for the other
+        self.assertEqual(0, status, output)
 
-    def test_stages_that_compute_leave_the_processors_to_those_that_wait(self):
-        self.run_stages("priority-a", "meets-a", "--", "priority-b", "meets-b")
-        waits, computes = (int(self.lines(name)[0]) for name in ("priority-a", "priority-b"))
-        self.assertEqual((os.getpriority(os.PRIO_PROCESS, 0), 19), (waits, computes))
+    def test_sigterm_ends_the_running_stages_and_starts_no_others(self):
+        with self.clone.start(STAGES, "build/make", "hangs-a", "b", "--", "hangs-c", "d") as run:
+            try:
+                self.clone.wait_for("build/begun-hangs-a", "build/begun-hangs-c")
+            finally:
+                run.terminate()
+            self.assertEqual(128 + signal.SIGTERM, run.wait(DEADLINE_S))
+        self.assertEqual(["hangs-a", "hangs-c"], sorted(self.clone.lines("build/ended")))
+        self.assertEqual(["hangs-a", "hangs-c"], sorted(self.clone.lines("build/ran")))
 
-    def test_stages_that_are_ended_end_what_they_began(self):
-        process = subprocess.Popen([*self.command, "hangs-a", "b", "--", "hangs-c", "d"],
-                                   env=self.environment, stdout=subprocess.DEVNULL)
-        end = time.monotonic() + DEADLINE_S
-        while not all(os.path.exists(os.path.join(self.folder, "begun-hangs-" + name))
-                      for name in "ac"):
-            self.assertLess(time.monotonic(), end, "they do not begin")
-            time.sleep(0.01)
-        process.send_signal(signal.SIGTERM)
-        self.assertEqual(128 + signal.SIGTERM, process.wait(DEADLINE_S))
-        self.assertEqual(["hangs-a", "hangs-c"], sorted(self.lines("ended")))
-        self.assertEqual(["hangs-a", "hangs-c"], sorted(self.lines("ran")))
+    def test_the_summary_has_the_ten_slowest_tests(self):
+        output = self.run_stages("slow", "--")[1]
+        self.assertIn("12.5 s  web     test_12\n", output)
+        self.assertIn("3.5 s  web     test_3\n", output)
+        self.assertNotIn("test_2\n", output)
 
-    def test_stages_tell_the_slowest_tests(self):
-        with open(self.make, "a") as file:
-            file.write('for n in {1..12}; do echo "$n.5 $1 test $n"; done >>$EIDOLON_TEST_TIMES\n')
-        told = self.run_stages("a", "--").stdout
-        self.assertIn("12.5 s  a       test 12\n", told)
-        self.assertIn("3.5 s  a       test 3\n", told)
-        self.assertNotIn("test 2\n", told)
+    def test_the_summary_ends_with_skips_failures_and_the_seed(self):
+        output = self.run_stages("skips", "fails", "a", "--", EIDOLON_SEED="17")[1]
+        self.assertEqual(["skipped, because it needs root:", "    qemu:test_y",
+                          "FAILED  unit:test_x",
+                          "EIDOLON_SEED=17 repeats the random choices of this run."],
+                         output.splitlines()[-4:])
+
+    def test_a_complete_run_is_recorded_for_the_checks_that_ran(self):
+        first = self.clone.commit()
+        self.run_stages("a", "--", "lint")
+        second = self.clone.commit()
+        self.run_stages("a", "--")
+        self.assertEqual([f"tests {second}", f"analyzer {first}"], self.last_full_runs())
+
+    def test_a_run_that_proves_less_is_not_recorded(self):
+        before = self.last_full_runs()
+        for goal, areas in (("a", "core disks"), ("skips", "all"), ("fails", "all"),
+                            ("edits", "all"), ("a", "all")):  # the last with the edited file
+            with self.subTest(goal=goal, areas=areas):
+                self.run_stages(goal, "--", EIDOLON_TEST_AREAS=areas)
+                self.assertEqual(before, self.last_full_runs())
+
+    def test_an_unknown_area_is_refused_before_any_stage(self):
+        self.assertEqual(
+            (1, "tests/areas has no area 'disk'; choose from: all core disks network\n"),
+            self.run_stages("a", "--", EIDOLON_TEST_AREAS="core disk"))

@@ -5,7 +5,6 @@ import os
 import subprocess
 import sys
 import tempfile
-import unittest
 
 from world import BUILD, DEADLINE_S, TOP, World, WorldTest
 
@@ -23,7 +22,7 @@ class NewerSshTest(WorldTest):
         fetch = os.path.join(TOP, "third-party", "fetch.sh")
         done = subprocess.run([fetch, BUILD, "--program", PACKAGE], capture_output=True, text=True)
         if done.returncode != 0:
-            raise unittest.SkipTest(done.stderr)
+            raise AssertionError(done.stderr)
         root = os.path.join(BUILD, "third-party", "programs", PACKAGE, "usr")
         loader = os.path.join(root, "lib64", "ld-linux-x86-64.so.2")
         libraries = os.path.join(root, "lib", "x86_64-linux-gnu")

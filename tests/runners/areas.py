@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Which tests run: the core, and the areas of tests/areas that EIDOLON_TEST_AREAS names.
+
+    tests/runners/areas.py changed       the areas whose sources changed since the last complete run
+    tests/runners/areas.py runs TEST...  those of the tests, each KIND:NAME, that are selected
+
+The variable holds names of areas, `core` for none, or `all`. Without it all tests run.
+"""
+
+import collections
+import functools
+import os
+import sys
+from fnmatch import fnmatchcase
+
+import history
+
+CORE = "core"
+Area = collections.namedtuple("Area", "tests sources")
+
+
+@functools.cache
+def table():
+    areas = {}
+    with open(os.path.join(history.ROOT, "tests", "areas"), encoding="utf-8") as file:
+        for line in file:
+            words = line.partition("#")[0].split()
+            if words and not line[0].isspace():
+                area = areas[words[0]] = Area([], [])
+            else:
+                for word in words:
+                    (area.tests if ":" in word else area.sources).append(word)
+    return areas
+
+
+def covers(pattern, test):
+    """`qemu:test_past` covers `qemu:test_past.OneNode.test_x`, but not `qemu:test_past_hosts`."""
+    return fnmatchcase(test, pattern) or fnmatchcase(test, pattern + ".*")
+
+
+def area_of(test):
+    matches = [(len(pattern), name) for name, area in table().items()
+               for pattern in area.tests if covers(pattern, test)]
+    return max(matches, default=(0, CORE))[1]
+
+
+def wanted():
+    names = os.environ.get("EIDOLON_TEST_AREAS", "all").replace(",", " ").split()
+    for name in names:
+        if name != "all" and name not in table():
+            sys.exit(f"tests/areas has no area {name!r}; choose from: all {' '.join(table())}")
+    return set(table()) if "all" in names else {CORE, *names}
+
+
+def left_out():
+    return [name for name in table() if name not in wanted()]
+
+
+def is_selected(test):
+    return area_of(test) in wanted()
+
+
+def unused_patterns(kind, tests):
+    """The patterns of this kind that cover none of `tests`, which are all tests of the kind."""
+    return [pattern for area in table().values() for pattern in area.tests
+            if pattern.startswith(kind + ":") and not any(covers(pattern, test) for test in tests)]
+
+
+def has_source(area, path):
+    return any(fnmatchcase(path, source + "*") for source in area.sources)
+
+
+def affected_by(path):
+    """The areas that must run when this file changes."""
+    folder, name = os.path.split(path)
+    if os.path.dirname(folder) == "tests" and name.startswith("test_"):
+        module = f"{os.path.basename(folder)}:{os.path.splitext(name)[0]}"
+        owners = {name for name, area in table().items() for pattern in area.tests
+                  if fnmatchcase(module, pattern.partition(".")[0])}
+    else:
+        owners = set()
+    if path.endswith(".md"):
+        owners |= {name for name, area in table().items() if path in area.sources} | {CORE}
+    else:
+        owners |= {name for name, area in table().items() if has_source(area, path)}
+    return owners or set(table())
+
+
+def changed():
+    paths = history.changed_since(history.last_full_runs()["tests"])
+    names = set(table()) if paths is None else {CORE}.union(*map(affected_by, paths))
+    return [name for name in table() if name in names]
+
+
+def main(arguments):
+    if arguments == ["changed"]:
+        print(*changed())
+    elif arguments[:1] == ["runs"]:
+        print(*filter(is_selected, arguments[1:]))
+    else:
+        sys.exit(__doc__)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])

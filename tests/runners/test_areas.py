@@ -1,0 +1,59 @@
+"""Which areas a change selects, and which programs the runner of unit tests then runs."""
+
+import os
+import unittest
+
+from scratch_clone import ScratchClone
+
+ALL = "core disks network"
+
+
+class Changed(unittest.TestCase):
+    def setUp(self):
+        self.clone = ScratchClone(self)
+        self.clone.write("network/tcp.c", "int tcp;\n")
+        self.clone.write("tests/last-full-run", f"tests {self.clone.commit()}\n")
+        self.clone.commit()
+
+    def changed(self):
+        status, output = self.clone.run("tests/runners/areas.py", "changed")
+        self.assertEqual(0, status, output)
+        return output.strip()
+
+    def test_without_a_change_only_the_core_runs(self):
+        self.assertEqual("core", self.changed())
+
+    def test_a_file_selects_the_areas_that_name_it_and_an_unnamed_one_selects_all(self):
+        for path, areas in (("drivers/nvme.c", "core disks"), ("drivers/net.c", ALL),
+                            ("docs/guide.md", "core"), ("drivers/README.md", "core"),
+                            ("docs/disks.md", "core disks"), ("tests/qemu/test_new.py", "core"),
+                            ("tests/qemu/test_module.py", "core disks"),
+                            ("tests/unit/test_network.c", "core network"), ("Makefile", ALL)):
+            with self.subTest(path):
+                self.clone.write(path, "new\n")
+                found = self.changed()
+                os.unlink(self.clone.path(path))
+                self.assertEqual(areas, found)
+
+    def test_a_committed_move_selects_the_areas_of_both_paths(self):
+        os.renames(self.clone.path("network/tcp.c"), self.clone.path("drivers/tcp.c"))
+        self.clone.commit()
+        self.assertEqual(ALL, self.changed())
+
+    def test_a_commit_that_the_clone_lacks_selects_all(self):
+        self.clone.write("tests/last-full-run", f"tests {'1' * 40}\n")
+        self.assertEqual(ALL, self.changed())
+
+
+class UnitRunner(unittest.TestCase):
+    def test_it_runs_the_programs_of_the_selected_areas(self):
+        clone = ScratchClone(self)
+        for name, count in (("network", 10), ("log", 1)):
+            clone.write(f"build/test_{name}", f"#!/bin/sh\necho '[  PASSED  ] {count} test(s).'\n",
+                        0o755)
+        for areas, passed in (("core", 1), ("disks", 1), ("network", 11), ("all", 11)):
+            with self.subTest(areas):
+                status, output = clone.run("tests/unit/run", "build/results", "build/test_network",
+                                           "build/test_log", EIDOLON_TEST_AREAS=areas)
+                self.assertEqual((0, f"{passed} passed, 0 failed"),
+                                 (status, output.splitlines()[-1]))
