@@ -1,35 +1,40 @@
-"""Tests that run each program of programs/ on Linux and in a world, and compare what it prints."""
+"""Tests that run each program of programs/ in a world, and compare what it prints with Linux.
+
+A world runs them as root. Where that changes the output, NAME.expected has what Linux prints for
+root, so that an ordinary user can run the test; test_recorded.py checks those files.
+"""
 
 import os
 import subprocess
+from pathlib import Path
 
 from linux_world import PROGRAMS
 
-SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "programs")
+SOURCES = Path(__file__).resolve().parent / "programs"
 # They need more than a machine and a moment: test_connections.py runs them.
 ELSEWHERE = ("echo_server", "ipv6")
-SKIPPED = 77  # programs/apart.h
+
+
+def output_on_linux(name):
+    return subprocess.run([os.path.join(PROGRAMS, name)], stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=100,
+                          check=True).stdout
 
 
 def comparison(name):
     def test(self):
-        path = os.path.join(PROGRAMS, name)
-        here = subprocess.run([path], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=100)
-        if here.returncode == SKIPPED:
-            self.skipTest("it needs name spaces of its own on this machine")
-        here.check_returncode()
-        self.assertNotEqual(here.stdout, "")
-        world = self.world_with({"/tests/" + name: path})
-        self.assertEqual(world.run("/tests/" + name), here.stdout)
+        recorded = SOURCES / f"{name}.expected"
+        expected = recorded.read_text() if recorded.exists() else output_on_linux(name)
+        self.assertNotEqual(expected, "")
+        world = self.world_with({"/tests/" + name: os.path.join(PROGRAMS, name)})
+        self.assertEqual(world.run("/tests/" + name), expected)
     return test
 
 
 def with_each_program(tests):
     """Decorates a TestCase whose `world_with(files)` returns a world that has these files."""
     tests.maxDiff = None
-    for source in os.listdir(SOURCES):
-        name, kind = os.path.splitext(source)
-        if kind == ".c" and name not in ELSEWHERE:
-            setattr(tests, "test_" + name, comparison(name))
+    for source in SOURCES.glob("*.c"):
+        if source.stem not in ELSEWHERE:
+            setattr(tests, "test_" + source.stem, comparison(source.stem))
     return tests

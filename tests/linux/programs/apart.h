@@ -2,21 +2,20 @@
 #ifndef TESTS_LINUX_PROGRAMS_APART_H
 #define TESTS_LINUX_PROGRAMS_APART_H
 
+#include <err.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/wait.h>
 
 #include "said.h"
 
-#define SKIPPED 77
-
-/* On Linux it gets name spaces of its own, or ends as skipped. A world has none, and says EINVAL. */
+/* On Linux it gets namespaces of its own, which needs root. A world has none, and says EINVAL. */
 static inline void go_apart(void)
 {
     if (unshare(CLONE_NEWNS | CLONE_NEWIPC) != 0 && errno != EINVAL)
-        exit(SKIPPED);
+        err(1, "unshare");
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
-        exit(SKIPPED);
+        err(1, "mount");
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
 }
 
