@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import compat
-from lab import OK, ROOT, TestCase, wait_until
+from lab import OK, ROOT, START_S, TestCase, wait_until
 
 PROGRAMS = os.path.join(ROOT, "build", "tests", "linux")
 BASES = os.path.join(ROOT, "build", "tests", "linux-alone", "bases")
@@ -100,6 +100,16 @@ class UpgradeFixes(TestCase):
         (kept,) = [one["number"] for one in cluster.moments() if one["kind"] == "upgrade"]
         self.assertExit(cluster.try_command("rewind", kept, "--yes"), OK, STILL_BROKEN)
         self.assertIn(REPLACE, cluster.command("upgrade"))
+
+    def test_start_warns_of_old_code_in_a_stored_world_until_it_is_upgraded(self):
+        cluster = self.running = compat.released_cluster(self, "--nodes", 1)
+        subprocess.run([cluster.old_command, "stop", cluster.directory], check=True)
+        started = cluster.try_command("start", "--timeout", START_S)
+        self.assertExit(started, OK, STILL_BROKEN, f"upgrade {cluster.directory}")
+        self.assertEqual(self.shell(RANDOM), "00" * 16)
+        self.assertIn(REPLACE, cluster.command("upgrade"))
+        self.assertNotEqual(self.shell(RANDOM), "00" * 16)
+        self.assertNotIn("urandom", cluster.try_command("start").stderr)
 
     def test_new_world_gets_no_warning(self):
         cluster = self.cluster(nodes=1)
