@@ -184,9 +184,9 @@ static enum outcome restore(const struct arguments *arguments)
         return explain_place(restore_moment(&options, arguments_option(arguments, "--at")), &place);
     }
     if (options.folder_only && (options.clone || options.hosts.count != 0)) {
-        return outcome_fail(OUTCOME_USAGE, "--folder-only brings back the folder of a cluster that "
-                                           "runs: its hosts and keys are what they were, so leave "
-                                           "the other options out");
+        return outcome_fail(OUTCOME_USAGE,
+                            "--folder-only brings back the directory of a cluster that runs: its "
+                            "hosts and keys are what they were, so leave the other options out");
     }
     outcome = outcome == OUTCOME_OK ? restore_cluster(&options) : outcome;
     return options.folder_only ? outcome : explain_place(outcome, &place);
@@ -328,7 +328,7 @@ static enum outcome renew(struct cluster *cluster, const struct arguments *argum
     }
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
-                            "the world of %s runs Linux programs, and is not made anew: it takes "
+                            "the world of %s runs Linux programs, and is not replaced: it takes "
                             "new code while they run, by: %s upgrade %s",
                             cluster->shown, command_name(), cluster->shown);
     }
@@ -376,7 +376,7 @@ static enum outcome cut(struct cluster *cluster, const struct arguments *argumen
         outcome = take_end(cluster, arguments_word(arguments, 2), &to);
     }
     if (outcome == OUTCOME_OK && from == to) {
-        outcome = outcome_fail(OUTCOME_USAGE, "a cable has two different ends");
+        outcome = outcome_fail(OUTCOME_USAGE, "a link has two different ends");
     }
     return outcome == OUTCOME_OK
                ? command_cut(cluster, from, to, arguments_has(arguments, "--one-way"))

@@ -155,8 +155,8 @@ class Backup(TestCase):
         middle = len(whole) // 2
         damaged = whole[:middle] + bytes([whole[middle] ^ 1]) + whole[middle + 1:]
         for content, word in ((whole[:middle], "ends too early"), (damaged, "is damaged"),
-                              (whole + b"x", "is damaged"), (b"text", "is no backup"),
-                              (b"", "is no backup")):
+                              (whole + b"x", "is damaged"), (b"text", "not a backup"),
+                              (b"", "not a backup")):
             with open(self.file, "wb") as file:
                 file.write(content)
             result = eidolon("restore", self.file, os.path.join(self.place, "new"),

@@ -74,7 +74,7 @@ class TestNoCluster(lab.TestCase):
         path = os.path.join(self.folder(), "file")
         with open(path, "w"):
             pass
-        self.assertExit(eidolon("status", path), NOT_FOUND, "that is no folder", "eidolon create DIR")
+        self.assertExit(eidolon("status", path), NOT_FOUND, "not a directory", "eidolon create DIR")
 
     def test_a_folder_that_is_no_cluster_is_left_alone(self):
         folder = self.folder()
@@ -188,7 +188,7 @@ class TestCreate(lab.TestCase):
 
     def test_an_existing_folder_that_is_no_cluster_is_told_from_one(self):
         folder = self.folder()
-        self.assertExit(eidolon("create", folder), FAILED, "is no cluster")
+        self.assertExit(eidolon("create", folder), FAILED, "not a cluster")
 
     def test_parents_that_were_made_for_nothing_are_removed(self):
         folder = self.folder()

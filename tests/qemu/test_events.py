@@ -245,7 +245,7 @@ class Monitor(OnHosts):
         self.assertIn("node 1 starts", self.look("events", folder).stdout)
         self.assertIn("node 2 of 3", self.look("log", folder, 2).stdout)
         for words in (["exec", folder, "1"], ["move", folder, 1], ["node", "kill", folder, 1]):
-            self.assertExit(self.look(*words), FAILED, "may only look")
+            self.assertExit(self.look(*words), FAILED, "read-only key")
         for line in ("agent kill", "agent monitor none", "move 2", "reset", "agent disk 0"):
             self.assertRegex(self.ask_agent(folder, line), "^error REFUSED .*may only look")
         self.assertTrue(self.ask_agent(folder, "status").endswith("ok\n"))

@@ -31,8 +31,8 @@ class Options(lab.TestCase):
         self.refuse(f"--hosts a,b {good}", "1, 3 or 5 hosts")
         self.refuse(f"--hosts a,b,b {good}", "b is named twice")
         self.refuse(f"--hosts a,b,x@b {good}", "b is named twice")
-        self.refuse(f"--hosts a,b,-oProxyCommand=x {good}", "no host")
-        self.refuse(f"--hosts a,b,c;d {good}", "no host")
+        self.refuse(f"--hosts a,b,-oProxyCommand=x {good}", "not a valid host")
+        self.refuse(f"--hosts a,b,c;d {good}", "not a valid host")
         self.refuse(f"--hosts a,b,c --nodes 1 {good}", "--nodes 1")
         self.refuse(f"--hosts a,b,192.168.70.100 {good}", "192.168.70.100 is a host")
         self.refuse(f"--hosts a,b,c --ntp 192.168.70.1 {good}", "hosts' clocks")
@@ -47,10 +47,11 @@ class Options(lab.TestCase):
             "1.2.3/24",
             "127.0.0.1/8",
         ):
-            self.refuse(f"--hosts a,b,c --world-address {address}", "no address for a world")
+            self.refuse(f"--hosts a,b,c --world-address {address}", "not a valid address")
         for gateway in ("192.168.71.1", "192.168.70.100", "router"):
             self.refuse(
-                f"--hosts a,b,c --world-address 192.168.70.100/24 --gateway {gateway}", "no gateway"
+                f"--hosts a,b,c --world-address 192.168.70.100/24 --gateway {gateway}",
+                "not a valid gateway",
             )
         self.refuse("--mtu 1400", "name them with --hosts")
         self.refuse(f"--hosts a,b,c {' '.join(ADDRESS)} --mtu 100", "576 to 9000")
@@ -153,7 +154,7 @@ class Bundles(lab.TestCase):
             "cut short": content[:-1],
             "damaged": content[:5000] + bytes([content[5000] ^ 1]) + content[5001:],
             "later release": content.replace(b"eidolon-node 1", b"eidolon-node 2", 1),
-            "no bundle": b"#!/bin/sh\n",
+            "not a bundle": b"#!/bin/sh\n",
         }
         for words, data in damaged.items():
             path = os.path.join(self.place, "damaged.node")
@@ -194,7 +195,7 @@ class Bundles(lab.TestCase):
         self.assertEqual(os.path.getsize(starts), 1)
         with open(os.path.join(self.place, "log")) as file:
             said = file.read()
-        self.assertIn("it goes on", said)
+        self.assertIn("it keeps running", said)
         self.assertNotIn("node kill", said)  # which would take a cluster's folder; here is none
 
     def test_node_outlives_its_agent_and_the_next_one_finds_it(self):

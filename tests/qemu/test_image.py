@@ -107,7 +107,7 @@ class ImageCommand(TestCase):
         folder = self.folder()
         path = os.path.join(folder, "a.iso")
         self.assertExit(cluster.try_command("image", 1), USAGE, "--iso")
-        self.assertExit(cluster.try_command("image", 1, "--iso", folder), USAGE, "is no file")
+        self.assertExit(cluster.try_command("image", 1, "--iso", folder), USAGE, "regular file")
         nowhere = os.path.join(folder, "none", "a.iso")
         self.assertExit(cluster.try_command("image", 1, "--iso", nowhere), FAILED, "No such file")
         cluster.environment = {"PATH": folder}

@@ -162,7 +162,7 @@ class TestStart(fakes.FakeTestCase):
         cluster = self.scripted_cluster("exit 1")
         result = cluster.try_command("start")
         self.assertExit(result, FAILED, "ended at once and left nothing in", "qemu.log")
-        self.assertNotIn("said", result.stderr)
+        self.assertNotIn("its output", result.stderr)
 
     def test_a_qemu_that_cannot_be_run_is_named(self):
         cluster = self.fake_cluster(start=False)
@@ -974,10 +974,10 @@ class TestSwitch(fakes.FakeTestCase):
         cluster = self.fake_cluster()
         pipe = os.path.join(self.folder(), "pipe")
         os.mkfifo(pipe)
-        self.assertExit(cluster.try_command("capture", pipe), FAILED, "no ordinary file")
+        self.assertExit(cluster.try_command("capture", pipe), FAILED, "not a regular file")
         reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
         self.addCleanup(os.close, reader)
-        self.assertExit(cluster.try_command("capture", pipe), FAILED, "no ordinary file")
+        self.assertExit(cluster.try_command("capture", pipe), FAILED, "not a regular file")
         self.assertEqual(cluster.status()["state"], "ok")
 
     def test_a_capture_that_cannot_be_written_is_named(self):

@@ -143,8 +143,8 @@ class WholeWorld(Moments):
         self.addCleanup(watcher.close)
         watcher.wait_for(">>> ")
 
-        self.assertExit(cluster.try_command("rewind", "monday"), FAILED, "say --yes")
-        self.assertExit(cluster.try_command("rewind", "monday", stdin="n\n"), FAILED, "as it was")
+        self.assertExit(cluster.try_command("rewind", "monday"), FAILED, "pass --yes")
+        self.assertExit(cluster.try_command("rewind", "monday", stdin="n\n"), FAILED, "unchanged")
         self.assertEqual(self.value("root.day"), "tuesday")
         said = cluster.command("rewind", "monday", stdin="y\n")
         self.assertEqual(self.value("root.day"), "monday")
@@ -203,12 +203,12 @@ class OneNode(Moments):
     def test_what_names_no_moment_is_refused_with_the_way_on(self):
         cluster = self.cluster
         self.assertIn("history keep", cluster.command("history"))
-        self.assertExit(cluster.try_command("rewind", "last"), NOT_FOUND, "no moment yet")
+        self.assertExit(cluster.try_command("rewind", "last"), NOT_FOUND, "no restore point yet")
         cluster.command("history", "keep", "one")
         for words, code, said in (
                 (("history", "keep", "one"), FAILED, "nothing was changed"),
                 (("history", "keep", "10m"), USAGE, "a letter"),
-                (("history", "drop", "two"), NOT_FOUND, "no moment `two`"),
+                (("history", "drop", "two"), NOT_FOUND, "no restore point `two`"),
                 (("history", "drop", "0s"), USAGE, "number or its name"),
                 (("rewind", "1h", "--yes"), NOT_FOUND, "the oldest is moment"),
                 (("rewind", "an hour", "--yes"), USAGE, "as 10m"),

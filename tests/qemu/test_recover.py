@@ -61,7 +61,7 @@ class Recover(TestCase):
         self.recover(FAILED, "node 2 is lost", "ago", "--yes", options=())  # nobody answers
         self.assertNotIn(None, [node["pid"] for node in self.lost.status()["nodes"]])
 
-        self.recover(OK, "node 3 goes on")
+        self.recover(OK, "node 3 is the source")
         self.assert_world_goes_on()
         self.assertEqual((self.keys(), self.lost.attach_address()), (keys, address))
         self.lost.wait_ok()
@@ -146,7 +146,7 @@ class TwoOfFive(TestCase):
         for node in (1, 2, 3):
             cluster.lose_disk(node)
         result = cluster.try_command("recover", "--yes")
-        self.assertExit(result, OK, "node 5 has its disk, but knows less", "node 4 goes on")
+        self.assertExit(result, OK, "node 5 has its disk, but is behind", "node 4 is the source")
         self.assertEqual(cluster.execute("print(root.kept)").strip(), "42")
         for count in range(2, 6):  # one after another gets all of the world
             wait_until(lambda count=count: sum(

@@ -77,7 +77,7 @@ class MostHostsAreLost(OnHosts):
     def test_world_goes_on_at_once_and_old_disks_have_no_vote(self):
         self.recover(lab.FAILED, "needs no recovery")
         self.burn(0)
-        back = self.hosts[1]  # is taken for lost, and turns up with its old disk
+        back = self.hosts[1]  # is assumed lost, and turns up with its old disk
         back.die()
         self.wait_advice_to_recover()
         self.recover(lab.FAILED, self.hosts[0].address, "ago", "--yes", options=())
@@ -137,5 +137,5 @@ class JustLost(OnHosts):
         for host in self.hosts[:2]:
             host.die()
         result = self.eidolon("recover", self.directory, input="", timeout=300)
-        lost = [f"({host.address}) is taken for lost" for host in self.hosts[:2]]
-        self.assertExit(result, lab.FAILED, *lost, "say --yes")
+        lost = [f"({host.address}) is assumed lost" for host in self.hosts[:2]]
+        self.assertExit(result, lab.FAILED, *lost, "pass --yes")

@@ -190,8 +190,8 @@ class Command(fakes.FakeTestCase):
         self.assertExit(lab.eidolon("ssh", "/nonexistent"), NOT_FOUND, "no cluster")
         self.assertExit(cluster.try_command("ssh", "-L", "1:2"), USAGE, "no option -L", "--config")
         self.assertExit(cluster.try_command("ssh", "a/b"), USAGE, "session's name")
-        self.assertExit(cluster.try_command("ssh", "main", "print(1)"), USAGE, "behind --")
-        self.assertExit(cluster.try_command("ssh", "--config", "--", "1"), USAGE, "the form is")
+        self.assertExit(cluster.try_command("ssh", "main", "print(1)"), USAGE, "after --")
+        self.assertExit(cluster.try_command("ssh", "--config", "--", "1"), USAGE, "usage:")
 
 
 class World(lab.TestCase):

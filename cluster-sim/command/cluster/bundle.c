@@ -204,7 +204,7 @@ static const char *parse(struct bundle *bundle)
     const char *end = memmem(bundle->memory, bundle->memory_bytes, "\n\n", 2);
     if (strncmp(bundle->memory, HEADING " ", sizeof HEADING) != 0 || end == NULL ||
         end - bundle->memory >= HEAD_BYTES_MAX) {
-        return "it is no bundle that `eidolon create` made";
+        return "it is not a bundle that `eidolon create` made";
     }
     text_copy(head, (size_t)(end - bundle->memory) + 1, bundle->memory);
     if (!parse_head(bundle, head, &checked, sizes)) {

@@ -164,7 +164,8 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
     memset(cluster, 0, sizeof *cluster);
     cluster->lock = -1;
     if (strlen(directory) == 0 || strlen(directory) >= sizeof cluster->shown) {
-        return outcome_fail(OUTCOME_NOT_FOUND, "the name of the cluster's folder is empty or too long");
+        return outcome_fail(OUTCOME_NOT_FOUND,
+                            "the name of the cluster's directory is empty or too long");
     }
     text_shell_word(cluster->shown, sizeof cluster->shown, directory);
     if (getcwd(cluster->caller, sizeof cluster->caller) == NULL) {
@@ -172,12 +173,16 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
     }
     if (realpath(directory, cluster->directory) == NULL || chdir(cluster->directory) != 0) {
         if (errno == ENOTDIR) {
-            return outcome_fail(OUTCOME_NOT_FOUND, "no cluster in %s: that is no folder; make one elsewhere with: %s create DIR", directory,
-                                command_name());
+            return outcome_fail(OUTCOME_NOT_FOUND,
+                                "no cluster in %s: that is not a directory; create one elsewhere "
+                                "with: %s create DIR",
+                                directory, command_name());
         }
         if (errno == ENOENT) {
-            return outcome_fail(OUTCOME_NOT_FOUND, "no cluster in %s: there is no such folder; make one with: %s create %s",
-                                directory, command_name(), cluster->shown);
+            return outcome_fail(
+                OUTCOME_NOT_FOUND,
+                "no cluster in %s: there is no such directory; create one with: %s create %s",
+                directory, command_name(), cluster->shown);
         }
         return outcome_fail(OUTCOME_FAILED, "cannot enter %s: %s", directory, strerror(errno));
     }
@@ -185,15 +190,20 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
     int error = renewal_finish_switch();
     error = error != 0 ? error : file_read("cluster", text, sizeof text, NULL);
     if (error == ENOENT) {
-        return outcome_fail(OUTCOME_NOT_FOUND, "no cluster in %s: the folder has no file `cluster`; make one elsewhere with: "
-                            "%s create DIR", directory, command_name());
+        return outcome_fail(OUTCOME_NOT_FOUND,
+                            "no cluster in %s: the directory has no file `cluster`; create one "
+                            "elsewhere with: %s create DIR",
+                            directory, command_name());
     }
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read %s/cluster: %s", directory, strerror(error));
     }
     if (!cluster_parse(cluster, text)) {
-        return outcome_fail(OUTCOME_FAILED, "%s/cluster is damaged: it does not say what `create` writes; restore that file "
-                            "from a copy, and keep the rest of the folder: disks and keys may be whole", directory);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "%s/cluster is damaged: it is not what `create` writes; restore that file from a copy, "
+            "and keep the rest of the directory: disks and keys may be intact",
+            directory);
     }
     return OUTCOME_OK;
 }
@@ -218,11 +228,13 @@ enum outcome cluster_lock(struct cluster *cluster)
         }
         if (clock_ms() > deadline) {
             close(descriptor);
-            return outcome_fail(OUTCOME_TIMED_OUT, "another eidolon command is at work on %s and has not ended in %d s; "
-                                "wait for it or end it, then try again", cluster->shown, COMMAND_LOCK_DEADLINE_MS / 1000);
+            return outcome_fail(OUTCOME_TIMED_OUT,
+                                "another eidolon command is using %s and has not finished in %d s; "
+                                "wait for it or end it, then try again",
+                                cluster->shown, COMMAND_LOCK_DEADLINE_MS / 1000);
         }
         if (!said && clock_ms() + COMMAND_LOCK_DEADLINE_MS > deadline + 2000) {
-            progress("waiting for another eidolon command that is at work on %s", cluster->shown);
+            progress("waiting for another eidolon command that is using %s", cluster->shown);
             said = true;
         }
         sleep_ms(20);

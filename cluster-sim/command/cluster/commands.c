@@ -87,7 +87,7 @@ enum outcome command_move(const struct cluster *cluster, unsigned node)
     }
     if (status.blind) {
         return outcome_fail(OUTCOME_FAILED,
-                            "move failed: no agent tells which node runs the world; it can move "
+                            "move failed: no agent reports which node runs the world; it can move "
                             "itself: %s exec %s 'import eidolon; eidolon.move(%u)'",
                             command_name(), cluster->shown, node);
     }
@@ -163,8 +163,10 @@ enum outcome command_world_reset(const struct cluster *cluster)
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         if (status.nodes[node].need == NEED_PROCESSOR) {
-            return outcome_fail(OUTCOME_FAILED, "world reset refused, as no fresh world would be born: node %u: %s; what to do: %s status %s", node,
-                                status.nodes[node].reason, command_name(), cluster->shown);
+            return outcome_fail(OUTCOME_FAILED,
+                                "world reset refused, as no new world could be created: node %u: "
+                                "%s; what to do: %s status %s",
+                                node, status.nodes[node].reason, command_name(), cluster->shown);
         }
     }
     unsigned leader = status.leader;
@@ -272,13 +274,16 @@ enum outcome command_capture_stop(const struct cluster *cluster)
 enum outcome command_port(const struct cluster *cluster)
 {
     if (cluster_on_hosts(cluster)) {
-        return outcome_fail(OUTCOME_FAILED, "port failed: the nodes of %s stand on hosts, so there is no switch here", cluster->shown);
+        return outcome_fail(OUTCOME_FAILED,
+                            "port failed: the nodes of %s run on hosts, so there is no switch here",
+                            cluster->shown);
     }
     enum outcome outcome = background_ask(cluster, &call, "port", "ping");
     if (outcome == OUTCOME_OK) {
         printf("%s/port.sock\n", cluster->directory);
         if (strlen(cluster->directory) + sizeof "/port.sock" > sizeof(((struct sockaddr_un *)NULL)->sun_path)) {
-            progress("that path is longer than an address of a Unix socket may be; connect to port.sock from within the folder");
+            progress("that path is longer than an address of a Unix socket may be; connect to "
+                     "port.sock from within the directory");
         }
     }
     return outcome;

@@ -90,8 +90,10 @@ enum outcome destroy_files(const struct cluster *cluster)
     remove_folder(cluster->directory);
     struct stat about;
     if (stat(cluster->directory, &about) == 0) {
-        return outcome_fail(OUTCOME_FAILED, "the cluster in %s is destroyed, but the folder holds other files or cannot be removed; "
-                            "look into it and remove it yourself", cluster->shown);
+        return outcome_fail(OUTCOME_FAILED,
+                            "the cluster in %s is destroyed, but the directory holds other files "
+                            "or cannot be removed; look into it and remove it yourself",
+                            cluster->shown);
     }
     return OUTCOME_OK;
 }
@@ -318,7 +320,8 @@ static enum outcome build_folder(const struct create_options *options, const cha
     char building[PATH_MAX];
     int length = snprintf(building, sizeof building, "%.*s/.creating-%ld", (int)(strrchr(target, '/') - target), target, (long)getpid());
     if (length < 0 || length >= PATH_MAX) {
-        return outcome_fail(OUTCOME_USAGE, "the name of the folder is too long: %s", options->directory);
+        return outcome_fail(OUTCOME_USAGE, "the name of the directory is too long: %s",
+                            options->directory);
     }
     struct cluster cluster = {.nodes = options->nodes, .memory_mib = options->memory_mib,
                               .world_memory_mib = options->world_memory_mib, .disk_mib = options->disk_mib, .lock = -1,
@@ -361,9 +364,13 @@ static enum outcome build_folder(const struct create_options *options, const cha
         return OUTCOME_FAILED;
     }
     if (error != 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot create a cluster in %s: %s; nothing was left behind%s", options->directory,
-                            strerror(error), error == ENOSPC ? "; free some room on that file system, then try again"
-                                             : error == EEXIST ? "; another command was faster: look at what it made, or choose another folder" : "");
+        return outcome_fail(
+            OUTCOME_FAILED, "cannot create a cluster in %s: %s; nothing was left behind%s",
+            options->directory, strerror(error),
+            error == ENOSPC ? "; free some space on that file system, then try again"
+            : error == EEXIST
+                ? "; another command was faster: look at what it made, or choose another directory"
+                : "");
     }
     return OUTCOME_OK;
 }
@@ -383,9 +390,14 @@ static enum outcome refuse_taken(const char *target, const char *directory)
         return OUTCOME_OK;
     }
     text_shell_word(shown, sizeof shown, directory);
-    return holds_cluster(target) ? outcome_fail(OUTCOME_FAILED, "%s exists already; choose another folder, or remove that cluster, its world and its "
-                                                "keys with: %s destroy %s", shown, command_name(), shown)
-                                 : outcome_fail(OUTCOME_FAILED, "%s exists already and is no cluster; choose another folder", shown);
+    return holds_cluster(target)
+               ? outcome_fail(OUTCOME_FAILED,
+                              "%s exists already; choose another directory, or remove that "
+                              "cluster, its world and its keys with: %s destroy %s",
+                              shown, command_name(), shown)
+               : outcome_fail(OUTCOME_FAILED,
+                              "%s exists already and is not a cluster; choose another directory",
+                              shown);
 }
 
 enum outcome create_check_place(const char *directory)
@@ -403,15 +415,19 @@ enum outcome create_cluster(const struct create_options *options)
     char here[PATH_MAX];
     size_t name_bytes = strlen(options->directory);
     if (name_bytes == 0) {
-        return outcome_fail(OUTCOME_USAGE, "the name of the folder is empty");
+        return outcome_fail(OUTCOME_USAGE, "the name of the directory is empty");
     }
     if (options->directory[0] != '/' && getcwd(here, sizeof here) == NULL) {
-        return outcome_fail(OUTCOME_FAILED, "cannot tell which folder this is: %s; name the new one with its whole path", strerror(errno));
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "cannot determine the current directory: %s; name the new one by its absolute path",
+            strerror(errno));
     }
     int length = options->directory[0] == '/' ? snprintf(target, sizeof target, "%s", options->directory)
                                               : snprintf(target, sizeof target, "%s/%s", here, options->directory);
     if (length < 0 || length >= PATH_MAX) {
-        return outcome_fail(OUTCOME_USAGE, "the name of the folder is too long: %s", options->directory);
+        return outcome_fail(OUTCOME_USAGE, "the name of the directory is too long: %s",
+                            options->directory);
     }
     while (length > 1 && target[length - 1] == '/') {
         target[--length] = 0;

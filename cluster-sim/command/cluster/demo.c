@@ -20,6 +20,6 @@ enum outcome demo_run(void)
     if (setenv("EIDOLON", command, 1) == 0) {
         execlp("python3", "python3", demo, (char *)NULL);
     }
-    return outcome_fail(OUTCOME_FAILED, "cannot run python3, which tells the demonstration: %s%s",
+    return outcome_fail(OUTCOME_FAILED, "cannot run python3, which runs the demo: %s%s",
                         strerror(errno), errno == ENOENT ? "; apt-get install python3" : "");
 }

@@ -24,7 +24,7 @@ static enum outcome check_bridge(const char *bridge)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
     size_t bytes = strlen(bridge);
     return bytes == 0 || bytes >= IFNAMSIZ || bridge[0] == '-' || strspn(bridge, letters) != bytes
-               ? outcome_fail(OUTCOME_USAGE, "`%s` is no name of a bridge", bridge)
+               ? outcome_fail(OUTCOME_USAGE, "`%s` is not a valid bridge name", bridge)
                : OUTCOME_OK;
 }
 
@@ -40,8 +40,8 @@ static enum outcome explain(const struct cluster *cluster, unsigned node, int en
         return OUTCOME_OK;
     case OUTCOME_DEGRADED:
         return outcome_fail(OUTCOME_DEGRADED,
-                            "node %u is installed on %s and does not run (the reason stands "
-                            "above); all nodes there: ssh %s systemctl list-units 'eidolon-*'",
+                            "node %u is installed on %s and does not run (see the reason above); "
+                            "all nodes there: ssh %s systemctl list-units 'eidolon-*'",
                             node, host, host);
     case HOST_SHELL_NO_QEMU:
         return outcome_fail(OUTCOME_FAILED,
@@ -54,11 +54,11 @@ static enum outcome explain(const struct cluster *cluster, unsigned node, int en
                             "%s/%s %s: && ssh -t %s sudo eidolon node install %s --bridge %s",
                             host, cluster->shown, bundle, host, host, bundle, bridge);
     case HOST_SHELL_NO_ROOM:
-        return outcome_fail(OUTCOME_FAILED, "%s has no room for the bundle in its /tmp", host);
+        return outcome_fail(OUTCOME_FAILED, "%s has no space for the bundle in its /tmp", host);
     default:
         return host_shell_explain(host, end) == OUTCOME_OK
                    ? outcome_fail(OUTCOME_FAILED,
-                                  "node %u is not installed on %s (the reason stands above)", node,
+                                  "node %u is not installed on %s (see the reason above)", node,
                                   host)
                    : OUTCOME_FAILED;
     }
@@ -107,8 +107,8 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
     }
     if (!cluster_on_hosts(cluster)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "the nodes of %s stand on this machine; hosts are named when a cluster "
-                            "is made: %s create DIR --hosts a,b,c ...",
+                            "the nodes of %s run on this machine; hosts are named when a cluster "
+                            "is created: %s create DIR --hosts a,b,c ...",
                             cluster->shown, command_name());
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
@@ -127,7 +127,6 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
     if (worst != OUTCOME_OK) {
         return worst;
     }
-    progress("the nodes are installed; see how they are: %s status %s", command_name(),
-             cluster->shown);
+    progress("the nodes are installed; check them: %s status %s", command_name(), cluster->shown);
     return OUTCOME_OK;
 }

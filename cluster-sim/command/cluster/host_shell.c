@@ -39,10 +39,10 @@ enum outcome host_shell_explain(const char *host, int end)
         return outcome_fail(OUTCOME_FAILED,
                             "ssh cannot be run here: apt-get install openssh-client");
     case HOST_SHELL_NO_WAY:
-        return outcome_fail(OUTCOME_FAILED,
-                            "ssh does not reach %s (what it said stands above); see whether this "
-                            "works: ssh %s true",
-                            host, host);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "ssh does not reach %s (see its error above); see whether this works: ssh %s true",
+            host, host);
     default:
         return OUTCOME_OK;
     }

@@ -151,8 +151,8 @@ static enum outcome parse_names(const char *text, struct hosts *hosts)
         }
         if (!name_is_good(name) || strlen(name) >= COMMAND_HOST_NAME_BYTES_MAX) {
             return outcome_fail(OUTCOME_USAGE,
-                                "`%s` is no host: --hosts takes names or addresses as ssh does, "
-                                "with commas between them, as in a,b,root@192.168.1.13",
+                                "`%s` is not a valid host: --hosts takes names or addresses as ssh "
+                                "does, with commas between them, as in a,b,root@192.168.1.13",
                                 name);
         }
         for (unsigned at = 0; at < hosts->count; at++) {
@@ -192,8 +192,8 @@ static enum outcome parse_addresses(const struct hosts_options *options, struct 
     if (!hosts_parse_world_address(options->world_address, hosts->world_address,
                                    &hosts->world_prefix)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "`%s` is no address for a world: --world-address takes a free IPv4 "
-                            "address and the bits of its network, as in 192.168.1.100/24",
+                            "`%s` is not a valid address for a world: --world-address takes a free "
+                            "IPv4 address and its prefix length, as in 192.168.1.100/24",
                             options->world_address);
     }
     if (options->gateway == NULL) {
@@ -203,8 +203,8 @@ static enum outcome parse_addresses(const struct hosts_options *options, struct 
     if (strcmp(options->gateway, "none") != 0 &&
         (!parse_address(options->gateway, hosts->gateway) || !neighbour(hosts, hosts->gateway))) {
         return outcome_fail(OUTCOME_USAGE,
-                            "`%s` is no gateway for a world at %s: --gateway takes another address "
-                            "of the same network, or none",
+                            "`%s` is not a valid gateway for a world at %s: --gateway takes "
+                            "another address of the same network, or none",
                             options->gateway, options->world_address);
     }
     for (unsigned at = 0; at < hosts->count; at++) {
@@ -222,8 +222,8 @@ static enum outcome parse_addresses(const struct hosts_options *options, struct 
         memset(hosts->resolver, 0, sizeof hosts->resolver);
     } else if (options->resolver != NULL && !parse_address(options->resolver, hosts->resolver)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "`%s` is no resolver: --resolver takes the IPv4 address of a server "
-                            "that answers for names, or none",
+                            "`%s` is not a valid resolver: --resolver takes the IPv4 address of a "
+                            "DNS server, or none",
                             options->resolver);
     }
     return OUTCOME_OK;
@@ -262,10 +262,10 @@ enum outcome hosts_parse(const struct hosts_options *options, struct hosts *host
     struct hosts found = {.node_macs_only = options->node_macs_only};
     for (unsigned at = 0; at < sizeof further / sizeof further[0] && options->hosts == NULL; at++) {
         if (further[at].value != NULL) {
-            return outcome_fail(OUTCOME_USAGE,
-                                "%s is for a cluster whose nodes stand on machines of their own: "
-                                "name them with --hosts",
-                                further[at].name);
+            return outcome_fail(
+                OUTCOME_USAGE,
+                "%s is for a cluster whose nodes run on separate hosts: name them with --hosts",
+                further[at].name);
         }
     }
     if (options->hosts != NULL) {

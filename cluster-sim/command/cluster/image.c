@@ -66,8 +66,8 @@ static enum outcome check_target(const char *target, const char *shown)
     struct stat about;
     if (stat(target, &about) == 0 && !S_ISREG(about.st_mode)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "%s is no file; name one, and write it to a stick afterwards, as "
-                            "with: dd if=FILE of=DEVICE bs=4M",
+                            "%s is not a regular file; name one, and write it to a stick "
+                            "afterwards, as with: dd if=FILE of=DEVICE bs=4M",
                             shown);
     }
     return OUTCOME_OK;

@@ -194,10 +194,10 @@ enum outcome kernel_keep(const struct cluster *cluster, const char *from, const 
     int error = file_write(to, kernel.data, kernel.bytes);
     free(kernel.data);
     if (error != 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot keep the kernel %s as %s/%s: %s%s", from,
-                            cluster->shown, to, strerror(error),
-                            error == ENOSPC ? "; free some room on that file system, then try again"
-                                            : "");
+        return outcome_fail(
+            OUTCOME_FAILED, "cannot keep the kernel %s as %s/%s: %s%s", from, cluster->shown, to,
+            strerror(error),
+            error == ENOSPC ? "; free some space on that file system, then try again" : "");
     }
     return OUTCOME_OK;
 }

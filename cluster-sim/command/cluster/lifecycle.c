@@ -44,10 +44,11 @@ static enum outcome wait_for_switch(const struct cluster *cluster)
             char line[256];
             file_last_line("switch.log", line, sizeof line);
             process_signal("switch.pid", SIGKILL);
-            return outcome_fail(alive ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
-                                "the background process of %s %s%s%s%s %s/switch.log", cluster->shown,
-                                alive ? "does not answer" : "ended at once", line[0] != 0 ? ": " : "", line,
-                                line[0] != 0 ? "; all it said is in" : " and left nothing in", cluster->shown);
+            return outcome_fail(
+                alive ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
+                "the background process of %s %s%s%s%s %s/switch.log", cluster->shown,
+                alive ? "does not answer" : "ended at once", line[0] != 0 ? ": " : "", line,
+                line[0] != 0 ? "; its output is in" : " and left nothing in", cluster->shown);
         }
         sleep_ms(10);
     }
@@ -70,7 +71,8 @@ static enum outcome ensure_switch(const struct cluster *cluster)
     char self[PATH_MAX];
     ssize_t length = readlink("/proc/self/exe", self, sizeof self - 1);
     if (length <= 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot find where this command stands: %s", strerror(errno));
+        return outcome_fail(OUTCOME_FAILED, "cannot find the path of this command: %s",
+                            strerror(errno));
     }
     self[length] = 0;
     const char *const arguments[] = {self, "switch", cluster->directory, RELEASE_TEXT, NULL};
@@ -186,10 +188,13 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
     static struct cluster_status status;
     status_collect(cluster, &status);
     tell_nodes(cluster, &status);
-    return outcome_fail(OUTCOME_TIMED_OUT, "the world did not answer in %u s (state: %s; world: %s%s%s); what was started goes on; look again "
-                        "with: %s status %s, or wait longer with: %s start %s --timeout S", timeout_s,
-                        cluster_state_name(status.state), status.world_state, status.world_reason[0] != 0 ? ": " : "", status.world_reason,
-                        command_name(), cluster->shown, command_name(), cluster->shown);
+    return outcome_fail(
+        OUTCOME_TIMED_OUT,
+        "the world did not answer in %u s (state: %s; world: %s%s%s); what was started keeps "
+        "running; look again with: %s status %s, or wait longer with: %s start %s --timeout S",
+        timeout_s, cluster_state_name(status.state), status.world_state,
+        status.world_reason[0] != 0 ? ": " : "", status.world_reason, command_name(),
+        cluster->shown, command_name(), cluster->shown);
 }
 
 /* A world that is stopped will never answer, nor one that most nodes cannot serve: each of them is gone, or stands aside for its disk until somebody does
@@ -229,8 +234,10 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
     const char *question = cluster->world_program == BOOT_WORLD_LINUX ? "system 0\n" : "";
     while (!terminal_answers(question, host_port, &descriptor, &attempt_deadline_ms)) {
         if (interrupted) {
-            outcome = outcome_fail(OUTCOME_FAILED, "interrupted; what was started goes on: look with `%s status %s`, end it with "
-                                   "`%s stop %s`", command_name(), cluster->shown, command_name(), cluster->shown);
+            outcome = outcome_fail(OUTCOME_FAILED,
+                                   "interrupted; what was started keeps running: look with `%s "
+                                   "status %s`, end it with `%s stop %s`",
+                                   command_name(), cluster->shown, command_name(), cluster->shown);
         } else if (clock_ms() >= deadline_ms) {
             outcome = explain_no_world(cluster, timeout_s);
         } else if (clock_ms() >= next_look_ms) {
@@ -323,7 +330,8 @@ static enum outcome start_processes(struct cluster *cluster, unsigned *host_port
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    outcome = background_ask(cluster, &call, "opening the way to the world's terminal", "forward 0 7000 0");
+    outcome = background_ask(cluster, &call, "opening a port forward to the world's terminal",
+                             "forward 0 7000 0");
     if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", host_port) != 1) {
         outcome = outcome_fail(OUTCOME_FAILED, "the background process of %s gave an answer that cannot be read", cluster->shown);
     }
@@ -331,7 +339,8 @@ static enum outcome start_processes(struct cluster *cluster, unsigned *host_port
         return start_nodes_on_hosts(cluster);
     }
     if (outcome == OUTCOME_OK && background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "forward 0 %d 0", COMMAND_WORLD_SSH_PORT) != STATUS_OK) {
-        progress("there is no way in for ssh yet: %s", call.sentence); /* `eidolon ssh` asks again */
+        progress("there is no port forward for ssh yet: %s",
+                 call.sentence); /* `eidolon ssh` asks again */
     }
     if (outcome == OUTCOME_OK) {
         complete_keys(cluster);
@@ -383,7 +392,7 @@ enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
     }
     if (!cluster_is_python_first(cluster)) {
         progress("the world answers after %llu ms", taken_ms);
-        progress("come in with: %s shell %s", command_name(), cluster->shown);
+        progress("connect with: %s shell %s", command_name(), cluster->shown);
     } else {
         progress("the world answers after %llu ms; come in with: %s attach %s   (or: nc 127.0.0.1 %u)",
                  taken_ms, command_name(), cluster->shown, host_port);

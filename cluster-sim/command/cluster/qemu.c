@@ -165,17 +165,18 @@ static enum outcome explain_slowness(const struct cluster *cluster, unsigned nod
 {
     static const char slow[] = "has not opened its sockets in";
     if (has_agent) {
-        return outcome_fail(OUTCOME_TIMED_OUT,
-                            "QEMU of node %u runs but %s %d s, as on a host that is very busy; it "
-                            "goes on, and the node joins once it gets its share of the processor",
-                            node, slow, COMMAND_SPAWN_DEADLINE_MS / 1000);
+        return outcome_fail(
+            OUTCOME_TIMED_OUT,
+            "QEMU of node %u runs but %s %d s, as on a host that is very busy; it keeps running, "
+            "and the node joins once it gets its share of the processor",
+            node, slow, COMMAND_SPAWN_DEADLINE_MS / 1000);
     }
     return outcome_fail(OUTCOME_TIMED_OUT,
                         "QEMU of node %u runs but %s %d s, as on a machine that is very busy; it "
-                        "goes on: see whether the node comes up with: %s status %s; if it never "
-                        "does, end it with: %s node kill %s %u",
-                        node, slow, COMMAND_SPAWN_DEADLINE_MS / 1000, command_name(), cluster->shown,
-                        command_name(), cluster->shown, node);
+                        "keeps running: see whether the node comes up with: %s status %s; if it "
+                        "never does, end it with: %s node kill %s %u",
+                        node, slow, COMMAND_SPAWN_DEADLINE_MS / 1000, command_name(),
+                        cluster->shown, command_name(), cluster->shown, node);
 }
 
 /* Until the node's management port is there, and the other end of `card` unless that is NULL. QEMU makes them before it runs the first instruction. */
@@ -190,8 +191,10 @@ static enum outcome wait_for_sockets(const struct cluster *cluster, unsigned nod
             char line[256];
             file_last_line(node_path(path, node, "qemu.log"), line, sizeof line);
             unlink(node_path(path, node, "qemu.pid"));
-            return outcome_fail(OUTCOME_FAILED, "QEMU of node %u ended at once%s%s%s %s/node%u/qemu.log", node, line[0] != 0 ? ": " : "", line,
-                                line[0] != 0 ? "; all it said is in" : " and left nothing in", cluster->shown, node);
+            return outcome_fail(
+                OUTCOME_FAILED, "QEMU of node %u ended at once%s%s%s %s/node%u/qemu.log", node,
+                line[0] != 0 ? ": " : "", line,
+                line[0] != 0 ? "; its output is in" : " and left nothing in", cluster->shown, node);
         }
         if (clock_ms() > deadline) {
             return explain_slowness(cluster, node, card == NULL);

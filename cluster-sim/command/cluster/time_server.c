@@ -18,8 +18,8 @@ enum { PORT_USUAL = 123, TEXT_BYTES = 32 };
 static enum outcome refuse(const char *text)
 {
     return outcome_fail(OUTCOME_USAGE,
-                        "`%s` is no time server: give its IPv4 address, with :PORT behind it if "
-                        "that is not %d, or `none`",
+                        "`%s` is not a valid time server: give its IPv4 address, followed by :PORT "
+                        "if that is not %d, or `none`",
                         text, PORT_USUAL);
 }
 

@@ -32,7 +32,7 @@ enum outcome host_wire_name(struct host_wire *wire, const char *bridge, const ch
                             "br0, or a tap of yours that is on one: --tap tap0");
     }
     if (!name_is_good(name)) {
-        return outcome_fail(OUTCOME_USAGE, "`%s` is no name of a network interface", name);
+        return outcome_fail(OUTCOME_USAGE, "`%s` is not a valid network interface name", name);
     }
     text_copy(bridge != NULL ? wire->bridge : wire->tap, IFNAMSIZ, name);
     return OUTCOME_OK;
@@ -60,16 +60,16 @@ static bool exists(const char *interface, const char *what)
 static enum outcome check_bridge(const char *bridge)
 {
     if (!exists(bridge, "")) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "this host has no bridge %s: the manual's page `hosts` tells how to make "
-            "one; those that there are: ip link show type bridge",
-            bridge);
+        return outcome_fail(OUTCOME_FAILED,
+                            "this host has no bridge %s: the manual's page `hosts` explains how to "
+                            "create one; to list bridges: ip link show type bridge",
+                            bridge);
     }
     if (!exists(bridge, "bridge")) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "%s is no bridge: make one and put %s on it, then name that one here",
-                            bridge, bridge);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "%s is not a bridge: create one and put %s on it, then name that one here", bridge,
+            bridge);
     }
     return OUTCOME_OK;
 }

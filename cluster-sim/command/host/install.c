@@ -47,10 +47,10 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
     }
     if (!quote(command, program, sizeof program) ||
         !quote(cluster->directory, folder, sizeof folder)) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a unit of systemd cannot name %s or %s: one of them is too long or "
-                            "has a line's end in it",
-                            command, cluster->directory);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "a unit of systemd cannot name %s or %s: one of them is too long or contains a newline",
+            command, cluster->directory);
     }
     /* The agent ends its node itself. Where it dies, the node lives on and the next agent finds it:
      * so nothing else of the unit is killed. */
@@ -131,7 +131,7 @@ enum outcome uninstall_node(const struct cluster *cluster, unsigned node)
     char name[SERVICE_NAME_BYTES], path[sizeof SERVICE_UNITS + SERVICE_NAME_BYTES];
     (void)snprintf(path, sizeof path, SERVICE_UNITS "/%s", service_name(cluster, node, name));
     if (!service_is_installed(name)) {
-        progress("node %u is no service of this host", node);
+        progress("node %u is not installed as a service on this host", node);
         return OUTCOME_OK;
     }
     if (service_manager_runs() && service_control("stop", name) != 0) {

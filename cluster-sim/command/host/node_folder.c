@@ -28,7 +28,7 @@ static enum outcome find_place(const struct bundle *bundle, const char *place, c
     hosts_node_name(bundle->cluster.id, bundle->node, name);
     if (place != NULL) {
         if (place[0] == 0 || (place[0] != '/' && getcwd(here, sizeof here) == NULL)) {
-            return outcome_fail(OUTCOME_USAGE, "--folder takes the name of a folder");
+            return outcome_fail(OUTCOME_USAGE, "--folder takes the name of a directory");
         }
         length = snprintf(path, PATH_MAX, "%s%s%s", here, here[0] != 0 ? "/" : "", place);
     } else if (geteuid() == 0) {
@@ -38,15 +38,14 @@ static enum outcome find_place(const struct bundle *bundle, const char *place, c
     } else if (home != NULL && home[0] == '/') {
         length = snprintf(path, PATH_MAX, "%s/.local/state/eidolon/%s", home, name);
     } else {
-        return outcome_fail(OUTCOME_FAILED,
-                            "HOME does not tell where your files are; name a folder "
-                            "for the node with --folder FOLDER");
+        return outcome_fail(OUTCOME_FAILED, "HOME is not set to an absolute path; name a directory "
+                                            "for the node with --folder FOLDER");
     }
     while (length > 1 && length < PATH_MAX && path[length - 1] == '/') {
         path[--length] = 0;
     }
     return length < PATH_MAX ? OUTCOME_OK
-                             : outcome_fail(OUTCOME_USAGE, "the name of the folder is too long");
+                             : outcome_fail(OUTCOME_USAGE, "the name of the directory is too long");
 }
 
 static int make_parents(const char *path)
@@ -210,7 +209,7 @@ static enum outcome update(struct cluster *cluster, const struct bundle *bundle,
     if (!read_identity(&node, checksum) || node != bundle->node ||
         memcmp(cluster->id, bundle->cluster.id, sizeof cluster->id) != 0) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s holds another node already; name another folder with --folder",
+                            "%s holds another node already; name another directory with --folder",
                             cluster->shown);
     }
     if (memcmp(checksum, bundle->cluster_checksum, sizeof checksum) == 0 &&
@@ -241,8 +240,8 @@ static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bund
     bool fresh = stat(folder, &about) != 0;
     int error = fresh ? make_folder(bundle, folder) : 0;
     if (error != 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot make the folder %s of the node: %s%s", folder,
-                            strerror(error),
+        return outcome_fail(OUTCOME_FAILED, "cannot make the directory %s of the node: %s%s",
+                            folder, strerror(error),
                             error == EACCES ? "; name another one with --folder" : "");
     }
     outcome = cluster_enter(cluster, folder);
@@ -256,8 +255,8 @@ static enum outcome enter_folder(struct cluster *cluster, unsigned *node, const 
     enum outcome outcome = cluster_enter(cluster, path);
     if (outcome == OUTCOME_OK && !read_identity(node, checksum)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s is no node's folder; name a bundle, as `eidolon create DIR --hosts "
-                            "...` makes them: DIR/HOST.node",
+                            "%s is not a node's directory; name a bundle, as `eidolon create DIR "
+                            "--hosts ...` makes them: DIR/HOST.node",
                             path);
     }
     return outcome;
@@ -291,7 +290,7 @@ enum outcome node_folder_find(struct cluster *cluster, unsigned *node, const cha
     bundle_free(&bundle);
     if (outcome == OUTCOME_OK && !node_folder_is(folder)) {
         return outcome_fail(OUTCOME_NOT_FOUND,
-                            "that node is not on this host: there is no folder %s", folder);
+                            "that node is not on this host: there is no directory %s", folder);
     }
     return outcome == OUTCOME_OK ? enter_folder(cluster, node, folder) : outcome;
 }

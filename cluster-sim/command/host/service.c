@@ -101,8 +101,8 @@ static enum outcome fail(unsigned node, const char *name, const char *what)
 {
     char reason[SERVICE_REASON_BYTES];
     read_reason(name, reason);
-    return outcome_fail(OUTCOME_DEGRADED, "node %u %s: %s; all that it says: journalctl -u %s",
-                        node, what, reason, name);
+    return outcome_fail(OUTCOME_DEGRADED, "node %u %s: %s; its full log: journalctl -u %s", node,
+                        what, reason, name);
 }
 
 /* An agent that cannot listen for its owner ends before it starts the node. So one that is there at two
@@ -123,8 +123,8 @@ enum outcome service_await_node(const struct cluster *cluster, unsigned node)
             return OUTCOME_OK;
         }
         if (process != 0 && access(node_path(path, node, "note"), F_OK) == 0) {
-            progress("node %u stays down, as its owner ended it, until he starts it: eidolon node "
-                     "start DIR %u",
+            progress("node %u stays down, as its owner stopped it; to start it: eidolon node start "
+                     "DIR %u",
                      node, node);
             return OUTCOME_OK;
         }

@@ -54,7 +54,7 @@ static enum status write_world(void *context, struct world_source *source, bool 
     if (*failed) {
         (void)outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; nothing was left behind%s",
                            target->shown, strerror(error),
-                           error == ENOSPC ? "; choose a place with more room" : "");
+                           error == ENOSPC ? "; choose a place with more space" : "");
     }
     return status;
 }
@@ -148,7 +148,7 @@ static void tell(const struct cluster *cluster, const struct past_moment *moment
     printf("the world of %s is in %s, %.1f MiB; keep file and passphrase apart: without the "
            "passphrase nobody can open it, you included\n",
            cluster->shown, target.shown, (double)about.st_size / (1 << 20));
-    printf("to go on from it, here or on another machine: %s restore %s DIR\n", command_name(),
+    printf("to restore it, here or on another machine: %s restore %s DIR\n", command_name(),
            target.shown);
     if (moment == NULL) { /* who asks for the age of the last backup means what it holds */
         events_note_backup(cluster);
@@ -170,7 +170,7 @@ enum outcome backup_cluster(struct cluster *cluster, const char *file, const cha
     }
     outcome = passphrase_get(secret, true, target.passphrase);
     if (outcome == OUTCOME_OK && secrets_prepare() != 0) {
-        outcome = outcome_fail(OUTCOME_FAILED, "the library of cryptography refuses this machine");
+        outcome = outcome_fail(OUTCOME_FAILED, "the cryptography library cannot be initialized");
     }
     if (outcome == OUTCOME_OK) {
         const struct world_taker taker = {

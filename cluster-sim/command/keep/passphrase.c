@@ -57,15 +57,14 @@ static enum outcome read_from_file(const char *file, bool is_new,
         close(descriptor);
     }
     if (error == ENODATA || error == EFBIG) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "the first line of %s is to be the passphrase, of 1 to %d bytes; it "
-                            "is %s",
-                            file, SEALED_PASSPHRASE_BYTES_MAX - 1,
-                            error == ENODATA ? "empty" : "longer");
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "the first line of %s must be the passphrase, of 1 to %d bytes; it is %s", file,
+            SEALED_PASSPHRASE_BYTES_MAX - 1, error == ENODATA ? "empty" : "longer");
     }
     if (error == EILSEQ) {
         return outcome_fail(OUTCOME_USAGE,
-                            "the first line of %s is to be the passphrase, but it is UTF-16 or no "
+                            "the first line of %s must be the passphrase, but it is UTF-16 or no "
                             "text; save the file as UTF-8",
                             file);
     }

@@ -97,16 +97,17 @@ static enum outcome check_alone(const struct cluster *cluster)
 {
     const char *name = command_name(), *shown = cluster->shown;
     if (status.leader != 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "%s needs no recovery: node %u%s leads a majority; how all are: %s "
-                            "status %s",
-                            shown, status.leader, host_of(cluster, status.leader), name, shown);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "%s needs no recovery: node %u%s leads a majority; check the nodes: %s status %s",
+            shown, status.leader, host_of(cluster, status.leader), name, shown);
     }
     if (status.world_answers) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "%s needs no recovery: its world answers, so a majority of its nodes "
-                            "runs, though not all hosts can be asked; how all are: %s status %s",
-                            shown, name, shown);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "%s needs no recovery: its world answers, so a majority of its nodes runs, though not "
+            "all hosts can be asked; check the nodes: %s status %s",
+            shown, name, shown);
     }
     struct heard heard = find_heard(cluster);
     if (heard.node != 0) {
@@ -196,14 +197,14 @@ static enum outcome read_survivor(const struct cluster *cluster)
         progress("  node %u%s: %s", node, host_of(cluster, node),
                  recovery.absent[node] ? "its host does not answer" : why);
     }
-    return outcome_fail(OUTCOME_FAILED,
-                        "there is nothing of %s to go on from: %s; %sotherwise from a backup: %s "
-                        "restore FILE DIR",
-                        cluster->shown, reason[0] != 0 ? reason : status_sentence(found),
-                        absent ? "if a host that does not answer may have its disk still, switch "
-                                 "it on and try again; "
-                               : "",
-                        command_name());
+    return outcome_fail(
+        OUTCOME_FAILED,
+        "there is nothing to recover %s from: %s; %sotherwise from a backup: %s restore FILE DIR",
+        cluster->shown, reason[0] != 0 ? reason : status_sentence(found),
+        absent ? "if a host that does not answer may have its disk still, switch "
+                 "it on and try again; "
+               : "",
+        command_name());
 }
 
 /* An earlier `recover` ended before it started the nodes: the survivor is the only member. */
@@ -227,9 +228,8 @@ static enum outcome check_lost(const struct cluster *cluster)
     }
     return outcome_fail(
         OUTCOME_FAILED,
-        "%s is not lost: nodes %s answer and have their disks, which is a majority; "
-        "let them go on: %s start %s; if they run and do not find each other: %s "
-        "status %s",
+        "%s is not lost: nodes %s answer and have their disks, which is a majority; start them: %s "
+        "start %s; if they run and do not find each other: %s status %s",
         cluster->shown, nodes, command_name(), cluster->shown, command_name(), cluster->shown);
 }
 
@@ -241,7 +241,7 @@ static void tell(const struct cluster *cluster)
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         absent |= recovery.absent[node];
         if (recovery.absent[node]) {
-            progress("node %u%s is taken for lost: %s", node, host_of(cluster, node),
+            progress("node %u%s is assumed lost: %s", node, host_of(cluster, node),
                      status.nodes[node].absence);
         } else if (node == survivors->node && survivors->checkpoint_only) {
             progress("node %u%s has a damaged log (%s), so its last checkpoint counts", node,
@@ -250,11 +250,11 @@ static void tell(const struct cluster *cluster)
             progress("node %u%s is lost: %s", node, host_of(cluster, node),
                      survivors->reasons[node]);
         } else if (node != survivors->node) {
-            progress("node %u%s has its disk, but knows less than node %u", node,
-                     host_of(cluster, node), survivors->node);
+            progress("node %u%s has its disk, but is behind node %u", node, host_of(cluster, node),
+                     survivors->node);
         }
     }
-    progress("node %u%s goes on; the last change that it knows is of %s", survivors->node,
+    progress("node %u%s is the source of the recovery; its last change is from %s", survivors->node,
              host_of(cluster, survivors->node),
              moment_text(recovery.source.record.wall_clock_ns / 1000000000, when));
     progress("what came later is lost, connections end, and all other nodes join with blank disks");
@@ -267,10 +267,10 @@ static void tell(const struct cluster *cluster)
 static enum outcome ask(const struct cluster *cluster)
 {
     char answer[16] = "";
-    fprintf(stderr, "Go on from node %u? [y/N] ", recovery.survivors.node);
+    fprintf(stderr, "Recover from node %u? [y/N] ", recovery.survivors.node);
     if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
         return outcome_fail(OUTCOME_FAILED, "not recovered: %s is as it was%s", cluster->shown,
-                            answer[0] == 0 && !interrupted ? "; without a terminal, say --yes"
+                            answer[0] == 0 && !interrupted ? "; without a terminal, pass --yes"
                                                            : "");
     }
     return OUTCOME_OK;
@@ -283,11 +283,10 @@ static enum outcome look_again(const struct cluster *cluster)
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         const struct node_status *about = &status.nodes[node];
         if (about->pid != 0 || (recovery.absent[node] && !about->host_silent)) {
-            return outcome_fail(
-                OUTCOME_FAILED,
-                "node %u%s has come back meanwhile, so nothing was changed; see how "
-                "all are: %s status %s",
-                node, host_of(cluster, node), command_name(), cluster->shown);
+            return outcome_fail(OUTCOME_FAILED,
+                                "node %u%s has come back meanwhile, so nothing was changed; check "
+                                "the nodes: %s status %s",
+                                node, host_of(cluster, node), command_name(), cluster->shown);
         }
     }
     return check_alone(cluster);
@@ -387,8 +386,8 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes)
     bool begun = false;
     if (cluster->nodes == 1) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s has one node, so there is no other one to go on from; a backup may "
-                            "be: %s restore FILE DIR",
+                            "%s has one node, so there is no other one to recover from; restore a "
+                            "backup: %s restore FILE DIR",
                             cluster->shown, command_name());
     }
     enum outcome outcome = renewal_tidy(cluster, false);

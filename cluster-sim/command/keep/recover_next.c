@@ -122,8 +122,9 @@ enum outcome recover_make_next(const struct cluster *cluster, struct recovery *r
     if (error == ECANCELED) {
         return OUTCOME_FAILED;
     }
-    return error == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED, "cannot write %s/" RENEWAL_NEXT ": %s%s",
-                                     cluster->shown, strerror(error),
-                                     error == ENOSPC ? "; free some room on that file system" : "");
+    return error == 0
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "cannot write %s/" RENEWAL_NEXT ": %s%s",
+                              cluster->shown, strerror(error),
+                              error == ENOSPC ? "; free some space on that file system" : "");
 }

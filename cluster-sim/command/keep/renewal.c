@@ -164,7 +164,7 @@ static enum outcome try_new_world(const struct cluster *cluster, const struct wi
         return outcome;
     }
     catch_interrupts(on_interrupt);
-    progress("trying them in a new world, while this one goes on");
+    progress("trying them in a new world, while this one keeps running");
     outcome =
         new_world_make_trial(cluster, wish->system,
                              carry_world_mib(cluster->world_memory_mib, wish->world_mib, objects));
@@ -198,10 +198,10 @@ static enum outcome ask_user(const struct cluster *cluster, const struct wish *w
         return outcome;
     }
     char answer[16] = "";
-    fputs("Renew the world? It stands still meanwhile. [y/N] ", stderr);
+    fputs("Renew the world? It is paused meanwhile. [y/N] ", stderr);
     if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not renewed: the world goes on as it was%s",
-                            answer[0] == 0 ? "; without a terminal, say --yes" : "");
+        return outcome_fail(OUTCOME_FAILED, "not renewed: the world is unchanged%s",
+                            answer[0] == 0 ? "; without a terminal, pass --yes" : "");
     }
     return OUTCOME_OK;
 }
@@ -357,7 +357,8 @@ enum outcome renewal_afresh(struct cluster *cluster)
     struct create_options system;
     const struct wish wish = {.is_fresh = true, .system = &system};
     int lock = -1;
-    progress("this release bears no world of the older kind: the cluster gets the small system");
+    progress(
+        "this release cannot create a world of the older kind: the cluster gets the small system");
     status_collect(cluster, &status);
     enum outcome outcome = check(cluster, &wish);
     outcome = outcome == OUTCOME_OK ? new_world_prepare(cluster, true, &system) : outcome;

@@ -26,7 +26,7 @@ static enum outcome fail_file(const struct cluster *cluster, const char *path, i
 {
     return outcome_fail(
         OUTCOME_FAILED, "cannot write %s/%s: %s%s", cluster->shown, path, strerror(error),
-        error == ENOSPC ? "; free some room on that file system, then try again" : "");
+        error == ENOSPC ? "; free some space on that file system, then try again" : "");
 }
 
 /* What there is of `from`, up to the next hole, at the same place in `to`. */

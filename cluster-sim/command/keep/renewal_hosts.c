@@ -35,7 +35,7 @@ static enum outcome take_up(const struct cluster *cluster, struct moving *moving
     enum status status = world_source_of_stopped(&moving->source, cluster, reason);
     return status == STATUS_OK
                ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "the disks of %s do not tell all of its world: %s",
+               : outcome_fail(OUTCOME_FAILED, "the disks of %s do not hold all of its world: %s",
                               cluster->shown, reason[0] != 0 ? reason : status_sentence(status));
 }
 
@@ -176,7 +176,7 @@ static enum outcome make_next(const struct cluster *next, uint64_t history, stru
                ? error == 0 ? OUTCOME_OK : OUTCOME_FAILED
                : outcome_fail(OUTCOME_FAILED, "cannot write %s/" RENEWAL_NEXT ": %s%s", next->shown,
                               strerror(error),
-                              error == ENOSPC ? "; free some room on that file system" : "");
+                              error == ENOSPC ? "; free some space on that file system" : "");
 }
 
 /* The first files of a world with a system, which `world reset` needs. */

@@ -64,7 +64,7 @@ static enum outcome ask_words(const struct cluster *cluster, const char *session
     words[strcspn(words, "\r\n")] = 0;
     return outcome == OUTCOME_OK
                ? outcome
-               : outcome_fail(outcome, "the old world does not tell what it holds: %s", words);
+               : outcome_fail(outcome, "the old world does not report what it holds: %s", words);
 }
 
 /* Where a session has its names and its modules; it must leave no name there. */
@@ -156,7 +156,7 @@ static enum outcome prepare(const struct cluster *cluster, enum renewal_read how
         rewind(said);
         while (fgets(line, sizeof line, said) != NULL) {
         }
-        outcome = outcome_fail(outcome, "the old world cannot tell what it holds: %s", line);
+        outcome = outcome_fail(outcome, "the old world cannot report what it holds: %s", line);
     }
     fclose(said);
     return outcome;
@@ -171,7 +171,7 @@ static enum outcome fail_telling(struct renewal_objects *objects, enum outcome o
     fseeko(objects->file, (off_t)objects->bytes, SEEK_SET);
     while (fgets(line, sizeof line, objects->file) != NULL) {
     }
-    return outcome_fail(outcome, "the old world could not tell all that it holds: %s", line);
+    return outcome_fail(outcome, "the old world could not report all that it holds: %s", line);
 }
 
 static enum outcome tell_next(const struct cluster *cluster, struct renewal_objects *objects,
@@ -194,7 +194,7 @@ static enum outcome tell_next(const struct cluster *cluster, struct renewal_obje
     *told = to;
     return status == STATUS_OK
                ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "the old world did not tell what it holds: %s",
+               : outcome_fail(OUTCOME_FAILED, "the old world did not report what it holds: %s",
                               status_sentence(status));
 }
 
@@ -202,7 +202,7 @@ static enum outcome map_file(struct renewal_objects *objects)
 {
     void *text = mmap(NULL, objects->bytes, PROT_READ, MAP_PRIVATE, fileno(objects->file), 0);
     if (text == MAP_FAILED) {
-        return outcome_fail(OUTCOME_FAILED, "cannot read what the old world told: %s",
+        return outcome_fail(OUTCOME_FAILED, "cannot read what the old world reported: %s",
                             strerror(errno));
     }
     objects->text = text;

@@ -160,8 +160,8 @@ static enum outcome resize(struct cluster *cluster)
     enum outcome outcome = rolling_run(&rolling);
     if (rolling.blamed != 0) {
         return outcome_fail(OUTCOME_DEGRADED,
-                            "resize stopped: it needs all nodes well, and node %u is not: %s; the "
-                            "world goes on as it is; when that is mended: %s resize %s%s",
+                            "resize stopped: it needs all nodes healthy, and node %u is not: %s; "
+                            "the world is unchanged; when that is fixed: %s resize %s%s",
                             rolling.blamed, rolling.reason, command_name(), cluster->shown,
                             options);
     }

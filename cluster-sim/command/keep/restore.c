@@ -39,7 +39,7 @@ static enum outcome refuse(const char *file, enum status status)
         return OUTCOME_OK;
     case STATUS_FOREIGN:
         return outcome_fail(OUTCOME_FAILED,
-                            "%s is no backup of a cluster: `%s backup` did not write it", shown,
+                            "%s is not a backup of a cluster: `%s backup` did not write it", shown,
                             command_name());
     case STATUS_UNKNOWN_VERSION:
         return outcome_fail(
@@ -51,8 +51,8 @@ static enum outcome refuse(const char *file, enum status status)
                             shown);
     case STATUS_TRUNCATED:
         return outcome_fail(OUTCOME_FAILED,
-                            "%s ends too early: it was not copied whole, or its end is damaged; "
-                            "copy it again, or take another backup; nothing was restored",
+                            "%s ends too early: it was not copied completely, or its end is "
+                            "damaged; copy it again, or take another backup; nothing was restored",
                             shown);
     case STATUS_CORRUPT:
         return outcome_fail(
@@ -146,7 +146,7 @@ static void tell(const struct heir *heir)
     progress("restored: the cluster `%s` as it was on %s; %u node%s, a world of %u MiB",
              heir->content.facts.name, moment_text(heir->content.facts.made_s, when), nodes,
              nodes == 1 ? "" : "s", heir->content.facts.world_memory_mib);
-    progress("its programs go on from that moment when it starts; their connections to others have "
+    progress("its programs resume from that point when it starts; their connections to others have "
              "ended, and what happened since is not in it");
     progress(heir->options->clone
                  ? "it has keys of its own for ssh, so the first cluster may run beside it"
@@ -195,7 +195,7 @@ static enum outcome restore_from(int descriptor, const struct restore_options *o
         outcome = passphrase_get(options->passphrase_file, false, passphrase);
     }
     if (outcome == OUTCOME_OK && secrets_prepare() != 0) {
-        outcome = outcome_fail(OUTCOME_FAILED, "the library of cryptography refuses this machine");
+        outcome = outcome_fail(OUTCOME_FAILED, "the cryptography library cannot be initialized");
     }
     heir.options = options;
     if (outcome == OUTCOME_OK) {
@@ -229,8 +229,7 @@ enum outcome restore_cluster(const struct restore_options *options)
     enum outcome outcome =
         fstat(descriptor, &about) == 0 && S_ISDIR(about.st_mode)
             ? outcome_fail(OUTCOME_FAILED,
-                           "%s is a folder and no backup; of a cluster's folder a clone is made "
-                           "with --at MOMENT",
+                           "%s is a directory, not a backup; to clone a cluster, add --at MOMENT",
                            options->file)
             : restore_from(descriptor, options);
     close(descriptor);

@@ -59,16 +59,16 @@ enum outcome restore_folder(const char *file, const char *directory,
     text_shell_word(shown, sizeof shown, file);
     if (content->lines == NULL) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s has no folder to bring back: an older release wrote it, or all "
-                            "nodes of its cluster stood on one machine, with their disks in that "
-                            "folder; take another backup, or a copy of the folder",
+                            "%s has no directory to bring back: an older release wrote it, or all "
+                            "nodes of its cluster ran on one machine, with their disks in that "
+                            "directory; take another backup, or a copy of the directory",
                             shown);
     }
     former.content = content;
     text_copy(text, sizeof text, content->lines);
     if (!cluster_parse(&former.cluster, text) || !cluster_on_hosts(&former.cluster)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "the folder in %s is of a later release; restore it with that one",
+                            "the directory in %s is of a later release; restore it with that one",
                             shown);
     }
     const struct create_heritage heritage = {
@@ -92,7 +92,7 @@ enum outcome restore_folder(const char *file, const char *directory,
     enum outcome outcome = create_cluster(&options);
     if (outcome == OUTCOME_OK) {
         text_shell_word(shown, sizeof shown, directory);
-        progress("the folder is back, and its cluster runs on as it was; how it is: %s status %s",
+        progress("the directory is back, and its cluster runs on as it was; check it: %s status %s",
                  command_name(), shown);
     }
     return outcome;

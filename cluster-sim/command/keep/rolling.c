@@ -53,7 +53,7 @@ static unsigned find_unwell(const struct rolling *rolling)
 static enum outcome fail_interrupted(const struct rolling *rolling)
 {
     return outcome_fail(OUTCOME_FAILED,
-                        "interrupted; the nodes go on as they are; to finish: %s %s %s%s",
+                        "interrupted; the nodes keep running as they are; to finish: %s %s %s%s",
                         command_name(), rolling->verb, rolling->cluster->shown, rolling->options);
 }
 
@@ -78,7 +78,7 @@ static enum outcome start_node(struct rolling *rolling, unsigned node, bool plan
     if (outcome == OUTCOME_OK && lifecycle_node_start(cluster, node) == OUTCOME_OK) {
         return OUTCOME_OK;
     }
-    snprintf(rolling->reason, sizeof rolling->reason, "it cannot be started, as said above");
+    snprintf(rolling->reason, sizeof rolling->reason, "it cannot be started, see the error above");
     rolling->blamed = node;
     return OUTCOME_DEGRADED;
 }
@@ -105,7 +105,7 @@ static enum outcome start_missing(struct rolling *rolling)
 static enum outcome restart(struct rolling *rolling, unsigned node, bool planned)
 {
     progress("node %u restarts%s", node,
-             rolling->cluster->nodes == 1 ? "; the world stands still until it is back" : "");
+             rolling->cluster->nodes == 1 ? "; the world is paused until it is back" : "");
     enum outcome outcome = lifecycle_node_stop(rolling->cluster, node);
     return outcome == OUTCOME_OK ? start_node(rolling, node, planned) : outcome;
 }

@@ -112,18 +112,18 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
     bool down = status.nodes[node].pid == 0;
     if (failed->starts[node] == 0 && (down || !runs(cluster, node, KERNEL_NEXT))) {
         return outcome_fail(OUTCOME_DEGRADED,
-                            "upgrade stopped: it needs all nodes well, and node %u is not: %s; "
+                            "upgrade stopped: it needs all nodes healthy, and node %u is not: %s; "
                             "look at: %s status %s",
                             node, failed->reason, command_name(), cluster->shown);
     }
     if (access(KERNEL_BEFORE, R_OK) != 0 || !releases_may_run(cluster, KERNEL_BEFORE)) {
         return outcome_fail(OUTCOME_DEGRADED,
-                            "node %u does not become well under the new kernel: %s; the others go "
-                            "on; look at: %s status %s",
+                            "node %u is unhealthy under the new kernel: %s; the others keep "
+                            "running; look at: %s status %s",
                             node, failed->reason, command_name(), cluster->shown);
     }
-    progress("node %u does not become well under the new kernel: %s; back to the one before", node,
-             failed->reason);
+    progress("node %u is unhealthy under the new kernel: %s; rolling back to the previous one",
+             node, failed->reason);
     struct rolling back = change_to(cluster, KERNEL_BEFORE);
     enum outcome outcome = down ? OUTCOME_OK : lifecycle_node_stop(cluster, node);
     if (outcome == OUTCOME_OK) {
@@ -131,15 +131,15 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
     }
     if (outcome == OUTCOME_OK) {
         return outcome_fail(OUTCOME_FAILED,
-                            "not upgraded: node %u did not become well under the new kernel: %s; "
-                            "all nodes run what they ran before; read: %s log %s %u",
+                            "not upgraded: node %u was unhealthy under the new kernel: %s; all "
+                            "nodes run what they ran before; read: %s log %s %u",
                             node, failed->reason, command_name(), cluster->shown, node);
     }
     return back.blamed == 0
                ? outcome
                : outcome_fail(OUTCOME_DEGRADED,
-                              "node %u does not become well under the kernel before either: %s; "
-                              "look at: %s status %s",
+                              "node %u is unhealthy under the previous kernel, too: %s; look at: "
+                              "%s status %s",
                               back.blamed, back.reason, command_name(), cluster->shown);
 }
 

@@ -159,7 +159,7 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
     }
     if (status != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s failed: the disks of %s do not tell all of its world (%s); start "
+                            "%s failed: the disks of %s do not hold all of its world (%s); start "
                             "it, so that its nodes repair what they can: %s start %s",
                             taker->what, cluster->shown,
                             reason[0] != 0 ? reason : status_sentence(status), command_name(),
@@ -194,8 +194,8 @@ static enum outcome take_moment(const struct cluster *cluster, const struct worl
         sleep_ms(COMMAND_BACKUP_ASK_MS);
     } while (clock_ms() < deadline_ms && !world_take_is_stopped(cluster));
     return outcome_fail(OUTCOME_FAILED,
-                        "%s failed: no disk gives moment %llu (%s); nothing was left behind; see "
-                        "which there are: %s history %s",
+                        "%s failed: no disk gives restore point %llu (%s); nothing was left "
+                        "behind; see which there are: %s history %s",
                         taker->what, (unsigned long long)taker->moment, reason, command_name(),
                         cluster->shown);
 }

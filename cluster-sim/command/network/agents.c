@@ -85,7 +85,7 @@ enum outcome agents_tell_monitor(const struct cluster *cluster,
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         if (calls[node - 1].status != STATUS_OK) {
             outcome = outcome_fail(OUTCOME_DEGRADED,
-                                   "the host of node %u has not heard of the key: %s; say the same "
+                                   "the host of node %u has not heard of the key: %s; run this "
                                    "again when it answers: %s monitor-key %s",
                                    node, calls[node - 1].sentence, command_name(), cluster->shown);
         }

@@ -270,7 +270,9 @@ static void serve_line(struct background *background, struct background_client *
         arguments = line + strlen(line);
     }
     if (cluster_on_hosts(&background->cluster) && needs_switch(line)) {
-        answer_status(client, STATUS_UNSUPPORTED, "the nodes of this cluster stand on hosts, whose cables are real ones");
+        answer_status(
+            client, STATUS_UNSUPPORTED,
+            "the nodes of this cluster run on hosts, so their links cannot be cut from here");
     } else if (strcmp(line, "ping") == 0) {
         answer_status(client, STATUS_OK, NULL);
     } else if (strcmp(line, "info") == 0) {

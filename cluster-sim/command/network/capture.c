@@ -44,7 +44,7 @@ static void close_file(struct capture *capture)
 /* Returns NULL, or what is wrong; then the capture that is under way goes on. */
 static const char *open_file(struct capture *capture)
 {
-    static const char not_a_file[] = "that is no ordinary file; a capture needs one";
+    static const char not_a_file[] = "that is not a regular file; a capture needs one";
     const struct pcap_header header = {.magic = 0xa1b2c3d4u, .version_major = 2, .version_minor = 4, .frame_bytes_max = 65535, .link_type = 1};
     int file = open(capture->path, O_WRONLY | O_CREAT | O_NONBLOCK | O_CLOEXEC, 0600);
     if (file < 0) {

@@ -140,7 +140,7 @@ static enum outcome make(struct cluster *cluster, const struct past_moment *mome
     making->from = cluster;
     return secrets_prepare() == 0
                ? world_take(cluster, &taker)
-               : outcome_fail(OUTCOME_FAILED, "the library of cryptography refuses this machine");
+               : outcome_fail(OUTCOME_FAILED, "the cryptography library cannot be initialized");
 }
 
 /* --- A clone --- */
@@ -162,7 +162,7 @@ enum outcome copy_clone(struct cluster *cluster, const struct past_moment *momen
     text_shell_word(shown, sizeof shown, options->directory);
     progress("restored: a clone of %s as it was at %s", cluster->shown,
              past_moment_text(moment, which));
-    progress("its programs go on from that moment when it starts, without their connections; it "
+    progress("its programs resume from that point when it starts, without their connections; it "
              "has keys of its own, so both may run");
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "bring it to its hosts, where it starts: %s deploy %s",
@@ -180,7 +180,7 @@ static int be_alone(const struct cluster *cluster)
         return lock;
     }
     if (lock >= 0) {
-        progress("another command reads a moment of %s; waiting for it", cluster->shown);
+        progress("another command reads a restore point of %s; waiting for it", cluster->shown);
     }
     if (lock < 0 || flock(lock, LOCK_EX) != 0) {
         (void)outcome_fail(OUTCOME_FAILED, "cannot lock %s/" COPY_FOLDER ".lock: %s",
@@ -239,9 +239,8 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
     copy->remover = -1;
     copy->alive = -1;
     if (cluster_on_hosts(cluster) && !qemu_is_there()) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "get failed: a moment is read by a node on this machine, which has no "
-                            "QEMU; install qemu-system-x86");
+        return outcome_fail(OUTCOME_FAILED, "get failed: a restore point is read by a node on this "
+                                            "machine, which has no QEMU; install qemu-system-x86");
     }
     enum outcome outcome = start_remover(copy, cluster);
     outcome = outcome == OUTCOME_OK ? make(cluster, moment, "get", &making) : outcome;

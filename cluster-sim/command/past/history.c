@@ -47,8 +47,8 @@ static void print_notes(const struct cluster *cluster)
                mib(past.bytes_max));
     }
     if (past.short_ms != 0) {
-        printf("the disks are small for this world, so it has fewer moments: the oldest make room, "
-               "last on %s\n",
+        printf("the disks are small for this world, so it has fewer restore points: the oldest "
+               "make room, last on %s\n",
                moment_text(past.short_ms / 1000, when));
     }
     if (past.older != 0) {
@@ -62,8 +62,8 @@ static void print_table(const struct cluster *cluster)
 {
     const char *command = command_name(), *folder = cluster->shown;
     if (past.count == 0) {
-        printf("no moment yet: they keep themselves while the world changes; one now: %s history "
-               "keep %s NAME\n",
+        printf("no restore point yet: they are taken automatically while the world changes; to "
+               "take one now: %s history keep %s NAME\n",
                command, folder);
         print_notes(cluster);
         return;
@@ -77,7 +77,7 @@ static void print_table(const struct cluster *cluster)
     unsigned long long last = past.moments[past.count - 1].number;
     const char *thing = cluster->world_program == BOOT_WORLD_LINUX ? "/PATH" : "OBJECT";
     printf("all of the world back: %s rewind %s %llu\n", command, folder, last);
-    printf("one thing back: %s get %s %s --at %llu --to %s\n", command, folder, thing, last, thing);
+    printf("one file back: %s get %s %s --at %llu --to %s\n", command, folder, thing, last, thing);
 }
 
 static void print_json(void)
@@ -124,17 +124,18 @@ static enum outcome fail_missing(const struct cluster *cluster, const char *text
 {
     char oldest[PAST_TEXT_BYTES];
     if (past.count == 0) {
-        return outcome_fail(OUTCOME_NOT_FOUND, "%s has no moment yet; see: %s history %s",
+        return outcome_fail(OUTCOME_NOT_FOUND, "%s has no restore point yet; see: %s history %s",
                             cluster->shown, command_name(), cluster->shown);
     }
     if (is_time) {
         return outcome_fail(
-            OUTCOME_NOT_FOUND, "no moment is as old as `%s`: the oldest is %s; all: %s history %s",
-            text, past_moment_text(&past.moments[0], oldest), command_name(), cluster->shown);
+            OUTCOME_NOT_FOUND,
+            "no restore point is as old as `%s`: the oldest is %s; all: %s history %s", text,
+            past_moment_text(&past.moments[0], oldest), command_name(), cluster->shown);
     }
     return outcome_fail(OUTCOME_NOT_FOUND,
-                        "%s has no moment `%s`; those that it has: %s history %s", cluster->shown,
-                        text, command_name(), cluster->shown);
+                        "%s has no restore point `%s`; those that it has: %s history %s",
+                        cluster->shown, text, command_name(), cluster->shown);
 }
 
 enum outcome history_find(const struct cluster *cluster, const char *what, const char *text,
@@ -143,11 +144,11 @@ enum outcome history_find(const struct cluster *cluster, const char *what, const
     const struct past_moment *found;
     past.count = 0; /* what is no moment in any list needs no node */
     if (past_find(&past, text, time(NULL), &found) == STATUS_INVALID) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "a moment is a number or a name of `%s history %s`; last; how long "
-                            "ago, as 10m, 2h or 1d; or a time, as 14:30 or '2026-01-31 14:30'; not "
-                            "`%s`",
-                            command_name(), cluster->shown, text);
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "a restore point is a number or a name of `%s history %s`; last; how long ago, as 10m, "
+            "2h or 1d; or a time, as 14:30 or '2026-01-31 14:30'; not `%s`",
+            command_name(), cluster->shown, text);
     }
     enum outcome outcome = nodes_list(cluster, what, &past);
     if (outcome != OUTCOME_OK) {
@@ -182,8 +183,8 @@ enum outcome history_keep(struct cluster *cluster, const struct arguments *argum
     unsigned number;
     if (!past_is_name(name)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "a moment's name is a letter, then up to %d letters, digits, `.`, `_` "
-                            "and `-`, and neither `last` nor `yesterday`; not `%s`",
+                            "a restore point's name is a letter, then up to %d letters, digits, "
+                            "`.`, `_` and `-`, and neither `last` nor `yesterday`; not `%s`",
                             MOMENT_NAME_BYTES - 2, name);
     }
     enum outcome outcome = nodes_await_leader(cluster, "history keep", &status);
@@ -209,10 +210,10 @@ enum outcome history_drop(struct cluster *cluster, const struct arguments *argum
     uint64_t number;
     /* What cannot be taken back is not done to whichever moment a time happens to mean. */
     if (!past_is_name(text) && !parse_number(text, 0, UINT64_MAX, &number)) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "a moment is dropped by its number or its name, not by `%s`; see: %s "
-                            "history %s",
-                            text, command_name(), cluster->shown);
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "a restore point is dropped by its number or its name, not by `%s`; see: %s history %s",
+            text, command_name(), cluster->shown);
     }
     enum outcome outcome = nodes_await_leader(cluster, "history drop", &status);
     if (outcome == OUTCOME_OK) {

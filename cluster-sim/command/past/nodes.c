@@ -91,9 +91,10 @@ enum outcome nodes_list(const struct cluster *cluster, const char *what, struct 
     enum outcome outcome = status_require_world(cluster, &status, what);
     return outcome != OUTCOME_OK
                ? outcome
-               : outcome_fail(OUTCOME_FAILED,
-                              "%s failed: no node tells its moments; look at: %s status %s", what,
-                              command_name(), cluster->shown);
+               : outcome_fail(
+                     OUTCOME_FAILED,
+                     "%s failed: no node reports its restore points; look at: %s status %s", what,
+                     command_name(), cluster->shown);
 }
 
 /* --- Changes --- */
@@ -160,7 +161,7 @@ enum status nodes_change(const struct cluster *cluster, const char *line,
         sleep_ms(COMMAND_MOMENT_ASK_MS);
     }
     text_copy(call->sentence, sizeof call->sentence,
-              leader == 0 ? "no node leads a majority" : "the nodes are not through with it");
+              leader == 0 ? "no node leads a majority" : "the nodes have not finished it");
     return STATUS_TIMED_OUT;
 }
 
@@ -172,8 +173,8 @@ enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum st
     }
     if (status == STATUS_TIMED_OUT) {
         return outcome_fail(OUTCOME_TIMED_OUT,
-                            "%s has not ended: %s; it is done wholly or not at all, and which will "
-                            "show in: %s history %s; look at: %s status %s",
+                            "%s has not ended: %s; it is atomic, and the result will show in: %s "
+                            "history %s; look at: %s status %s",
                             what, call->sentence, command_name(), cluster->shown, command_name(),
                             cluster->shown);
     }

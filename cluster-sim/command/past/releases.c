@@ -33,7 +33,7 @@ static void keep_present(const struct cluster *cluster)
     unsigned number;
     (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_draw_token());
     if (nodes_change(cluster, line, &call) != STATUS_OK) {
-        progress("no moment is kept before this upgrade: %s", call.sentence);
+        progress("no restore point is kept before this upgrade: %s", call.sentence);
     } else if (sscanf(call.text, "kept 1 number %u", &number) == 1) {
         progress("the world as it is now is kept as moment %u", number);
     }

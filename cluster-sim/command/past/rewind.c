@@ -42,11 +42,11 @@ static enum outcome ask_user(const struct cluster *cluster, const struct past_mo
     char which[PAST_TEXT_BYTES], answer[16] = "";
     progress("the world of %s goes back to %s", cluster->shown, past_moment_text(moment, which));
     progress("files, objects and programs are as they were then, and connections end; the present "
-             "is kept as a moment first");
+             "is kept as a restore point first");
     (void)fputs("Rewind? [y/N] ", stderr);
     if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-        return outcome_fail(OUTCOME_FAILED, "not rewound: the world goes on as it was%s",
-                            answer[0] == 0 ? "; without a terminal, say --yes" : "");
+        return outcome_fail(OUTCOME_FAILED, "not rewound: the world is unchanged%s",
+                            answer[0] == 0 ? "; without a terminal, pass --yes" : "");
     }
     return OUTCOME_OK;
 }
@@ -99,11 +99,11 @@ enum outcome rewind_command(struct cluster *cluster, const struct arguments *arg
         outcome = nodes_await_leader(cluster, "rewind", &status);
     }
     if (outcome == OUTCOME_OK && is_of_first_release(cluster)) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "rewind refused: this world was born under release 0.1 and would go on "
-                            "with connections of then; it goes back as a new cluster: %s restore "
-                            "%s NEW_DIR --at %llu",
-                            command_name(), cluster->shown, (unsigned long long)moment.number);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "rewind refused: this world was created by release 0.1 and would resume with its old "
+            "connections; it goes back as a new cluster: %s restore %s NEW_DIR --at %llu",
+            command_name(), cluster->shown, (unsigned long long)moment.number);
     }
     if (outcome == OUTCOME_OK && !arguments_has(arguments, "--yes")) {
         outcome = ask_user(cluster, &moment);

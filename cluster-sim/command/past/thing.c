@@ -48,7 +48,7 @@ static enum outcome carry_by_path(const struct thing_way *way)
     enum outcome outcome = ask(way->then, "look", way->from, &status, &things);
     if (outcome == OUTCOME_OK && (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s%s was not there at that moment; others: %s history %s",
+                            "%s%s was not there at that restore point; others: %s history %s",
                             remote_top(way->now), way->from, command_name(), way->now->shown);
     }
     if (outcome == OUTCOME_OK) {
@@ -114,7 +114,7 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
     bool into_world = arguments_has(arguments, "--to");
     if (!arguments_has(arguments, "--at")) {
         return into_world ? outcome_fail(OUTCOME_USAGE, "--to brings back what was there at a "
-                                                        "moment: it goes with --at MOMENT")
+                                                        "restore point: it goes with --at MOMENT")
                           : transfer_get(cluster, arguments);
     }
     enum outcome outcome = into_world ? take_names(arguments, from, to)

@@ -31,13 +31,14 @@ static enum outcome pack(const struct thing_way *way, struct stretch *packed)
         packed->bytes = (uint64_t)facts.st_size;
         return OUTCOME_OK;
     }
-    return outcome_fail(OUTCOME_FAILED,
-                        "/%s was not brought, and nothing was changed: %s; without --to files come "
-                        "to this machine, and `put` stores them; other moments: %s history %s",
-                        way->from,
-                        result == 126 || result == 127 ? "the system had no `tar` at that moment"
-                                                       : "`tar` could not pack it at that moment",
-                        command_name(), way->now->shown);
+    return outcome_fail(
+        OUTCOME_FAILED,
+        "/%s was not brought, and nothing was changed: %s; without --to files come to this "
+        "machine, and `put` stores them; other restore points: %s history %s",
+        way->from,
+        result == 126 || result == 127 ? "the system had no `tar` at that restore point"
+                                       : "`tar` could not pack it at that restore point",
+        command_name(), way->now->shown);
 }
 
 /* False: `name` is not at or below what was asked for, or too long. */

@@ -104,7 +104,9 @@ static bool look_then(struct passage *passage)
                    "leaving = " PAST ".Leaving('%s', '%s', %s, %s)", from, to,
                    way->is_absolute ? "True" : "False", way->now->python_first ? "True" : "False");
     if (run(passage, way->then, LOOK_S, &said) != OUTCOME_OK) {
-        progress("the Python of that moment tells no objects, so only files come: %.400s", said);
+        progress(
+            "the Python of that restore point cannot export objects, so only files come: %.400s",
+            said);
         return false;
     }
     passage->has_files = strncmp(said, "both ", 5) == 0 && take_path(said + 5, passage->from);
@@ -128,7 +130,7 @@ static enum outcome begin_now(struct passage *passage)
 static enum outcome pack_then(struct passage *passage)
 {
     struct exec_request request = request_for(passage, passage->way->then);
-    char line[512] = "the copy of that moment has ended";
+    char line[512] = "the copy of that restore point has ended";
     request.output = passage->lines;
     request.output_bytes_max = UINT64_MAX / 2;
     enum outcome outcome = exec_send(&request);

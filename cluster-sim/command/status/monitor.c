@@ -22,8 +22,8 @@ bool monitor_is_here(void)
 enum outcome monitor_refuse(const struct cluster *cluster)
 {
     return outcome_fail(OUTCOME_FAILED,
-                        "%s has a key that may only look, for status, events and log; all else is "
-                        "done with the cluster's own folder",
+                        "%s has a read-only key, for status, events and log; all else is done with "
+                        "the cluster's own directory",
                         cluster->shown);
 }
 
@@ -97,11 +97,11 @@ static enum outcome make_folder(const struct cluster *cluster, const char *name,
 {
     char folder[PATH_MAX], file[PATH_MAX + 16];
     if (!cluster_resolve(cluster, name, folder)) {
-        return outcome_fail(OUTCOME_USAGE, "the name of the folder is too long");
+        return outcome_fail(OUTCOME_USAGE, "the name of the directory is too long");
     }
     int error = mkdir(folder, 0700) == 0 ? 0 : errno;
     if (error == EEXIST) {
-        return outcome_fail(OUTCOME_FAILED, "%s exists already; name another folder", name);
+        return outcome_fail(OUTCOME_FAILED, "%s exists already; name another directory", name);
     }
     if (error == 0) {
         (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, folder);
@@ -115,7 +115,7 @@ static enum outcome make_folder(const struct cluster *cluster, const char *name,
         }
     }
     return error == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED, "cannot make the folder %s: %s", name,
+                      : outcome_fail(OUTCOME_FAILED, "cannot make the directory %s: %s", name,
                                      strerror(error));
 }
 
@@ -125,11 +125,11 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
     struct monitor_key key;
     struct identity identity;
     if (!cluster_on_hosts(cluster)) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the nodes of %s stand on this machine, where its owner alone may ask "
-                            "them; let a job of the owner write a file for others: %s status %s -o "
-                            "prometheus",
-                            cluster->shown, command_name(), cluster->shown);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "the nodes of %s run on this machine, where only its owner can query them; let a job "
+            "of the owner write a file for others: %s status %s -o prometheus",
+            cluster->shown, command_name(), cluster->shown);
     }
     enum outcome outcome = lifecycle_need_background(cluster);
     if (outcome == OUTCOME_OK) {
@@ -146,7 +146,8 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
     identity_wipe(&identity);
     explicit_bzero(&key, sizeof key);
     if (folder != NULL) {
-        progress("%s may look, wherever you copy it: %s status %s", folder, command_name(), folder);
+        progress("%s has read-only access, wherever you copy it: %s status %s", folder,
+                 command_name(), folder);
     }
     return outcome;
 }

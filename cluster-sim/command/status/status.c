@@ -369,14 +369,18 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
                             cluster->shown);
     }
     if (status->state == CLUSTER_NO_QUORUM) {
-        return outcome_fail(OUTCOME_NO_QUORUM, "%s failed: no quorum in %s, so the world cannot go on; look at: %s status %s", what,
-                            cluster->shown, command_name(), cluster->shown);
+        return outcome_fail(
+            OUTCOME_NO_QUORUM,
+            "%s failed: no quorum in %s, so the world is paused; look at: %s status %s", what,
+            cluster->shown, command_name(), cluster->shown);
     }
     if (strcmp(status->world_state, "stopped") == 0) {
-        return outcome_fail(OUTCOME_DEGRADED, "%s failed: the world is stopped: %s; all that it holds is kept until somebody says "
-                            "`%s world reset %s`; what to do first: %s status %s", what,
-                            status->world_reason[0] != 0 ? status->world_reason : "no reason is known", command_name(), cluster->shown,
-                            command_name(), cluster->shown);
+        return outcome_fail(
+            OUTCOME_DEGRADED,
+            "%s failed: the world is stopped: %s; all that it holds is kept until somebody runs "
+            "`%s world reset %s`; what to do first: %s status %s",
+            what, status->world_reason[0] != 0 ? status->world_reason : "no reason is known",
+            command_name(), cluster->shown, command_name(), cluster->shown);
     }
     return OUTCOME_OK;
 }

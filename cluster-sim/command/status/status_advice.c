@@ -27,10 +27,10 @@ static const struct advice advices[NODE_NEEDS] = {
                    NULL},
     [NEED_START] = {"node @n is down; start it: @e node start @d @n", NULL, NULL},
     [NEED_ANSWER] = {"node @n is silent; read its log: @e log @d @n", NULL, NULL},
-    [NEED_DISK_MENDED] = {"node @n takes no part: @r",
-                          "when @f can be written again (is there room?): "
-                          "@e node stop @d @n; @e node start @d @n",
-                          NULL},
+    [NEED_DISK_MENDED] =
+        {"node @n takes no part: @r",
+         "when @f can be written again (is there space?): @e node stop @d @n; @e node start @d @n",
+         NULL},
     [NEED_DISK_FASTER] = {"node @n: @r", "look at what holds @f",
                           "with another disk below it, it can begin with a blank one, " BLANK},
     [NEED_PROCESSOR] =
@@ -140,7 +140,7 @@ static void advise_release(const struct cluster *cluster, const struct cluster_s
     if (strcmp(own, others) != 0) {
         fprintf(to,
                 "    its disk is whole; release %s may not know what release %s wrote: let it run "
-                "that one, as said above\n",
+                "that one, as shown above\n",
                 own, others);
     } else if (strcmp(own, RELEASE_TEXT) != 0) {
         say(cluster, status, node, "    ",
@@ -180,7 +180,7 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     if (cluster->nodes == 1 &&
         (need == NEED_WORLD || need == NEED_REPAIR || need == NEED_OWN_DISK)) {
         say(cluster, status, node, "    ",
-            "a backup goes on in a folder of its own: @e restore FILE OTHER; so does a new "
+            "restore a backup into another directory: @e restore FILE OTHER; or create a new "
             "cluster: @e create --nodes 1 OTHER",
             to);
     }
@@ -251,9 +251,9 @@ static void advise_world(const struct cluster *cluster, FILE *to)
         fprintf(to, "    keep that in a file first: %s stop %s; %s backup %s FILE; %s start %s\n",
                 name, shown, name, shown, name, shown);
     }
-    fprintf(to, "    an older backup goes on in a folder of its own: %s restore FILE OTHER\n",
+    fprintf(to, "    restore an older backup into another directory: %s restore FILE OTHER\n",
             name);
-    fprintf(to, "    or take it back to a moment before that: %s history %s\n", name, shown);
+    fprintf(to, "    or take it back to a restore point before that: %s history %s\n", name, shown);
     fprintf(to,
             "    a fresh world in its place, which removes all that this one holds: %s world "
             "reset %s\n",
@@ -270,11 +270,10 @@ static void advise_recovery(const struct cluster *cluster, const struct cluster_
         lost += need == NEED_TIME || need == NEED_REPAIR || need == NEED_HOST;
     }
     if (status->state == CLUSTER_NO_QUORUM && cluster->nodes > 1 && lost > cluster->nodes / 2) {
-        fprintf(
-            to,
-            "  if most of the nodes have lost their disks for good, the world goes on from what "
-            "is left: %s recover %s\n",
-            command_name(), cluster->shown);
+        fprintf(to,
+                "  if most of the nodes have lost their disks for good, recover the world from "
+                "what is left: %s recover %s\n",
+                command_name(), cluster->shown);
     }
 }
 
@@ -289,15 +288,15 @@ void status_advise(const struct cluster *cluster, const struct cluster_status *s
     }
     say_state(cluster, status, to);
     if (!status->background_alive) {
-        fprintf(to, "  the background process (switch and way in) %s: %s start %s\n",
+        fprintf(to, "  the background process (switch and port forwards) %s: %s start %s\n",
                 status->background_runs
                     ? "does not answer, so nothing is known of the nodes; replace it"
-                    : "is gone; nodes go on; start it",
+                    : "is gone; nodes keep running; start it",
                 command_name(), cluster->shown);
     }
     if (status->faults[0] != 0) {
-        fprintf(to, "  cables: %s; mend them: %s fault heal %s\n", status->faults, command_name(),
-                cluster->shown);
+        fprintf(to, "  cables: %s; restore them: %s fault heal %s\n", status->faults,
+                command_name(), cluster->shown);
     }
     if (strcmp(status->world_state, "stopped") == 0) {
         advise_world(cluster, to);

@@ -246,7 +246,7 @@ static enum outcome check_complete(const struct arguments *arguments, const stru
     }
     return missing == NULL
                ? OUTCOME_OK
-               : outcome_fail(OUTCOME_USAGE, "%.*s is missing; the form is: %s %s %s",
+               : outcome_fail(OUTCOME_USAGE, "%.*s is missing; usage: %s %s %s",
                               (int)(*missing == '-' ? strcspn(missing, " ]") : strlen(missing)),
                               missing, command_name(), name, form);
 }
@@ -254,8 +254,8 @@ static enum outcome check_complete(const struct arguments *arguments, const stru
 static enum outcome refuse_word(const struct shape *shape, const char *text, const char *name,
                                 const char *form)
 {
-    return outcome_fail(OUTCOME_USAGE, "`%s` is one argument too many%s; the form is: %s %s %s",
-                        text, shape->rest_behind_dashes ? " (a command stands behind --)" : "",
+    return outcome_fail(OUTCOME_USAGE, "`%s` is one argument too many%s; usage: %s %s %s", text,
+                        shape->rest_behind_dashes ? " (put a command after --)" : "",
                         command_name(), name, form);
 }
 
@@ -301,8 +301,8 @@ enum outcome arguments_take(struct arguments *arguments, const char *name, const
             }
         } else {
             return outcome_fail(OUTCOME_USAGE,
-                                "there is no option %s here; the form is: %s %s %s; a word that "
-                                "begins with - stands behind --",
+                                "there is no option %s here; usage: %s %s %s; put an argument that "
+                                "begins with - after --",
                                 texts[at], command_name(), name, form);
         }
     }

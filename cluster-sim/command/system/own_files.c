@@ -47,7 +47,7 @@ enum outcome own_file_find(enum own_file file, char path[PATH_MAX])
 {
     static char command[PATH_MAX];
     if (!find_command(command)) {
-        return outcome_fail(OUTCOME_FAILED, "cannot find where this command stands: %s",
+        return outcome_fail(OUTCOME_FAILED, "cannot find the path of this command: %s",
                             strerror(errno));
     }
     if (file == OWN_FILE_COMMAND) {

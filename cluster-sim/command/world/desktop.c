@@ -34,11 +34,11 @@ static enum outcome ask_key(const struct cluster *cluster, char key[KEY_BYTES + 
         outcome = outcome_fail(OUTCOME_FAILED, "the world of %s gives no link: %.*s",
                                cluster->shown, (int)strcspn(reason, "\n"), reason);
     } else if (answer != NULL) {
-        outcome = outcome_fail(OUTCOME_FAILED,
-                               "the world of %s has no desktop: it was born under an older release "
-                               "and keeps its program; a newer one takes over all that it has: %s "
-                               "world renew %s",
-                               cluster->shown, command_name(), cluster->shown);
+        outcome = outcome_fail(
+            OUTCOME_FAILED,
+            "the world of %s has no desktop: it was created by an older release and keeps its "
+            "program; a newer one takes over all that it has: %s world renew %s",
+            cluster->shown, command_name(), cluster->shown);
     }
     free(answer);
     return outcome;

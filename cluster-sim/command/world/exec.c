@@ -241,13 +241,13 @@ static enum outcome read_answer(struct exec_request *request, int descriptor, ui
     while (!answer.over && !answer.broken) {
         uint64_t now_ms = clock_ms();
         if (!put_out(&answer)) {
-            return fail_output("goes on in its session");
+            return fail_output("keeps running in its session");
         }
         if (deadline_ms != 0 && now_ms >= deadline_ms) {
-            return outcome_fail(OUTCOME_TIMED_OUT,
-                                "the source did not end in time; it goes on in its session; to end "
-                                "it, find it with eidolon.threads(), "
-                                "then call eidolon.interrupt(thread)");
+            return outcome_fail(
+                OUTCOME_TIMED_OUT,
+                "the source did not end in time; it keeps running in its session; to end it, find "
+                "it with eidolon.threads(), then call eidolon.interrupt(thread)");
         }
         pass_on_interrupt(&answer, descriptor);
         bool soon = deadline_ms != 0 && deadline_ms - now_ms < LOOK_PAUSE_MS;

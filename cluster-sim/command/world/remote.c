@@ -30,7 +30,7 @@ static enum outcome fail_ended(struct remote *remote, int error)
 static enum outcome fail_garbled(struct remote *remote)
 {
     remote->over = true;
-    return outcome_fail(OUTCOME_FAILED, "%s failed: the world said something that is no answer",
+    return outcome_fail(OUTCOME_FAILED, "%s failed: the world sent an invalid answer",
                         remote->what);
 }
 

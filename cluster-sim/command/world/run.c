@@ -347,7 +347,7 @@ static enum outcome run_and_watch(const struct program *program)
         sigaction(SIGINT, &action, NULL); /* the child hands Ctrl-C on to the program */
         again = watch(program, mark, &child, &outcome);
         if (again) {
-            progress("[a file has changed: the program begins anew]");
+            progress("[a file has changed: the program restarts]");
         }
         enum outcome end = end_round(program, child);
         if (end != OUTCOME_OK) {
@@ -370,7 +370,7 @@ static enum outcome find_program(struct program *program, const char *path)
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be run: %s", path, strerror(errno));
     }
     if (!S_ISREG(facts.st_mode)) {
-        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be run: it is no file", path);
+        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be run: it is not a regular file", path);
     }
     text_copy(program->folder, sizeof program->folder, program->file);
     char *last = strrchr(program->folder, '/');
@@ -408,9 +408,8 @@ static void choose_extent(struct program *program)
     run_measure(&extent, program->folder, 1);
     program->sources_only = extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX;
     if (program->sources_only) {
-        progress("the folder of %s has more than %d files or %d MiB: only its Python files and "
-                 "packages come "
-                 "along; for others there is `put`",
+        progress("the directory of %s has more than %d files or %d MiB: only its Python files and "
+                 "packages come along; for others there is `put`",
                  program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20);
     }
 }

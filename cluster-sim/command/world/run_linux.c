@@ -26,7 +26,7 @@ static int write_archive(const struct run_linux *program, FILE *tar)
     run_measure(&extent, program->folder, 1);
     bool large = extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX;
     if (large) {
-        progress("the folder of %s has more than %d files or %d MiB: only that file comes along",
+        progress("the directory of %s has more than %d files or %d MiB: only that file comes along",
                  program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20);
     }
     int error = large ? 0 : tar_write(tar, program->folder, place, run_comes_along, 1);

@@ -102,7 +102,7 @@ static enum outcome ask_with(struct exec_request request, const char *verb, cons
     if (request.unknown) {
         return outcome_fail(OUTCOME_FAILED,
                             "session %s failed: this cluster's world was made by an older release "
-                            "and keeps its own program, which does not tell of its sessions; `%s "
+                            "and keeps its own program, which does not report its sessions; `%s "
                             "exec %s 'import eidolon; eidolon.threads()'` lists what runs in it; "
                             "for a world of this release, with all objects: %s world renew %s",
                             verb, command_name(), cluster->shown, command_name(), cluster->shown);
@@ -127,8 +127,7 @@ static enum outcome ask(const struct cluster *cluster, const char *verb, const c
 
 static enum outcome fail_garbled(void)
 {
-    return outcome_fail(OUTCOME_FAILED,
-                        "session failed: the world said something that is no answer");
+    return outcome_fail(OUTCOME_FAILED, "session failed: the world sent an invalid answer");
 }
 
 /* --- The list --- */

@@ -120,7 +120,7 @@ static void take_head(struct run *run)
         return;
     }
     if (run->head[1] != ' ' || !parse_number(run->head + 2, 0, UINT32_MAX, &number)) {
-        text_copy(run->sentence, sizeof run->sentence, "something that is no answer");
+        text_copy(run->sentence, sizeof run->sentence, "an invalid answer");
         run->over = true;
     } else if (kind == 'i') {
         exec_input_ask(&run->input, number);
@@ -184,7 +184,8 @@ static bool hear(struct run *run)
     run->heard_ms = clock_ms();
     run->signals_unheard = 0;
     if (run->world_waits) {
-        progress("%s[the world goes on]%s", run->terminal ? "\r\n" : "", run->terminal ? "\r" : "");
+        progress("%s[the world has resumed]%s", run->terminal ? "\r\n" : "",
+                 run->terminal ? "\r" : "");
         run->world_waits = false;
     }
     take_bytes(run, bytes, (size_t)got);

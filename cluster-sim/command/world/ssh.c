@@ -68,11 +68,10 @@ static enum outcome check_world_answers(const struct door *door)
         if (connection >= 0) {
             close(connection);
         }
-        return outcome_fail(OUTCOME_FAILED,
-                            "ssh failed: cannot connect to port %u of %s: %s; mend it with: "
-                            "%s start %s",
-                            door->port, door->address, strerror(error), command_name(),
-                            cluster->shown);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "ssh failed: cannot connect to port %u of %s: %s; fix it with: %s start %s", door->port,
+            door->address, strerror(error), command_name(), cluster->shown);
     }
     came = came && descriptor_wait(connection, POLLIN, deadline_ms);
     ssize_t got = came ? read(connection, first, sizeof first) : 0;
@@ -83,12 +82,11 @@ static enum outcome check_world_answers(const struct door *door)
                             COMMAND_SSH_ANSWER_MS / 1000, command_name(), cluster->shown);
     }
     if (got <= 0) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "this world has no ssh: it was born under an older release, and a world "
-            "keeps its program for life; come in with: %s attach %s; for a world of this "
-            "release, with all objects: %s world renew %s",
-            command_name(), cluster->shown, command_name(), cluster->shown);
+        return outcome_fail(OUTCOME_FAILED,
+                            "this world has no ssh: it was created by an older release, and a "
+                            "world keeps its program for life; connect with: %s attach %s; for a "
+                            "world of this release, with all objects: %s world renew %s",
+                            command_name(), cluster->shown, command_name(), cluster->shown);
     }
     return OUTCOME_OK;
 }
@@ -186,8 +184,8 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
     cluster = entered;
     if (config && arguments->rest_count > 0) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--config and a command exclude each other; the form is: "
-                            "%s ssh DIR --config, or: %s ssh DIR -- COMMAND...",
+                            "--config and a command exclude each other; usage: %s ssh DIR "
+                            "--config, or: %s ssh DIR -- COMMAND...",
                             command_name(), command_name());
     }
     bool has_users = cluster->world_program == BOOT_WORLD_LINUX;

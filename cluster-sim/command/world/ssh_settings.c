@@ -34,8 +34,8 @@ enum outcome ssh_settings_fill(const struct cluster *cluster, const char *sessio
     if (!quote_path(cluster, SSH_OWNER_FILE, owner, sizeof owner) ||
         !quote_path(cluster, SSH_KNOWN_HOSTS_FILE, known_hosts, sizeof known_hosts)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "ssh cannot be told of files in %s, as that name has a line's end or "
-                            "${ in it, or is too long; give the folder another name",
+                            "ssh cannot use files in %s, as that name has a newline or ${ in it, "
+                            "or is too long; give the directory another name",
                             cluster->shown);
     }
     (void)snprintf(number, sizeof number, "%u", port);

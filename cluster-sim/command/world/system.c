@@ -53,7 +53,7 @@ static enum outcome read_end(struct remote *remote, char line[REMOTE_LINE_BYTES_
         return OUTCOME_OK;
     }
     if (strncmp(line, "r ", 2) != 0 || !parse_number(line + 2, 1, SENTENCE_BYTES - 1, &bytes)) {
-        return outcome_fail(OUTCOME_FAILED, "the world said something that is no answer");
+        return outcome_fail(OUTCOME_FAILED, "the world sent an invalid answer");
     }
     outcome = remote_read(remote, sentence, (size_t)bytes);
     sentence[bytes] = 0;
@@ -275,7 +275,7 @@ enum outcome system_renew(const struct cluster *cluster)
     struct system_look look;
     enum outcome outcome = ask_renew(cluster, "renew\n", line, sentence);
     if (outcome == OUTCOME_OK && sentence[0] != 0) {
-        printf("the world goes on with its own code, not this release's: %s\n", sentence);
+        printf("the world keeps its own code, not this release's: %s\n", sentence);
     } else if (outcome == OUTCOME_OK && strcmp(line, "x 0") == 0) {
         printf("the world runs this release's code, too; its programs went on\n");
     }

@@ -71,9 +71,9 @@ enum outcome terminal_connect(const struct cluster *cluster, const char *what, u
     }
     int opened = status.attach_port == 0 ? -ECONNREFUSED : local_connect((uint16_t)status.attach_port);
     if (opened < 0) {
-        return outcome_fail(OUTCOME_FAILED, "%s failed: cannot connect to the world: %s; mend it with: %s start %s", what,
-                            strerror(-opened), command_name(),
-                            cluster->shown);
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s failed: cannot connect to the world: %s; fix it with: %s start %s",
+                            what, strerror(-opened), command_name(), cluster->shown);
     }
     *descriptor = opened;
     return OUTCOME_OK;
@@ -197,7 +197,7 @@ static enum attach_end copy_output(struct attachment *attachment)
     attachment->heard_ms = clock_ms();
     attachment->typed_ms = 0;
     if (attachment->waiting_told) {
-        progress("\r\n[the world goes on]\r");
+        progress("\r\n[the world has resumed]\r");
         attachment->waiting_told = false;
     }
     return file_write_all(STDOUT_FILENO, bytes, (size_t)got) == 0 ? ATTACH_GOES_ON : ATTACH_DETACHED;
@@ -259,13 +259,15 @@ static enum outcome tell_end(const struct attachment *attachment, enum attach_en
     const char *shown = attachment->cluster->shown, *verb = attachment->verb;
     if (end == ATTACH_DETACHED) {
         const char *name = command_name();
-        progress("\n[detached from session %s; it goes on]\n"
+        progress("\n"
+                 "[detached from session %s; it keeps running]\n"
                  "  come back:       %s %s %s --session %s\n"
                  "  kill a node:     %s node kill %s 1\n"
                  "  start it again:  %s node start %s 1\n"
                  "  look at it:      %s status %s\n"
                  "  stop everything: %s stop %s",
-                 attachment->session, name, verb, shown, attachment->session, name, shown, name, shown, name, shown, name, shown);
+                 attachment->session, name, verb, shown, attachment->session, name, shown, name,
+                 shown, name, shown, name, shown);
         return OUTCOME_OK;
     }
     if (end == ATTACH_CLOSED && has_ended(attachment)) {

@@ -28,14 +28,15 @@ static void tell(struct getting *getting, const char *object, const char *why)
 static const char *refusal_of(const struct getting *getting, enum status status)
 {
     if (getting->is_past && status == STATUS_NOT_FOUND) {
-        return "it was not there at that moment";
+        return "it was not there at that restore point";
     }
     if (getting->is_past && status == STATUS_EXISTS) {
-        return "it is neither a file nor a folder; with --to it comes back into the world as it is";
+        return "it is neither a file nor a directory; with --to it comes back into the world as it "
+               "is";
     }
     if (remote_is_system(getting->remote->cluster)) {
         return status == STATUS_EXISTS
-                   ? "it is neither a file nor a folder, or a link to a folder within another"
+                   ? "it is neither a file nor a directory, or a link to a directory within another"
                : status == STATUS_REFUSED ? "it cannot be read"
                                           : status_sentence(status);
     }
@@ -228,13 +229,13 @@ static enum outcome take_folder(struct getting *getting, const char *object, con
     struct entry *entries = NULL;
     size_t count = 0;
     if (depth > DEPTH_MAX) {
-        tell(getting, object, "more than 32 folders are in one another");
+        tell(getting, object, "more than 32 directories are nested");
         return OUTCOME_OK;
     }
     if (mkdir(path, 0777) != 0 &&
         (errno != EEXIST || stat(path, &facts) != 0 || !S_ISDIR(facts.st_mode))) {
-        getting->outcome = outcome_fail(OUTCOME_FAILED, "the folder `%s` cannot be made: %s", path,
-                                        strerror(errno));
+        getting->outcome = outcome_fail(OUTCOME_FAILED, "the directory `%s` cannot be made: %s",
+                                        path, strerror(errno));
         return OUTCOME_OK;
     }
     enum outcome outcome = list_folder(getting, object, path, &entries, &count);
@@ -296,7 +297,7 @@ static enum outcome get_object(struct getting *getting, const char *object, cons
         return OUTCOME_OK;
     }
     if (thing.kind == 'f' && strcmp(path, "-") == 0) {
-        tell(getting, object, "it is a folder, which standard output cannot take");
+        tell(getting, object, "it is a directory, which standard output cannot take");
         return OUTCOME_OK;
     }
     if (thing.kind == 'f') {

@@ -45,7 +45,7 @@ static const char *refusal_of_system(enum status status)
     case STATUS_NO_MEMORY:
         return "the world's memory is full; nothing of it was stored; remove files to make room";
     case STATUS_INVALID:
-        return "the path is too long, or links in it lead in a circle";
+        return "the path is too long, or links in it form a loop";
     case STATUS_REFUSED:
     case STATUS_NOT_FOUND:
         return "no file can be made there";
@@ -59,13 +59,13 @@ static void tell_refusal(struct sending *sending, const char *target, enum statu
     const char *why = status_sentence(status);
     switch (status) {
     case STATUS_FOLDER:
-        why = "a folder has that name; with a / at the end of --to the file goes into it";
+        why = "a directory has that name; with a / at the end of --to the file goes into it";
         break;
     case STATUS_EXISTS:
-        why = "an object that is no file has that name, and stays; take another name with --to";
+        why = "an object that is not a file has that name, and stays; take another name with --to";
         break;
     case STATUS_NOT_FOLDER:
-        why = "something above it is no folder";
+        why = "a component of its path is not a directory";
         break;
     case STATUS_NO_MEMORY:
         why = "the world's memory is full; nothing of it was stored; make room with `del` at a "
@@ -216,7 +216,7 @@ static enum outcome send_folder(struct sending *sending, const char *source, con
 {
     for (const struct folder *above = folder->above; above != NULL; above = above->above) {
         if (above->device == folder->device && above->number == folder->number) {
-            tell(sending, shown, "it is a link to a folder that it is in");
+            tell(sending, shown, "it is a link to a directory that it is in");
             return OUTCOME_OK;
         }
     }
@@ -224,8 +224,7 @@ static enum outcome send_folder(struct sending *sending, const char *source, con
     int count = folder->depth > DEPTH_MAX ? -1 : scandir(source, &entries, NULL, alphasort);
     if (count < 0) {
         tell(sending, shown,
-             folder->depth > DEPTH_MAX ? "more than 32 folders are in one another"
-                                       : strerror(errno));
+             folder->depth > DEPTH_MAX ? "more than 32 directories are nested" : strerror(errno));
         return OUTCOME_OK;
     }
     enum outcome outcome = *target == 0 ? OUTCOME_OK : request(sending, target, NULL, 0, 0);
@@ -262,11 +261,11 @@ static enum outcome send_thing(struct sending *sending, const char *source, cons
     }
     /* A pipe is read only when it was named itself, as in `put DIR <(command)`. */
     if (!S_ISREG(facts.st_mode) && !(S_ISFIFO(facts.st_mode) && above == NULL)) {
-        tell(sending, shown, "it is neither a file nor a folder");
+        tell(sending, shown, "it is neither a file nor a directory");
         return OUTCOME_OK;
     }
     if (*target == 0) {
-        tell(sending, shown, "`root` itself is a folder; name the file with --to");
+        tell(sending, shown, "`root` itself is a directory; name the file with --to");
         return OUTCOME_OK;
     }
     return send_file(sending, source, shown, target, &facts);
@@ -331,7 +330,7 @@ static enum outcome put_all(const struct cluster *cluster, int count, char **pat
     bool into = !named || count > 1 || to[strlen(to) - 1] == '/';
     if (named && snprintf(folder, sizeof folder, "%s%s", to,
                           into && to[strlen(to) - 1] != '/' ? "/" : "") >= (int)sizeof folder) {
-        return outcome_fail(OUTCOME_USAGE, "the path behind --to is too long");
+        return outcome_fail(OUTCOME_USAGE, "the path after --to is too long");
     }
     enum outcome outcome = remote_open(&remote, cluster, "put"), worst = OUTCOME_OK;
     if (outcome != OUTCOME_OK) {
