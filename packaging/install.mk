@@ -28,7 +28,7 @@ $(build)/packaging/completion.zsh: made_for := zsh
 $(from_help): $(build)/eidolon packaging/from_help packaging/completion.bash packaging/completion.zsh
 	$(call say,MAKE,'$@')
 	@mkdir -p $(@D)
-	$(quiet)set -o pipefail; $< help | packaging/from_help $(made_for) $(release) >$@
+	$(quiet)set -o pipefail; $< help --all | packaging/from_help $(made_for) $(release) >$@
 
 $(build)/packaging/copyright: LICENSE third-party/LICENCES.md $(sources_dir)/unpacked.mk $(qemu)
 	@mkdir -p $(@D)

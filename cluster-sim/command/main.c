@@ -3,88 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/help.h"
+#include "cluster-sim/command/help_text.h"
 #include "cluster-sim/command/status/monitor.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/table.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 #include "include/check.h"
-
-/* Columns of the help. packaging/from_help reads it, too. */
-enum { TEXT_COLUMN = 38, MORE_FORM_COLUMN = 21, LAST_COLUMN = 100 };
-
-static const char notes[] =
-    "exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timed out, 6 no such cluster, "
-    "node, session or moment\n"
-    "environment: EIDOLON_KERNEL and EIDOLON_QEMU name another kernel and another QEMU for nodes "
-    "that start\n";
-
-/* --- Help --- */
-
-/* The length of the form's next piece: up to a space that is in no brackets. */
-static int piece_length(const char *form)
-{
-    int length = 0, depth = 0;
-    for (; form[length] != 0 && (form[length] != ' ' || depth > 0); length++) {
-        depth += form[length] == '[';
-        depth -= form[length] == ']';
-    }
-    return length;
-}
-
-static void print_command(FILE *stream, const struct command *command)
-{
-    int column = fprintf(stream, "  eidolon %s", command->name);
-    for (const char *at = command->form; *at != 0; at += *at == ' ') {
-        int length = piece_length(at);
-        if (column + 1 + length > LAST_COLUMN) {
-            column = fprintf(stream, "\n%*s", MORE_FORM_COLUMN - 1, "") - 1;
-        }
-        column += fprintf(stream, " %.*s", length, at);
-        at += length;
-    }
-    if (column >= TEXT_COLUMN) {
-        fputc('\n', stream);
-        column = 0;
-    }
-    for (const char *line = command->text; *line != 0; line += *line == '\n') {
-        int length = (int)strcspn(line, "\n");
-        fprintf(stream, "%*s%.*s\n", TEXT_COLUMN - column, "", length, line);
-        line += length;
-        column = 0;
-    }
-}
-
-/* Those whose name begins with `words`; all: with the notes. Returns how many there are. */
-static int print_help(FILE *stream, const char *words)
-{
-    int count = 0;
-    size_t bytes = strlen(words);
-    for (const struct command *command = commands; command->name != NULL; command++) {
-        if (command->text != NULL && strncmp(command->name, words, bytes) == 0 &&
-            (bytes == 0 || command->name[bytes] == 0 || command->name[bytes] == ' ')) {
-            fputs(count++ == 0 ? "usage:\n" : "", stream);
-            print_command(stream, command);
-        }
-    }
-    fputs(bytes == 0 ? notes : "", stream);
-    return count;
-}
-
-static enum outcome help(int count, char **texts)
-{
-    char words[64] = "";
-    if (count > 0) {
-        (void)snprintf(words, sizeof words, "%s%s%s", texts[0], count > 1 ? " " : "",
-                       count > 1 ? texts[1] : "");
-    }
-    return print_help(stdout, words) > 0
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_USAGE, "there is no command `%s`; see: %s help", words,
-                              command_name());
-}
-
-/* --- What was typed --- */
 
 /* How many of `texts` are the command's name; 0: it is another one. */
 static int match(const struct command *command, int count, char **texts)
@@ -110,8 +36,7 @@ static enum outcome do_command(const struct command *command, int count, char **
         return outcome;
     }
     if (arguments.help) {
-        (void)print_help(stdout, command->name);
-        return OUTCOME_OK;
+        return help_print_command(command->name);
     }
     if (command->alone != NULL) {
         return command->alone(&arguments);
@@ -151,14 +76,12 @@ static enum outcome refuse(int count, char **texts)
     size_t bytes = strlen(texts[0]);
     for (const struct command *command = commands; command->name != NULL; command++) {
         if (strncmp(command->name, texts[0], bytes) == 0 && command->name[bytes] == ' ') {
-            if (count > 1 && (strcmp(texts[1], "--help") == 0 || strcmp(texts[1], "-h") == 0)) {
-                return help(1, texts);
+            if (count > 1 && arguments_is_help(texts[1])) {
+                return help_print_command(texts[0]);
             }
-            return outcome_fail(OUTCOME_USAGE,
-                                "behind `%s` stands what to do, as in: %s %s %s; "
-                                "see: %s help %s",
-                                texts[0], command_name(), command->name, command->form,
-                                command_name(), texts[0]);
+            return outcome_fail(
+                OUTCOME_USAGE, "`%s` needs a subcommand, as in: %s %s %s; see: %s help %s",
+                texts[0], command_name(), command->name, command->form, command_name(), texts[0]);
         }
     }
     return outcome_fail(OUTCOME_USAGE, "there is no command `%s`; see: %s help", texts[0],
@@ -167,9 +90,8 @@ static enum outcome refuse(int count, char **texts)
 
 static enum outcome run(int count, char **texts)
 {
-    if (strcmp(texts[0], "help") == 0 || strcmp(texts[0], "--help") == 0 ||
-        strcmp(texts[0], "-h") == 0) {
-        return help(count - 1, texts + 1);
+    if (strcmp(texts[0], "help") == 0 || arguments_is_help(texts[0])) {
+        return help_command(count - 1, texts + 1);
     }
     for (const struct command *command = commands; command->name != NULL; command++) {
         int words = match(command, count, texts);
@@ -190,7 +112,7 @@ int main(int count, char **texts)
         command_name_set(name);
     }
     if (count < 2) {
-        (void)print_help(stderr, "");
+        fputs(help_overview, stderr);
         return OUTCOME_USAGE;
     }
     enum outcome outcome = run(count - 1, texts + 1);

@@ -1,7 +1,7 @@
 /* All commands of `eidolon`: what each is called, what it takes, what it is for, and what does it.
  *
- * The help, the manual page, the completions of the shells and the check of what a user typed are
- * made of this table alone. */
+ * What a user typed is checked against this table. The help, the manual page and the shell
+ * completions are made of it and of help_text.h. */
 #ifndef EIDOLON_COMMAND_TABLE_H
 #define EIDOLON_COMMAND_TABLE_H
 
@@ -10,9 +10,9 @@
 #include "cluster-sim/command/system/outcome.h"
 
 struct command {
-    const char *name; /* one word or two */
-    const char *form; /* what stands behind the name: arguments.h */
-    const char *text; /* for the help, in lines; NULL: the command is not for users */
+    const char *name;    /* one word or two */
+    const char *form;    /* what stands behind the name: arguments.h */
+    const char *summary; /* one line for the help; NULL: the command is not for users */
 
     bool prompt; /* it needs the Python of the world, which not each of Linux programs has */
     bool looks;  /* it changes nothing, so it goes with a key that may only look (monitor.h) */

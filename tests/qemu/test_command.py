@@ -35,7 +35,7 @@ class TestUsage(lab.TestCase):
     def test_help_prints_usage_to_stdout(self):
         result = eidolon("help")
         self.assertExit(result, OK)
-        for command in ("create", "start", "attach", "lose-disk", "isolate", "destroy"):
+        for command in ("create", "start", "attach", "node", "fault", "destroy"):
             self.assertIn(command, result.stdout)
 
     def test_version_names_the_release(self):

@@ -75,9 +75,9 @@ class TestPackage(lab.TestCase):
         run("gunzip", page)
         self.assertEqual("", run("groff", "-man", "-Tutf8", "-ww", "-z", page))
         shown = run("groff", "-man", "-Tascii", "-P-c", "-P-b", "-P-u", page)
-        for line in run(os.path.join(self.prefix, "bin", "eidolon"), "help").splitlines():
-            if line.startswith("  eidolon "):
-                self.assertIn("\n       " + line.split()[1], shown)
+        for line in run(os.path.join(self.prefix, "bin", "eidolon"), "help", "--all").splitlines():
+            if line.startswith("usage: eidolon "):
+                self.assertIn("\n   " + line.split()[2], shown)
 
     def complete(self, shell, *words):
         """What the shell offers for the last of `words`."""
@@ -87,7 +87,8 @@ class TestPackage(lab.TestCase):
     def test_shells_complete_commands_options_folders_and_nodes(self):
         for number in "123":
             os.makedirs(os.path.join(self.place, "cluster", f"node{number}"))
-        forms = run(os.path.join(self.prefix, "bin", "eidolon"), "help").split("\n  eidolon ")[1:]
+        text = run(os.path.join(self.prefix, "bin", "eidolon"), "help", "--all")
+        forms = text.split("usage: eidolon ")[1:]
         for shell in ("bash", "zsh"):
             for words, offered in (
                 ([""], sorted({form.split()[0] for form in forms})),

@@ -259,7 +259,7 @@ static enum outcome refuse_word(const struct shape *shape, const char *text, con
                         command_name(), name, form);
 }
 
-static bool is_help(const char *text)
+bool arguments_is_help(const char *text)
 {
     return strcmp(text, "--help") == 0 || strcmp(text, "-h") == 0;
 }
@@ -282,7 +282,7 @@ enum outcome arguments_take(struct arguments *arguments, const char *name, const
                 at++;
                 break;
             }
-        } else if (!options_over && is_help(texts[at])) {
+        } else if (!options_over && arguments_is_help(texts[at])) {
             arguments->help = true;
             return OUTCOME_OK;
         } else if (options_over || texts[at][0] != '-' || texts[at][1] == 0 ||

@@ -47,6 +47,9 @@ struct arguments {
     unsigned variable_count;
 };
 
+/* Is `text` --help or -h? */
+bool arguments_is_help(const char *text);
+
 /* Hold the `count` texts behind the command's `name` against its `form`. `texts` is borrowed for as
  * long as *arguments is used, sorted anew, and ends with a NULL, as main's do. */
 MUST_CHECK enum outcome arguments_take(struct arguments *arguments, const char *name,

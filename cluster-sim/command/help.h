@@ -1,0 +1,19 @@
+/* Prints the command's help, at most 80 columns wide, from table.h and help_text.h.
+ *
+ * packaging/from_help makes the manual page and the shell completions of `eidolon help --all`, so it
+ * depends on the layout: blocks between blank lines, and two spaces after the name in a list. */
+#ifndef EIDOLON_COMMAND_HELP_H
+#define EIDOLON_COMMAND_HELP_H
+
+#include "cluster-sim/command/system/outcome.h"
+
+/* `eidolon help`, followed by the `count` borrowed `words`. None: the overview. `--all`: every
+ * command, the exit codes and the environment. Otherwise as help_print_command, for the first two.
+ * USAGE: there is no such command; reported. */
+MUST_CHECK enum outcome help_command(int count, char **words);
+
+/* Print the help of the command `name` to standard output, and list its subcommands.
+ * USAGE: there is neither; reported. */
+MUST_CHECK enum outcome help_print_command(const char *name);
+
+#endif
