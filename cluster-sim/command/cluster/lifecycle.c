@@ -394,7 +394,7 @@ enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
         progress("the world answers after %llu ms", taken_ms);
         progress("connect with: %s shell %s", command_name(), cluster->shown);
     } else {
-        progress("the world answers after %llu ms; come in with: %s attach %s   (or: nc 127.0.0.1 %u)",
+        progress("the world answers after %llu ms; connect with: %s attach %s   (or: nc 127.0.0.1 %u)",
                  taken_ms, command_name(), cluster->shown, host_port);
     }
     return started;
