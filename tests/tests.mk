@@ -117,7 +117,7 @@ $(fuzz_programs): $(build)/fuzz/%: $(build)/fuzz/%.c.o $(fuzz_libraries)
 	$(call say,LD,'$@')
 	$(quiet)$(CLANG) $(fuzz_flags) -fsanitize=fuzzer $(addprefix -Wl$(comma)--wrap=,$(fuzz_wraps)) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group -o $@
 
-# Stages of tests that mostly wait, and what is computed beside them (tests/runners/stages); ALSO=lint: the linters, too.
+# Stages that mostly wait, and those that compute beside them. ALSO=lint adds the linters.
 waiting_stages = test-qemu test-world test-linux-programs test-web
 computing_stages = $(ALSO) test-docs test-runners test-fuzz test-sim test-modules
 
@@ -161,14 +161,14 @@ test-fuzz: $(fuzz_programs)
 fuzz: $(if $(FUZZ),$(build)/fuzz/tests/fuzz/fuzz_$(FUZZ),$(fuzz_programs))
 	@tests/fuzz/run minutes=$(or $(MINUTES),1) $(build)/fuzz-results $^
 
-# Takes each change of the raft library's patch out again and expects the tests of that change to fail. Not part of `test`.
+# Takes each change of the raft library's patch out again and expects the tests of that change to fail. Not part of `test-all`.
 raft_patch_programs := $(filter $(build)/asan/tests/unit/test_raft_patch_%,$(test_programs))
 test-raft-hunks: $(raft_patch_programs)
 	@compile="$(CC) $(call third_party_flags_raft) $(asan_flags) $(third_party_flags_asan_raft)" link="$(CC) $(asan_flags)" \
 		tests/unit/raft-hunks.sh consensus/raft-0.22.1.patch $(build) \
 		-Wl,--start-group $(test_libraries) -Wl,--end-group -lcmocka
 
-# Gate, takeover and incarnation, exhaustively within bounds, and each property refuted once (tests/model/README.md). Not part of `test`.
+# Gate, takeover and incarnation, exhaustively within bounds, and each property refuted once (tests/model/README.md). Not part of `test-all`.
 model:
 	@third-party/setup.sh packages-model
 	@tests/model/check $(build)/model
@@ -177,7 +177,7 @@ model:
 test-sim: $(build)/eidolon-sim
 	@tests/sim/run $(build)/eidolon-sim
 
-# Plants defects, each alone in a build of its own, two builds at a time, and expects the simulator to notice each. Not part of `test`.
+# Plants defects, each alone in a build of its own, two builds at a time, and expects the simulator to notice each. Not part of `test-all`.
 sim-mutants: $(build)/eidolon-sim
 	@compile="$(CC) $(host_flags) $(own_flags) $(own_flags_host)" \
 		compile_raft="$(CC) $(host_flags) $(call third_party_flags_raft)" link="$(CC) $(host_flags)" \
@@ -193,7 +193,7 @@ $(processor_checks): $(build)/tests/processor/%: tests/qemu/processor/%.c
 test-qemu: $(products) $(programs_kernel) $(moved_kernel) $(processor_checks)
 	@tests/qemu/run
 
-# A cluster under KVM, inside an emulated Linux machine (tests/kvm/README.md). Not part of `test`.
+# A cluster under KVM, inside an emulated Linux machine (tests/kvm/README.md). Not part of `test-all`.
 test-kvm: $(products) $(processor_checks)
 	@tests/kvm/run $(build)
 

@@ -1,6 +1,6 @@
 """The power fails under real kernels, and what their disks had not flushed is gone (DURABLE, NO-AMNESIA).
 
-EIDOLON_POWER_CUTS is how many cuts are made (5 in `make test`, more in `make test-long`); EIDOLON_POWER_CUT_SEED is the seed, which decides
+EIDOLON_POWER_CUTS is how many cuts are made (5 in `make test-all`, more in `make test-long`); EIDOLON_POWER_CUT_SEED is the seed, which decides
 which nodes, which moments and what becomes of each loose write. What a recording holds depends on the machine's timing; so a disk
 that fails is kept.
 """

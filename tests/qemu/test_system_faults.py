@@ -1,6 +1,6 @@
 """Debian's Redis and Python in a cluster that loses its hosts, cables, disks and all power.
 
-EIDOLON_FAULTS is how many faults there are, each kind in its turn (4 in `make test`, more in
+EIDOLON_FAULTS is how many faults there are, each kind in its turn (4 in `make test-all`, more in
 `make test-long`). Each server has one connection for the whole time. Its client sends a line when
 it has the answer to the last one, so what is lost, doubled or told out of order shows at once. With
 more faults than kinds, `redis-benchmark` runs beside them, again and again."""
