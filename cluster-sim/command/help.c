@@ -109,7 +109,8 @@ static bool print_subcommands(const char *name, const char *heading)
     bool found = false;
     size_t bytes = strlen(name);
     for (const struct command *command = commands; command->name != NULL; command++) {
-        if (strncmp(command->name, name, bytes) == 0 && command->name[bytes] == ' ') {
+        if (command->summary != NULL && strncmp(command->name, name, bytes) == 0 &&
+            command->name[bytes] == ' ') {
             fputs(found ? "" : heading, stdout);
             print_item(&(struct help_item){.name = command->name, .text = command->summary});
             found = true;
