@@ -10,7 +10,7 @@ DEBIAN = Path("/usr/lib/python3/dist-packages")
 LIBRARIES = ("bottle.py", "tinydb", "tomli", "croniter", "dateutil", "six.py", "pytz",
              "pynmea2", "cachetools", "transitions", "crontab.py", "cronlog.py", "dotenv",
              "construct", "simplejson", "apscheduler", "tzlocal",
-             "pkg_resources")
+             "pkg_resources", "pytz_deprecation_shim")
 ZONES = ("Europe", "UTC", "tzdata.zi", "zone1970.tab")
 # A world hears no multicast, and says so: joining a group is ENODEV.
 DIFFERENT = {"'0.0.0.0')))]\") => [None, None, None]":
