@@ -27,9 +27,6 @@ struct language {
      * thread `running` when new code comes is called again without a source. */
     int (*run)(struct session *session, char *source, size_t bytes);
 
-    /* Unused, as are `enter`, `leave` and `collect`: the state's form has them. */
-    void (*serve)(struct session *session, void (*work)(void *argument), void *argument);
-
     /* Memory for a source that arrives piece by piece; NULL: there is none. */
     char *(*new_source)(size_t bytes);
     void (*free_source)(char *source);
@@ -40,17 +37,12 @@ struct language {
     /* May the running code be held up? */
     bool (*may_wait)(void);
 
-    void (*enter)(struct thread *thread);
-    void (*leave)(struct thread *thread);
-
     /* Would anybody miss the session's names? Not those that each session has. */
     bool (*has_names)(struct session *session);
 
     /* The session ends: forget all that was kept for it, its LANGUAGE_SESSION_BYTES too. From its
      * own thread, or while that waits for a line and will not run again. */
     void (*forget)(struct session *session);
-
-    void (*collect)(void);
 
     /* --- For programs that run outside of the session's threads. Each may be NULL. Such a language
      * is never busy and runs no exec: of the above it needs converse, may_wait, has_names and forget. */

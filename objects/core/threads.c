@@ -5,6 +5,8 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/limits.h"
+#include "objects/core/state.h"
+#include "objects/core/threads_before.h"
 
 /* At the low end of each stack: overwritten by a thread that went past it. */
 #define STACK_CANARY 0x5afe57ac5afe57acull
@@ -557,6 +559,22 @@ void thread_rest(void *at, unsigned how)
     thread->state = THREAD_RESTS;
     to_scheduler(thread);
 }
+
+/* Five unused members became `reserved`, and those behind them moved down. */
+static void convert_threads(struct state_memory *memory)
+{
+    (void)memory;
+    for (struct thread *thread = threads; thread < threads + THREADS_MAX; thread++) {
+        struct thread_before_5 old;
+        memcpy(&old, thread, sizeof old);
+        thread->at_prompt = old.at_prompt;
+        thread->since_ns = old.since_ns;
+        memcpy(thread->runs, old.runs, sizeof old.runs);
+        memset(thread->reserved, 0, sizeof thread->reserved);
+    }
+}
+
+STATE_CONVERSION(5, thread, NULL, convert_threads);
 
 void threads_take_over(const struct threads_hooks *threads_hooks)
 {

@@ -23,13 +23,6 @@ struct session;
 enum thread_kind { THREAD_SESSION, THREAD_EXEC, THREAD_PROGRAM, THREAD_KINDS };
 enum thread_state { THREAD_FREE, THREAD_RUNNABLE, THREAD_PARKED, THREAD_RESTS };
 
-/* Unused, as are the members of a thread that say so: the state's form has them. */
-struct thread_deadline {
-    uint64_t due_ns, span_ns;    /* ABI_NEVER: any time */
-    uint64_t resumed;            /* the world's count when that was set */
-    bool is_on, is_over;
-};
-
 struct thread {
     enum thread_state state;
     enum thread_kind kind;
@@ -56,14 +49,10 @@ struct thread {
     bool comes_first;            /* it steers something outside: as soon as it can run it does, before others */
     bool gives_way;              /* it ends for somebody who waits for its place (objects/session/places.h) */
     bool ending;                 /* it is interrupted at every step until it is through */
-    unsigned callback_turns;     /* unused */
-    const void *outermost;       /* unused */
-    struct thread_deadline deadline; /* unused */
-    bool in_editor;              /* unused */
     bool at_prompt;              /* reads or compiles a line: may use a little of the heap's reserve */
-    size_t prompt_bytes;         /* unused */
     uint64_t since_ns;           /* since 1970: it does so since then */
     char runs[THREAD_RUNS_BYTES_MAX + 1]; /* the first words of what it runs; empty: nothing, it waits for a line */
+    uint64_t reserved[8];
 };
 
 struct threads_hooks {

@@ -47,21 +47,22 @@ $(build)/linux/objects/linux/login/file_server_image.S.o: $(build)/linux/file_se
 places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d))\n' $$((i * $(2))) $$i; done; \
 	printf '        . = %d;\n' $$((200 * $(2)))
 state_form := objects/linux/state_form
-state_forms := $(state_form) objects/linux/forms $(wildcard objects/linux/forms/*)
-$(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk $(state_forms)
+state_forms := $(state_form) $(wildcard objects/linux/forms/*)
+renamed := $(if $(filter state-form,$(MAKECMDGOALS)),$(RENAMED))
+$(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk $(state_forms) $(if $(renamed),FORCE)
 	@mkdir -p $(@D)
 	@{ $(call places_of,.rodata.kept,256); } >$(@D)/kept_places
 	@{ $(call places_of,.gates,16); } >$(@D)/gate_places
-	@$(state_form) places .data >$(@D)/data_places && $(state_form) places .bss >$(@D)/bss_places
-	@$(state_form) earlier >$(@D)/form_places
-	@sed $(foreach kind,kept gate data bss form,-e '/^ *$(kind)_places$$/I{r $(@D)/$(kind)_places' -e 'd}') $< >$@
+	@for kind in data bss slots; do $(state_form) places .$$kind '$(renamed)' >$(@D)/$${kind}_places || exit; done
+	@$(state_form) digests >$(@D)/form_places
+	@sed $(foreach kind,kept gate data bss slots form,-e '/^ *$(kind)_places$$/I{r $(@D)/$(kind)_places' -e 'd}') $< >$@
 
 # link_linux TARGET,OBJECTS,SYMBOLS: twice, as the form of its state is known only then (state_form).
 linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S \
 	objects/linux/login/file_server_image.S)
 linux_libraries := $(build)/linux/libworld.a $(build)/linux/liblwip.a $(linux_ssh_libraries) $(build)/world/libc.a
 link_linux = $(CC) -nostdlib -static -no-pie -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
-	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map $(3) -T $(build)/linux/world.ld \
+	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map $(3) $(link_flags) -T $(build)/linux/world.ld \
 	$(2) -Wl,--start-group $(linux_libraries) -Wl,--end-group -o $(1)
 
 no_form := $(foreach name,DIGEST FORM FORMS_KNOWN,-Wl$(comma)--defsym=STATE_$(name)=0)
@@ -70,16 +71,30 @@ $(1): $(linux_objects) $(2) $(build)/linux/world.ld $(linux_libraries)
 	$$(call say,LD,'$$@')
 	@mkdir -p $$(@D)
 	$$(quiet)$$(call link_linux,$$@.debug,$(2) $(linux_objects),$$(no_form))
+	$$(quiet)$(state_form) read $$@.debug
 	$$(quiet)form=$$$$($(state_form) symbols $$@.debug) && $$(call link_linux,$$@.debug,$(2) $(linux_objects),$$$$form)
 	$$(quiet)objcopy --strip-debug $$@.debug $$@
 endef
 $(eval $(call linux_rule,$(linux_image),))
 
-# What worlds of today have in their state is to stay true for all later code (README.md).
+# Records the layout of today's state, which all later code must keep or convert (README.md).
 .PHONY: state-form
-state-form: $(linux_image)
-	@$(state_form) keep $<.debug '$(GONE)'
+state_probe := $(build)/linux/probe.elf.debug
+state-form: $(linux_objects) $(build)/linux/world.ld $(linux_libraries)
+	$(quiet)$(call link_linux,$(state_probe),$(linux_objects),$(no_form))
+	$(quiet)$(state_form) read $(state_probe)
+	$(quiet)$(state_form) record $(state_probe) '$(renamed)' '$(GONE)'
 
 # The same code, each function elsewhere: what a running world is given in tests of renewal.
 linux_moved := $(build)/tests/linux_moved.elf
 $(eval $(call linux_rule,$(linux_moved),$(build)/linux/tests/linux/padding.S.o))
+
+$(build)/asan/tests/unit/test_state: $(call objects_of,asan,objects/core/state.c)
+
+# The same code with a large new variable and a conversion, as the next form of the state might be.
+linux_next := $(build)/tests/linux_next.elf
+linux_next_object := $(call objects_of,linux,tests/linux/next_form.c)
+flags_tests/linux/next_form.c.o = -DNEXT_FORM=$$(($$(wc -l <objects/linux/forms/digests) + 1))
+$(linux_next_object): objects/linux/forms/digests
+$(linux_next): private link_flags := -Wl,--wrap=calls_tell
+$(eval $(call linux_rule,$(linux_next),$(linux_next_object)))

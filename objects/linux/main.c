@@ -137,6 +137,7 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     history_init();
     look_at_processor();
     budget_init(&world_hooks);
+    renewal_init();
     network_init();
     tree_init();
     devices_init();

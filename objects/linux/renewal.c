@@ -10,15 +10,19 @@
 #include "objects/core/console.h"
 #include "objects/core/entropy.h"
 #include "objects/core/gates.h"
+#include "objects/core/state.h"
 #include "objects/core/threads.h"
 #include "objects/linux/entry/registers.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/task.h"
 #include "objects/network/network.h"
 
 #define ELF_PROGRAMS_MAX 16
+#define FORM_SHIFT 48 /* in a release */
 #define REASON_BYTES 120
 #define OTHER_FORM "its state has another form"
+#define NO_MEMORY "there is no memory for it"
 #define CODE_MAGIC 0x58554e494c444945ull /* "EIDLINUX" */
 
 int64_t renewal_exchange(uint64_t buffer);
@@ -45,6 +49,34 @@ const struct code_facts renewal_code = {
 static bool is_asked;
 static enum renewal_result last_result;
 static char reason[REASON_BYTES];
+
+extern const uint64_t state_slots_end[]; /* world.ld */
+extern const struct state_conversion state_conversions[], state_conversions_end[];
+
+static unsigned form_of(const struct code_facts *code)
+{
+    return (unsigned)(code->release >> FORM_SHIFT);
+}
+
+/* Makes the state that `former` has left fit this code. False: there is no memory. */
+static bool adopt_state(const struct code_facts *former)
+{
+    const struct state_code code = {
+        .form = form_of(&renewal_code),
+        .slots = state_slots,
+        .slot_count = ((uintptr_t)state_slots_end - (uintptr_t)state_slots) / sizeof *state_slots,
+        .conversions = state_conversions,
+        .conversion_count = ((uintptr_t)state_conversions_end - (uintptr_t)state_conversions) /
+                            sizeof *state_conversions,
+        .allocate = budget_take};
+    return state_adopt(&code, form_of(former));
+}
+
+void renewal_init(void)
+{
+    if (!adopt_state(&renewal_code))
+        world_stop("the world's memory is too small for its own variables");
+}
 
 void renewal_ask(void)
 {
@@ -153,7 +185,7 @@ void renewal_poll(void)
     uint64_t pages = ABI_CODE_BYTES / PAGE_BYTES + 1, frames = frames_take(pages);
     uint8_t *image = (uint8_t *)frames;
     if (frames == 0) {
-        end_with(RENEWAL_REFUSED, "there is no memory for it");
+        end_with(RENEWAL_REFUSED, NO_MEMORY);
         return;
     }
     if (!read_image(image, image + ABI_CODE_BYTES) ||
@@ -170,10 +202,10 @@ void renewal_poll(void)
 
 /* --- The new code ----------------------------------------------------------------------------- */
 
-/* Changes nothing. What is wrong, or NULL. */
-static const char *look_at_state(uint64_t old_code)
+/* Changes nothing. What is wrong, or NULL. It runs before the conversions, so the size of a thread
+ * and the place of its `state` must stay. */
+static const char *look_at_state(const struct code_facts *old)
 {
-    const struct code_facts *old = (const struct code_facts *)old_code;
     if (old->release > renewal_code.release)
         return "the world's code is of a later release";
     for (const struct thread *thread = threads_next(NULL); thread != NULL;
@@ -210,7 +242,10 @@ static void take_up_threads(void)
  * refuses. */
 __attribute__((no_stack_protector)) void renewal_take_over(uint64_t buffer)
 {
-    const char *wrong = look_at_state(buffer);
+    const struct code_facts *old = (const struct code_facts *)buffer;
+    const char *wrong = look_at_state(old);
+    if (wrong == NULL && !adopt_state(old))
+        wrong = NO_MEMORY;
     if (wrong != NULL) {
         (void)snprintf(reason, sizeof reason, "%s", wrong);
         return;

@@ -8,7 +8,8 @@
  *   5  calls that were taken back are made again, by the new code
  *
  * It takes state of its own form, and of the earlier ones in forms/ if the build has found that it keeps
- * to them all (state_form). Any other it refuses. Nothing is changed before that. */
+ * the recorded layout or converts it (state_form, objects/core/state.h). It refuses any other, and
+ * changes nothing before that is decided. */
 #ifndef OBJECTS_LINUX_RENEWAL_H
 #define OBJECTS_LINUX_RENEWAL_H
 
@@ -22,6 +23,9 @@ enum renewal_result {
     RENEWAL_SAME,    /* the host's release has the same code */
     RENEWAL_REFUSED, /* `renewal_reason` says why; the older code goes on */
 };
+
+/* In a new world, after budget_init: creates the variables of objects/core/state.h. */
+void renewal_init(void);
 
 /* From now on the next renewal_poll tries it. Callable from any thread. */
 void renewal_ask(void);

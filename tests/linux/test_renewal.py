@@ -1,9 +1,11 @@
 """Newer code takes over a running world, its programs and their calls go on (linux/renewal.h)."""
 
 import os
+import re
 import subprocess
 import tempfile
 import unittest
+from pathlib import Path
 
 import world
 from linux_world import LinuxWorld
@@ -13,6 +15,8 @@ from ssh_world import SshTest
 SAME = os.path.join(world.BUILD, "linux.elf")
 # The same code, each function elsewhere.
 MOVED = os.path.join(world.BUILD, "tests", "linux_moved.elf")
+# The same with a large new variable and a conversion (next_form.c).
+NEXT = os.path.join(world.BUILD, "tests", "linux_next.elf")
 WAITS = os.path.join(world.BUILD, "tests", "linux-alone", "waits")
 # What new code gives its own addresses when it takes over (objects/core/entropy.c).
 TOLD_ANEW = {"implementation", "fill_segment", "blake2b_compress"}
@@ -112,6 +116,42 @@ class Renewal(Renewing, unittest.TestCase):
         self.assertEqual(self.renew(WAITS)[:6], "p 1\nr ")
         program = self.world.start("/tests/waits")
         program.expect("begun\n")
+
+
+class NextForm(Renewing, unittest.TestCase):
+    def start_waits(self, files=(), **options):
+        self.world = LinuxWorld(dict.fromkeys(["/tests/waits", *files], WAITS), **options)
+        self.addCleanup(self.world.stop)
+        self.program = self.world.start("/tests/waits")
+        self.program.expect("begun\n")
+
+    def assert_program_goes_on(self):
+        self.program.send("x")
+        self.program.expect("all go on\n")
+
+    def assert_reports(self, moved):
+        for number in 1, 2:
+            self.world.connect(first=b"calls\n").wait_end()
+            line = f"next form: {moved} tables moved, report {number}"
+            world.wait_until(lambda: re.search(line, Path(self.world.log_path).read_text()), line)
+
+    def test_running_world_gets_new_variables_and_is_converted(self):
+        self.start_waits()
+        self.assertEqual(self.renew(NEXT), "p 1\nx 0\n")
+        self.assert_program_goes_on()
+        self.assert_reports(moved="[1-9][0-9]*")
+        self.assertIn("its state has another form", self.renew(SAME))
+
+    def test_new_world_has_the_variables_and_is_not_converted(self):
+        self.start_waits(image=NEXT)
+        self.assert_reports(moved=0)
+
+    def test_conversion_without_memory_is_refused_and_the_older_code_goes_on(self):
+        self.start_waits(["/full"])
+        self.assertIn("there is no memory for it", self.renew(NEXT))
+        self.assert_program_goes_on()
+        self.assertEqual(self.renew(MOVED), "p 1\nx 0\n")
+        self.assert_program_goes_on()
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ static uint8_t *own_heap, *own_heap_end;
 static uint64_t own_heap_bytes; /* that it may have in all */
 static uint64_t own_heap_owed;  /* ... of them not given yet: it takes frames for these */
 static uint64_t stacks_owed;    /* of threads: it takes frames for them, too */
-static uint64_t own_frames;     /* that it and stacks have taken */
+static uint64_t own_frames;     /* that budget_take has given */
 
 static uint64_t own_heap_of(uint64_t heap_bytes)
 {
@@ -27,10 +27,10 @@ static uint64_t own_heap_of(uint64_t heap_bytes)
     return share < OWN_HEAP_BYTES_MAX ? share : OWN_HEAP_BYTES_MAX;
 }
 
-static void *take_frames(uint64_t bytes)
+void *budget_take(uint64_t bytes)
 {
-    uint64_t frames = frames_take(bytes / PAGE_BYTES);
-    own_frames += frames == 0 ? 0 : bytes / PAGE_BYTES;
+    uint64_t pages = PAGE_UP(bytes) / PAGE_BYTES, frames = frames_take(pages);
+    own_frames += frames == 0 ? 0 : pages;
     return (void *)frames;
 }
 
@@ -39,7 +39,7 @@ void *sbrk(ptrdiff_t more)
 {
     if (more > own_heap_end - own_heap) {
         uint64_t bytes = PAGE_UP(more) + OWN_HEAP_PIECE_BYTES;
-        uint8_t *piece = bytes <= own_heap_owed ? take_frames(bytes) : NULL;
+        uint8_t *piece = bytes <= own_heap_owed ? budget_take(bytes) : NULL;
         if (piece == NULL)
             return (void *)-1;
         own_heap_owed -= bytes;
@@ -94,7 +94,7 @@ void budget_add_session_stacks(void)
 {
     while (threads_lack_session_stack() &&
            entry_memory_end - abi_info()->heap_base >= SESSIONS_HEAP_BYTES_MIN) {
-        uint8_t *stack = take_frames(THREAD_PROGRAM_STACK_BYTES);
+        uint8_t *stack = budget_take(THREAD_PROGRAM_STACK_BYTES);
         if (stack == NULL)
             return;
         threads_give_session_stack(stack);
@@ -104,7 +104,7 @@ void budget_add_session_stacks(void)
 void budget_add_stack(void)
 {
     bool may = stacks_owed > 0 && threads_lack_stack();
-    uint8_t *stack = may ? take_frames(THREAD_PROGRAM_STACK_BYTES) : NULL;
+    uint8_t *stack = may ? budget_take(THREAD_PROGRAM_STACK_BYTES) : NULL;
     if (stack == NULL)
         return;
     threads_give_stack(stack);

@@ -4,6 +4,8 @@
 #ifndef OBJECTS_LINUX_MEMORY_BUDGET_H
 #define OBJECTS_LINUX_MEMORY_BUDGET_H
 
+#include <stdint.h>
+
 #include "objects/linux/system/text.h"
 
 struct threads_hooks;
@@ -12,6 +14,8 @@ struct threads_hooks;
 void budget_init(const struct threads_hooks *hooks);
 /* From the scheduler: takes what the world has grown by. */
 void budget_poll(void);
+/* Whole pages of zeros for the world's own use, never released. NULL: there is no memory. */
+void *budget_take(uint64_t bytes);
 /* Sessions get their threads, where the world was born without them and has the size for them. */
 void budget_add_session_stacks(void);
 /* Programs can have one more thread, if the world's size allows it and frames are free. */

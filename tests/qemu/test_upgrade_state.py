@@ -1,0 +1,48 @@
+"""`upgrade` converts the state of a running world of 81bb865 (objects/core/state.h)."""
+
+import json
+import os
+import subprocess
+
+import compat
+from lab import TestCase
+
+ECHO = """import socket
+server = socket.create_server(("", 8000))
+print("up", flush=True)
+connection, _ = server.accept()
+while data := connection.recv(100):
+    connection.sendall(data)
+"""
+
+
+@compat.needs_compat
+class UpgradeState(TestCase):
+    def old_cluster(self):
+        return compat.released_cluster(self, "--nodes", 1)
+
+    def sessions(self, cluster):
+        listed = json.loads(cluster.command("session", "list", "-o", "json"))["sessions"]
+        return {session["name"]: session for session in listed}
+
+    def test_threads_are_converted_and_a_connection_stays_open(self):
+        cluster = self.old_cluster()
+        program = os.path.join(self.folder(), "echo.py")
+        with open(program, "w") as file:
+            file.write(ECHO)
+        with subprocess.Popen([cluster.old_command, "run", cluster.directory, program],
+                              stdout=subprocess.PIPE) as client:
+            self.assertEqual(client.stdout.readline(), b"up\n")
+            client.kill()
+        connection = self.connect(cluster.forward(8000))
+        connection.send("before\n")
+        connection.wait_for("before\n")
+        before = self.sessions(cluster)["echo"]
+        self.assertIn("echo.py", before["runs"])
+
+        cluster.command("upgrade", timeout_s=600)
+        self.assertIn("newer code has taken over", cluster.log(1))
+        # What a session runs, and since when, are members of struct thread that have moved.
+        self.assertEqual(self.sessions(cluster)["echo"], before)
+        connection.send("after\n")
+        connection.wait_for("after\n")
