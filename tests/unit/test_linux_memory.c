@@ -270,7 +270,7 @@ static void write_to(struct model *model, uint64_t number)
 {
     struct page *page = &model->pages[number];
     uint64_t at = address_of(number), value = chance(1000000);
-    bool writable = page->mapped && (page->rights & MAY_WRITE) != 0;
+    bool writable = page->mapped && (page->rights & PROT_WRITE) != 0;
     assert_int_equal(space_reach(model->space, at, true), writable);
     if (!writable)
         return;
@@ -380,7 +380,7 @@ static void test_space_without_memory_asks_for_an_end(void **state)
     (void)state;
     uint64_t before = frames_free();
     struct space *space = space_new();
-    const struct region what = {.rights = MAY_READ | MAY_WRITE};
+    const struct region what = {.rights = PROT_READ | PROT_WRITE};
     int64_t at = space_map(space, 0, HEAP_PAGES * PAGE_BYTES, false, &what);
     assert_true(at > 0);
     uint64_t held = 0;
@@ -400,7 +400,7 @@ static void test_space_has_a_bound_of_regions(void **state)
 {
     (void)state;
     struct space *space = space_new();
-    const struct region what = {.rights = MAY_READ}, other = {.rights = MAY_WRITE};
+    const struct region what = {.rights = PROT_READ}, other = {.rights = PROT_WRITE};
     uint64_t at = ABI_OWN_END, count = 0;
     while (space_map(space, at, PAGE_BYTES, true, count % 2 == 0 ? &what : &other) > 0) {
         at += PAGE_BYTES;
@@ -408,7 +408,7 @@ static void test_space_has_a_bound_of_regions(void **state)
     }
     assert_int_equal(count, REGIONS_MAX);
     regions_check(&space->regions);
-    assert_int_equal(space_protect(space, ABI_OWN_END, PAGE_BYTES, MAY_WRITE), 0);
+    assert_int_equal(space_protect(space, ABI_OWN_END, PAGE_BYTES, PROT_WRITE), 0);
     assert_int_equal(space->regions.count, REGIONS_MAX - 1);
     space_release(space);
 }
@@ -417,7 +417,7 @@ static void test_space_gives_tables_back_that_hold_nothing(void **state)
 {
     (void)state;
     struct space *space = space_new();
-    const struct region what = {.rights = MAY_READ | MAY_WRITE};
+    const struct region what = {.rights = PROT_READ | PROT_WRITE};
     uint64_t before = space_frames(space);
     for (uint64_t at = ABI_OWN_END; at < HIGHEST; at += 1ull << 38) {
         assert_true(space_map(space, at, PAGE_BYTES, true, &what) > 0);

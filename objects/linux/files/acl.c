@@ -1,6 +1,8 @@
 #include "objects/linux/files/acl.h"
 
 #include <asm-generic/errno.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <linux/stat.h>
 #include <string.h>
 
@@ -8,11 +10,9 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/identity.h"
 
-#define ACL_VERSION 2
 #define NO_ID UINT32_MAX
-/* Entries stand in this order. */
-enum { OWNER = 1, A_USER = 2, OWN_GROUP = 4, A_GROUP = 8, MASK = 16, OTHERS = 32 };
-enum { NEEDED = OWNER | OWN_GROUP | OTHERS, NAMED = A_USER | A_GROUP };
+/* Entries stand in the order of their tags, from ACL_USER_OBJ to ACL_OTHER. */
+enum { NEEDED = ACL_USER_OBJ | ACL_GROUP_OBJ | ACL_OTHER, NAMED = ACL_USER | ACL_GROUP };
 
 struct acl_entry {
     uint16_t whose, rights;
@@ -33,7 +33,7 @@ static size_t count_of(size_t bytes)
 static int64_t check(const struct acl *acl, size_t bytes)
 {
     unsigned kinds = 0;
-    if (bytes < sizeof *acl || acl->version != ACL_VERSION)
+    if (bytes < sizeof *acl || acl->version != POSIX_ACL_XATTR_VERSION)
         return bytes < sizeof *acl ? -EINVAL : -EOPNOTSUPP;
     if ((bytes - sizeof *acl) % sizeof *acl->entries != 0)
         return -EINVAL;
@@ -41,12 +41,12 @@ static int64_t check(const struct acl *acl, size_t bytes)
         unsigned whose = acl->entries[i].whose;
         bool is_named = (whose & NAMED) != 0;
         bool is_in_order = kinds < (is_named ? 2 * whose : whose);
-        if ((whose & (whose - 1)) != 0 || whose > OTHERS || !is_in_order ||
+        if ((whose & (whose - 1)) != 0 || whose > ACL_OTHER || !is_in_order ||
             acl->entries[i].rights > 7 || (is_named && acl->entries[i].id == NO_ID))
             return -EINVAL;
         kinds |= whose;
     }
-    bool is_whole = (kinds & NEEDED) == NEEDED && ((kinds & NAMED) == 0 || (kinds & MASK) != 0);
+    bool is_whole = (kinds & NEEDED) == NEEDED && ((kinds & NAMED) == 0 || (kinds & ACL_MASK) != 0);
     return kinds == 0 || is_whole ? (int64_t)kinds : -EINVAL;
 }
 
@@ -69,17 +69,18 @@ static uint32_t rights_of(const struct attribute *list)
 static void drop_if_plain(struct node *node, const struct attribute *list)
 {
     if (count_of(list->bytes) == 3)
-        (void)attributes_drop(&node->attributes, ACL_OWN);
+        (void)attributes_drop(&node->attributes, XATTR_NAME_POSIX_ACL_ACCESS);
 }
 
 bool acl_is_name(const char *name)
 {
-    return strcmp(name, ACL_OWN) == 0 || strcmp(name, ACL_FOR_NEW) == 0;
+    return strcmp(name, XATTR_NAME_POSIX_ACL_ACCESS) == 0 ||
+           strcmp(name, XATTR_NAME_POSIX_ACL_DEFAULT) == 0;
 }
 
 int64_t acl_set(struct node *node, const char *name, const void *value, size_t bytes)
 {
-    bool is_own = strcmp(name, ACL_OWN) == 0;
+    bool is_own = strcmp(name, XATTR_NAME_POSIX_ACL_ACCESS) == 0;
     int64_t kinds = bytes == 0 ? 0 : check(value, bytes);
     if (kinds <= 0) {
         if (kinds == 0)
@@ -105,7 +106,7 @@ unsigned acl_drop_invalid(struct node *node)
 {
     unsigned dropped = 0;
     for (unsigned i = 0; i < 2; i++) {
-        const char *name = i == 0 ? ACL_OWN : ACL_FOR_NEW;
+        const char *name = i == 0 ? XATTR_NAME_POSIX_ACL_ACCESS : XATTR_NAME_POSIX_ACL_DEFAULT;
         const struct attribute *list = attributes_find(node->attributes, name);
         if (list != NULL && check((const struct acl *)list->value, list->bytes) <= 0)
             dropped += attributes_drop(&node->attributes, name);
@@ -116,19 +117,20 @@ unsigned acl_drop_invalid(struct node *node)
 
 void acl_note_mode(struct node *node)
 {
-    const struct attribute *list = attributes_find(node->attributes, ACL_OWN);
+    const struct attribute *list = attributes_find(node->attributes, XATTR_NAME_POSIX_ACL_ACCESS);
     for (unsigned shift = 0; list != NULL && shift <= 6; shift += 3)
         entry_for(list, shift)->rights = node->mode >> shift & 7;
 }
 
 bool acl_inherit(struct node *node, const struct node *folder)
 {
-    const struct attribute *list = attributes_find(folder->attributes, ACL_FOR_NEW);
+    const struct attribute *list =
+        attributes_find(folder->attributes, XATTR_NAME_POSIX_ACL_DEFAULT);
     if (list == NULL || S_ISLNK(node->mode))
         return true;
-    if (!attributes_set(&node->attributes, ACL_OWN, list->value, list->bytes) ||
-        (S_ISDIR(node->mode) &&
-         !attributes_set(&node->attributes, ACL_FOR_NEW, list->value, list->bytes)))
+    if (!attributes_set(&node->attributes, XATTR_NAME_POSIX_ACL_ACCESS, list->value, list->bytes) ||
+        (S_ISDIR(node->mode) && !attributes_set(&node->attributes, XATTR_NAME_POSIX_ACL_DEFAULT,
+                                                list->value, list->bytes)))
         return false;
     node->mode &= ~0777u | rights_of(list);
     acl_note_mode(node);
@@ -139,7 +141,7 @@ bool acl_inherit(struct node *node, const struct node *folder)
 bool acl_decides(const struct node *node, const struct identity *identity, unsigned wanted,
                  bool *allows)
 {
-    const struct attribute *list = attributes_find(node->attributes, ACL_OWN);
+    const struct attribute *list = attributes_find(node->attributes, XATTR_NAME_POSIX_ACL_ACCESS);
     unsigned mask = node->mode >> 3 & 7;
     if (list == NULL || mask == 0)
         return false;
@@ -148,10 +150,10 @@ bool acl_decides(const struct node *node, const struct identity *identity, unsig
     *allows = false;
     for (size_t i = 0; i < count_of(list->bytes) && !*allows; i++) {
         const struct acl_entry entry = acl->entries[i];
-        bool is_user = entry.whose == A_USER && entry.id == identity->users[FOR_FILES];
+        bool is_user = entry.whose == ACL_USER && entry.id == identity->users[FOR_FILES];
         bool is_group =
-            (entry.whose & (OWN_GROUP | A_GROUP)) != 0 &&
-            identity_has_group(identity, entry.whose == A_GROUP ? entry.id : node->group);
+            (entry.whose & (ACL_GROUP_OBJ | ACL_GROUP)) != 0 &&
+            identity_has_group(identity, entry.whose == ACL_GROUP ? entry.id : node->group);
         is_meant = is_meant || is_user || is_group;
         *allows = (is_user || is_group) && (wanted & ~(entry.rights & mask)) == 0;
         if (is_user)

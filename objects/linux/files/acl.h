@@ -6,12 +6,10 @@
 #ifndef OBJECTS_LINUX_FILES_ACL_H
 #define OBJECTS_LINUX_FILES_ACL_H
 
+#include <linux/xattr.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#define ACL_OWN "system.posix_acl_access"
-#define ACL_FOR_NEW "system.posix_acl_default"
 
 struct identity;
 struct node;

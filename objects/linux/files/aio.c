@@ -17,8 +17,8 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 
-#define RING_MAGIC 0xa10a10a1
-#define ONE_TIME_FLAGS 0x1f /* RWF_... */
+#define AIO_RING_MAGIC 0xa10a10a1
+#define ONE_TIME_FLAGS (RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)
 
 /* The program may write here: none of it is trusted. Results follow, each of the same size. */
 struct ring_head {
@@ -82,8 +82,10 @@ static struct node *ring_new(uint32_t results)
             return NULL;
         }
     }
-    const struct ring_head head = {
-        .places = places_of(ring), .magic = RING_MAGIC, .features = 1, .head_bytes = sizeof head};
+    const struct ring_head head = {.places = places_of(ring),
+                                   .magic = AIO_RING_MAGIC,
+                                   .features = 1,
+                                   .head_bytes = sizeof head};
     (void)node_write(ring, 0, &head, sizeof head);
     ring->device = &ring_kind;
     ring->item = (int)results;
@@ -102,7 +104,7 @@ int64_t linux_io_setup(uint32_t results, uint64_t told)
         return -EAGAIN;
     const struct region what = {.node = ring_new(results),
                                 .shared = true,
-                                .rights = MAY_READ | MAY_WRITE,
+                                .rights = PROT_READ | PROT_WRITE,
                                 .at_fork = FORK_LEAVES_OUT};
     if (what.node == NULL)
         return -ENOMEM;

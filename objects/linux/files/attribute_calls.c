@@ -32,9 +32,9 @@ static int64_t check(const struct node *node, const char *name, bool writes)
         return S_ISLNK(node->mode) ? -EOPNOTSUPP : writes && !identity_owns(node) ? -EPERM : 0;
     int64_t error = 0;
     if (begins_with(name, XATTR_TRUSTED_PREFIX)) {
-        error = identity_can(identity, CAN_ADMINISTER) ? 0 : writes ? -EPERM : -ENODATA;
+        error = identity_can(identity, CAP_SYS_ADMIN) ? 0 : writes ? -EPERM : -ENODATA;
     } else if (begins_with(name, XATTR_SECURITY_PREFIX)) {
-        int needed = strcmp(name, ATTRIBUTE_CAPABILITY) == 0 ? CAN_GIVE_TO_FILES : CAN_ADMINISTER;
+        int needed = strcmp(name, XATTR_NAME_CAPS) == 0 ? CAP_SETFCAP : CAP_SYS_ADMIN;
         error = !writes || identity_can(identity, needed) ? 0 : -EPERM;
     } else if (!begins_with(name, XATTR_USER_PREFIX)) {
         error = -EOPNOTSUPP;
@@ -44,7 +44,7 @@ static int64_t check(const struct node *node, const char *name, bool writes)
                !identity_owns(node)) {
         error = -EPERM;
     } else {
-        error = identity_may(identity, node, writes ? TO_WRITE : TO_READ);
+        error = identity_may(identity, node, writes ? MAY_WRITE : MAY_READ);
     }
     return error == 0 && strchr(name, '.')[1] == 0 ? -EINVAL : error; /* the first word alone */
 }
@@ -58,7 +58,7 @@ static int64_t take_name(uint64_t at, char name[NAME_BYTES_MAX + 1])
 static void changed(struct node *node)
 {
     node->state_ns = node_now_ns();
-    watches_tell(node, FILE_STATE | FILE_ITSELF);
+    watches_tell(node, IN_ATTRIB | FILE_ITSELF);
 }
 
 static int64_t set_list(struct node *node, const char *name, const void *value, size_t bytes)
@@ -67,8 +67,8 @@ static int64_t set_list(struct node *node, const char *name, const void *value, 
     int64_t error = acl_set(node, name, value, bytes);
     if (error != 0)
         return error;
-    if (bytes > 0 && strcmp(name, ACL_OWN) == 0 && !identity_has_group(identity, node->group) &&
-        !identity_can(identity, CAN_KEEP_SET_ID))
+    if (bytes > 0 && strcmp(name, XATTR_NAME_POSIX_ACL_ACCESS) == 0 &&
+        !identity_has_group(identity, node->group) && !identity_can(identity, CAP_FSETID))
         node->mode &= ~(uint32_t)S_ISGID;
     changed(node);
     return 0;
@@ -84,8 +84,7 @@ static int64_t set(struct node *node, const char *name, const void *value, size_
                     (before == NULL ? 0 : strlen(name) + 1 + before->bytes);
     if (others + strlen(name) + 1 + bytes > ATTRIBUTES_BYTES_MAX)
         return -ENOSPC;
-    if (strcmp(name, ATTRIBUTE_CAPABILITY) == 0 && bytes > 0 &&
-        !capabilities_fit_file(value, bytes))
+    if (strcmp(name, XATTR_NAME_CAPS) == 0 && bytes > 0 && !capabilities_fit_file(value, bytes))
         return -EINVAL;
     if (acl_is_name(name))
         return set_list(node, name, value, bytes);
@@ -114,7 +113,7 @@ static int64_t get(const struct node *node, const char *name, uint64_t to, size_
 static int64_t list(const struct node *node, uint64_t to, size_t room)
 {
     size_t filled = 0;
-    bool sees_all = identity_can(identity_current(), CAN_ADMINISTER);
+    bool sees_all = identity_can(identity_current(), CAP_SYS_ADMIN);
     for (const struct attribute *attribute = node->attributes; attribute != NULL;
          attribute = attribute->next) {
         size_t bytes = strlen(attribute->name) + 1;

@@ -2,11 +2,11 @@
 #ifndef OBJECTS_LINUX_FILES_ATTRIBUTES_H
 #define OBJECTS_LINUX_FILES_ATTRIBUTES_H
 
+#include <linux/xattr.h>
 #include <stdbool.h>
 #include <stddef.h>
 
 /* What lets a program do more than its user; it goes when the file changes. */
-#define ATTRIBUTE_CAPABILITY "security.capability"
 
 /* A list begins as NULL. */
 struct attribute {

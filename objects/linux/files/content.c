@@ -1,7 +1,11 @@
 /* Files with content, and calls that know of positions in them. */
 #include <asm-generic/errno.h>
+#include <asm/ioctls.h>
+#include <asm/signal.h>
+#include <linux/fadvise.h>
 #include <linux/falloc.h>
 #include <linux/fcntl.h>
+#include <linux/fs.h>
 #include <linux/stat.h>
 #include <string.h>
 
@@ -18,7 +22,6 @@
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/system/proc.h"
 
-#define SIGXFSZ_NUMBER 25
 #define NO_WRITING (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)
 
 /* --- As a file ---------------------------------------------------------------------------------- */
@@ -27,7 +30,7 @@ static int64_t regular_read(struct file *file, void *buffer, size_t bytes)
 {
     size_t got = node_read(file->node, file->position, buffer, bytes);
     if (got > 0 && (file->flags & O_NOATIME) == 0 &&
-        !mount_has(file->mount, MOUNT_READ_ONLY | MOUNT_NO_ACCESS_TIMES))
+        !mount_has(file->mount, ST_RDONLY | ST_NOATIME))
         node_note_access(file->node);
     file->position += got;
     return (int64_t)got;
@@ -36,11 +39,11 @@ static int64_t regular_read(struct file *file, void *buffer, size_t bytes)
 /* A file may become so long, by its process's limit; who tries more gets a signal. */
 static size_t fit(uint64_t position, size_t bytes, bool whole)
 {
-    uint64_t most = process_limit(process_current(), LIMIT_FILE_BYTES);
+    uint64_t most = process_limit(process_current(), RLIMIT_FSIZE);
     most = most < INT64_MAX ? most : INT64_MAX;
     if (position < most && (!whole || bytes <= most - position))
         return bytes < most - position ? bytes : (size_t)(most - position);
-    signal_send(process_current(), task_current(), SIGXFSZ_NUMBER);
+    signal_send(process_current(), task_current(), SIGXFSZ);
     return 0;
 }
 
@@ -48,9 +51,8 @@ static size_t fit(uint64_t position, size_t bytes, bool whole)
 static void written(struct node *node)
 {
     if (node->attributes != NULL)
-        (void)attributes_drop(&node->attributes, ATTRIBUTE_CAPABILITY);
-    if ((node->mode & (S_ISUID | S_ISGID)) != 0 &&
-        !identity_can(identity_current(), CAN_KEEP_SET_ID))
+        (void)attributes_drop(&node->attributes, XATTR_NAME_CAPS);
+    if ((node->mode & (S_ISUID | S_ISGID)) != 0 && !identity_can(identity_current(), CAP_FSETID))
         node->mode &= ~(uint32_t)(S_ISUID | ((node->mode & S_IXGRP) != 0 ? S_ISGID : 0));
     node_touch(node);
 }
@@ -79,13 +81,11 @@ static int64_t regular_write(struct file *file, const void *data, size_t bytes)
     return (int64_t)done;
 }
 
-enum { BLOCK_BYTES_TOLD = 2, BYTES_LEFT = 0x541b }; /* FIGETBSZ, FIONREAD */
-
 static int64_t regular_control(struct file *file, uint64_t request, uint64_t argument)
 {
-    if ((uint32_t)request == BYTES_LEFT)
+    if ((uint32_t)request == FIONREAD)
         return control_tell(argument, (int32_t)(file->node->bytes - file->position));
-    return (uint32_t)request == BLOCK_BYTES_TOLD ? control_tell(argument, PAGE_BYTES) : -ENOTTY;
+    return (uint32_t)request == FIGETBSZ ? control_tell(argument, PAGE_BYTES) : -ENOTTY;
 }
 
 KEPT(130)
@@ -147,7 +147,7 @@ static int64_t move_at(struct file *file, uint64_t at, size_t bytes, uint64_t po
     int64_t moved = writes ? file->kind->write(&elsewhere, from, reached)
                            : file->kind->read(&elsewhere, to, reached);
     if (moved > 0 && file->node != NULL)
-        watches_tell(file->node, writes ? FILE_WRITTEN : FILE_READ);
+        watches_tell(file->node, writes ? IN_MODIFY : IN_ACCESS);
     return moved;
 }
 
@@ -199,8 +199,8 @@ int64_t linux_pwritev(int number, uint64_t pieces, int count, uint64_t position)
     return each_at(number, pieces, count, position, true);
 }
 
-#define KNOWN_FLAGS 0x1f /* of one reading or writing: all but the last change nothing here */
-#define AT_END 0x10
+/* Only RWF_APPEND has an effect. */
+#define KNOWN_FLAGS (RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)
 
 /* Position -1: the file's own. */
 int64_t linux_preadv2(int number, uint64_t pieces, int count, int64_t position, uint64_t high,
@@ -219,7 +219,7 @@ int64_t linux_pwritev2(int number, uint64_t pieces, int count, int64_t position,
     (void)high;
     if ((flags & ~KNOWN_FLAGS) != 0)
         return -EOPNOTSUPP;
-    struct file *file = (flags & AT_END) != 0 ? with_content(number) : NULL;
+    struct file *file = (flags & RWF_APPEND) != 0 ? with_content(number) : NULL;
     if (file != NULL && position == -1)
         file->position = file->node->bytes;
     else if (file != NULL && position >= 0)
@@ -229,8 +229,6 @@ int64_t linux_pwritev2(int number, uint64_t pieces, int count, int64_t position,
 }
 
 /* --- Positions ---------------------------------------------------------------------------------- */
-
-enum { FROM_START, FROM_HERE, FROM_END, DATA, HOLE };
 
 /* The next byte from `offset` on that stands in a page, or in none; the end counts for a hole. */
 static int64_t find_change(const struct file *file, uint64_t offset, bool data)
@@ -260,17 +258,17 @@ int64_t linux_lseek(int number, int64_t offset, int from)
     if (file == NULL || !file->kind->seeks)
         return file == NULL ? -EBADF : (file->kind->mode & S_IFMT) == 0 ? 0 : -ESPIPE;
     if (S_ISCHR(file->kind->mode)) /* /dev/null and its like stay where they are */
-        return from < 0 || from > HOLE ? -EINVAL : 0;
-    if (from == DATA || from == HOLE) {
-        offset = find_change(file, (uint64_t)offset, from == DATA);
+        return from < 0 || from > SEEK_HOLE ? -EINVAL : 0;
+    if (from == SEEK_DATA || from == SEEK_HOLE) {
+        offset = find_change(file, (uint64_t)offset, from == SEEK_DATA);
         if (offset < 0)
             return offset;
-        from = FROM_START;
+        from = SEEK_SET;
     }
     int64_t end = file->node == NULL ? 0 : (int64_t)file->node->bytes;
-    int64_t base = from == FROM_START ? 0 : from == FROM_HERE ? (int64_t)file->position : end;
+    int64_t base = from == SEEK_SET ? 0 : from == SEEK_CUR ? (int64_t)file->position : end;
     bool has_end = file->kind != &file_memory;
-    if (from < 0 || from > (has_end ? FROM_END : FROM_HERE) ||
+    if (from < 0 || from > (has_end ? SEEK_END : SEEK_CUR) ||
         __builtin_add_overflow(base, offset, &base) || base < 0)
         return -EINVAL;
     file->position = (uint64_t)base;
@@ -289,7 +287,7 @@ int64_t file_set_bytes(struct node *node, uint64_t bytes)
     if (!node_resize(node, bytes))
         return -EFBIG;
     written(node);
-    watches_tell(node, FILE_WRITTEN | FILE_ITSELF);
+    watches_tell(node, IN_MODIFY | FILE_ITSELF);
     return 0;
 }
 
@@ -304,7 +302,7 @@ int64_t linux_truncate(uint64_t path, uint64_t bytes)
     if (error == 0)
         error = mount_may_write(place.mount);
     if (error == 0)
-        error = identity_may(identity_current(), place.node, TO_WRITE);
+        error = identity_may(identity_current(), place.node, MAY_WRITE);
     if (error == 0 && place.node->runners > 0)
         error = -ETXTBSY;
     if (error == 0 && place.node->made != 0)
@@ -406,7 +404,7 @@ int64_t linux_fallocate(int number, int mode, int64_t offset, int64_t bytes)
     if (grows)
         (void)node_resize(node, end);
     written(node);
-    watches_tell(node, FILE_WRITTEN);
+    watches_tell(node, IN_MODIFY);
     return 0;
 }
 
@@ -440,7 +438,7 @@ int64_t linux_fadvise64(int number, int64_t offset, int64_t bytes, int advice)
         return -EBADF;
     if (file->kind == &file_pipe)
         return -ESPIPE;
-    return bytes < 0 || advice < 0 || advice > 5 ? -EINVAL : 0;
+    return bytes < 0 || advice < 0 || advice > POSIX_FADV_NOREUSE ? -EINVAL : 0;
 }
 
 int64_t linux_readahead(int number, int64_t offset, int64_t bytes)
@@ -459,7 +457,7 @@ int64_t linux_sync_file_range(int number, int64_t offset, int64_t bytes, unsigne
         return -EBADF;
     int64_t end;
     if (offset < 0 || bytes < 0 || __builtin_add_overflow(offset, bytes, &end) ||
-        (flags & ~7u) != 0)
+        (flags & ~(unsigned)SYNC_FILE_RANGE_WRITE_AND_WAIT) != 0)
         return -EINVAL;
     return file->kind->seeks ? 0 : -ESPIPE;
 }

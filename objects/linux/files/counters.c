@@ -10,7 +10,7 @@
 #include "objects/linux/files/file.h"
 
 #define COUNTER_MAX (UINT64_MAX - 1)
-enum { ONE_BY_ONE = 1 };
+enum { EFD_SEMAPHORE = 1 };
 
 struct counter {
     uint64_t value;
@@ -79,7 +79,7 @@ int64_t counter_add(int number, uint64_t more)
 int64_t linux_eventfd2(unsigned value, int flags)
 {
     uint32_t wanted = (uint32_t)flags;
-    if ((wanted & ~(uint32_t)(ONE_BY_ONE | O_NONBLOCK | O_CLOEXEC)) != 0)
+    if ((wanted & ~(uint32_t)(EFD_SEMAPHORE | O_NONBLOCK | O_CLOEXEC)) != 0)
         return -EINVAL;
     struct counter *counter = malloc(sizeof *counter);
     struct file *file =
@@ -88,7 +88,7 @@ int64_t linux_eventfd2(unsigned value, int flags)
         free(counter);
         return -ENOMEM;
     }
-    *counter = (struct counter){.value = value, .one_by_one = (wanted & ONE_BY_ONE) != 0};
+    *counter = (struct counter){.value = value, .one_by_one = (wanted & EFD_SEMAPHORE) != 0};
     return file_number(file, 0, (wanted & O_CLOEXEC) != 0);
 }
 

@@ -1,6 +1,9 @@
 #include "objects/linux/files/file.h"
 
 #include <asm-generic/errno.h>
+#include <asm/ioctls.h>
+#include <asm/signal.h>
+#include <linux/close_range.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
 #include <linux/stat.h>
@@ -21,7 +24,6 @@
 #include "objects/linux/python/python.h"
 #include "objects/linux/sockets/socket.h"
 
-#define SIGPIPE_NUMBER 13
 /* --- Numbers ---------------------------------------------------------------------------------- */
 
 struct file *file_new(const struct file_kind *kind, uint32_t flags, void *state)
@@ -44,7 +46,7 @@ void file_release(struct file *file)
         locks_drop(file->node, file);
         if (!file_is_path(file))
             watches_tell(file->node,
-                         (file->flags & O_ACCMODE) == O_RDONLY ? FILE_CLOSED : FILE_CLOSED_WRITTEN);
+                         (file->flags & O_ACCMODE) == O_RDONLY ? IN_CLOSE_NOWRITE : IN_CLOSE_WRITE);
     }
     if (file->kind->close != NULL)
         file->kind->close(file);
@@ -127,18 +129,16 @@ int64_t linux_close(int number)
     return 0;
 }
 
-enum { UNSHARE = 2, AT_EXEC = 4 };
-
 int64_t linux_close_range(unsigned first, unsigned last, unsigned flags)
 {
     struct process *process = process_current();
-    if ((flags & ~(unsigned)(UNSHARE | AT_EXEC)) != 0 || first > last)
+    if ((flags & ~(unsigned)(CLOSE_RANGE_UNSHARE | CLOSE_RANGE_CLOEXEC)) != 0 || first > last)
         return -EINVAL;
     if (first >= FILES_MAX)
         return 0;
     for (int i = number_next(process, (int)first); i >= 0 && (unsigned)i <= last;
          i = number_next(process, i + 1)) {
-        if ((flags & AT_EXEC) != 0)
+        if ((flags & CLOSE_RANGE_CLOEXEC) != 0)
             number_set_closes(process, i, true);
         else
             close_number(process, i);
@@ -157,7 +157,7 @@ int64_t linux_dup3(int from, int to, uint32_t flags)
     struct file *file = file_or_path_of(from);
     if (from == to || (flags & ~(uint32_t)O_CLOEXEC) != 0)
         return -EINVAL;
-    if (file == NULL || to < 0 || (uint64_t)to >= process_limit(process, LIMIT_FILES))
+    if (file == NULL || to < 0 || (uint64_t)to >= process_limit(process, RLIMIT_NOFILE))
         return -EBADF;
     if (file_or_path_of(to) != NULL)
         close_number(process, to);
@@ -181,7 +181,7 @@ static int64_t control_number(struct file *file, int number, int command, uint64
     switch (command) {
     case F_DUPFD:
     case F_DUPFD_CLOEXEC:
-        if (argument >= process_limit(process_current(), LIMIT_FILES))
+        if (argument >= process_limit(process_current(), RLIMIT_NOFILE))
             return -EINVAL;
         file->references++;
         return file_number(file, (int)argument, command == F_DUPFD_CLOEXEC);
@@ -320,7 +320,7 @@ int64_t file_read(struct file *file, uint64_t to, size_t bytes)
     for (;;) {
         int64_t got = read_once(file, to, bytes);
         if (got > 0 && file->node != NULL)
-            watches_tell(file->node, FILE_READ);
+            watches_tell(file->node, IN_ACCESS);
         if (got != -EAGAIN || (file->flags & O_NONBLOCK) != 0)
             return got;
         if (deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns)
@@ -342,7 +342,7 @@ static int64_t write_once(struct file *file, const void *own, uint64_t from, siz
         return -EFAULT;
     int64_t taken = file->kind->write(file, data, reached);
     if (taken > 0 && file->node != NULL)
-        watches_tell(file->node, FILE_WRITTEN);
+        watches_tell(file->node, IN_MODIFY);
     return taken;
 }
 
@@ -381,7 +381,7 @@ static int64_t write_all(struct file *file, const char *own, uint64_t from, size
             continue;
         }
         if (taken == -EPIPE && !file->quiet && (done == 0 || file->kind == &file_pipe))
-            signal_send(process_current(), NULL, SIGPIPE_NUMBER);
+            signal_send(process_current(), NULL, SIGPIPE);
         bool waits = taken == -EAGAIN && (file->flags & O_NONBLOCK) == 0 &&
                      (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns);
         const void *room = file->awaited_too != NULL ? file->awaited_too : file->awaited;
@@ -536,8 +536,6 @@ int64_t linux_syncfs(int number)
 
 /* --- ioctl ------------------------------------------------------------------------------------ */
 
-enum { NO_WAIT = 0x5421, TELLS_SIGNALS = 0x5452, KEPT_AT_EXEC = 0x5450, CLOSED_AT_EXEC = 0x5451 };
-
 int64_t control_tell(uint64_t argument, int32_t value)
 {
     return program_give(argument, &value, sizeof value) ? 0 : -EFAULT;
@@ -558,13 +556,13 @@ int64_t linux_ioctl(int number, uint64_t request, uint64_t argument)
     if (file == NULL)
         return -EBADF;
     switch ((uint32_t)request) {
-    case NO_WAIT:
+    case FIONBIO:
         return set_flag(file, number, O_NONBLOCK, argument);
-    case TELLS_SIGNALS:
+    case FIOASYNC:
         return set_flag(file, number, FASYNC, argument);
-    case KEPT_AT_EXEC:
-    case CLOSED_AT_EXEC:
-        number_set_closes(process_current(), number, (uint32_t)request == CLOSED_AT_EXEC);
+    case FIONCLEX:
+    case FIOCLEX:
+        number_set_closes(process_current(), number, (uint32_t)request == FIOCLEX);
         return 0;
     default:
         break;

@@ -1,6 +1,9 @@
 #include "objects/linux/files/listeners.h"
 
 #include <asm-generic/errno.h>
+#include <asm/siginfo.h>
+#include <asm/signal.h>
+#include <asm/sockios.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
 #include <stdlib.h>
@@ -9,9 +12,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 
-enum { BY_DEFAULT = 29, LAST_SIGNAL = 64, BY_FILE = 6 };
-enum { TASK, PROCESS, GROUP };
-enum { SET_GROUP = 0x8902, SET_OWNER = 0x8901, GET_OWNER = 0x8903, GET_GROUP = 0x8904 };
+enum { LAST_SIGNAL = 64 };
 
 struct listener {
     struct observer observer; /* first: of the file, while it is on */
@@ -67,9 +68,9 @@ static bool may_signal(uint32_t user, const struct identity *target)
 
 static int64_t set_owner(struct file *file, int kind, int id)
 {
-    bool exists = id == 0 || (kind == TASK ? task_of(id) != NULL : process_of(id) != NULL);
-    for (const struct process *process = processes_next(NULL); kind == GROUP && process != NULL;
-         process = processes_next(process))
+    bool exists = id == 0 || (kind == F_OWNER_TID ? task_of(id) != NULL : process_of(id) != NULL);
+    for (const struct process *process = processes_next(NULL);
+         kind == F_OWNER_PGRP && process != NULL; process = processes_next(process))
         exists = exists || process->group == id;
     if (!exists)
         return -ESRCH;
@@ -88,18 +89,18 @@ static int64_t set_by_sign(struct file *file, int id)
 {
     if (id == INT32_MIN)
         return -EINVAL;
-    return set_owner(file, id < 0 ? GROUP : PROCESS, id < 0 ? -id : id);
+    return set_owner(file, id < 0 ? F_OWNER_PGRP : F_OWNER_PID, id < 0 ? -id : id);
 }
 
 static int by_sign(const struct listener *listener)
 {
-    return listener == NULL ? 0 : listener->kind == GROUP ? -listener->id : listener->id;
+    return listener == NULL ? 0 : listener->kind == F_OWNER_PGRP ? -listener->id : listener->id;
 }
 
 int64_t listener_control(struct file *file, int command, uint64_t argument)
 {
     struct listener *listener = file->listener;
-    struct owner owner = {TASK, 0};
+    struct owner owner = {F_OWNER_TID, 0};
     switch (command) {
     case F_SETOWN:
         return set_by_sign(file, (int)argument);
@@ -108,7 +109,7 @@ int64_t listener_control(struct file *file, int command, uint64_t argument)
     case F_SETOWN_EX:
         if (!program_take(&owner, argument, sizeof owner))
             return -EFAULT;
-        if (owner.kind < TASK || owner.kind > GROUP)
+        if (owner.kind < F_OWNER_TID || owner.kind > F_OWNER_PGRP)
             return -EINVAL;
         return set_owner(file, owner.kind, owner.id);
     case F_GETOWN_EX:
@@ -134,11 +135,11 @@ int64_t listener_ioctl(struct file *file, uint32_t request, uint64_t argument)
 {
     int32_t id;
     switch (request) {
-    case SET_OWNER:
-    case SET_GROUP:
+    case FIOSETOWN:
+    case SIOCSPGRP:
         return program_take(&id, argument, sizeof id) ? set_by_sign(file, id) : -EFAULT;
-    case GET_OWNER:
-    case GET_GROUP:
+    case FIOGETOWN:
+    case SIOCGPGRP:
         return control_tell(argument, by_sign(file->listener));
     default:
         return -ENOTTY;
@@ -147,16 +148,16 @@ int64_t listener_ioctl(struct file *file, uint32_t request, uint64_t argument)
 
 static void tell(const struct listener *listener)
 {
-    int number = listener->signal == 0 ? BY_DEFAULT : listener->signal;
+    int number = listener->signal == 0 ? SIGIO : listener->signal;
     unsigned ready = file_ready(listener->observer.file);
-    struct signal_info info = {.number = number, .code = 128}; /* from the kernel */
+    struct signal_info info = {.number = number, .code = SI_KERNEL};
     if (listener->signal != 0) {
         bool reads = (ready & POLLIN) != 0;
-        info.code = reads ? 1 : 2;
+        info.code = reads ? POLL_IN : POLL_OUT;
         info.words[0] = ready & (reads ? POLLIN | POLLRDNORM : POLLOUT | POLLWRNORM | POLLWRBAND);
         info.words[1] = (uint32_t)listener->number;
     }
-    if (listener->kind == TASK) {
+    if (listener->kind == F_OWNER_TID) {
         struct task *task = task_of(listener->id);
         if (task != NULL && may_signal(listener->user, &task->identity))
             signal_send_info(task->process, task, &info);
@@ -164,7 +165,7 @@ static void tell(const struct listener *listener)
     }
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if ((listener->kind == GROUP ? process->group : process->id) == listener->id &&
+        if ((listener->kind == F_OWNER_PGRP ? process->group : process->id) == listener->id &&
             may_signal(listener->user, &process->identity))
             signal_send_info(process, NULL, &info);
     }

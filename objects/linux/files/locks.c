@@ -4,6 +4,7 @@
 
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
+#include <linux/fs.h>
 #include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
@@ -13,7 +14,6 @@
 #include "objects/linux/memory/program_memory.h"
 
 #define END INT64_MAX
-enum { SHARED = 1, EXCLUSIVE = 2, AT_ONCE = 4, UNLOCK = 8 };
 
 struct lock {
     struct lock *next;
@@ -190,10 +190,10 @@ static int64_t set(struct file *file, struct lock *wanted, bool unlocks, bool wa
 
 static int64_t range_of(const struct file *file, const struct flock *told, struct lock *lock)
 {
-    int64_t base = told->l_whence == 0   ? 0
-                   : told->l_whence == 1 ? (int64_t)file->position
-                                         : (int64_t)file->node->bytes;
-    if (told->l_whence < 0 || told->l_whence > 2)
+    int64_t base = told->l_whence == SEEK_SET   ? 0
+                   : told->l_whence == SEEK_CUR ? (int64_t)file->position
+                                                : (int64_t)file->node->bytes;
+    if (told->l_whence < SEEK_SET || told->l_whence > SEEK_END)
         return -EINVAL;
     if (__builtin_add_overflow(base, told->l_start, &lock->first))
         return -EOVERFLOW;
@@ -254,17 +254,17 @@ int64_t locks_control(struct file *file, int command, uint64_t at)
 int64_t linux_flock(int number, int operation)
 {
     struct file *file = file_of(number);
-    int kind = operation & ~AT_ONCE;
+    int kind = operation & ~LOCK_NB;
     if (file == NULL || file_node(file) == NULL)
         return -EBADF;
-    if (kind != SHARED && kind != EXCLUSIVE && kind != UNLOCK)
+    if (kind != LOCK_SH && kind != LOCK_EX && kind != LOCK_UN)
         return -EINVAL;
     struct lock wanted = {
-        .owner = file, .process = -1, .whole = true, .writes = kind == EXCLUSIVE, .end = END};
+        .owner = file, .process = -1, .whole = true, .writes = kind == LOCK_EX, .end = END};
     const struct lock *own = file->node->locks;
     while (own != NULL && !is_kin(own, &wanted))
         own = own->next;
-    if (own != NULL && own->writes == wanted.writes && kind != UNLOCK)
+    if (own != NULL && own->writes == wanted.writes && kind != LOCK_UN)
         return 0;
     if (own != NULL) { /* it goes first, so that two who want more do not wait for each other */
         struct lock all = wanted;
@@ -272,5 +272,5 @@ int64_t linux_flock(int number, int operation)
         if (error != 0)
             return error;
     }
-    return kind == UNLOCK ? 0 : set(file, &wanted, false, (operation & AT_ONCE) == 0);
+    return kind == LOCK_UN ? 0 : set(file, &wanted, false, (operation & LOCK_NB) == 0);
 }

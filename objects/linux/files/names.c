@@ -18,11 +18,11 @@ static void take_away(struct place *place)
     node->opened++;
     tree_unlink(place);
     if (!S_ISDIR(node->mode))
-        watches_tell_name(node, NULL, node, FILE_STATE, 0);
+        watches_tell_name(node, NULL, node, IN_ATTRIB, 0);
     struct node named = {.mode = node->mode, .links = 1}; /* the other one may be gone by then */
     node->opened--;
     node_release(node);
-    watches_tell_name(place->folder, place->name, &named, FILE_DELETED, 0);
+    watches_tell_name(place->folder, place->name, &named, IN_DELETE, 0);
 }
 
 int64_t linux_unlinkat(int from, uint64_t path, int flags)
@@ -81,9 +81,9 @@ static void tell_of_move(const struct place *old, const struct place *new, const
 {
     static uint32_t cookie;
     cookie++;
-    watches_tell_name(old->folder, old->name, node, FILE_MOVED_FROM, cookie);
-    watches_tell_name(new->folder, new->name, node, FILE_MOVED_TO, cookie);
-    watches_tell_name(node, NULL, node, FILE_MOVED, 0);
+    watches_tell_name(old->folder, old->name, node, IN_MOVED_FROM, cookie);
+    watches_tell_name(new->folder, new->name, node, IN_MOVED_TO, cookie);
+    watches_tell_name(node, NULL, node, IN_MOVE_SELF, 0);
 }
 
 static int64_t exchange(const struct place *old, const struct place *new)
@@ -111,7 +111,7 @@ static int64_t check_move(const struct place *old, const struct place *new, unsi
         return -EEXIST;
     if (old->folder == NULL || new->folder == NULL || old->is_dot || new->is_dot)
         return -EBUSY;
-    if (mount_has(old->folder_mount, MOUNT_READ_ONLY))
+    if (mount_has(old->folder_mount, ST_RDONLY))
         return -EROFS;
     if (old->node == NULL)
         return -ENOENT;
@@ -124,7 +124,8 @@ static int64_t check_move(const struct place *old, const struct place *new, unsi
     if (new->node != NULL && node_is_within(old->folder, new->node) && !exchanges)
         return -ENOTEMPTY;
     bool leaves_folder = S_ISDIR(old->node->mode) && new->folder != old->folder;
-    return leaves_folder ? identity_may(identity_current(), old->node, TO_WRITE) : 0; /* its `..` */
+    return leaves_folder ? identity_may(identity_current(), old->node, MAY_WRITE)
+                         : 0; /* its `..` */
 }
 
 int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsigned flags)

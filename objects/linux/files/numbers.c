@@ -71,7 +71,7 @@ int64_t number_set(struct process *process, int number, struct file *file, bool 
 int64_t number_give(struct process *process, struct file *file, int least, bool closes)
 {
     const struct numbers *numbers = &process->numbers;
-    uint64_t most = process_limit(process, LIMIT_FILES);
+    uint64_t most = process_limit(process, RLIMIT_NOFILE);
     int number = least > numbers->free ? least : numbers->free;
     while (number < numbers->room && numbers->first[number].file != NULL)
         number++;

@@ -20,10 +20,11 @@
 
 #define KEPT_FLAGS \
     (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY)
-#define LARGE_FILE 0x8000 /* each is, here */
 #define PATH_FLAGS (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define ALL_FLAGS 037777703 /* that Linux knows */
-#define ALL_BOUNDS 0x3f
+#define ALL_BOUNDS                                                                     \
+    (RESOLVE_NO_XDEV | RESOLVE_NO_MAGICLINKS | RESOLVE_NO_SYMLINKS | RESOLVE_BENEATH | \
+     RESOLVE_IN_ROOT | RESOLVE_CACHED)
 #define MEMORY_NAME_BYTES_MAX 249
 
 /* Only a name for the file: it can be looked at, and be the beginning of a path. */
@@ -43,8 +44,9 @@ bool file_is_writer(const struct file *file)
 
 static unsigned rights_for(uint32_t flags)
 {
-    static const unsigned rights[4] = {TO_READ, TO_WRITE, TO_READ | TO_WRITE, TO_READ | TO_WRITE};
-    return rights[flags & O_ACCMODE] | ((flags & O_TRUNC) != 0 ? TO_WRITE : 0);
+    static const unsigned rights[4] = {MAY_READ, MAY_WRITE, MAY_READ | MAY_WRITE,
+                                       MAY_READ | MAY_WRITE};
+    return rights[flags & O_ACCMODE] | ((flags & O_TRUNC) != 0 ? MAY_WRITE : 0);
 }
 
 static int64_t create(const struct place *place, uint32_t flags, uint32_t mode, struct node **node)
@@ -59,7 +61,7 @@ static int64_t create(const struct place *place, uint32_t flags, uint32_t mode, 
     *node = tree_add(place, folder_mode_for_new(place->folder, S_IFREG | (mode & 07777)));
     if (*node == NULL)
         return -ENOSPC;
-    watches_tell_name(place->folder, place->name, *node, FILE_CREATED, 0);
+    watches_tell_name(place->folder, place->name, *node, IN_CREATE, 0);
     return 0;
 }
 
@@ -72,9 +74,9 @@ static int64_t check_kind(const struct node *node, const struct place *place, ui
         return -EISDIR;
     if (!S_ISDIR(node->mode) && ((flags & O_DIRECTORY) != 0 || place->slash))
         return -ENOTDIR;
-    if ((S_ISCHR(node->mode) || S_ISBLK(node->mode)) && mount_has(place->mount, MOUNT_NO_DEVICES))
+    if ((S_ISCHR(node->mode) || S_ISBLK(node->mode)) && mount_has(place->mount, ST_NODEV))
         return -EACCES;
-    if (S_ISREG(node->mode) && (rights_for(flags) & TO_WRITE) != 0)
+    if (S_ISREG(node->mode) && (rights_for(flags) & MAY_WRITE) != 0)
         return mount_may_write(place->mount);
     return S_ISSOCK(node->mode) ? -ENXIO : 0;
 }
@@ -110,7 +112,7 @@ int64_t spot_open(struct spot spot, uint32_t flags)
     bool is_path = kind == &path_kind;
     struct file *file = file_new(kind,
                                  is_path ? flags & (O_PATH | O_DIRECTORY | O_NOFOLLOW)
-                                         : (flags & KEPT_FLAGS) | LARGE_FILE,
+                                         : (flags & KEPT_FLAGS) | O_LARGEFILE,
                                  NULL);
     if (file == NULL)
         return -ENOMEM;
@@ -127,7 +129,7 @@ int64_t spot_open(struct spot spot, uint32_t flags)
     }
     file->flags &= ~(uint32_t)O_NOCTTY;
     if (!is_path)
-        watches_tell(node, FILE_OPENED);
+        watches_tell(node, IN_OPEN);
     return file_number(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
@@ -154,7 +156,7 @@ static int64_t open_unnamed(const struct place *place, uint32_t flags, uint32_t 
         return folder == NULL ? -ENOENT : -ENOTDIR;
     int64_t error = mount_may_write(place->mount);
     if (error == 0)
-        error = identity_may(identity_current(), folder, TO_WRITE | TO_EXECUTE);
+        error = identity_may(identity_current(), folder, MAY_WRITE | MAY_EXEC);
     if (error == 0 && !volume_is_for_programs(volume_of(folder)))
         error = -EOPNOTSUPP;
     if (error != 0)
@@ -194,7 +196,7 @@ static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mod
     }
     if (error == 0 && !is_new && !is_path)
         error = identity_may(identity_current(), node, rights_for(flags));
-    if (error == 0 && node->runners > 0 && !is_path && (rights_for(flags) & TO_WRITE) != 0)
+    if (error == 0 && node->runners > 0 && !is_path && (rights_for(flags) & MAY_WRITE) != 0)
         error = -ETXTBSY;
     if (error == 0 && (flags & O_NOATIME) != 0 && !identity_owns(node))
         error = -EPERM;

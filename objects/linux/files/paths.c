@@ -98,12 +98,12 @@ static int64_t may_change(const struct place *place, bool removes)
         return -EEXIST;
     if (folder->links == 0)
         return -ENOENT;
-    if (mount_has(place->folder_mount, MOUNT_READ_ONLY))
+    if (mount_has(place->folder_mount, ST_RDONLY))
         return -EROFS;
     const struct volume *volume = volume_of(folder);
     if (!volume_is_for_programs(volume) && !(removes && volume->type == VOLUME_QUEUES))
         return -EACCES; /* the personality decides what is there */
-    return identity_may(identity_current(), folder, TO_WRITE | TO_EXECUTE);
+    return identity_may(identity_current(), folder, MAY_WRITE | MAY_EXEC);
 }
 
 int64_t place_may_change(const struct place *place)
@@ -115,9 +115,9 @@ uint32_t folder_mode_for_new(const struct node *folder, uint32_t mode)
 {
     const struct identity *identity = identity_current();
     if (!S_ISDIR(mode) && (mode & S_IXGRP) != 0 && (folder->mode & S_ISGID) != 0 &&
-        !identity_has_group(identity, folder->group) && !identity_can(identity, CAN_KEEP_SET_ID))
+        !identity_has_group(identity, folder->group) && !identity_can(identity, CAP_FSETID))
         mode &= ~(uint32_t)S_ISGID;
-    bool has_list = attributes_find(folder->attributes, ACL_FOR_NEW) != NULL;
+    bool has_list = attributes_find(folder->attributes, XATTR_NAME_POSIX_ACL_DEFAULT) != NULL;
     return has_list ? mode : mode & ~process_current()->mask;
 }
 
@@ -128,7 +128,7 @@ int64_t place_may_remove(const struct place *place)
     const struct identity *identity = identity_current();
     bool own = place->node->user == identity->users[FOR_FILES] ||
                place->folder->user == identity->users[FOR_FILES] ||
-               identity_can(identity, CAN_AS_OWNER);
+               identity_can(identity, CAP_FOWNER);
     return error != 0 ? error : (place->folder->mode & S_ISVTX) == 0 || own ? 0 : -EPERM;
 }
 
@@ -148,7 +148,7 @@ static int64_t add(const struct place *place, uint32_t mode, struct node **node)
     *node = tree_add(place, folder_mode_for_new(place->folder, mode));
     if (*node == NULL)
         return -ENOSPC;
-    watches_tell_name(place->folder, place->name, *node, FILE_CREATED, 0);
+    watches_tell_name(place->folder, place->name, *node, IN_CREATE, 0);
     return 0;
 }
 
@@ -175,7 +175,7 @@ int64_t linux_getcwd(uint64_t to, size_t bytes)
 
 static int64_t may_enter(const struct node *folder)
 {
-    return !S_ISDIR(folder->mode) ? -ENOTDIR : identity_may(identity_current(), folder, TO_EXECUTE);
+    return !S_ISDIR(folder->mode) ? -ENOTDIR : identity_may(identity_current(), folder, MAY_EXEC);
 }
 
 static int64_t go_to(struct spot folder)
@@ -207,7 +207,7 @@ int64_t linux_chroot(uint64_t path)
     int64_t error = path_find(AT_FDCWD, path, true, &place);
     if (error == 0)
         error = may_enter(place.node);
-    if (error == 0 && !identity_can(identity_current(), CAN_CHANGE_ROOT))
+    if (error == 0 && !identity_can(identity_current(), CAP_SYS_CHROOT))
         error = -EPERM;
     if (error == 0)
         spot_set(&process_current()->root, place_spot(&place));
@@ -248,7 +248,7 @@ int64_t linux_mknodat(int from, uint64_t path, uint32_t mode, uint32_t device)
         return -EINVAL;
     int64_t error = find_new(from, path, false, &place);
     if (error == 0 && (type == S_IFCHR || type == S_IFBLK) &&
-        !identity_can(identity_current(), CAN_MAKE_DEVICES))
+        !identity_can(identity_current(), CAP_MKNOD))
         error = -EPERM;
     if (error == 0)
         error = add(&place, type | (mode & 07777), &node);
@@ -283,8 +283,8 @@ int64_t linux_linkat(int from, uint64_t path, int to, uint64_t new_path, int fla
         error = tree_link(&new, old.node);
     if (error != 0)
         return error;
-    watches_tell_name(old.node, NULL, old.node, FILE_STATE, 0);
-    watches_tell_name(new.folder, new.name, old.node, FILE_CREATED, 0);
+    watches_tell_name(old.node, NULL, old.node, IN_ATTRIB, 0);
+    watches_tell_name(new.folder, new.name, old.node, IN_CREATE, 0);
     return 0;
 }
 
@@ -314,7 +314,7 @@ int64_t linux_symlinkat(uint64_t text, int from, uint64_t path)
         tree_unlink(&place);
         return -ENOSPC;
     }
-    watches_tell_name(place.folder, place.name, node, FILE_CREATED, 0);
+    watches_tell_name(place.folder, place.name, node, IN_CREATE, 0);
     return 0;
 }
 

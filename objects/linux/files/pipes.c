@@ -2,6 +2,7 @@
 #include "objects/linux/files/pipes.h"
 
 #include <asm-generic/errno.h>
+#include <asm/ioctls.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
 #include <linux/stat.h>
@@ -184,7 +185,7 @@ static unsigned file_pipe_ready(struct file *file)
 
 static int64_t file_pipe_control(struct file *file, uint64_t request, uint64_t argument)
 {
-    if ((uint32_t)request != 0x541b) /* FIONREAD */
+    if ((uint32_t)request != FIONREAD)
         return -ENOTTY;
     return control_tell(argument, (int32_t)pipe_bytes(file->state));
 }
@@ -286,7 +287,7 @@ int64_t pipe_control_bytes(struct file *file, bool sets, uint64_t bytes)
     size_t capacity = PAGE_BYTES;
     while (capacity < bytes)
         capacity *= 2;
-    if (capacity > PIPE_BYTES_MAX && !identity_can(identity_current(), CAN_RESOURCE))
+    if (capacity > PIPE_BYTES_MAX && !identity_can(identity_current(), CAP_SYS_RESOURCE))
         return -EPERM;
     if (capacity < pipe->bytes)
         return -EBUSY;

@@ -117,7 +117,7 @@ static struct linux_time left_until(uint64_t deadline_ns)
 
 static int64_t poll_program(uint64_t at, uint64_t count, uint64_t deadline_ns)
 {
-    if (count > process_limit(process_current(), LIMIT_FILES) || count > FILES_MAX)
+    if (count > process_limit(process_current(), RLIMIT_NOFILE) || count > FILES_MAX)
         return -EINVAL;
     size_t bytes = count * sizeof(struct pollfd), reached = bytes;
     struct pollfd *polled = task_scratch(bytes);

@@ -1,5 +1,6 @@
 /* Bytes from a pipe to a file, from a file to a pipe, and from pipe to pipe. */
 #include <asm-generic/errno.h>
+#include <asm/signal.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
 
@@ -12,15 +13,14 @@
 #include "objects/linux/memory/program_memory.h"
 
 #define PIECE_BYTES 65536u
-#define SIGPIPE_NUMBER 13
-enum { AT_ONCE = 2, KNOWN_FLAGS = 15 };
+enum { SPLICE_F_NONBLOCK = 2, SPLICE_F_ALL = 15 };
 
 static int64_t check(const struct file *from, const struct file *to, unsigned flags)
 {
     if (from == NULL || to == NULL || (from->flags & O_ACCMODE) == O_WRONLY ||
         (to->flags & O_ACCMODE) == O_RDONLY)
         return -EBADF;
-    return (flags & ~(unsigned)KNOWN_FLAGS) != 0 ? -EINVAL : 0;
+    return (flags & ~(unsigned)SPLICE_F_ALL) != 0 ? -EINVAL : 0;
 }
 
 /* The file with another position, where the program told one. */
@@ -52,7 +52,7 @@ static void tell_offset(uint64_t offset, int64_t moved)
 
 static int64_t wait(struct file *file, const void *what, unsigned flags)
 {
-    if ((flags & AT_ONCE) != 0 || (file->flags & O_NONBLOCK) != 0)
+    if ((flags & SPLICE_F_NONBLOCK) != 0 || (file->flags & O_NONBLOCK) != 0)
         return -EAGAIN;
     return file_wait(file, what, ABI_NEVER);
 }
@@ -69,7 +69,7 @@ static int64_t from_pipe(struct file *from, struct file *to, struct file *at, si
         int64_t got = pipe_peek(pipe, buffer, bytes < PIECE_BYTES ? bytes : PIECE_BYTES);
         int64_t taken = got <= 0 ? got : to->kind->write(at, buffer, (size_t)got);
         if (taken > 0 && to->node != NULL)
-            watches_tell(to->node, FILE_WRITTEN);
+            watches_tell(to->node, IN_MODIFY);
         if (taken > 0)
             return pipe_take(pipe, buffer, (size_t)taken);
         if (taken != -EAGAIN)
@@ -91,7 +91,7 @@ static int64_t to_pipe(struct file *from, struct file *to, struct file *at, size
         size_t room = pipe_room(pipe), piece = bytes < room ? bytes : room;
         int64_t error;
         if ((pipe_ready(pipe, false) & POLLERR) != 0) { /* nobody reads */
-            signal_send(process_current(), NULL, SIGPIPE_NUMBER);
+            signal_send(process_current(), NULL, SIGPIPE);
             return -EPIPE;
         }
         if (room < PAGE_BYTES) { /* what comes this way takes whole pages, as on Linux */
@@ -103,7 +103,7 @@ static int64_t to_pipe(struct file *from, struct file *to, struct file *at, size
             for (int64_t done = 0; done < got;) /* 4096 and less are put whole only */
                 done += pipe_put(pipe, buffer + done, (size_t)(got - done));
             if (got > 0 && from->node != NULL)
-                watches_tell(from->node, FILE_READ);
+                watches_tell(from->node, IN_ACCESS);
             if (got != -EAGAIN)
                 return got;
             error = wait(from, from->awaited, flags);
@@ -168,7 +168,7 @@ int64_t linux_vmsplice(int number, uint64_t pieces, uint64_t count, unsigned fla
     const struct file *file = file_of(number);
     if (file == NULL || pipe_of(file) == NULL)
         return -EBADF;
-    if ((flags & ~(unsigned)KNOWN_FLAGS) != 0 || count > INT32_MAX)
+    if ((flags & ~(unsigned)SPLICE_F_ALL) != 0 || count > INT32_MAX)
         return -EINVAL;
     return (file->flags & O_ACCMODE) == O_RDONLY ? linux_readv(number, pieces, (int)count)
                                                  : linux_writev(number, pieces, (int)count);

@@ -22,7 +22,7 @@
 #define NS_PER_S 1000000000ull
 #define US_PER_S 1000000
 #define KEEP UINT32_MAX /* an owner that stays */
-enum { NOW = 0x3fffffff, AS_IT_IS = 0x3ffffffe };
+enum { UTIME_NOW = 0x3fffffff, UTIME_OMIT = 0x3ffffffe };
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
@@ -160,10 +160,10 @@ int64_t linux_faccessat2(int from, uint64_t path, int mode, int flags)
     if (error != 0 || mode == 0)
         return error;
     uint32_t type = place.node->mode;
-    if ((mode & TO_EXECUTE) != 0 && S_ISREG(type) && mount_has(place.mount, MOUNT_NO_PROGRAMS))
+    if ((mode & MAY_EXEC) != 0 && S_ISREG(type) && mount_has(place.mount, ST_NOEXEC))
         return -EACCES;
     error = identity_may(&identity, place.node, (unsigned)mode);
-    bool changes = (mode & TO_WRITE) != 0 && (S_ISREG(type) || S_ISDIR(type) || S_ISLNK(type));
+    bool changes = (mode & MAY_WRITE) != 0 && (S_ISREG(type) || S_ISDIR(type) || S_ISLNK(type));
     return error == 0 && changes ? mount_may_write(place.mount) : error;
 }
 
@@ -187,20 +187,20 @@ static void state_changed_by(struct node *node, uint32_t what)
 
 static void state_changed(struct node *node)
 {
-    state_changed_by(node, FILE_STATE);
+    state_changed_by(node, IN_ATTRIB);
 }
 
 static int64_t set_mode(struct spot spot, uint32_t mode)
 {
     struct node *node = spot.node;
-    if (mount_has(spot.mount, MOUNT_READ_ONLY))
+    if (mount_has(spot.mount, ST_RDONLY))
         return -EROFS;
     if (S_ISLNK(node->mode))
         return -EOPNOTSUPP;
     const struct identity *identity = identity_current();
     if (!identity_owns(node))
         return -EPERM;
-    if (!identity_has_group(identity, node->group) && !identity_can(identity, CAN_KEEP_SET_ID))
+    if (!identity_has_group(identity, node->group) && !identity_can(identity, CAP_FSETID))
         mode &= ~(uint32_t)S_ISGID;
     node->mode = (node->mode & S_IFMT) | (mode & 07777);
     acl_note_mode(node);
@@ -230,21 +230,21 @@ int64_t linux_chmod(uint64_t path, uint32_t mode)
 static int64_t set_owner(struct spot spot, uint32_t user, uint32_t group)
 {
     struct node *node = spot.node;
-    if (mount_has(spot.mount, MOUNT_READ_ONLY))
+    if (mount_has(spot.mount, ST_RDONLY))
         return -EROFS;
     const struct identity *identity = identity_current();
     bool own = node->user == identity->users[FOR_FILES];
     bool may =
         (user == KEEP || (own && user == node->user)) &&
         (group == KEEP || (own && (identity_has_group(identity, group) || group == node->group)));
-    if (!may && !identity_can(identity, CAN_CHOWN))
+    if (!may && !identity_can(identity, CAP_CHOWN))
         return -EPERM;
     node->user = user != KEEP ? user : node->user;
     node->group = group != KEEP ? group : node->group;
     if (!S_ISDIR(node->mode)) {
         bool runs = (node->mode & S_IXGRP) != 0;
         node->mode &= ~(uint32_t)(S_ISUID | (runs ? S_ISGID : 0));
-        (void)attributes_drop(&node->attributes, ATTRIBUTE_CAPABILITY);
+        (void)attributes_drop(&node->attributes, XATTR_NAME_CAPS);
     }
     state_changed(node);
     return 0;
@@ -287,34 +287,34 @@ static void set_time(uint64_t *ns, const struct linux_time *time)
 {
     const int64_t most = INT64_MAX / (int64_t)NS_PER_S - 1;
     int64_t s = time->s > most ? most : time->s < -most ? -most : time->s;
-    if (time->ns == NOW)
+    if (time->ns == UTIME_NOW)
         *ns = node_now_ns();
-    else if (time->ns != AS_IT_IS)
+    else if (time->ns != UTIME_OMIT)
         *ns = (uint64_t)s * NS_PER_S + (uint64_t)time->ns;
 }
 
 static bool is_time(const struct linux_time *time)
 {
-    return time->ns == NOW || time->ns == AS_IT_IS ||
+    return time->ns == UTIME_NOW || time->ns == UTIME_OMIT ||
            (time->ns >= 0 && time->ns < (int64_t)NS_PER_S);
 }
 
 static int64_t set_times(struct spot spot, const struct times *times)
 {
     struct node *node = spot.node;
-    if (mount_has(spot.mount, MOUNT_READ_ONLY))
+    if (mount_has(spot.mount, ST_RDONLY))
         return -EROFS;
-    bool to_now = times->accessed.ns == NOW && times->changed.ns == NOW;
+    bool to_now = times->accessed.ns == UTIME_NOW && times->changed.ns == UTIME_NOW;
     int64_t error = identity_owns(node) ? 0
-                    : to_now            ? identity_may(identity_current(), node, TO_WRITE)
+                    : to_now            ? identity_may(identity_current(), node, MAY_WRITE)
                                         : -EPERM;
     if (error != 0)
         return error;
     set_time(&node->accessed_ns, &times->accessed);
     set_time(&node->changed_ns, &times->changed);
-    state_changed_by(node, times->changed.ns == AS_IT_IS    ? FILE_READ
-                           : times->accessed.ns == AS_IT_IS ? FILE_WRITTEN
-                                                            : FILE_STATE);
+    state_changed_by(node, times->changed.ns == UTIME_OMIT    ? IN_ACCESS
+                           : times->accessed.ns == UTIME_OMIT ? IN_MODIFY
+                                                              : IN_ATTRIB);
     return 0;
 }
 
@@ -332,21 +332,21 @@ static int64_t find_and_set(int from, uint64_t path, const struct times *times, 
 
 int64_t linux_utimensat(int from, uint64_t path, uint64_t at, int flags)
 {
-    struct times times = {.accessed.ns = NOW, .changed.ns = NOW};
+    struct times times = {.accessed.ns = UTIME_NOW, .changed.ns = UTIME_NOW};
     if ((flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
         return -EINVAL;
     if (at != 0 && !program_take(&times, at, sizeof times))
         return -EFAULT;
     if (!is_time(&times.accessed) || !is_time(&times.changed))
         return -EINVAL;
-    if (times.accessed.ns == AS_IT_IS && times.changed.ns == AS_IT_IS)
+    if (times.accessed.ns == UTIME_OMIT && times.changed.ns == UTIME_OMIT)
         return 0;
     return find_and_set(from, path, &times, flags);
 }
 
 int64_t linux_futimesat(int from, uint64_t path, uint64_t at)
 {
-    struct times times = {.accessed.ns = NOW, .changed.ns = NOW};
+    struct times times = {.accessed.ns = UTIME_NOW, .changed.ns = UTIME_NOW};
     if (at != 0 && !program_take(&times, at, sizeof times))
         return -EFAULT;
     if (at != 0 && (times.accessed.ns < 0 || times.accessed.ns >= US_PER_S ||
@@ -366,7 +366,7 @@ int64_t linux_utimes(uint64_t path, uint64_t at)
 
 int64_t linux_utime(uint64_t path, uint64_t at)
 {
-    struct times times = {.accessed.ns = NOW, .changed.ns = NOW};
+    struct times times = {.accessed.ns = UTIME_NOW, .changed.ns = UTIME_NOW};
     int64_t seconds[2];
     if (at != 0 && !program_take(seconds, at, sizeof seconds))
         return -EFAULT;

@@ -2,6 +2,8 @@
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
+#include <linux/time.h>
+#include <linux/timerfd.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,8 +13,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/system/due.h"
-
-enum { ABSOLUTE = 1, TOLD_OF_NEW_CLOCK = 2 };
 
 struct timer {
     struct due due; /* on until those who wait were told */
@@ -76,7 +76,8 @@ static const struct file_kind timer_kind = {.name = "[timerfd]",
 
 int64_t linux_timerfd_create(int clock, uint32_t flags)
 {
-    bool known = clock == 0 || clock == 1 || (clock >= 7 && clock <= 9);
+    bool known = clock == CLOCK_REALTIME || clock == CLOCK_MONOTONIC ||
+                 (clock >= CLOCK_BOOTTIME && clock <= CLOCK_BOOTTIME_ALARM);
     if (!known || (flags & ~(uint32_t)(O_NONBLOCK | O_CLOEXEC)) != 0)
         return -EINVAL;
     struct timer *timer = calloc(1, sizeof *timer);
@@ -87,7 +88,7 @@ int64_t linux_timerfd_create(int clock, uint32_t flags)
         return -ENOMEM;
     }
     timer->file = file;
-    timer->by_wall_clock = clock == 0 || clock == 8;
+    timer->by_wall_clock = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_ALARM;
     return file_number(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
@@ -127,14 +128,14 @@ int64_t linux_timerfd_settime(int number, int flags, uint64_t new, uint64_t old)
     if (!program_take(&wanted, new, sizeof wanted))
         return -EFAULT;
     if (!time_is_valid(&wanted.value) || !time_is_valid(&wanted.interval) ||
-        (flags & ~(ABSOLUTE | TOLD_OF_NEW_CLOCK)) != 0)
+        (flags & ~(TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET)) != 0)
         return -EINVAL;
     int64_t error = timer_of(number, &timer);
     if (error != 0)
         return error;
     const struct linux_timer_setting before = setting_of(timer);
     timer->interval_ns = ns_of(&wanted.interval);
-    set(timer, timer_start(&wanted.value, (flags & ABSOLUTE) != 0, timer->by_wall_clock));
+    set(timer, timer_start(&wanted.value, (flags & TFD_TIMER_ABSTIME) != 0, timer->by_wall_clock));
     task_event(timer->file->awaited);
     return old != 0 && !program_give(old, &before, sizeof before) ? -EFAULT : 0;
 }

@@ -113,7 +113,7 @@ static int64_t follow_link(struct walk *walk, struct place *place)
     struct node *link = place->node;
     const struct search *search = walk->search;
     if (++walk->links > LINKS_FOLLOWED_MAX || (search->bounds & RESOLVE_NO_SYMLINKS) != 0 ||
-        mount_has(place->mount, MOUNT_NO_LINKS))
+        mount_has(place->mount, ST_NOSYMFOLLOW))
         return -ELOOP;
     if (proc_file_of(link)->target != NULL)
         return jump(walk, place);
@@ -137,7 +137,7 @@ static int64_t go_on(struct walk *walk, const char *name, size_t bytes, struct p
     struct node *folder = place->node;
     if (folder == NULL || !S_ISDIR(folder->mode))
         return folder == NULL ? -ENOENT : -ENOTDIR;
-    if (identity_may(identity_current(), folder, TO_EXECUTE) != 0)
+    if (identity_may(identity_current(), folder, MAY_EXEC) != 0)
         return -EACCES;
     if (bytes > NAME_BYTES_MAX)
         return -ENAMETOOLONG;

@@ -26,7 +26,7 @@ static bool is_mapped(const struct volume *volume, const struct node *node)
         const struct region *region =
             process->space == NULL ? NULL : space_region(process->space, 0);
         for (; region != NULL; region = region->next) {
-            bool writes = region->shared && (region->refused & MAY_WRITE) == 0;
+            bool writes = region->shared && (region->refused & PROT_WRITE) == 0;
             if (region->node != NULL &&
                 (volume != NULL ? region->node->volume == volume : region->node == node && writes))
                 return true;

@@ -2,6 +2,7 @@
 #include "objects/linux/files/watches.h"
 
 #include <asm-generic/errno.h>
+#include <asm/ioctls.h>
 #include <linux/fcntl.h>
 #include <linux/inotify.h>
 #include <linux/poll.h>
@@ -17,7 +18,6 @@
 #include "objects/linux/process/identity.h"
 
 #define NAME_ALIGNED(bytes) (((bytes) + 15) & ~(size_t)15)
-#define BYTES_READY 0x541b /* FIONREAD */
 
 /* What a program will read: a struct inotify_event, then a name with zeros behind it. */
 struct told {
@@ -187,7 +187,7 @@ static unsigned watcher_ready(struct file *file)
 
 static int64_t watcher_control(struct file *file, uint64_t request, uint64_t argument)
 {
-    if ((uint32_t)request != BYTES_READY)
+    if ((uint32_t)request != FIONREAD)
         return -ENOTTY;
     return control_tell(argument, (int32_t)((const struct watcher *)file->state)->bytes);
 }
@@ -285,7 +285,7 @@ int64_t linux_inotify_add_watch(int number, uint64_t path, uint32_t mask)
     if (error == 0)
         error = path_find(AT_FDCWD, path, (mask & IN_DONT_FOLLOW) == 0, &place);
     if (error == 0)
-        error = identity_may(identity_current(), place.node, TO_READ);
+        error = identity_may(identity_current(), place.node, MAY_READ);
     if (error == 0 && (mask & IN_ONLYDIR) != 0 && !S_ISDIR(place.node->mode))
         error = -ENOTDIR;
     if (error != 0)

@@ -46,7 +46,7 @@ static int64_t await(const struct keyed_queue *queue)
 static int64_t await_room(const struct keyed_queue *queue, size_t bytes, int flags)
 {
     int64_t error;
-    while ((error = keyed_may(&queue->keyed, TO_WRITE)) == 0 &&
+    while ((error = keyed_may(&queue->keyed, MAY_WRITE)) == 0 &&
            (queue->letters.bytes + bytes > queue->bytes_max ||
             queue->letters.count >= queue->bytes_max)) {
         error = (flags & IPC_NOWAIT) != 0 ? -EAGAIN : await(queue);
@@ -112,7 +112,7 @@ int64_t linux_msgrcv(int number, uint64_t to, size_t room, int64_t type, int fla
         return -EINVAL;
     struct letter *letter, *before = NULL;
     for (;;) {
-        int64_t error = keyed_may(&queue->keyed, TO_READ);
+        int64_t error = keyed_may(&queue->keyed, MAY_READ);
         if (error == 0 && (letter = choose(&queue->letters, type, flags, &before)) != NULL)
             break;
         if (error == 0)
@@ -175,7 +175,8 @@ static int64_t set_queue(struct keyed_queue *queue, uint64_t from)
         return -EFAULT;
     if (queue == NULL)
         return -EINVAL;
-    if (wanted.msg_qbytes > MESSAGES_BYTES_USUAL && !identity_can(identity_current(), CAN_RESOURCE))
+    if (wanted.msg_qbytes > MESSAGES_BYTES_USUAL &&
+        !identity_can(identity_current(), CAP_SYS_RESOURCE))
         return -EPERM;
     int64_t error = keyed_set(&queue->keyed, &wanted.msg_perm);
     if (error == 0) {
@@ -209,7 +210,7 @@ int64_t linux_msgctl(int number, int command, uint64_t told)
         return -EINVAL;
     if (command == IPC_RMID)
         return remove_queue(queue);
-    int64_t error = command == MSG_STAT_ANY ? 0 : keyed_may(&queue->keyed, TO_READ);
+    int64_t error = command == MSG_STAT_ANY ? 0 : keyed_may(&queue->keyed, MAY_READ);
     if (error == 0)
         error = tell_queue(queue, told);
     return error == 0 && by_place ? queue->keyed.number : error;

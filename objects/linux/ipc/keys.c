@@ -89,14 +89,13 @@ int64_t keyed_may(const struct keyed *keyed, unsigned wanted)
     bool in_group =
         identity_has_group(own, keyed->group) || identity_has_group(own, keyed->maker_group);
     unsigned shift = owns(keyed) ? 6 : in_group ? 3 : 0;
-    return (wanted & ~(keyed->mode >> shift)) == 0 || identity_can(own, CAN_DO_ALL_WITH_IPC)
-               ? 0
-               : -EACCES;
+    return (wanted & ~(keyed->mode >> shift)) == 0 || identity_can(own, CAP_IPC_OWNER) ? 0
+                                                                                       : -EACCES;
 }
 
 int64_t keyed_may_change(const struct keyed *keyed)
 {
-    return owns(keyed) || identity_can(identity_current(), CAN_ADMINISTER) ? 0 : -EPERM;
+    return owns(keyed) || identity_can(identity_current(), CAP_SYS_ADMIN) ? 0 : -EPERM;
 }
 
 void keyed_tell(const struct keyed *keyed, struct ipc64_perm *told)

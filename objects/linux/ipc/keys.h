@@ -39,7 +39,7 @@ void *keyed_at(const struct keyed_table *table, int place);
 /* What IPC_INFO returns. */
 int64_t keyed_last_place(const struct keyed_table *table);
 
-/* TO_READ and so on. 0 or -EACCES. */
+/* MAY_READ and so on. 0 or -EACCES. */
 int64_t keyed_may(const struct keyed *keyed, unsigned wanted);
 /* Change or remove it. 0 or -EPERM. */
 int64_t keyed_may_change(const struct keyed *keyed);

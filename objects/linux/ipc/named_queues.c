@@ -1,5 +1,6 @@
 /* POSIX's queues of messages: mq_open and its like. Each is a node of the volume at /dev/mqueue. */
 #include <asm-generic/errno.h>
+#include <asm/siginfo.h>
 #include <linux/fcntl.h>
 #include <linux/mqueue.h>
 #include <linux/poll.h>
@@ -19,9 +20,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 
-#define STATE_BYTES 80    /* of the line that is read there */
-#define FROM_A_QUEUE (-3) /* a signal's code */
-enum { BY_SIGNAL = 0, NOT_AT_ALL = 1 };
+#define STATE_BYTES 80 /* of the line that is read there */
 
 /* struct sigevent */
 struct notice {
@@ -54,7 +53,7 @@ static int64_t queue_read(struct file *file, void *buffer, size_t bytes)
     size_t all =
         (size_t)snprintf(line, sizeof line, "QSIZE:%-10lu NOTIFY:%-5d SIGNO:%-5d NOTIFY_PID:%-6d\n",
                          queue->letters.bytes, notice.how,
-                         notice.how == BY_SIGNAL ? notice.signal : 0, queue->noticed);
+                         notice.how == SIGEV_SIGNAL ? notice.signal : 0, queue->noticed);
     if (file->position >= all)
         return 0;
     bytes = bytes < all - file->position ? bytes : all - file->position;
@@ -114,7 +113,7 @@ static int64_t look_for(uint64_t name, struct place *place)
 
 static int64_t check_sizes(const struct mq_attr *sizes)
 {
-    bool is_free = identity_can(identity_current(), CAN_RESOURCE);
+    bool is_free = identity_can(identity_current(), CAP_SYS_RESOURCE);
     if (!is_free && volume_of_type(VOLUME_QUEUES)->nodes > QUEUES_MAX)
         return -ENOSPC;
     if (sizes->mq_maxmsg <= 0 || sizes->mq_msgsize <= 0 ||
@@ -122,7 +121,7 @@ static int64_t check_sizes(const struct mq_attr *sizes)
         sizes->mq_msgsize > (is_free ? QUEUE_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX))
         return -EINVAL;
     uint64_t bytes = (uint64_t)(sizes->mq_maxmsg * sizes->mq_msgsize);
-    return bytes > process_limit(process_current(), LIMIT_QUEUE_BYTES) ? -EMFILE : 0;
+    return bytes > process_limit(process_current(), RLIMIT_MSGQUEUE) ? -EMFILE : 0;
 }
 
 static int64_t make_queue(struct place *place, uint32_t mode, const struct mq_attr *sizes)
@@ -147,7 +146,7 @@ static int64_t make_queue(struct place *place, uint32_t mode, const struct mq_at
 
 int64_t linux_mq_open(uint64_t name, uint32_t flags, uint32_t mode, uint64_t sizes)
 {
-    static const unsigned rights[3] = {TO_READ, TO_WRITE, TO_READ | TO_WRITE};
+    static const unsigned rights[3] = {MAY_READ, MAY_WRITE, MAY_READ | MAY_WRITE};
     struct mq_attr wanted = {.mq_maxmsg = QUEUE_MESSAGES_USUAL, .mq_msgsize = MESSAGE_BYTES_MAX};
     struct place place;
     if (sizes != 0 && !program_take(&wanted, sizes, sizeof wanted))
@@ -219,12 +218,12 @@ static void give_notice(struct named_queue *queue)
 {
     const struct signal_info info = {
         .number = queue->notice.signal,
-        .code = FROM_A_QUEUE,
+        .code = SI_MESGQ,
         .words = {(uint32_t)process_current()->id | (uint64_t)identity_current()->users[REAL] << 32,
                   queue->notice.value}};
     struct process *process = process_of(queue->noticed);
     queue->noticed = 0;
-    if (process != NULL && queue->notice.how == BY_SIGNAL && info.number != 0)
+    if (process != NULL && queue->notice.how == SIGEV_SIGNAL && info.number != 0)
         (void)signal_send_info(process, NULL, &info);
 }
 
@@ -303,7 +302,8 @@ int64_t linux_mq_notify(int number, uint64_t event)
     struct notice notice = {0};
     if (event != 0 && !program_take(&notice, event, sizeof notice))
         return -EFAULT;
-    if (notice.how != NOT_AT_ALL && (notice.how != BY_SIGNAL || (unsigned)notice.signal >= SIGNALS))
+    if (notice.how != SIGEV_NONE &&
+        (notice.how != SIGEV_SIGNAL || (unsigned)notice.signal >= SIGNALS))
         return -EINVAL;
     struct file *file = queue_file(number, O_ACCMODE);
     if (file == NULL)

@@ -19,9 +19,9 @@
 #include "objects/linux/system/text.h"
 
 /* As linux/shm.h has them, which wants more of a C library than there is. */
-enum { READ_ONLY = 010000, ROUNDS_DOWN = 020000, REPLACES = 040000, EXECUTES = 0100000 };
-enum { LOCK = 11, UNLOCK = 12, BY_PLACE = 13, TELL_USE = 14, BY_PLACE_ANY = 15 };
-enum { IS_REMOVED = 01000, IS_LOCKED = 02000, HUGE_PAGES = 04000 };
+enum { SHM_RDONLY = 010000, SHM_RND = 020000, SHM_REMAP = 040000, SHM_EXEC = 0100000 };
+enum { SHM_LOCK = 11, SHM_UNLOCK = 12, SHM_STAT = 13, SHM_INFO = 14, SHM_STAT_ANY = 15 };
+enum { SHM_DEST = 01000, SHM_LOCKED = 02000, SHM_HUGETLB = 04000 };
 #define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* as Linux tells it */
 
 struct segment {
@@ -48,7 +48,7 @@ static int64_t make_segment(int32_t key, uint64_t bytes, int flags)
 {
     char name[16];
     (void)snprintf(name, sizeof name, "SYSV%08x", (uint32_t)key);
-    struct segment *segment = (flags & HUGE_PAGES) != 0 ? NULL : malloc(sizeof *segment);
+    struct segment *segment = (flags & SHM_HUGETLB) != 0 ? NULL : malloc(sizeof *segment);
     struct node *node = segment == NULL ? NULL : node_new(S_IFREG);
     if (node == NULL || !node_set_text(node, name, strlen(name))) {
         node_release(node);
@@ -83,23 +83,23 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
     struct space *space = process_current()->space;
     if (segment == NULL)
         return -EINVAL;
-    if ((flags & ROUNDS_DOWN) != 0)
+    if ((flags & SHM_RND) != 0)
         at &= ~(PAGE_BYTES - 1);
     uint64_t bytes = segment->node->bytes;
-    bool replaces = (flags & REPLACES) != 0;
+    bool replaces = (flags & SHM_REMAP) != 0;
     if (at % PAGE_BYTES != 0 || (at == 0 && replaces) ||
         (at != 0 && !replaces && !space_is_free(space, at, bytes)))
         return -EINVAL;
-    bool writes = (flags & READ_ONLY) == 0, executes = (flags & EXECUTES) != 0;
+    bool writes = (flags & SHM_RDONLY) == 0, executes = (flags & SHM_EXEC) != 0;
     int64_t error = keyed_may(&segment->keyed,
-                              TO_READ | (writes ? TO_WRITE : 0u) | (executes ? TO_EXECUTE : 0u));
+                              MAY_READ | (writes ? MAY_WRITE : 0u) | (executes ? MAY_EXEC : 0u));
     if (error != 0)
         return error;
     const struct region what = {.node = segment->node,
                                 .shared = true,
-                                .refused = writes ? 0 : MAY_WRITE,
-                                .rights = MAY_READ | (writes ? MAY_WRITE : 0u) |
-                                          (executes ? MAY_EXECUTE : 0u)};
+                                .refused = writes ? 0 : PROT_WRITE,
+                                .rights = PROT_READ | (writes ? PROT_WRITE : 0u) |
+                                          (executes ? PROT_EXEC : 0u)};
     int64_t mapped = space_map(space, at, bytes, replaces, &what);
     if (mapped > 0) {
         segment->attached_s = keyed_now_s();
@@ -132,7 +132,7 @@ int64_t linux_shmdt(uint64_t at)
 
 static uint64_t mappings_of(const struct segment *segment)
 {
-    return segment->node->opened - ((segment->keyed.mode & IS_REMOVED) == 0);
+    return segment->node->opened - ((segment->keyed.mode & SHM_DEST) == 0);
 }
 
 static int64_t tell_segment(const struct segment *segment, uint64_t to)
@@ -173,9 +173,10 @@ static int64_t change_segment(struct segment *segment, int command)
     struct keyed *keyed = &segment->keyed;
     int64_t error = keyed_may_change(keyed);
     if (error == 0 && command != IPC_RMID) {
-        keyed->mode = (keyed->mode & ~(uint32_t)IS_LOCKED) | (command == LOCK ? IS_LOCKED : 0u);
-    } else if (error == 0 && (keyed->mode & IS_REMOVED) == 0) {
-        keyed->mode |= IS_REMOVED;
+        keyed->mode =
+            (keyed->mode & ~(uint32_t)SHM_LOCKED) | (command == SHM_LOCK ? SHM_LOCKED : 0u);
+    } else if (error == 0 && (keyed->mode & SHM_DEST) == 0) {
+        keyed->mode |= SHM_DEST;
         keyed->key = IPC_PRIVATE;
         segment->node->opened--;
         node_release(segment->node);
@@ -186,21 +187,21 @@ static int64_t change_segment(struct segment *segment, int command)
 int64_t linux_shmctl(int number, int command, uint64_t told)
 {
     struct shmid64_ds wanted;
-    bool by_place = command == BY_PLACE || command == BY_PLACE_ANY;
+    bool by_place = command == SHM_STAT || command == SHM_STAT_ANY;
     struct segment *segment = (by_place ? keyed_at : keyed_of)(&segments, number);
-    if (number >= 0 && (command == IPC_INFO || command == TELL_USE))
-        return tell_of_segments(command == TELL_USE, told);
+    if (number >= 0 && (command == IPC_INFO || command == SHM_INFO))
+        return tell_of_segments(command == SHM_INFO, told);
     if (number >= 0 && command == IPC_SET && !program_take(&wanted, told, sizeof wanted))
         return -EFAULT;
     if (segment == NULL || number < 0)
         return -EINVAL;
     if (command == IPC_SET)
         return keyed_set(&segment->keyed, &wanted.shm_perm);
-    if (command == IPC_RMID || command == LOCK || command == UNLOCK)
+    if (command == IPC_RMID || command == SHM_LOCK || command == SHM_UNLOCK)
         return change_segment(segment, command);
     if (command != IPC_STAT && !by_place)
         return -EINVAL;
-    int64_t error = command == BY_PLACE_ANY ? 0 : keyed_may(&segment->keyed, TO_READ);
+    int64_t error = command == SHM_STAT_ANY ? 0 : keyed_may(&segment->keyed, MAY_READ);
     if (error == 0)
         error = tell_segment(segment, told);
     return error == 0 && by_place ? segment->keyed.number : error;

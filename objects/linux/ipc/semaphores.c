@@ -200,7 +200,7 @@ int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeo
             return -EFBIG;
         changes = changes || operations[i].sem_op != 0;
     }
-    int64_t error = keyed_may(&set->keyed, changes ? TO_WRITE : TO_READ);
+    int64_t error = keyed_may(&set->keyed, changes ? MAY_WRITE : MAY_READ);
     if (error == 0)
         error =
             operate(number, operations, count, timeout == 0 ? ABI_NEVER : deadline_after(&time));
@@ -323,7 +323,7 @@ int64_t linux_semctl(int number, int which, int command, uint64_t argument)
                    : -EFAULT;
     bool changes = command == SETVAL || command == SETALL;
     int64_t error =
-        command == SEM_STAT_ANY ? 0 : keyed_may(&set->keyed, changes ? TO_WRITE : TO_READ);
+        command == SEM_STAT_ANY ? 0 : keyed_may(&set->keyed, changes ? MAY_WRITE : MAY_READ);
     if (error != 0)
         return error;
     switch (command) {

@@ -172,7 +172,7 @@ static void look_after_hang_up(struct program *program)
     bool are_gone = first_of(program->groups[0]) == NULL && first_of(program->groups[1]) == NULL;
     if (program->kill_ns == 0 || (!are_gone && abi_clock() < program->kill_ns))
         return;
-    signal_groups(program, SIGNAL_KILL);
+    signal_groups(program, SIGKILL);
     program->kill_ns = 0;
 }
 
@@ -184,8 +184,8 @@ static bool stop(struct session *session)
         program->groups[0] = run_process(program->run);
         program->groups[1] = group_in_front(program->run);
         program->kill_ns = abi_clock() + LOGIN_HANG_UP_MS * NS_PER_MS;
-        signal_groups(program, SIGNAL_HANG_UP);
-        signal_groups(program, SIGNAL_CONTINUE);
+        signal_groups(program, SIGHUP);
+        signal_groups(program, SIGCONT);
         thread_wake(session_thread(session));
     }
     return program->run != NULL || program->kill_ns != 0;

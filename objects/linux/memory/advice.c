@@ -11,8 +11,6 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 
-#define CAN_LOCK 14 /* a capability: as much memory as it wants */
-
 /* 0; -EINVAL: it begins within a page, or ends nowhere. */
 static int64_t check_range(uint64_t at, uint64_t bytes)
 {
@@ -63,7 +61,7 @@ static int64_t remove_content(const struct space *space, uint64_t at, uint64_t e
         return -EINVAL;
     for (const struct region *region = space_region(space, at);
          region != NULL && region->first < end; region = region->next) {
-        if ((region->rights & MAY_WRITE) == 0)
+        if ((region->rights & PROT_WRITE) == 0)
             return -EACCES;
         uint64_t first = region->first > at ? region->first : at;
         uint64_t last = region->end < end ? region->end : end;
@@ -154,8 +152,8 @@ int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told)
 
 static int64_t may_lock(uint64_t bytes)
 {
-    uint64_t most = process_limit(process_current(), LIMIT_LOCKED_BYTES);
-    if (identity_can(identity_current(), CAN_LOCK) || bytes == 0)
+    uint64_t most = process_limit(process_current(), RLIMIT_MEMLOCK);
+    if (identity_can(identity_current(), CAP_IPC_LOCK) || bytes == 0)
         return 0;
     return most == 0 ? -EPERM : bytes > most ? -ENOMEM : 0;
 }

@@ -34,9 +34,9 @@ struct loading {
 
 static int64_t may_run(const struct place *place)
 {
-    if (!S_ISREG(place->node->mode) || mount_has(place->mount, MOUNT_NO_PROGRAMS))
+    if (!S_ISREG(place->node->mode) || mount_has(place->mount, ST_NOEXEC))
         return S_ISLNK(place->node->mode) ? -ELOOP : -EACCES;
-    int64_t error = identity_may(identity_current(), place->node, TO_EXECUTE);
+    int64_t error = identity_may(identity_current(), place->node, MAY_EXEC);
     return error == 0 && place->node->writers > 0 ? -ETXTBSY : error;
 }
 
@@ -157,8 +157,7 @@ static int64_t fill_space(struct process *process, struct loading *loading,
 static int64_t begin(struct process *process, struct loading *loading, struct space *space,
                      struct registers *registers)
 {
-    identity_begin(&process->identity, loading->node,
-                   !mount_has(loading->image.mount, MOUNT_NO_SET_ID),
+    identity_begin(&process->identity, loading->node, !mount_has(loading->image.mount, ST_NOSUID),
                    process->tracer != 0 && !process->tracer_is_privileged);
     process_set_image(process, loading->image);
     process_set_space(process, space);
@@ -167,7 +166,7 @@ static int64_t begin(struct process *process, struct loading *loading, struct sp
     if (error == 0)
         name_process(process, loading);
     else
-        process_end(process, error == -ENOMEM ? SIGNAL_KILL : SIGNAL_SEGV);
+        process_end(process, error == -ENOMEM ? SIGKILL : SIGSEGV);
     return error;
 }
 
@@ -249,7 +248,7 @@ static void forget_program(struct task *task)
     }
     process->has_begun = true;
     if (process->tracer != 0)
-        signal_send(process, task, SIGNAL_TRAP);
+        signal_send(process, task, SIGTRAP);
     task->identity = process->identity;
     memcpy(task->name, process->name, sizeof task->name);
     task->alternate = (struct alternate_stack){0};
@@ -318,9 +317,9 @@ int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t env
     error = take_and_load(loading, arguments, environment, &begins);
     loading_free(loading);
     if (error == 0) {
-        watches_tell(node, FILE_OPENED);
-        watches_tell(node, FILE_READ);
-        watches_tell(node, FILE_CLOSED);
+        watches_tell(node, IN_OPEN);
+        watches_tell(node, IN_ACCESS);
+        watches_tell(node, IN_CLOSE_NOWRITE);
         forget_program(task);
         *task->registers = begins;
     }

@@ -93,19 +93,19 @@ static int64_t map_segment(struct space *space, struct node *node, const Elf64_P
 {
     uint64_t at = base + segment->p_vaddr, page = at & ~(PAGE_BYTES - 1);
     uint64_t file_end = at + segment->p_filesz, end = at + segment->p_memsz;
-    unsigned executes = (segment->p_flags & PF_X) != 0 ? MAY_EXECUTE : 0;
-    unsigned rights = ((segment->p_flags & PF_R) != 0 ? MAY_READ : 0u) |
-                      ((segment->p_flags & PF_W) != 0 ? MAY_WRITE : 0u) | executes;
+    unsigned executes = (segment->p_flags & PF_X) != 0 ? PROT_EXEC : 0;
+    unsigned rights = ((segment->p_flags & PF_R) != 0 ? PROT_READ : 0u) |
+                      ((segment->p_flags & PF_W) != 0 ? PROT_WRITE : 0u) | executes;
     const struct region content = {
         .node = node, .rights = rights, .offset = segment->p_offset & ~(PAGE_BYTES - 1)};
-    const struct region more = {.rights = MAY_READ | MAY_WRITE | executes};
+    const struct region more = {.rights = PROT_READ | PROT_WRITE | executes};
     uint64_t zeros = segment->p_filesz == 0 ? page : PAGE_UP(file_end);
     int64_t error = check_segment(segment);
     if (error == 0 && segment->p_filesz > 0)
         error = space_map(space, page, file_end - page, true, &content);
     if (error >= 0 && PAGE_UP(end) > zeros)
         error = space_map(space, zeros, PAGE_UP(end) - zeros, true, &more);
-    if (error >= 0 && end > file_end && file_end < zeros && (rights & MAY_WRITE) != 0)
+    if (error >= 0 && end > file_end && file_end < zeros && (rights & PROT_WRITE) != 0)
         error = clear_rest(file_end);
     return error < 0 ? error : 0;
 }

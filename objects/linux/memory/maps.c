@@ -14,7 +14,7 @@
 #include "objects/linux/python/python.h"
 
 #define LOW_FIRST 0x8000000ull /* for those who want an address of 32 bits */
-#define ALL_RIGHTS (MAY_READ | MAY_WRITE | MAY_EXECUTE)
+#define ALL_RIGHTS (PROT_READ | PROT_WRITE | PROT_EXEC)
 #define ZEROS 0x105 /* /dev/zero */
 
 /* Memory that processes share has a file without a name. */
@@ -33,8 +33,8 @@ static unsigned refused_by(const struct file *file, bool shared)
 {
     bool is_sealed =
         file->node != NULL && (file->node->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) != 0;
-    return (shared && (is_sealed || (file->flags & O_ACCMODE) == O_RDONLY) ? MAY_WRITE : 0u) |
-           (mount_has(file->mount, MOUNT_NO_PROGRAMS) ? MAY_EXECUTE : 0u);
+    return (shared && (is_sealed || (file->flags & O_ACCMODE) == O_RDONLY) ? PROT_WRITE : 0u) |
+           (mount_has(file->mount, ST_NOEXEC) ? PROT_EXEC : 0u);
 }
 
 static int64_t check_file(const struct file *file, unsigned protection, bool shared, uint64_t bytes,
@@ -43,7 +43,7 @@ static int64_t check_file(const struct file *file, unsigned protection, bool sha
     uint32_t access = file->flags & O_ACCMODE;
     if ((int64_t)(offset + bytes) < 0 || (int64_t)offset < 0)
         return -EOVERFLOW;
-    if (access == O_WRONLY || (shared && access == O_RDONLY && (protection & MAY_WRITE) != 0))
+    if (access == O_WRONLY || (shared && access == O_RDONLY && (protection & PROT_WRITE) != 0))
         return -EACCES;
     if ((protection & refused_by(file, shared)) != 0)
         return -EPERM;
@@ -52,15 +52,15 @@ static int64_t check_file(const struct file *file, unsigned protection, bool sha
 
 static bool has_room(const struct process *process, uint64_t bytes)
 {
-    return bytes <= STACK_END && space_bytes(process->space) + PAGE_UP(bytes) <=
-                                     process_limit(process, LIMIT_SPACE_BYTES);
+    return bytes <= STACK_END &&
+           space_bytes(process->space) + PAGE_UP(bytes) <= process_limit(process, RLIMIT_AS);
 }
 
 /* The interpreter gets no memory that is not there: its objects would be lost when it touches that. */
 static bool is_promised(const struct region *what)
 {
     return process_current()->is_interpreter && what->node == NULL && !what->shared &&
-           (what->rights & MAY_WRITE) != 0;
+           (what->rights & PROT_WRITE) != 0;
 }
 
 static void bring_all(uint64_t at, uint64_t bytes, bool writes)
@@ -143,7 +143,7 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     if (result < 0 && what.node != NULL)
         node_release(what.node); /* one of its own has no other user */
     if (result > 0 && (promised || (flags & (MAP_POPULATE | MAP_LOCKED)) != 0))
-        bring_all((uint64_t)result, bytes, (protection & MAY_WRITE) != 0);
+        bring_all((uint64_t)result, bytes, (protection & PROT_WRITE) != 0);
     return result;
 }
 
@@ -258,9 +258,9 @@ int64_t linux_brk(uint64_t end)
 {
     struct process *process = process_current();
     uint64_t before = PAGE_UP(process->break_end), after = PAGE_UP(end);
-    const struct region what = {.rights = MAY_READ | MAY_WRITE};
+    const struct region what = {.rights = PROT_READ | PROT_WRITE};
     if (end < process->break_first || end > process->break_first + BREAK_BYTES ||
-        end - process->break_first > process_limit(process, LIMIT_DATA_BYTES))
+        end - process->break_first > process_limit(process, RLIMIT_DATA))
         return (int64_t)process->break_end;
     if (after > before && (!has_room(process, after - before) ||
                            !space_is_free(process->space, before, after - before) ||

@@ -5,12 +5,12 @@
 #ifndef OBJECTS_LINUX_MEMORY_REGIONS_H
 #define OBJECTS_LINUX_MEMORY_REGIONS_H
 
+#include <linux/mman.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 struct node;
 
-enum { MAY_READ = 1, MAY_WRITE = 2, MAY_EXECUTE = 4 };
 enum at_fork { FORK_COPIES, FORK_LEAVES_OUT, FORK_WIPES };
 
 struct region {

@@ -59,7 +59,7 @@ bool shortage_end_one(const struct space *wanting)
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
         if (process->space == space)
-            process_end(process, SIGNAL_KILL);
+            process_end(process, SIGKILL);
     }
     const struct process *current = process_current();
     if (space == wanting || (current != NULL && current->space == space))

@@ -311,16 +311,16 @@ static enum outcome bring(struct space *space, uint64_t address, unsigned wanted
     enum outcome outcome = count == 0             ? DONE
                            : region->node == NULL ? bring_zeros(space, region, entry, count)
                                                   : bring_file(space, region, page, entry, count);
-    if (outcome == DONE && wanted == MAY_WRITE && (*entry & ENTRY_WRITABLE) == 0)
+    if (outcome == DONE && wanted == PROT_WRITE && (*entry & ENTRY_WRITABLE) == 0)
         outcome = make_own(space, region, page, entry);
     return outcome;
 }
 
 bool space_fault(struct space *space, uint64_t address, bool writes, bool executes)
 {
-    unsigned wanted = writes     ? MAY_WRITE
-                      : executes ? MAY_EXECUTE
-                                 : MAY_READ | MAY_WRITE | MAY_EXECUTE;
+    unsigned wanted = writes     ? PROT_WRITE
+                      : executes ? PROT_EXEC
+                                 : PROT_READ | PROT_WRITE | PROT_EXEC;
     enum outcome outcome;
     do {
         outcome = bring(space, address, wanted);

@@ -37,7 +37,7 @@ static uint64_t map_vdso(struct space *space)
          node_write(&vdso_node, VDSO_ENTRIES, entries, entries_bytes) < entries_bytes))
         return 0;
     vdso_node.opened += vdso_node.opened == 0;
-    const struct region what = {.node = &vdso_node, .rights = MAY_READ | MAY_EXECUTE};
+    const struct region what = {.node = &vdso_node, .rights = PROT_READ | PROT_EXEC};
     int64_t at = space_map(space, 0, PAGE_BYTES, false, &what);
     return at < 0 ? 0 : (uint64_t)at;
 }
@@ -95,7 +95,7 @@ static uint64_t arguments_bytes(const struct start *start)
 
 int64_t stack_make(struct process *process, const struct start *start)
 {
-    const struct region stack = {.rights = MAY_READ | MAY_WRITE};
+    const struct region stack = {.rights = PROT_READ | PROT_WRITE};
     const struct identity *identity = &process->identity;
     uint64_t vdso = map_vdso(process->space);
     if (vdso == 0 ||

@@ -42,8 +42,8 @@ uint64_t tables_frame(uint64_t entry)
 uint64_t tables_entry_for(uint64_t frame, unsigned rights, bool own)
 {
     return (frame - ABI_WORLD_BASE) | ENTRY_HELD | (rights != 0 ? ENTRY_PRESENT : 0) |
-           (own && (rights & MAY_WRITE) != 0 ? ENTRY_WRITABLE : 0) |
-           ((rights & MAY_EXECUTE) != 0 ? 0 : ENTRY_NO_EXECUTE);
+           (own && (rights & PROT_WRITE) != 0 ? ENTRY_WRITABLE : 0) |
+           ((rights & PROT_EXEC) != 0 ? 0 : ENTRY_NO_EXECUTE);
 }
 
 static uint64_t take_table(struct tables *tables)

@@ -19,7 +19,7 @@ void mounts_init(struct node *root)
     first_mount = (struct mount){.root = root,
                                  .volume = volume_of(root),
                                  .number = 1,
-                                 .flags = MOUNT_FEW_ACCESS_TIMES,
+                                 .flags = ST_RELATIME,
                                  .source = first_source};
     first_mount.volume->mounts = mount_count = last_mount_number = 1;
 }
@@ -56,12 +56,12 @@ struct mount *mount_of(const struct node *node)
 bool mount_has(const struct mount *mount, uint32_t flags)
 {
     return mount != NULL &&
-           ((mount->flags | (mount->volume->read_only ? MOUNT_READ_ONLY : 0u)) & flags) != 0;
+           ((mount->flags | (mount->volume->read_only ? ST_RDONLY : 0u)) & flags) != 0;
 }
 
 int64_t mount_may_write(const struct mount *mount)
 {
-    return mount_has(mount, MOUNT_READ_ONLY) ? -EROFS : 0;
+    return mount_has(mount, ST_RDONLY) ? -EROFS : 0;
 }
 
 struct spot spot_top(struct spot spot)

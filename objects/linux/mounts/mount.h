@@ -19,14 +19,14 @@ struct spot {
 
 /* As statfs tells them. */
 enum {
-    MOUNT_READ_ONLY = 1,
-    MOUNT_NO_SET_ID = 2,
-    MOUNT_NO_DEVICES = 4,
-    MOUNT_NO_PROGRAMS = 8,
-    MOUNT_NO_ACCESS_TIMES = 0x400,
-    MOUNT_NO_FOLDER_TIMES = 0x800,
-    MOUNT_FEW_ACCESS_TIMES = 0x1000,
-    MOUNT_NO_LINKS = 0x2000
+    ST_RDONLY = 1,
+    ST_NOSUID = 2,
+    ST_NODEV = 4,
+    ST_NOEXEC = 8,
+    ST_NOATIME = 0x400,
+    ST_NODIRATIME = 0x800,
+    ST_RELATIME = 0x1000,
+    ST_NOSYMFOLLOW = 0x2000
 };
 
 struct mount {

@@ -14,9 +14,9 @@
 #include "objects/linux/mounts/options.h"
 #include "objects/linux/process/task.h"
 
-#define TIME_FLAGS (MOUNT_NO_ACCESS_TIMES | MOUNT_NO_FOLDER_TIMES | MOUNT_FEW_ACCESS_TIMES)
+#define TIME_FLAGS (ST_NOATIME | ST_NODIRATIME | ST_RELATIME)
 #define SHARINGS (MS_SHARED | MS_PRIVATE | MS_SLAVE | MS_UNBINDABLE)
-enum { BY_FORCE = 1, LAZILY = 2, IF_EXPIRED = 4, NO_FOLLOW = 8 };
+enum { MNT_FORCE = 1, MNT_DETACH = 2, MNT_EXPIRE = 4, UMOUNT_NOFOLLOW = 8 };
 
 /* What a call says; texts that it does not give are empty. */
 struct mounting {
@@ -41,8 +41,8 @@ static uint32_t flags_of(uint64_t told)
     uint32_t flags =
         (uint32_t)told & (MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NODIRATIME);
     if ((told & MS_STRICTATIME) == 0)
-        flags |= (told & MS_NOATIME) != 0 ? MOUNT_NO_ACCESS_TIMES : MOUNT_FEW_ACCESS_TIMES;
-    return flags | ((told & MS_NOSYMFOLLOW) != 0 ? MOUNT_NO_LINKS : 0u);
+        flags |= (told & MS_NOATIME) != 0 ? ST_NOATIME : ST_RELATIME;
+    return flags | ((told & MS_NOSYMFOLLOW) != 0 ? ST_NOSYMFOLLOW : 0u);
 }
 
 static bool is_a_mount(struct spot spot)
@@ -178,7 +178,7 @@ static int64_t change(struct mounting *mounting)
     int64_t error = 0;
     if ((mounting->flags & MS_BIND) == 0)
         error = change_volume(mount->volume, mounting);
-    else if ((flags & ~mount->flags & MOUNT_READ_ONLY) != 0 && uses_write(mount->volume, mount))
+    else if ((flags & ~mount->flags & ST_RDONLY) != 0 && uses_write(mount->volume, mount))
         error = -EBUSY;
     if (error == 0)
         mount->flags = flags;
@@ -229,7 +229,7 @@ int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t fl
         flags &= ~(uint64_t)MS_MGC_MSK;
     if ((flags & (1u << 31)) != 0) /* MS_NOUSER */
         return -EINVAL;
-    if (!identity_can(identity_current(), CAN_ADMINISTER))
+    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
         return -EPERM;
     mounting->flags = flags;
     mounting->target = place_spot(&place);
@@ -252,17 +252,17 @@ static bool is_busy(const struct mount *top)
 int64_t linux_umount2(uint64_t target, int flags)
 {
     struct place place;
-    if ((flags & ~(BY_FORCE | LAZILY | IF_EXPIRED | NO_FOLLOW)) != 0)
+    if ((flags & ~(MNT_FORCE | MNT_DETACH | MNT_EXPIRE | UMOUNT_NOFOLLOW)) != 0)
         return -EINVAL;
-    int64_t error = path_find(AT_FDCWD, target, (flags & NO_FOLLOW) == 0, &place);
+    int64_t error = path_find(AT_FDCWD, target, (flags & UMOUNT_NOFOLLOW) == 0, &place);
     if (error != 0)
         return error;
-    if (!identity_can(identity_current(), CAN_ADMINISTER))
+    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
         return -EPERM;
     struct spot spot = spot_top(place_spot(&place));
-    if (!is_a_mount(spot) || (flags & IF_EXPIRED) != 0)
+    if (!is_a_mount(spot) || (flags & MNT_EXPIRE) != 0)
         return -EINVAL;
-    if (spot.mount == mount_first() || ((flags & LAZILY) == 0 && is_busy(spot.mount)))
+    if (spot.mount == mount_first() || ((flags & MNT_DETACH) == 0 && is_busy(spot.mount)))
         return -EBUSY;
     mounts_take_off(spot.mount);
     return note_change(0);
@@ -272,16 +272,16 @@ int64_t linux_umount2(uint64_t target, int flags)
 
 void mounts_add_usual(void)
 {
-    enum { PLAIN = MOUNT_NO_SET_ID | MOUNT_NO_DEVICES | MOUNT_NO_PROGRAMS };
+    enum { PLAIN = ST_NOSUID | ST_NODEV | ST_NOEXEC };
     static const struct {
         const char *path;
         enum volume_type type;
         uint32_t flags;
     } usual[] = {{"/proc", VOLUME_PROC, PLAIN},
                  {"/sys", VOLUME_SYSTEM, PLAIN},
-                 {"/dev", VOLUME_DEVICES, MOUNT_NO_SET_ID},
-                 {"/dev/pts", VOLUME_TERMINALS, MOUNT_NO_SET_ID | MOUNT_NO_PROGRAMS},
-                 {"/dev/shm", VOLUME_MEMORY, MOUNT_NO_SET_ID | MOUNT_NO_DEVICES},
+                 {"/dev", VOLUME_DEVICES, ST_NOSUID},
+                 {"/dev/pts", VOLUME_TERMINALS, ST_NOSUID | ST_NOEXEC},
+                 {"/dev/shm", VOLUME_MEMORY, ST_NOSUID | ST_NODEV},
                  {"/dev/mqueue", VOLUME_QUEUES, PLAIN}};
     for (unsigned i = 0; i < sizeof usual / sizeof *usual; i++) {
         enum volume_type type = usual[i].type;
@@ -292,7 +292,7 @@ void mounts_add_usual(void)
             continue;
         struct volume *volume = type == VOLUME_MEMORY ? volume_new() : volume_of_type(type);
         if (volume != NULL &&
-            mounts_add(volume, volume_type_name(type), usual[i].flags | MOUNT_FEW_ACCESS_TIMES,
+            mounts_add(volume, volume_type_name(type), usual[i].flags | ST_RELATIME,
                        (struct spot){mount_of(folder), folder}) != 0)
             volume_clear(volume);
     }

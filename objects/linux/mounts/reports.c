@@ -18,8 +18,8 @@
 #include "objects/linux/system/text.h"
 
 #define FILES_TOLD 1000000 /* where there is no bound but memory */
-#define FLAGS_ARE_VALID 0x20
-#define QUEUES_MAGIC 0x19800202
+#define ST_VALID 0x20
+#define MQUEUE_MAGIC 0x19800202
 
 /* --- statfs ----------------------------------------------------------------------------------- */
 
@@ -34,7 +34,7 @@ static uint64_t type_of(struct spot spot)
     static const uint32_t types[VOLUME_TYPES] = {
         [VOLUME_MEMORY] = TMPFS_MAGIC,           [VOLUME_PROC] = PROC_SUPER_MAGIC,
         [VOLUME_DEVICES] = TMPFS_MAGIC,          [VOLUME_SYSTEM] = SYSFS_MAGIC,
-        [VOLUME_TERMINALS] = DEVPTS_SUPER_MAGIC, [VOLUME_QUEUES] = QUEUES_MAGIC};
+        [VOLUME_TERMINALS] = DEVPTS_SUPER_MAGIC, [VOLUME_QUEUES] = MQUEUE_MAGIC};
     uint32_t mode = spot.node->mode;
     if (spot.mount == NULL && (S_ISFIFO(mode) || S_ISSOCK(mode) || (mode & S_IFMT) == 0))
         return S_ISFIFO(mode) ? PIPEFS_MAGIC : S_ISSOCK(mode) ? SOCKFS_MAGIC : ANON_INODE_FS_MAGIC;
@@ -68,9 +68,9 @@ static int64_t tell_system(struct spot spot, uint64_t to)
                                .fragment_bytes = PAGE_BYTES,
                                .id = volume->number,
                                .name_bytes_max = NAME_BYTES_MAX,
-                               .flags = FLAGS_ARE_VALID};
+                               .flags = ST_VALID};
     if (spot.mount != NULL)
-        told.flags |= spot.mount->flags | (volume->read_only ? MOUNT_READ_ONLY : 0u);
+        told.flags |= spot.mount->flags | (volume->read_only ? ST_RDONLY : 0u);
     if (told.type == TMPFS_MAGIC)
         tell_room(volume, &told);
     return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
@@ -111,10 +111,10 @@ static void add_flags(struct text *text, const struct mount *mount, bool read_on
     static const struct {
         uint32_t flag;
         const char *name;
-    } names[] = {{MOUNT_NO_SET_ID, "nosuid"},           {MOUNT_NO_DEVICES, "nodev"},
-                 {MOUNT_NO_PROGRAMS, "noexec"},         {MOUNT_NO_ACCESS_TIMES, "noatime"},
-                 {MOUNT_NO_FOLDER_TIMES, "nodiratime"}, {MOUNT_FEW_ACCESS_TIMES, "relatime"},
-                 {MOUNT_NO_LINKS, "nosymfollow"}};
+    } names[] = {{ST_NOSUID, "nosuid"},          {ST_NODEV, "nodev"},
+                 {ST_NOEXEC, "noexec"},          {ST_NOATIME, "noatime"},
+                 {ST_NODIRATIME, "nodiratime"},  {ST_RELATIME, "relatime"},
+                 {ST_NOSYMFOLLOW, "nosymfollow"}};
     text_add(text, read_only ? "ro" : "rw");
     for (unsigned i = 0; i < sizeof names / sizeof *names; i++) {
         if ((mount->flags & names[i].flag) != 0)
@@ -144,7 +144,7 @@ static void add_short(struct text *text, const struct mount *mount, const char *
     add_word(text, mount->source);
     add_word(text, path);
     add_word(text, volume_type_name(mount->volume->type));
-    add_flags(text, mount, mount_has(mount, MOUNT_READ_ONLY));
+    add_flags(text, mount, mount_has(mount, ST_RDONLY));
     add_options(text, mount->volume);
     text_add(text, " 0 0\n");
 }
@@ -160,7 +160,7 @@ static void add_long(struct text *text, const struct mount *mount, const char *p
         spot_path((struct spot){0}, (struct spot){&whole, mount->root}, root, sizeof root);
     add_word(text, bytes == 0 ? "/" : root);
     add_word(text, path);
-    add_flags(text, mount, (mount->flags & MOUNT_READ_ONLY) != 0);
+    add_flags(text, mount, (mount->flags & ST_RDONLY) != 0);
     text_add(text, "%s - %s ", mount->unbindable ? " unbindable" : "",
              volume_type_name(mount->volume->type));
     add_word(text, mount->source);

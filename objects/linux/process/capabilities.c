@@ -9,11 +9,11 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 
-#define LOCK_BITS 0xaa
+#define LOCK_BITS                                                                     \
+    (SECBIT_NOROOT_LOCKED | SECBIT_NO_SETUID_FIXUP_LOCKED | SECBIT_KEEP_CAPS_LOCKED | \
+     SECBIT_NO_CAP_AMBIENT_RAISE_LOCKED)
 
 /* --- Of programs' files ------------------------------------------------------------------------- */
-
-#define AT_ONCE 1u /* they are effective without the program's asking */
 
 struct of_file {
     uint32_t form;
@@ -28,15 +28,15 @@ bool capabilities_fit_file(const void *value, size_t bytes)
     uint32_t form = 0;
     if (bytes >= sizeof form)
         memcpy(&form, value, sizeof form);
-    form &= ~AT_ONCE;
-    return (form == 2u << 24 && bytes == offsetof(struct of_file, root)) ||
-           (form == 3u << 24 && bytes == sizeof(struct of_file));
+    form &= ~(uint32_t)VFS_CAP_FLAGS_EFFECTIVE;
+    return (form == VFS_CAP_REVISION_2 && bytes == offsetof(struct of_file, root)) ||
+           (form == VFS_CAP_REVISION_3 && bytes == sizeof(struct of_file));
 }
 
 static bool take_of_file(const struct node *program, struct of_file *told)
 {
     const struct attribute *attribute =
-        program == NULL ? NULL : attributes_find(program->attributes, ATTRIBUTE_CAPABILITY);
+        program == NULL ? NULL : attributes_find(program->attributes, XATTR_NAME_CAPS);
     if (attribute == NULL || !capabilities_fit_file(attribute->value, attribute->bytes))
         return false;
     memcpy(told, attribute->value, attribute->bytes);
@@ -46,13 +46,14 @@ static bool take_of_file(const struct node *program, struct of_file *told)
 void capabilities_begin(struct identity *identity, const struct node *program, bool gains_nothing)
 {
     struct of_file file = {0};
-    bool has_own = take_of_file(program, &file), at_once = has_own && (file.form & AT_ONCE) != 0;
+    bool has_own = take_of_file(program, &file),
+         at_once = has_own && (file.form & VFS_CAP_FLAGS_EFFECTIVE) != 0;
     const uint32_t *users = identity->users;
     uint64_t permitted = 0;
     for (unsigned i = 0; has_own && i < 2; i++)
         permitted |= ((uint64_t)file.words[i].permitted << 32 * i & identity->bounding) |
                      ((uint64_t)file.words[i].inheritable << 32 * i & identity->inheritable);
-    if ((identity->secure_bits & ROOT_IS_PLAIN) == 0 &&
+    if ((identity->secure_bits & SECBIT_NOROOT) == 0 &&
         (users[REAL] == 0 || (users[EFFECTIVE] == 0 && !has_own))) {
         permitted = identity->bounding | identity->inheritable;
         at_once = at_once || users[EFFECTIVE] == 0;
@@ -66,7 +67,7 @@ void capabilities_begin(struct identity *identity, const struct node *program, b
     identity->hides = identity->hides || identity->has_gained;
     identity->permitted = permitted | identity->ambient;
     identity->effective = at_once ? identity->permitted : identity->ambient;
-    identity->secure_bits &= (uint8_t)~KEEPS_PERMITTED;
+    identity->secure_bits &= (uint8_t)~SECBIT_KEEP_CAPS;
 }
 
 /* --- prctl -------------------------------------------------------------------------------------- */
@@ -84,7 +85,7 @@ static int64_t control_ambient(struct identity *identity, const uint64_t values[
     else if (values[0] != PR_CAP_AMBIENT_RAISE)
         return -EINVAL;
     else if ((identity->permitted & identity->inheritable & bit) == 0 ||
-             (identity->secure_bits & NO_MORE_AMBIENT) != 0)
+             (identity->secure_bits & SECBIT_NO_CAP_AMBIENT_RAISE) != 0)
         return -EPERM;
     else
         identity->ambient |= bit;
@@ -104,15 +105,15 @@ int64_t capabilities_control(int what, const uint64_t values[4])
 {
     struct identity *identity = &task_current()->identity;
     uint64_t value = values[0];
-    bool may_set = identity_can(identity, CAN_SET_CAPABILITIES);
+    bool may_set = identity_can(identity, CAP_SETPCAP);
     switch (what) {
     case PR_GET_KEEPCAPS:
-        return (identity->secure_bits & KEEPS_PERMITTED) != 0;
+        return (identity->secure_bits & SECBIT_KEEP_CAPS) != 0;
     case PR_SET_KEEPCAPS:
-        if (value > 1 || (identity->secure_bits & KEEPS_PERMITTED << 1) != 0)
+        if (value > 1 || (identity->secure_bits & SECBIT_KEEP_CAPS_LOCKED) != 0)
             return value > 1 ? -EINVAL : -EPERM;
-        return set_secure_bits(identity, (identity->secure_bits & ~(unsigned)KEEPS_PERMITTED) |
-                                             value * KEEPS_PERMITTED);
+        return set_secure_bits(identity, (identity->secure_bits & ~(unsigned)SECBIT_KEEP_CAPS) |
+                                             value * SECBIT_KEEP_CAPS);
     case PR_GET_SECUREBITS:
         return identity->secure_bits;
     case PR_SET_SECUREBITS:
@@ -133,10 +134,6 @@ int64_t capabilities_control(int what, const uint64_t values[4])
 
 /* --- capget and capset -------------------------------------------------------------------------- */
 
-#define VERSION_1 0x19980330
-#define VERSION_2 0x20071026
-#define VERSION_3 0x20080522
-
 struct capabilities {
     uint32_t effective, permitted, inheritable;
 };
@@ -149,12 +146,13 @@ struct capability_header {
 /* How many words of 32 capabilities the program has room for, or an error. */
 static int64_t take_header(uint64_t from, struct capability_header *header)
 {
-    const uint32_t newest = VERSION_3;
+    const uint32_t newest = _LINUX_CAPABILITY_VERSION_3;
     if (!program_take(header, from, sizeof *header))
         return -EFAULT;
-    if (header->version == VERSION_1)
+    if (header->version == _LINUX_CAPABILITY_VERSION_1)
         return 1;
-    if (header->version == VERSION_2 || header->version == VERSION_3)
+    if (header->version == _LINUX_CAPABILITY_VERSION_2 ||
+        header->version == _LINUX_CAPABILITY_VERSION_3)
         return 2;
     return program_give(from, &newest, sizeof newest) ? -EINVAL : -EFAULT;
 }
@@ -198,8 +196,7 @@ int64_t linux_capset(uint64_t from, uint64_t wanted)
     effective &= ALL_CAPABILITIES;
     permitted &= ALL_CAPABILITIES;
     inheritable &= ALL_CAPABILITIES;
-    uint64_t can_pass =
-        identity_can(identity, CAN_SET_CAPABILITIES) ? UINT64_MAX : identity->permitted;
+    uint64_t can_pass = identity_can(identity, CAP_SETPCAP) ? UINT64_MAX : identity->permitted;
     if ((permitted & ~identity->permitted) != 0 || (effective & ~permitted) != 0 ||
         (inheritable & ~(identity->inheritable | (can_pass & identity->bounding))) != 0)
         return -EPERM;

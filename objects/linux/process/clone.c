@@ -1,5 +1,6 @@
 /* New processes and threads: clone and its like. */
 #include <asm-generic/errno.h>
+#include <asm/signal.h>
 #include <linux/sched.h>
 #include <string.h>
 
@@ -9,8 +10,6 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/python/python.h"
 
-#define CHILD 17 /* the signal */
-#define CLEAR_HANDLERS 0x100000000ull
 #define NEEDS_MORE (CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS)
 #define FLAGS_MAX 0x3ffffffffull
 
@@ -26,7 +25,7 @@ static int64_t check(const struct birth *birth)
     uint64_t flags = birth->flags;
     bool shares = (flags & CLONE_VM) != 0, is_thread = (flags & CLONE_THREAD) != 0;
     if ((is_thread && (flags & CLONE_SIGHAND) == 0) || ((flags & CLONE_SIGHAND) != 0 && !shares) ||
-        ((flags & CLEAR_HANDLERS) != 0 && (flags & CLONE_SIGHAND) != 0) ||
+        ((flags & CLONE_CLEAR_SIGHAND) != 0 && (flags & CLONE_SIGHAND) != 0) ||
         ((flags & CLONE_PARENT) != 0 && process_current()->parent == 0) ||
         ((flags & CLONE_PIDFD) != 0 && (is_thread || (flags & CLONE_DETACHED) != 0)))
         return -EINVAL;
@@ -39,9 +38,9 @@ static int64_t check(const struct birth *birth)
 static bool may_have_more(void)
 {
     const struct identity *own = identity_current();
-    uint64_t limit = process_limit(process_current(), LIMIT_TASKS), count = 0;
-    if (limit >= THREADS_PROGRAM_MAX || own->users[REAL] == 0 || identity_can(own, CAN_RESOURCE) ||
-        identity_can(own, CAN_ADMINISTER))
+    uint64_t limit = process_limit(process_current(), RLIMIT_NPROC), count = 0;
+    if (limit >= THREADS_PROGRAM_MAX || own->users[REAL] == 0 ||
+        identity_can(own, CAP_SYS_RESOURCE) || identity_can(own, CAP_SYS_ADMIN))
         return true;
     for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
         count += task->identity.users[REAL] == own->users[REAL];
@@ -70,7 +69,7 @@ static struct process *make_process(struct process *from, const struct birth *bi
         process->parent_task = from->parent_task;
         process->end_signal = from->end_signal;
     }
-    for (unsigned i = 1; i < SIGNALS && (flags & CLEAR_HANDLERS) != 0; i++) {
+    for (unsigned i = 1; i < SIGNALS && (flags & CLONE_CLEAR_SIGHAND) != 0; i++) {
         if (process->actions[i].handler > HANDLER_IGNORE)
             process->actions[i] = (struct signal_action){0};
     }
@@ -202,10 +201,10 @@ int64_t linux_clone3(uint64_t arguments, uint64_t bytes)
 
 int64_t linux_fork(void)
 {
-    return linux_clone(CHILD, 0, 0, 0, 0);
+    return linux_clone(SIGCHLD, 0, 0, 0, 0);
 }
 
 int64_t linux_vfork(void)
 {
-    return linux_clone(CLONE_VM | CLONE_VFORK | CHILD, 0, 0, 0, 0);
+    return linux_clone(CLONE_VM | CLONE_VFORK | SIGCHLD, 0, 0, 0, 0);
 }

@@ -1,5 +1,8 @@
 /* What a task says of itself, and of name spaces. */
 #include <asm-generic/errno.h>
+#include <asm/prctl.h>
+#include <linux/prctl.h>
+#include <linux/sched.h>
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
@@ -11,24 +14,6 @@
 
 #define SLACK_USUAL_NS 50000
 
-enum {
-    SET_ORPHAN_SIGNAL = 1,
-    ORPHAN_SIGNAL = 2,
-    DUMPS = 3,
-    SET_DUMPS = 4,
-    SET_NAME = 15,
-    GET_NAME = 16,
-    SET_SLACK = 29,
-    SLACK = 30,
-    CLEARED_AT_END = 40,
-    SET_SMALL_PAGES = 41,
-    SMALL_PAGES = 42,
-    SET_GAINS_NOTHING = 38,
-    GAINS_NOTHING = 39,
-    SET_ADOPTS = 36,
-    ADOPTS = 37
-};
-
 static int64_t tell_number(uint64_t at, int32_t number)
 {
     return program_give(at, &number, sizeof number) ? 0 : -EFAULT;
@@ -38,27 +23,27 @@ static int64_t tell_number(uint64_t at, int32_t number)
 static int64_t control_process(struct process *process, int what, uint64_t value)
 {
     switch (what) {
-    case SET_ORPHAN_SIGNAL:
+    case PR_SET_PDEATHSIG:
         if (value >= SIGNALS)
             return -EINVAL;
         process->orphan_signal = (int)value;
         return 0;
-    case ORPHAN_SIGNAL:
+    case PR_GET_PDEATHSIG:
         return tell_number(value, process->orphan_signal);
-    case SET_SLACK:
+    case PR_SET_TIMERSLACK:
         process->slack_ns = value;
         return 0;
-    case SLACK:
+    case PR_GET_TIMERSLACK:
         return process->slack_ns == 0 ? SLACK_USUAL_NS : (int64_t)process->slack_ns;
-    case SET_SMALL_PAGES:
+    case PR_SET_THP_DISABLE:
         process->wants_small_pages = value != 0;
         return 0;
-    case SMALL_PAGES:
+    case PR_GET_THP_DISABLE:
         return process->wants_small_pages;
-    case SET_ADOPTS:
+    case PR_SET_CHILD_SUBREAPER:
         process->adopts = value != 0;
         return 0;
-    case ADOPTS:
+    case PR_GET_CHILD_SUBREAPER:
         return tell_number(value, process->adopts);
     default:
         return -EINVAL;
@@ -68,17 +53,17 @@ static int64_t control_process(struct process *process, int what, uint64_t value
 static int64_t control_identity(struct identity *identity, int what, uint64_t value)
 {
     switch (what) {
-    case SET_DUMPS:
+    case PR_SET_DUMPABLE:
         if (value > 1)
             return -EINVAL;
         identity->hides = value == 0;
         return identity_changed();
-    case DUMPS:
+    case PR_GET_DUMPABLE:
         return !identity->hides;
-    case SET_GAINS_NOTHING:
+    case PR_SET_NO_NEW_PRIVS:
         identity->gains_nothing = identity->gains_nothing || value == 1;
         return value == 1 ? 0 : -EINVAL;
-    case GAINS_NOTHING:
+    case PR_GET_NO_NEW_PRIVS:
         return identity->gains_nothing;
     default:
         return -EINVAL;
@@ -92,29 +77,30 @@ int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, u
     int64_t result = capabilities_control(what, (const uint64_t[]){value, second, third, fourth});
     if (result != -ENOSYS)
         return result;
-    bool takes_one = what == SET_GAINS_NOTHING || what == GAINS_NOTHING || what == SET_SMALL_PAGES;
+    bool takes_one =
+        what == PR_SET_NO_NEW_PRIVS || what == PR_GET_NO_NEW_PRIVS || what == PR_SET_THP_DISABLE;
     if (takes_one && (second | third | fourth) != 0)
         return -EINVAL;
     struct task *task = task_current();
     char name[sizeof task->name] = {0};
     switch (what) {
-    case SET_NAME: /* a longer one is cut */
+    case PR_SET_NAME: /* a longer one is cut */
         if (program_take_text(name, value, sizeof name - 1) == -EFAULT)
             return -EFAULT;
         memcpy(task->name, name, sizeof name);
         return 0;
-    case GET_NAME:
+    case PR_GET_NAME:
         return program_give(value, task->name, sizeof task->name) ? 0 : -EFAULT;
-    case CLEARED_AT_END:
+    case PR_GET_TID_ADDRESS:
         return program_give(value, &task->cleared_at_end, sizeof value) ? 0 : -EFAULT;
-    case SET_SLACK:
-    case SLACK:
-    case SET_SMALL_PAGES:
-    case SMALL_PAGES:
-    case SET_ORPHAN_SIGNAL:
-    case ORPHAN_SIGNAL:
-    case SET_ADOPTS:
-    case ADOPTS:
+    case PR_SET_TIMERSLACK:
+    case PR_GET_TIMERSLACK:
+    case PR_SET_THP_DISABLE:
+    case PR_GET_THP_DISABLE:
+    case PR_SET_PDEATHSIG:
+    case PR_GET_PDEATHSIG:
+    case PR_SET_CHILD_SUBREAPER:
+    case PR_GET_CHILD_SUBREAPER:
         return control_process(task->process, what, value);
     default:
         return control_identity(&task->identity, what, value);
@@ -130,24 +116,22 @@ int64_t linux_personality(uint32_t wanted)
     return before;
 }
 
-enum { SET_GS = 0x1001, SET_FS = 0x1002, GET_FS = 0x1003, GET_GS = 0x1004 };
-
 int64_t linux_arch_prctl(int what, uint64_t value)
 {
     struct task *task = task_current();
-    if ((what == SET_GS || what == SET_FS) && value >= PROGRAM_END)
+    if ((what == ARCH_SET_GS || what == ARCH_SET_FS) && value >= PROGRAM_END)
         return -EPERM;
     task_save_bases(task);
     switch (what) {
-    case SET_GS:
+    case ARCH_SET_GS:
         task->gs_base = value;
         break;
-    case SET_FS:
+    case ARCH_SET_FS:
         task->fs_base = value;
         break;
-    case GET_FS:
+    case ARCH_GET_FS:
         return program_give(value, &task->fs_base, sizeof task->fs_base) ? 0 : -EFAULT;
-    case GET_GS:
+    case ARCH_GET_GS:
         return program_give(value, &task->gs_base, sizeof task->gs_base) ? 0 : -EFAULT;
     default:
         return -EINVAL;
@@ -158,8 +142,12 @@ int64_t linux_arch_prctl(int what, uint64_t value)
 
 int64_t name_spaces_refuse(void)
 {
-    return identity_can(identity_current(), CAN_ADMINISTER) ? -EINVAL : -EPERM;
+    return identity_can(identity_current(), CAP_SYS_ADMIN) ? -EINVAL : -EPERM;
 }
+
+#define NAMESPACES                                                                                \
+    (CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER | CLONE_NEWPID | \
+     CLONE_NEWNET | CLONE_NEWTIME)
 
 /* There is one name space of each kind. */
 int64_t linux_setns(int number, int flags)
@@ -167,23 +155,23 @@ int64_t linux_setns(int number, int flags)
     int64_t process = pidfd_process(number);
     if (file_of(number) == NULL)
         return -EBADF;
-    if (process < 0 || flags == 0 || (flags & ~0x7e020080) != 0)
+    if (process < 0 || flags == 0 || (flags & ~NAMESPACES) != 0)
         return -EINVAL;
     const struct process *other = process_of((int)process);
     return other == NULL || other->ended ? -ESRCH : -EPERM;
 }
 
-#define NEW_USERS 0x10000000
+/* Processes do not share these anyway. */
 #define WITHIN_PROCESS \
-    0x50f00 /* files, folder and the like: they are not shared between processes */
+    (CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD | CLONE_SYSVSEM)
 
 /* Who makes users of its own is root among them, and nobody here. */
 int64_t linux_unshare(uint64_t flags)
 {
     struct identity *identity = &task_current()->identity;
-    if ((flags & ~(uint64_t)(NEW_USERS | WITHIN_PROCESS)) != 0)
+    if ((flags & ~(uint64_t)(CLONE_NEWUSER | WITHIN_PROCESS)) != 0)
         return name_spaces_refuse();
-    if ((flags & NEW_USERS) != 0)
+    if ((flags & CLONE_NEWUSER) != 0)
         identity->effective = identity->permitted = 0;
     return 0;
 }

@@ -46,7 +46,7 @@ void entry_on_own_fault(struct registers *registers)
     if (task == NULL || fault.vector != PAGE_FAULT || !is_programs)
         world_stop(line);
     console_log(line);
-    process_end(task->process, SIGNAL_SEGV);
+    process_end(task->process, SIGSEGV);
     task_exit();
 }
 
@@ -96,28 +96,27 @@ static struct signal_info fault_info(const struct abi_fault *fault, struct regis
 {
     static const struct {
         uint8_t number, code;
-    } faults[32] = {[0] = {SIGNAL_FLOAT, 1},         [DEBUG_TRAP] = {SIGNAL_TRAP, 2},
-                    [3] = {SIGNAL_TRAP, BY_KERNEL},  [4] = {SIGNAL_SEGV, BY_KERNEL},
-                    [6] = {SIGNAL_ILLEGAL, 2},       [12] = {SIGNAL_BUS, BY_KERNEL},
-                    [13] = {SIGNAL_SEGV, BY_KERNEL}, [X87_FAULT] = {SIGNAL_FLOAT, 0},
-                    [17] = {SIGNAL_BUS, 1},          [SSE_FAULT] = {SIGNAL_FLOAT, 0}};
+    } faults[32] = {[0] = {SIGFPE, FPE_INTDIV},  [DEBUG_TRAP] = {SIGTRAP, TRAP_TRACE},
+                    [3] = {SIGTRAP, SI_KERNEL},  [4] = {SIGSEGV, SI_KERNEL},
+                    [6] = {SIGILL, ILL_ILLOPN},  [12] = {SIGBUS, SI_KERNEL},
+                    [13] = {SIGSEGV, SI_KERNEL}, [X87_FAULT] = {SIGFPE, 0},
+                    [17] = {SIGBUS, BUS_ADRALN}, [SSE_FAULT] = {SIGFPE, 0}};
     uint64_t trap = fault->vector & 31;
-    struct signal_info info = {.number =
-                                   faults[trap].number == 0 ? SIGNAL_SEGV : faults[trap].number,
+    struct signal_info info = {.number = faults[trap].number == 0 ? SIGSEGV : faults[trap].number,
                                .code = faults[trap].code,
                                .words = {fault->address}};
-    if (trap == DEBUG_TRAP || info.number == SIGNAL_FLOAT || info.number == SIGNAL_ILLEGAL)
+    if (trap == DEBUG_TRAP || info.number == SIGFPE || info.number == SIGILL)
         info.words[0] = registers->rip;
     if (trap == DEBUG_TRAP && is_behind_int1(registers))
-        info.code = 1; /* TRAP_BRKPT, not TRAP_TRACE */
+        info.code = TRAP_BRKPT;
     if (trap == X87_FAULT || trap == SSE_FAULT)
         info.code = fpu_exception_code(registers, trap == SSE_FAULT);
     if (trap == PAGE_FAULT) {
         const struct region *region = space_region(task_current()->process->space, fault->address);
         bool mapped = region != NULL && region->first <= fault->address;
         bool beyond = mapped && region->node != NULL && space_is_beyond(region, fault->address);
-        info.number = beyond ? SIGNAL_BUS : SIGNAL_SEGV;
-        info.code = beyond ? 2 : mapped ? 2 : 1;
+        info.number = beyond ? SIGBUS : SIGSEGV;
+        info.code = beyond ? BUS_ADRERR : mapped ? SEGV_ACCERR : SEGV_MAPERR;
     }
     return info;
 }

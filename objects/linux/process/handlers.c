@@ -1,15 +1,12 @@
 /* Handlers of signals: the frame on a program's stack by which they run, and the way back from them. */
 #include <asm-generic/errno.h>
+#include <linux/signal.h>
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
 
-enum { ON_STACK = 0x08000000, NO_DEFER = 0x40000000 }; /* of an action */
-#define RESET 0x80000000u
-enum { STACK_IN_USE = 1, STACK_OFF = 2, STACK_BYTES_MIN = 2048 };
-#define STACK_LEFT 0x80000000u /* while a handler runs, another one may use it: SS_AUTODISARM */
 #define RED_ZONE_BYTES 128
 #define FLAGS_OF_PROGRAMS 0xcd5u /* of the processor's; the others are as they always are */
 #define FLAGS_ALWAYS 0x202u
@@ -98,8 +95,9 @@ static bool take_fpu(uint8_t *fpu, uint64_t from)
 
 int fpu_exception_code(struct registers *registers, bool is_sse)
 {
-    /* By priority: FPE_FLTINV, FPE_FLTDIV, FPE_FLTOVF, FPE_FLTUND (also denormals), FPE_FLTRES. */
-    static const uint8_t flags[] = {0x01, 0x04, 0x08, 0x12, 0x20}, codes[] = {7, 3, 4, 5, 6};
+    /* By priority. Denormals count as an underflow. */
+    static const uint8_t flags[] = {0x01, 0x04, 0x08, 0x12, 0x20},
+                         codes[] = {FPE_FLTINV, FPE_FLTDIV, FPE_FLTOVF, FPE_FLTUND, FPE_FLTRES};
     uint16_t words[MXCSR / 2 + 1]; /* x87 control, x87 status, ..., MXCSR */
     memcpy(words, fpu_of(registers), sizeof words);
     int unmasked = is_sse ? words[MXCSR / 2] & ~(words[MXCSR / 2] >> 7) : words[1] & ~words[0];
@@ -165,7 +163,7 @@ static struct registers registers_of(const struct machine_context *machine)
 
 static bool is_on(const struct alternate_stack *stack, uint64_t rsp)
 {
-    return stack->bytes > 0 && ((uint32_t)stack->flags & STACK_LEFT) == 0 && rsp > stack->base &&
+    return stack->bytes > 0 && ((uint32_t)stack->flags & SS_AUTODISARM) == 0 && rsp > stack->base &&
            rsp - stack->base <= stack->bytes;
 }
 
@@ -175,7 +173,7 @@ static uint64_t place_frame(const struct registers *registers, const struct sign
 {
     const struct alternate_stack *other = &task_current()->alternate;
     bool was_on = is_on(other, registers->rsp);
-    bool changes = (action->flags & ON_STACK) != 0 && other->bytes > 0 && !was_on;
+    bool changes = (action->flags & SA_ONSTACK) != 0 && other->bytes > 0 && !was_on;
     uint64_t top = changes ? other->base + other->bytes : registers->rsp - RED_ZONE_BYTES;
     *fpu = (top - FPU_BYTES) & ~63ull;
     /* A handler begins as a called function does: 16 bytes before an aligned address stand 8. */
@@ -199,18 +197,18 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
     if (at == 0 || (fpu != NULL && !program_give(kept, fpu, fpu_bytes())) ||
         !program_give(at, &frame, sizeof frame))
         return false;
-    if (((uint32_t)task->alternate.flags & STACK_LEFT) != 0)
+    if (((uint32_t)task->alternate.flags & SS_AUTODISARM) != 0)
         task->alternate = (struct alternate_stack){.flags = 0};
     task->keeps_blocked = false;
     signals_block(task->blocked | action->blocked |
-                  ((action->flags & NO_DEFER) != 0 ? 0 : SIGNAL_BIT(info->number)));
+                  ((action->flags & SA_NODEFER) != 0 ? 0 : SIGNAL_BIT(info->number)));
     registers->rip = action->handler;
     registers->rsp = at;
     registers->rdi = (uint64_t)info->number;
     registers->rsi = at + offsetof(struct signal_frame, info);
     registers->rdx = at + offsetof(struct signal_frame, context_flags);
     registers->rax = 0;
-    if ((action->flags & RESET) != 0)
+    if ((action->flags & SA_RESETHAND) != 0)
         action->handler = HANDLER_DEFAULT;
     return true;
 }
@@ -221,7 +219,7 @@ int64_t linux_rt_sigreturn(void)
     struct signal_frame frame;
     if (!program_take(&frame, task->registers->rsp - sizeof frame.returns_to, sizeof frame) ||
         (frame.machine.fpu != 0 && !take_fpu(fpu_of(task->registers), frame.machine.fpu))) {
-        process_end(task->process, SIGNAL_SEGV);
+        process_end(task->process, SIGSEGV);
         return 0;
     }
     task->alternate = frame.stack;
@@ -235,19 +233,19 @@ int64_t linux_sigaltstack(uint64_t new, uint64_t old)
     struct task *task = task_current();
     struct alternate_stack before = task->alternate, wanted;
     bool in_use = is_on(&before, task->registers->rsp);
-    before.flags |= before.bytes == 0 ? STACK_OFF : in_use ? STACK_IN_USE : 0;
+    before.flags |= before.bytes == 0 ? SS_DISABLE : in_use ? SS_ONSTACK : 0;
     if (new != 0) {
         if (!program_take(&wanted, new, sizeof wanted))
             return -EFAULT;
-        uint32_t mode = (uint32_t)wanted.flags & ~STACK_LEFT;
+        uint32_t mode = (uint32_t)wanted.flags & ~SS_AUTODISARM;
         if (in_use)
             return -EPERM;
-        if (mode > STACK_OFF)
+        if (mode > SS_DISABLE)
             return -EINVAL;
-        if (mode != STACK_OFF && wanted.bytes < STACK_BYTES_MIN)
+        if (mode != SS_DISABLE && wanted.bytes < MINSIGSTKSZ)
             return -ENOMEM;
-        wanted.flags = (int32_t)((uint32_t)wanted.flags & STACK_LEFT);
-        task->alternate = mode == STACK_OFF ? (struct alternate_stack){.flags = 0} : wanted;
+        wanted.flags = (int32_t)((uint32_t)wanted.flags & SS_AUTODISARM);
+        task->alternate = mode == SS_DISABLE ? (struct alternate_stack){.flags = 0} : wanted;
     }
     return old != 0 && !program_give(old, &before, sizeof before) ? -EFAULT : 0;
 }

@@ -10,8 +10,12 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/capabilities.h"
 
-#define NOBODY UINT32_MAX                /* leaves an id as it is */
-#define FILE_CAPABILITIES 0x10800021full /* that go and come with the user for files */
+#define NOBODY UINT32_MAX /* leaves an id as it is */
+/* Those that go and come with the file system user id. */
+#define FILE_CAPABILITIES                                                                        \
+    (1ull << CAP_CHOWN | 1ull << CAP_DAC_OVERRIDE | 1ull << CAP_DAC_READ_SEARCH |                \
+     1ull << CAP_FOWNER | 1ull << CAP_FSETID | 1ull << CAP_LINUX_IMMUTABLE | 1ull << CAP_MKNOD | \
+     1ull << CAP_MAC_OVERRIDE)
 
 const struct identity identity_root = {
     .effective = ALL_CAPABILITIES, .permitted = ALL_CAPABILITIES, .bounding = ALL_CAPABILITIES};
@@ -47,16 +51,16 @@ int64_t identity_may(const struct identity *identity, const struct node *node, u
     if (allows)
         return 0;
     bool runs = S_ISDIR(node->mode) || (node->mode & 0111) != 0;
-    if (identity_can(identity, CAN_DO_ALL_WITH_FILES) && ((wanted & TO_EXECUTE) == 0 || runs))
+    if (identity_can(identity, CAP_DAC_OVERRIDE) && ((wanted & MAY_EXEC) == 0 || runs))
         return 0;
-    bool looks = wanted == TO_READ || (S_ISDIR(node->mode) && (wanted & TO_WRITE) == 0);
-    return identity_can(identity, CAN_READ_ALL) && looks ? 0 : -EACCES;
+    bool looks = wanted == MAY_READ || (S_ISDIR(node->mode) && (wanted & MAY_WRITE) == 0);
+    return identity_can(identity, CAP_DAC_READ_SEARCH) && looks ? 0 : -EACCES;
 }
 
 bool identity_owns(const struct node *node)
 {
     const struct identity *identity = identity_current();
-    return node->user == identity->users[FOR_FILES] || identity_can(identity, CAN_AS_OWNER);
+    return node->user == identity->users[FOR_FILES] || identity_can(identity, CAP_FOWNER);
 }
 
 bool identity_is_same_user(const struct identity *other, unsigned by)
@@ -72,7 +76,7 @@ bool identity_is_same_user(const struct identity *other, unsigned by)
 bool identity_may_look_into(const struct identity *other, unsigned by)
 {
     const struct identity *own = identity_current();
-    return identity_can(own, CAN_TRACE) ||
+    return identity_can(own, CAP_SYS_PTRACE) ||
            (!other->hides && (other->permitted & ~own->permitted) == 0 &&
             identity_is_same_user(other, by));
 }
@@ -89,11 +93,11 @@ static void set_users(struct identity *identity, uint32_t real, uint32_t effecti
     identity->users[REAL] = real;
     identity->users[EFFECTIVE] = identity->users[FOR_FILES] = effective;
     identity->users[SAVED] = saved;
-    if ((identity->secure_bits & KEEPS_ALL_WITH_USERS) != 0)
+    if ((identity->secure_bits & SECBIT_NO_SETUID_FIXUP) != 0)
         return;
     if (was_root && real != 0 && effective != 0 && saved != 0) {
         identity->ambient = 0;
-        if ((identity->secure_bits & KEEPS_PERMITTED) == 0)
+        if ((identity->secure_bits & SECBIT_KEEP_CAPS) == 0)
             identity->permitted = identity->effective = 0;
     }
     if (counted && effective != 0)
@@ -119,8 +123,8 @@ void identity_become(struct identity *identity, uint32_t user, uint32_t group)
 void identity_begin(struct identity *identity, const struct node *program, bool lends, bool traced)
 {
     bool sets_ids =
-        lends && !identity->gains_nothing && (!traced || identity_can(identity, CAN_SET_USER));
-    bool is_unreadable = identity_may(identity, program, TO_READ) != 0;
+        lends && !identity->gains_nothing && (!traced || identity_can(identity, CAP_SETUID));
+    bool is_unreadable = identity_may(identity, program, MAY_READ) != 0;
     uint32_t user = identity->users[EFFECTIVE], group = identity->groups[EFFECTIVE];
     if ((program->mode & S_ISUID) != 0 && sets_ids)
         user = program->user;
@@ -158,7 +162,7 @@ int64_t linux_setresuid(uint32_t real, uint32_t effective, uint32_t saved)
 {
     struct identity *identity = &task_current()->identity;
     const uint32_t *now = identity->users, wanted[] = {real, effective, saved};
-    if (!identity_can(identity, CAN_SET_USER) && !are_own(now, wanted, 3))
+    if (!identity_can(identity, CAP_SETUID) && !are_own(now, wanted, 3))
         return -EPERM;
     set_users(identity, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
               NEW_OR(saved, now[SAVED]));
@@ -169,7 +173,7 @@ int64_t linux_setreuid(uint32_t real, uint32_t effective)
 {
     struct identity *identity = &task_current()->identity;
     const uint32_t *now = identity->users, wanted[] = {real, effective};
-    if (!identity_can(identity, CAN_SET_USER) && !are_own(now, wanted, 2))
+    if (!identity_can(identity, CAP_SETUID) && !are_own(now, wanted, 2))
         return -EPERM;
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
@@ -183,7 +187,7 @@ int64_t linux_setuid(uint32_t user)
     const uint32_t *now = identity->users;
     if (user == NOBODY)
         return -EINVAL;
-    if (identity_can(identity, CAN_SET_USER))
+    if (identity_can(identity, CAP_SETUID))
         set_users(identity, user, user, user);
     else if (user == now[REAL] || user == now[SAVED])
         set_users(identity, now[REAL], user, now[SAVED]);
@@ -196,7 +200,7 @@ int64_t linux_setresgid(uint32_t real, uint32_t effective, uint32_t saved)
 {
     struct identity *identity = &task_current()->identity;
     const uint32_t *now = identity->groups, wanted[] = {real, effective, saved};
-    if (!identity_can(identity, CAN_SET_GROUP) && !are_own(now, wanted, 3))
+    if (!identity_can(identity, CAP_SETGID) && !are_own(now, wanted, 3))
         return -EPERM;
     set_groups(identity, NEW_OR(real, now[REAL]), NEW_OR(effective, now[EFFECTIVE]),
                NEW_OR(saved, now[SAVED]));
@@ -207,7 +211,7 @@ int64_t linux_setregid(uint32_t real, uint32_t effective)
 {
     struct identity *identity = &task_current()->identity;
     const uint32_t *now = identity->groups, wanted[] = {real, effective};
-    if (!identity_can(identity, CAN_SET_GROUP) && !are_own(now, wanted, 2))
+    if (!identity_can(identity, CAP_SETGID) && !are_own(now, wanted, 2))
         return -EPERM;
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
@@ -221,7 +225,7 @@ int64_t linux_setgid(uint32_t group)
     const uint32_t *now = identity->groups;
     if (group == NOBODY)
         return -EINVAL;
-    if (identity_can(identity, CAN_SET_GROUP))
+    if (identity_can(identity, CAP_SETGID))
         set_groups(identity, group, group, group);
     else if (group == now[REAL] || group == now[SAVED])
         set_groups(identity, now[REAL], group, now[SAVED]);
@@ -235,10 +239,10 @@ int64_t linux_setfsuid(uint32_t user)
     struct identity *identity = &task_current()->identity;
     uint32_t before = identity->users[FOR_FILES];
     if (user == NOBODY ||
-        (!identity_can(identity, CAN_SET_USER) && !are_own(identity->users, &user, 1)))
+        (!identity_can(identity, CAP_SETUID) && !are_own(identity->users, &user, 1)))
         return before;
     identity->users[FOR_FILES] = user;
-    if ((identity->secure_bits & KEEPS_ALL_WITH_USERS) != 0)
+    if ((identity->secure_bits & SECBIT_NO_SETUID_FIXUP) != 0)
         return before;
     if (before == 0 && user != 0)
         identity->effective &= ~(uint64_t)FILE_CAPABILITIES;
@@ -252,7 +256,7 @@ int64_t linux_setfsgid(uint32_t group)
     struct identity *identity = &task_current()->identity;
     uint32_t before = identity->groups[FOR_FILES];
     if (group != NOBODY &&
-        (identity_can(identity, CAN_SET_GROUP) || are_own(identity->groups, &group, 1)))
+        (identity_can(identity, CAP_SETGID) || are_own(identity->groups, &group, 1)))
         identity->groups[FOR_FILES] = group;
     return before;
 }
@@ -261,7 +265,7 @@ int64_t linux_setgroups(uint32_t count, uint64_t groups)
 {
     struct identity *identity = &task_current()->identity;
     uint32_t wanted[GROUPS_MAX];
-    if (!identity_can(identity, CAN_SET_GROUP))
+    if (!identity_can(identity, CAP_SETGID))
         return -EPERM;
     if (count > GROUPS_MAX)
         return -EINVAL;

@@ -3,37 +3,16 @@
 #ifndef OBJECTS_LINUX_PROCESS_IDENTITY_H
 #define OBJECTS_LINUX_PROCESS_IDENTITY_H
 
+#include <linux/capability.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "objects/linux/process/limits.h"
 
-#define CAPABILITY_LAST 40
+#define CAPABILITY_LAST CAP_CHECKPOINT_RESTORE /* that of Linux 6.1, whatever the headers have */
 #define ALL_CAPABILITIES ((1ull << (CAPABILITY_LAST + 1)) - 1)
 
-enum {
-    CAN_CHOWN = 0,
-    CAN_DO_ALL_WITH_FILES = 1,
-    CAN_READ_ALL = 2,
-    CAN_AS_OWNER = 3,
-    CAN_KEEP_SET_ID = 4,
-    CAN_KILL = 5,
-    CAN_SET_GROUP = 6,
-    CAN_SET_USER = 7,
-    CAN_SET_CAPABILITIES = 8,
-    CAN_BIND_LOW_PORTS = 10,
-    CAN_ADMINISTER_NETWORK = 12,
-    CAN_DO_ALL_WITH_IPC = 15,
-    CAN_CHANGE_ROOT = 18,
-    CAN_TRACE = 19,
-    CAN_ADMINISTER = 21,
-    CAN_NICE = 23,
-    CAN_RESOURCE = 24,
-    CAN_MAKE_DEVICES = 27,
-    CAN_GIVE_TO_FILES = 31
-};
-
-enum { TO_EXECUTE = 1, TO_WRITE = 2, TO_READ = 4 };
+enum { MAY_EXEC = 1, MAY_WRITE = 2, MAY_READ = 4 };
 
 /* Of users and groups: the real one, that which counts, the saved one, and that for files. */
 enum { REAL, EFFECTIVE, SAVED, FOR_FILES, IDS };

@@ -18,8 +18,8 @@ static bool may_signal(const struct process *process, int number)
 {
     const struct identity *own = identity_current(), *theirs = &process->identity;
     uint32_t real = own->users[REAL], effective = own->users[EFFECTIVE];
-    return process == process_current() || identity_can(own, CAN_KILL) ||
-           (number == SIGNAL_CONTINUE && process->session == process_current()->session) ||
+    return process == process_current() || identity_can(own, CAP_KILL) ||
+           (number == SIGCONT && process->session == process_current()->session) ||
            real == theirs->users[REAL] || real == theirs->users[SAVED] ||
            effective == theirs->users[REAL] || effective == theirs->users[SAVED];
 }
@@ -29,7 +29,7 @@ int64_t linux_kill(int id, int number)
 {
     if (number < 0 || number >= SIGNALS)
         return -EINVAL;
-    const struct signal_info info = from_here(number, BY_PROGRAM);
+    const struct signal_info info = from_here(number, SI_USER);
     const struct task *task = id > 0 ? task_of(id) : NULL;
     struct process *only = task != NULL ? task->process : process_of(id);
     int group = id == 0 ? process_current()->group : -id, found = 0, sent = 0;
@@ -60,25 +60,25 @@ static int64_t send_to_task(int group, int id, const struct signal_info *info)
     if (!may_signal(task->process, info->number))
         return -EPERM;
     int64_t error = signal_send_info(task->process, task, info);
-    return info->code == BY_TGKILL ? 0 : error;
+    return info->code == SI_TKILL ? 0 : error;
 }
 
 int64_t linux_tgkill(int group, int id, int number)
 {
-    const struct signal_info info = from_here(number, BY_TGKILL);
+    const struct signal_info info = from_here(number, SI_TKILL);
     return group <= 0 ? -EINVAL : send_to_task(group, id, &info);
 }
 
 int64_t linux_tkill(int id, int number)
 {
-    const struct signal_info info = from_here(number, BY_TGKILL);
+    const struct signal_info info = from_here(number, SI_TKILL);
     return send_to_task(-1, id, &info);
 }
 
 /* A program may tell others only what cannot be taken for the kernel's word. */
 static bool may_tell(const struct signal_info *info, int id)
 {
-    return (info->code < 0 && info->code != BY_TGKILL) || id == process_current()->id;
+    return (info->code < 0 && info->code != SI_TKILL) || id == process_current()->id;
 }
 
 static int64_t signal_queue(int id, const struct signal_info *info)

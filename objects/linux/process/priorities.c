@@ -1,5 +1,7 @@
 /* Who reads and writes first, and where tasks compute: there is one processor. */
 #include <asm-generic/errno.h>
+#include <linux/ioprio.h>
+#include <linux/membarrier.h>
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
@@ -7,29 +9,30 @@
 /* A class in the upper bits, and a level in it. Of processes only. */
 int64_t linux_ioprio_set(int which, int id, int priority)
 {
-    int class = priority >> 13, level = priority & 0x1fff;
+    int class = priority >> IOPRIO_CLASS_SHIFT, level = priority & 0x1fff;
     const struct task *task = id == 0 ? task_current() : task_of(id);
-    if (which < 1 || which > 3 || class < 0 || class > 3 || (class == 0 ? level != 0 : level > 7))
+    if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER || class < 0 ||
+        class > IOPRIO_CLASS_IDLE || (class == IOPRIO_CLASS_NONE ? level != 0 : level > 7))
         return -EINVAL;
-    if (class == 1 && !identity_can(identity_current(), CAN_ADMINISTER) &&
-        !identity_can(identity_current(), CAN_NICE))
+    if (class == IOPRIO_CLASS_RT && !identity_can(identity_current(), CAP_SYS_ADMIN) &&
+        !identity_can(identity_current(), CAP_SYS_NICE))
         return -EPERM;
-    if (which == 1 && task == NULL)
+    if (which == IOPRIO_WHO_PROCESS && task == NULL)
         return -ESRCH;
-    if (which == 1 && !scheduling_may_change(&task->identity))
+    if (which == IOPRIO_WHO_PROCESS && !scheduling_may_change(&task->identity))
         return -EPERM;
-    (which == 1 ? task->process : process_current())->io_priority = priority;
+    (which == IOPRIO_WHO_PROCESS ? task->process : process_current())->io_priority = priority;
     return 0;
 }
 
 int64_t linux_ioprio_get(int which, int id)
 {
     const struct task *task = id == 0 ? task_current() : task_of(id);
-    if (which < 1 || which > 3)
+    if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER)
         return -EINVAL;
-    return which == 1 && task == NULL
+    return which == IOPRIO_WHO_PROCESS && task == NULL
                ? -ESRCH
-               : (which == 1 ? task->process : process_current())->io_priority;
+               : (which == IOPRIO_WHO_PROCESS ? task->process : process_current())->io_priority;
 }
 
 static int64_t check_task(int id)
@@ -39,16 +42,7 @@ static int64_t check_task(int id)
 
 /* --- The processor ---------------------------------------------------------------------------- */
 
-enum {
-    TELL = 0,
-    ALL = 1,
-    REGISTER_ALL = 4,
-    PRIVATE = 8,
-    REGISTER_PRIVATE = 16,
-    PRIVATE_CORE = 32,
-    REGISTER_PRIVATE_CORE = 64,
-    COMMANDS = 0x7f
-};
+enum { COMMANDS = 2 * MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE - 1 }; /* up to that */
 
 /* There is one: what one task has written, all others see. */
 int64_t linux_membarrier(int command, unsigned flags)
@@ -57,17 +51,17 @@ int64_t linux_membarrier(int command, unsigned flags)
     if (flags != 0 || (command & ~COMMANDS) != 0 || (command & (command - 1)) != 0)
         return -EINVAL;
     switch (command) {
-    case TELL:
+    case MEMBARRIER_CMD_QUERY:
         return COMMANDS;
-    case REGISTER_PRIVATE:
+    case MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED:
         registered[0] = true;
         return 0;
-    case REGISTER_PRIVATE_CORE:
+    case MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE:
         registered[1] = true;
         return 0;
-    case PRIVATE:
+    case MEMBARRIER_CMD_PRIVATE_EXPEDITED:
         return registered[0] ? 0 : -EPERM;
-    case PRIVATE_CORE:
+    case MEMBARRIER_CMD_PRIVATE_EXPEDITED_SYNC_CORE:
         return registered[1] ? 0 : -EPERM;
     default:
         return 0;

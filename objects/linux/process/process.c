@@ -1,5 +1,7 @@
 /* Processes: their births, stops and ends, and what their parents are told of those. */
 #include <asm-generic/errno.h>
+#include <asm/siginfo.h>
+#include <asm/signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,8 +13,6 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/terminals/terminal.h"
 
-#define CHILD 17 /* the signal */
-#define CONTINUE 18
 #define ID_MAX \
     4194303 /* as /proc/sys/kernel/pid_max has it; then from ID_AGAIN on those that are free */
 #define ID_AGAIN 300
@@ -117,18 +117,19 @@ void process_set_space(struct process *process, struct space *space)
 
 static void set_limits(struct process *process)
 {
-    for (unsigned i = 0; i < LIMITS; i++)
+    for (unsigned i = 0; i < RLIM_NLIMITS; i++)
         process->limits[i][0] = process->limits[i][1] = UINT64_MAX;
-    process->limits[LIMIT_STACK_BYTES][0] = STACK_BYTES;
-    process->limits[LIMIT_CORE_BYTES][0] = 0;
-    process->limits[LIMIT_TASKS][0] = process->limits[LIMIT_TASKS][1] = THREADS_PROGRAM_MAX;
-    process->limits[LIMIT_FILES][0] = FILES_MAX;
-    process->limits[LIMIT_FILES][1] = FILES_TOLD_MAX;
-    process->limits[LIMIT_NICE][0] = process->limits[LIMIT_NICE][1] = 0;
-    process->limits[LIMIT_PRIORITY][0] = process->limits[LIMIT_PRIORITY][1] = 0;
-    process->limits[LIMIT_SIGNALS][0] = process->limits[LIMIT_SIGNALS][1] = SIGNALS_QUEUED_MAX;
-    process->limits[LIMIT_LOCKED_BYTES][0] = process->limits[LIMIT_LOCKED_BYTES][1] = 8u << 20;
-    process->limits[LIMIT_QUEUE_BYTES][0] = process->limits[LIMIT_QUEUE_BYTES][1] = 819200;
+    process->limits[RLIMIT_STACK][0] = STACK_BYTES;
+    process->limits[RLIMIT_CORE][0] = 0;
+    process->limits[RLIMIT_NPROC][0] = process->limits[RLIMIT_NPROC][1] = THREADS_PROGRAM_MAX;
+    process->limits[RLIMIT_NOFILE][0] = FILES_MAX;
+    process->limits[RLIMIT_NOFILE][1] = FILES_TOLD_MAX;
+    process->limits[RLIMIT_NICE][0] = process->limits[RLIMIT_NICE][1] = 0;
+    process->limits[RLIMIT_RTPRIO][0] = process->limits[RLIMIT_RTPRIO][1] = 0;
+    process->limits[RLIMIT_SIGPENDING][0] = process->limits[RLIMIT_SIGPENDING][1] =
+        SIGNALS_QUEUED_MAX;
+    process->limits[RLIMIT_MEMLOCK][0] = process->limits[RLIMIT_MEMLOCK][1] = 8u << 20;
+    process->limits[RLIMIT_MSGQUEUE][0] = process->limits[RLIMIT_MSGQUEUE][1] = 819200;
 }
 
 static struct process *free_place(unsigned kept)
@@ -186,7 +187,7 @@ struct process *process_new(struct process *from, struct space *space)
         return NULL;
     }
     process->born_ns = abi_clock();
-    process->end_signal = CHILD;
+    process->end_signal = SIGCHLD;
     process->space = space;
     process->id = process_new_id();
     if (from == NULL)
@@ -206,10 +207,6 @@ void process_drop(struct process *process)
 
 /* --- What parents are told -------------------------------------------------------------------- */
 
-enum { TOLD_EXITED = 1, TOLD_KILLED = 2, TOLD_STOPPED = 5, TOLD_CONTINUED = 6 };
-#define NO_STOPS_TOLD 1 /* of an action: SA_NOCLDSTOP, SA_NOCLDWAIT */
-#define NO_CHILDREN_KEPT 2
-
 const void *processes_events(void)
 {
     return processes;
@@ -220,12 +217,12 @@ struct signal_info process_info(const struct process *process, int number, int s
     bool stopped = (status & 255) == 127, exited = (status & 127) == 0;
     return (struct signal_info){
         .number = number,
-        .code = status == GOES_ON ? TOLD_CONTINUED
-                : stopped         ? TOLD_STOPPED
-                : exited          ? TOLD_EXITED
-                                  : TOLD_KILLED,
+        .code = status == GOES_ON ? CLD_CONTINUED
+                : stopped         ? CLD_STOPPED
+                : exited          ? CLD_EXITED
+                                  : CLD_KILLED,
         .words = {(uint32_t)process->id | (uint64_t)process->identity.users[REAL] << 32,
-                  status == GOES_ON   ? CONTINUE
+                  status == GOES_ON   ? SIGCONT
                   : stopped || exited ? (uint64_t)(status >> 8 & 255)
                                       : (uint64_t)(status & 127)}};
 }
@@ -235,8 +232,8 @@ static void tell_parent(struct process *process, int status)
 {
     struct process *parent = process_of(process->parent);
     process->stop_status = status;
-    if (parent != NULL && (parent->actions[CHILD].flags & NO_STOPS_TOLD) == 0) {
-        const struct signal_info info = process_info(process, CHILD, status);
+    if (parent != NULL && (parent->actions[SIGCHLD].flags & SA_NOCLDSTOP) == 0) {
+        const struct signal_info info = process_info(process, SIGCHLD, status);
         signal_send_info(parent, NULL, &info);
     }
     task_event(processes);
@@ -342,11 +339,11 @@ void process_finish(struct process *process)
     process->stopped = false;
     leave_children(process);
     stop_tracing(process);
-    bool is_usual = process->end_signal == CHILD;
-    const struct signal_action *action = parent == NULL ? NULL : &parent->actions[CHILD];
-    bool forgotten = parent == NULL || parent->ended ||
-                     (is_usual && (action->handler == HANDLER_IGNORE ||
-                                   (action->flags & NO_CHILDREN_KEPT) != 0));
+    bool is_usual = process->end_signal == SIGCHLD;
+    const struct signal_action *action = parent == NULL ? NULL : &parent->actions[SIGCHLD];
+    bool forgotten =
+        parent == NULL || parent->ended ||
+        (is_usual && (action->handler == HANDLER_IGNORE || (action->flags & SA_NOCLDWAIT) != 0));
     if (parent != NULL && process->end_signal != 0) {
         const struct signal_info info = process_info(process, process->end_signal, process->status);
         signal_send_info(parent, NULL, &info);

@@ -8,18 +8,18 @@
 /* What no program can raise, whoever runs it: there is no more. */
 static uint64_t bound_of(unsigned resource)
 {
-    return resource == LIMIT_FILES     ? FILES_TOLD_MAX
-           : resource == LIMIT_TASKS   ? THREADS_PROGRAM_MAX
-           : resource == LIMIT_SIGNALS ? SIGNALS_QUEUED_MAX
-                                       : UINT64_MAX;
+    return resource == RLIMIT_NOFILE       ? FILES_TOLD_MAX
+           : resource == RLIMIT_NPROC      ? THREADS_PROGRAM_MAX
+           : resource == RLIMIT_SIGPENDING ? SIGNALS_QUEUED_MAX
+                                           : UINT64_MAX;
 }
 
 static int64_t set_limit(uint64_t limits[2], unsigned resource, const uint64_t wanted[2])
 {
     if (wanted[0] > wanted[1])
         return -EINVAL;
-    if ((wanted[1] > limits[1] && !identity_can(identity_current(), CAN_RESOURCE)) ||
-        (resource == LIMIT_FILES && wanted[1] > bound_of(resource)))
+    if ((wanted[1] > limits[1] && !identity_can(identity_current(), CAP_SYS_RESOURCE)) ||
+        (resource == RLIMIT_NOFILE && wanted[1] > bound_of(resource)))
         return -EPERM;
     for (unsigned i = 0; i < 2; i++)
         limits[i] = wanted[i] < bound_of(resource) ? wanted[i] : bound_of(resource);
@@ -30,13 +30,13 @@ int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old)
 {
     const struct task *task = id == 0 ? task_current() : task_of(id);
     uint64_t wanted[2];
-    if (resource >= LIMITS)
+    if (resource >= RLIM_NLIMITS)
         return -EINVAL;
     if (new != 0 && !program_take(wanted, new, sizeof wanted))
         return -EFAULT;
     if (task == NULL)
         return -ESRCH;
-    if (task->process != process_current() && !identity_can(identity_current(), CAN_RESOURCE) &&
+    if (task->process != process_current() && !identity_can(identity_current(), CAP_SYS_RESOURCE) &&
         !identity_is_same_user(&task->identity, REAL))
         return -EPERM;
     uint64_t *limits = task->process->limits[resource], before[2];

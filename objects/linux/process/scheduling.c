@@ -2,14 +2,14 @@
  * to children as on Linux, and all take turns alike. Classes that would come before all others are
  * refused, as in a container. */
 #include <asm-generic/errno.h>
+#include <linux/resource.h>
+#include <linux/sched.h>
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 
-enum { USUAL = 0, FIRST = 1, TURNS = 2, BATCH = 3, IDLE = 5, DEADLINE = 6 }; /* classes */
-enum { RESETS = 0x40000000 };                                                /* beside a class */
 enum { NICE_MIN = -20, NICE_MAX = 19, PRIORITY_MAX = 99 };
 
 struct scheduling scheduling_of_child(const struct scheduling *parent)
@@ -23,14 +23,14 @@ struct scheduling scheduling_of_child(const struct scheduling *parent)
 bool scheduling_may_change(const struct identity *theirs)
 {
     const struct identity *own = identity_current();
-    return identity_can(own, CAN_NICE) || own->users[EFFECTIVE] == theirs->users[REAL] ||
+    return identity_can(own, CAP_SYS_NICE) || own->users[EFFECTIVE] == theirs->users[REAL] ||
            own->users[EFFECTIVE] == theirs->users[EFFECTIVE];
 }
 
 static bool may_have_nice(const struct process *process, int nice)
 {
-    return identity_can(identity_current(), CAN_NICE) ||
-           (uint64_t)(NICE_MAX + 1 - nice) <= process_limit(process, LIMIT_NICE);
+    return identity_can(identity_current(), CAP_SYS_NICE) ||
+           (uint64_t)(NICE_MAX + 1 - nice) <= process_limit(process, RLIMIT_NICE);
 }
 
 static int nice_of(int wanted)
@@ -39,8 +39,6 @@ static int nice_of(int wanted)
 }
 
 /* --- Niceness --------------------------------------------------------------------------------- */
-
-enum { OF_TASK, OF_GROUP, OF_USER };
 
 /* A task, or a process that has ended and was not waited for yet. Zeros: before the first. */
 struct meant {
@@ -75,7 +73,7 @@ int64_t linux_setpriority(int which, int id, int wanted)
 {
     int64_t result = -ESRCH;
     int nice = nice_of(wanted);
-    if (which < OF_TASK || which > OF_USER)
+    if (which < PRIO_PROCESS || which > PRIO_USER)
         return -EINVAL;
     for (struct meant meant = {0}; next_meant(&meant, which, id);) {
         if (!scheduling_may_change(meant.identity)) {
@@ -93,7 +91,7 @@ int64_t linux_setpriority(int which, int id, int wanted)
 int64_t linux_getpriority(int which, int id)
 {
     int64_t best = -ESRCH;
-    if (which < OF_TASK || which > OF_USER)
+    if (which < PRIO_PROCESS || which > PRIO_USER)
         return -EINVAL;
     for (struct meant meant = {0}; next_meant(&meant, which, id);) {
         int told = NICE_MAX + 1 - meant.scheduling->nice;
@@ -112,25 +110,26 @@ static int64_t find(int id, struct task **task)
 
 static bool comes_first(int class)
 {
-    return class == FIRST || class == TURNS;
+    return class == SCHED_FIFO || class == SCHED_RR;
 }
 
 static bool takes_turns(int class)
 {
-    return class == USUAL || class == BATCH || class == IDLE;
+    return class == SCHED_NORMAL || class == SCHED_BATCH || class == SCHED_IDLE;
 }
 
 static int64_t change(struct task *task, int class, int priority, int nice, bool resets)
 {
     struct scheduling *now = &task->scheduling;
-    if (comes_first(class) || class == DEADLINE)
-        return priority < 1 || priority > PRIORITY_MAX || class == DEADLINE ? -EINVAL : -EPERM;
+    if (comes_first(class) || class == SCHED_DEADLINE)
+        return priority < 1 || priority > PRIORITY_MAX || class == SCHED_DEADLINE ? -EINVAL
+                                                                                  : -EPERM;
     if (!takes_turns(class) || priority != 0)
         return -EINVAL;
-    nice = class == IDLE ? now->nice : nice;
-    bool rises = nice < now->nice || (now->class == IDLE && class != IDLE);
+    nice = class == SCHED_IDLE ? now->nice : nice;
+    bool rises = nice < now->nice || (now->class == SCHED_IDLE && class != SCHED_IDLE);
     if (!scheduling_may_change(&task->identity) || (rises && !may_have_nice(task->process, nice)) ||
-        (now->resets && !resets && !identity_can(identity_current(), CAN_NICE)))
+        (now->resets && !resets && !identity_can(identity_current(), CAP_SYS_NICE)))
         return -EPERM;
     *now = (struct scheduling){.nice = (int16_t)nice, .class = (uint8_t) class, .resets = resets};
     return 0;
@@ -140,7 +139,9 @@ int64_t linux_sched_getscheduler(int id)
 {
     struct task *task;
     int64_t error = find(id, &task);
-    return error != 0 ? error : task->scheduling.class | (task->scheduling.resets ? RESETS : 0);
+    return error != 0
+               ? error
+               : task->scheduling.class | (task->scheduling.resets ? SCHED_RESET_ON_FORK : 0);
 }
 
 int64_t linux_sched_setscheduler(int id, int class, uint64_t parameter)
@@ -154,13 +155,14 @@ int64_t linux_sched_setscheduler(int id, int class, uint64_t parameter)
     int64_t error = find(id, &task);
     if (error != 0)
         return error;
-    return change(task, class & ~RESETS, priority, task->scheduling.nice, (class & RESETS) != 0);
+    return change(task, class & ~SCHED_RESET_ON_FORK, priority, task->scheduling.nice,
+                  (class & SCHED_RESET_ON_FORK) != 0);
 }
 
 int64_t linux_sched_setparam(int id, uint64_t parameter)
 {
     int64_t class = linux_sched_getscheduler(id); /* without a task any leads to the error */
-    return linux_sched_setscheduler(id, class < 0 ? USUAL : (int)class, parameter);
+    return linux_sched_setscheduler(id, class < 0 ? SCHED_NORMAL : (int)class, parameter);
 }
 
 int64_t linux_sched_getparam(int id, uint64_t parameter)
@@ -175,9 +177,9 @@ int64_t linux_sched_getparam(int id, uint64_t parameter)
 
 int64_t linux_sched_get_priority_max(int class)
 {
-    return comes_first(class)                        ? PRIORITY_MAX
-           : takes_turns(class) || class == DEADLINE ? 0
-                                                     : -EINVAL;
+    return comes_first(class)                              ? PRIORITY_MAX
+           : takes_turns(class) || class == SCHED_DEADLINE ? 0
+                                                           : -EINVAL;
 }
 
 int64_t linux_sched_get_priority_min(int class)
@@ -206,7 +208,6 @@ struct attributes {
     uint64_t of_deadline[3];
 };
 
-enum { RESET = 1, KEEP_CLASS = 8, KEEP_REST = 0x10, SHARES = 0x60, FLAGS = 0x7f };
 enum { SHARES_BYTES = 8 };
 
 int64_t linux_sched_getattr(int id, uint64_t told, uint32_t bytes, uint32_t flags)
@@ -218,7 +219,7 @@ int64_t linux_sched_getattr(int id, uint64_t told, uint32_t bytes, uint32_t flag
         return error;
     const struct attributes now = {.bytes = sizeof now,
                                    .class = task->scheduling.class,
-                                   .flags = task->scheduling.resets ? RESET : 0,
+                                   .flags = task->scheduling.resets ? SCHED_FLAG_RESET_ON_FORK : 0,
                                    .nice = task->scheduling.nice};
     return program_give(told, &now, sizeof now) ? 0 : -EFAULT;
 }
@@ -252,13 +253,14 @@ int64_t linux_sched_setattr(int id, uint64_t from, uint32_t flags)
         error = find(id, &task);
     if (error != 0)
         return error;
-    if ((wanted.flags & ~(uint64_t)FLAGS) != 0 || (wanted.flags & SHARES) != 0)
-        return (wanted.flags & ~(uint64_t)FLAGS) != 0 ? -EINVAL : -EOPNOTSUPP;
+    if ((wanted.flags & ~(uint64_t)SCHED_FLAG_ALL) != 0 ||
+        (wanted.flags & SCHED_FLAG_UTIL_CLAMP) != 0)
+        return (wanted.flags & ~(uint64_t)SCHED_FLAG_ALL) != 0 ? -EINVAL : -EOPNOTSUPP;
     const struct scheduling now = task->scheduling;
-    bool keeps_rest = (wanted.flags & KEEP_REST) != 0;
-    bool keeps_class = (wanted.flags & KEEP_CLASS) != 0;
+    bool keeps_rest = (wanted.flags & SCHED_FLAG_KEEP_PARAMS) != 0;
+    bool keeps_class = (wanted.flags & SCHED_FLAG_KEEP_POLICY) != 0;
     return change(task, keeps_class || keeps_rest ? now.class : (int)wanted.class,
                   keeps_rest ? 0 : (int)wanted.priority,
                   keeps_rest ? now.nice : nice_of(wanted.nice),
-                  keeps_class ? now.resets : (wanted.flags & RESET) != 0);
+                  keeps_class ? now.resets : (wanted.flags & SCHED_FLAG_RESET_ON_FORK) != 0);
 }

@@ -26,8 +26,6 @@ int64_t linux_rt_sigaction(int number, uint64_t new, uint64_t old, size_t set_by
     return old != 0 && !program_give(old, &before, sizeof before) ? -EFAULT : 0;
 }
 
-enum { BLOCK, UNBLOCK, SET };
-
 int64_t linux_rt_sigprocmask(int how, uint64_t new, uint64_t old, size_t set_bytes)
 {
     uint64_t before = task_current()->blocked, set;
@@ -36,9 +34,9 @@ int64_t linux_rt_sigprocmask(int how, uint64_t new, uint64_t old, size_t set_byt
     if (new != 0) {
         if (!program_take(&set, new, sizeof set))
             return -EFAULT;
-        if (how < BLOCK || how > SET)
+        if (how < SIG_BLOCK || how > SIG_SETMASK)
             return -EINVAL;
-        signals_block(how == BLOCK ? before | set : how == UNBLOCK ? before & ~set : set);
+        signals_block(how == SIG_BLOCK ? before | set : how == SIG_UNBLOCK ? before & ~set : set);
     }
     return old != 0 && !program_give(old, &before, sizeof before) ? -EFAULT : 0;
 }

@@ -2,33 +2,16 @@
 #ifndef OBJECTS_LINUX_PROCESS_SIGNAL_NUMBERS_H
 #define OBJECTS_LINUX_PROCESS_SIGNAL_NUMBERS_H
 
+#include <asm/siginfo.h>
+#include <asm/signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-enum {
-    SIGNAL_HANG_UP = 1,
-    SIGNAL_ILLEGAL = 4,
-    SIGNAL_TRAP = 5,
-    SIGNAL_BUS = 7,
-    SIGNAL_FLOAT = 8,
-    SIGNAL_KILL = 9,
-    SIGNAL_SEGV = 11,
-    SIGNAL_CHILD = 17,
-    SIGNAL_CONTINUE = 18,
-    SIGNAL_STOP = 19,
-    SIGNAL_URGENT = 23,
-    SIGNAL_WINDOW = 28,
-    SIGNAL_BAD_CALL = 31,
-    SIGNAL_REAL_TIME = 32 /* from here on each is delivered, however many there are */
-};
-
 #define SIGNAL_BIT(number) (1ull << ((number)-1))
-#define SIGNALS_ALWAYS (SIGNAL_BIT(SIGNAL_KILL) | SIGNAL_BIT(SIGNAL_STOP)) /* nobody blocks them */
+#define SIGNALS_ALWAYS (SIGNAL_BIT(SIGKILL) | SIGNAL_BIT(SIGSTOP)) /* nobody blocks them */
 /* By anybody, by a key, at reading and at writing a terminal. */
-#define SIGNALS_STOP (SIGNAL_BIT(19) | SIGNAL_BIT(20) | SIGNAL_BIT(21) | SIGNAL_BIT(22))
-
-/* Who has sent it, as its code tells. */
-enum { BY_KERNEL = 128, BY_PROGRAM = 0, BY_TIMER = -2, BY_TGKILL = -6 };
+#define SIGNALS_STOP \
+    (SIGNAL_BIT(SIGSTOP) | SIGNAL_BIT(SIGTSTP) | SIGNAL_BIT(SIGTTIN) | SIGNAL_BIT(SIGTTOU))
 
 struct process;
 struct registers;

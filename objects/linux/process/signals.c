@@ -7,12 +7,11 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
 
-#define RESTART 0x10000000 /* of an action: SA_RESTART */
 #define RED_ZONE_BYTES 128
 /* Of the program's own instructions: they come before others. */
-#define OWN_FAULTS                                                                   \
-    (SIGNAL_BIT(SIGNAL_ILLEGAL) | SIGNAL_BIT(SIGNAL_TRAP) | SIGNAL_BIT(SIGNAL_BUS) | \
-     SIGNAL_BIT(SIGNAL_FLOAT) | SIGNAL_BIT(SIGNAL_SEGV) | SIGNAL_BIT(SIGNAL_BAD_CALL))
+#define OWN_FAULTS                                                                        \
+    (SIGNAL_BIT(SIGILL) | SIGNAL_BIT(SIGTRAP) | SIGNAL_BIT(SIGBUS) | SIGNAL_BIT(SIGFPE) | \
+     SIGNAL_BIT(SIGSEGV) | SIGNAL_BIT(SIGSYS))
 
 char signals_as_files;
 
@@ -24,8 +23,8 @@ struct queued_signal {
 bool signal_is_ignored(const struct process *process, int number)
 {
     uint64_t handler = process->actions[number].handler;
-    bool by_default = number == SIGNAL_CHILD || number == SIGNAL_URGENT ||
-                      number == SIGNAL_WINDOW || number == SIGNAL_CONTINUE;
+    bool by_default =
+        number == SIGCHLD || number == SIGURG || number == SIGWINCH || number == SIGCONT;
     return handler == HANDLER_IGNORE || (handler == HANDLER_DEFAULT && by_default);
 }
 
@@ -34,8 +33,8 @@ bool signal_is_ignored(const struct process *process, int number)
 /* A timer's signal that was not taken yet counts those that came since. */
 static bool add_to_timer(struct signals *signals, const struct signal_info *info)
 {
-    struct queued_signal *queued = info->code == BY_TIMER ? signals->first : NULL;
-    while (queued != NULL && (queued->info.code != BY_TIMER ||
+    struct queued_signal *queued = info->code == SI_TIMER ? signals->first : NULL;
+    while (queued != NULL && (queued->info.code != SI_TIMER ||
                               (uint32_t)queued->info.words[0] != (uint32_t)info->words[0]))
         queued = queued->next;
     if (queued != NULL)
@@ -49,10 +48,10 @@ static bool queue(struct signals *signals, const struct signal_info *info, uint6
     bool waits = (signals->bits & SIGNAL_BIT(info->number)) != 0;
     if (add_to_timer(signals, info))
         return true;
-    if (info->number < SIGNAL_REAL_TIME && waits)
-        return info->code != BY_TIMER; /* which counts those that are lost */
+    if (info->number < SIGRTMIN && waits)
+        return info->code != SI_TIMER; /* which counts those that are lost */
     signals->bits |= SIGNAL_BIT(info->number);
-    bool fits = info->number < SIGNAL_REAL_TIME || signals->queued < limit;
+    bool fits = info->number < SIGRTMIN || signals->queued < limit;
     struct queued_signal *queued = fits ? malloc(sizeof *queued) : NULL;
     if (queued == NULL)
         return false;
@@ -66,7 +65,7 @@ static bool queue(struct signals *signals, const struct signal_info *info, uint6
 static void take_from(struct signals *signals, int number, struct signal_info *info)
 {
     struct queued_signal *before = NULL, *found = signals->first;
-    *info = (struct signal_info){.number = number, .code = BY_KERNEL};
+    *info = (struct signal_info){.number = number, .code = SI_KERNEL};
     while (found != NULL && found->info.number != number) {
         before = found;
         found = found->next;
@@ -164,7 +163,7 @@ static bool is_kept(const struct process *process, const struct task *task, int 
 /* Nobody handles it, and it ends the process: that does not wait until a task has its turn. */
 static bool ends(const struct process *process, int number)
 {
-    return number == SIGNAL_KILL ||
+    return number == SIGKILL ||
            (process->actions[number].handler == HANDLER_DEFAULT && process->tracer == 0 &&
             (SIGNAL_BIT(number) & SIGNALS_STOP) == 0 && !signal_is_ignored(process, number));
 }
@@ -174,24 +173,24 @@ int64_t signal_send_info(struct process *process, struct task *task, const struc
     int number = info->number;
     if (number == 0 || process->ended || process->ending)
         return 0;
-    if (number == SIGNAL_CONTINUE) {
+    if (number == SIGCONT) {
         signals_forget(process, SIGNALS_STOP);
         process_continue(process);
     } else if ((SIGNAL_BIT(number) & SIGNALS_STOP) != 0) {
-        signals_forget(process, SIGNAL_BIT(SIGNAL_CONTINUE));
+        signals_forget(process, SIGNAL_BIT(SIGCONT));
     }
     if (!is_kept(process, task, number))
         return 0;
     const struct task *taker = task == NULL ? taker_of(process, number) : task;
     bool is_taken = taker != NULL && ((taker->blocked | taker->awaited) & SIGNAL_BIT(number)) == 0;
-    if (ends(process, number) && (number == SIGNAL_KILL || is_taken)) {
+    if (ends(process, number) && (number == SIGKILL || is_taken)) {
         process->stopped = false;
         task_event(&process->stopped);
         process_end(process, number);
         return 0;
     }
     bool kept = queue(task != NULL ? &task->pending : &process->pending, info,
-                      process_limit(process, LIMIT_SIGNALS));
+                      process_limit(process, RLIMIT_SIGPENDING));
     if (taker != NULL && signal_is_due(taker))
         thread_wake(taker->thread);
     task_event(&signals_as_files);
@@ -204,7 +203,7 @@ void signal_send(struct process *process, struct task *task, int number)
     bool own = process_current() == process;
     uint64_t user = own ? identity_current()->users[REAL] : 0;
     const struct signal_info info = {.number = number,
-                                     .code = own ? BY_PROGRAM : BY_KERNEL,
+                                     .code = own ? SI_USER : SI_KERNEL,
                                      .words = {own ? (uint32_t)process->id | user << 32 : 0}};
     (void)signal_send_info(process, task, &info);
 }
@@ -300,12 +299,12 @@ static int next_handled(struct registers *registers, struct interruption *interr
         if (number == 0 || signal_is_ignored(process, number))
             continue;
         bool by_default = process->actions[number].handler == HANDLER_DEFAULT;
-        bool by_key = number != SIGNAL_STOP && (SIGNAL_BIT(number) & SIGNALS_STOP) != 0;
+        bool by_key = number != SIGSTOP && (SIGNAL_BIT(number) & SIGNALS_STOP) != 0;
         if (by_default && by_key && is_orphaned(process))
             continue;
-        if (number == SIGNAL_STOP || (by_default && (SIGNAL_BIT(number) & SIGNALS_STOP) != 0))
+        if (number == SIGSTOP || (by_default && (SIGNAL_BIT(number) & SIGNALS_STOP) != 0))
             process_stop(process, number);
-        else if (number == SIGNAL_KILL || by_default)
+        else if (number == SIGKILL || by_default)
             process_end(process, number);
         else
             return number;
@@ -321,14 +320,14 @@ void signals_deliver(struct registers *registers, int64_t restart)
         .is_open = restart >= 0 && (result == -ERESTARTSYS || result == -ERESTARTNOHAND)};
     struct signal_info info;
     for (int number; (number = next_handled(registers, &interruption, &info)) != 0;) {
-        bool restarts = (task->process->actions[number].flags & RESTART) != 0;
+        bool restarts = (task->process->actions[number].flags & SA_RESTART) != 0;
         if (interruption.is_open && restarts && result == -ERESTARTSYS)
             begin_again(registers, restart, 0);
         else if (interruption.is_open)
             registers->rax = (uint64_t)-EINTR;
         interruption.is_open = false;
         if (!handler_call(registers, &info))
-            process_end(task->process, SIGNAL_SEGV);
+            process_end(task->process, SIGSEGV);
     }
     close_interruption(registers, &interruption);
     if (task->keeps_blocked) {
@@ -336,7 +335,7 @@ void signals_deliver(struct registers *registers, int64_t restart)
         signals_block(task->kept_blocked);
     }
     if (!registers_have_way_back(registers)) {
-        process_end(task->process, SIGNAL_SEGV);
+        process_end(task->process, SIGSEGV);
         task_exit();
     }
 }

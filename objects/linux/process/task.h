@@ -7,6 +7,7 @@
 #ifndef OBJECTS_LINUX_PROCESS_TASK_H
 #define OBJECTS_LINUX_PROCESS_TASK_H
 
+#include <asm/resource.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,23 +22,6 @@
 
 #define SIGNALS 65
 
-enum {
-    LIMIT_CPU_S = 0,
-    LIMIT_FILE_BYTES = 1,
-    LIMIT_DATA_BYTES = 2,
-    LIMIT_STACK_BYTES = 3,
-    LIMIT_CORE_BYTES = 4,
-    LIMIT_TASKS = 6, /* of a user */
-    LIMIT_FILES = 7,
-    LIMIT_LOCKED_BYTES = 8,
-    LIMIT_SPACE_BYTES = 9,
-    LIMIT_SIGNALS = 11, /* that wait */
-    LIMIT_NICE = 13,    /* a task may be as little nice as 20 less this */
-    LIMIT_PRIORITY = 14,
-    LIMIT_QUEUE_BYTES = 12,
-    LIMITS = 16
-};
-
 struct file;
 struct node;
 struct space;
@@ -48,8 +32,8 @@ struct interval_timer {
     uint64_t next_ns, interval_ns; /* next 0: it is off */
 };
 
-#define HANDLER_DEFAULT 0
-#define HANDLER_IGNORE 1
+#define HANDLER_DEFAULT 0 /* SIG_DFL */
+#define HANDLER_IGNORE 1  /* SIG_IGN */
 
 struct signal_action {
     uint64_t handler, flags, restorer, blocked;
@@ -135,8 +119,8 @@ struct process {
     bool is_interpreter;                      /* the world's own Python (python/python.h) */
     bool tracer_is_privileged;                /* it had CAP_SYS_PTRACE when tracing began */
     uint64_t reserved[8];
-    struct identity identity;   /* of its first task */
-    uint64_t limits[LIMITS][2]; /* what holds, and how far the program may raise it */
+    struct identity identity;         /* of its first task */
+    uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
     struct signal_action actions[SIGNALS];
     uint64_t born_ns;
     uint64_t arguments[2], environment[2], facts[2]; /* where they stand in its memory */

@@ -1,6 +1,7 @@
 /* ptrace: a program that stops at each signal, and another one that looks at it then. Steps and
  * stops at calls are for later. */
 #include <asm-generic/errno.h>
+#include <asm/signal.h>
 #include <linux/elf.h>
 #include <linux/ptrace.h>
 #include <linux/uio.h>
@@ -11,7 +12,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/system/proc.h"
 
-enum { STOP = 19, KILL = 9, LAST_SIGNAL = 64 };
+enum { LAST_SIGNAL = 64 };
 
 /* As tracers read them. */
 struct told_registers {
@@ -107,7 +108,7 @@ static int64_t move_set(struct task *task, uint64_t kind, uint64_t at, bool take
 static void set_tracer(struct process *process, int tracer)
 {
     process->tracer = tracer;
-    process->tracer_is_privileged = identity_can(identity_current(), CAN_TRACE);
+    process->tracer_is_privileged = identity_can(identity_current(), CAP_SYS_PTRACE);
 }
 
 static int64_t trace_me(void)
@@ -115,7 +116,7 @@ static int64_t trace_me(void)
     struct process *process = process_current();
     const struct process *parent = process_of(process->parent);
     if (process->tracer != 0 ||
-        (parent != NULL && !identity_can(&parent->identity, CAN_TRACE) &&
+        (parent != NULL && !identity_can(&parent->identity, CAP_SYS_PTRACE) &&
          (identity_current()->permitted & ~parent->identity.permitted) != 0))
         return -EPERM;
     set_tracer(process, process->parent);
@@ -126,7 +127,7 @@ static int64_t trace_me(void)
 static bool copy_word(const struct task *task, uint64_t at, uint64_t *word, bool writes)
 {
     bool may = !task->identity.hides || task->process->tracer_is_privileged ||
-               identity_can(identity_current(), CAN_TRACE);
+               identity_can(identity_current(), CAP_SYS_PTRACE);
     return may && process_copy(task->process, at, word, sizeof *word, writes) == sizeof *word;
 }
 
@@ -138,7 +139,7 @@ static int64_t begin(struct process *process, bool stops)
         return -EPERM;
     set_tracer(process, process_current()->id);
     if (stops)
-        signal_send(process, NULL, STOP);
+        signal_send(process, NULL, SIGSTOP);
     return 0;
 }
 
@@ -163,7 +164,7 @@ int64_t linux_ptrace(uint64_t request, int id, uint64_t at, uint64_t data)
     if (process == NULL || process->tracer != process_current()->id)
         return -ESRCH;
     if (request == PTRACE_KILL) {
-        signal_send(process, NULL, KILL);
+        signal_send(process, NULL, SIGKILL);
         return 0;
     }
     struct task *task = process->traced;

@@ -9,21 +9,17 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
 
-#define OF_THREAD 0x20000000
-#define ONLY_CLONES 0x80000000u
-#define ALL_KINDS 0x40000000
-
 static bool is_meant(const struct process *process, int id, unsigned options)
 {
     const struct process *self = process_current();
     int group = id == 0 ? self->group : -id;
-    bool is_clone = process->end_signal != SIGNAL_CHILD;
+    bool is_clone = process->end_signal != SIGCHLD;
     if (process->id != 0 && process->tracer == self->id && (id == -1 || process->id == id))
         return true;
     return process->id != 0 && process->parent == self->id && (id <= 0 || process->id == id) &&
            (id > 0 || id == -1 || process->group == group) &&
-           ((options & ALL_KINDS) != 0 || is_clone == ((options & ONLY_CLONES) != 0)) &&
-           ((options & OF_THREAD) == 0 || process->parent_task == task_current()->id);
+           ((options & __WALL) != 0 || is_clone == ((options & __WCLONE) != 0)) &&
+           ((options & __WNOTHREAD) == 0 || process->parent_task == task_current()->id);
 }
 
 /* What there is to tell of it, as wait4 has it; -1: nothing. */
@@ -85,7 +81,7 @@ int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage)
 {
     struct process *found;
     int status;
-    if ((options & ~(WNOHANG | WSTOPPED | WCONTINUED | OF_THREAD | ONLY_CLONES | ALL_KINDS)) != 0)
+    if ((options & ~(WNOHANG | WSTOPPED | WCONTINUED | __WNOTHREAD | __WCLONE | __WALL)) != 0)
         return -EINVAL;
     if (id == INT32_MIN)
         return -ESRCH;
@@ -123,7 +119,7 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
     int status, meant;
     const unsigned what = WEXITED | WSTOPPED | WCONTINUED;
     if ((options & what) == 0 || kind < P_ALL || kind > P_PIDFD ||
-        (options & ~(what | WNOHANG | WNOWAIT | OF_THREAD | ONLY_CLONES | ALL_KINDS)) != 0 ||
+        (options & ~(what | WNOHANG | WNOWAIT | __WNOTHREAD | __WCLONE | __WALL)) != 0 ||
         (kind == P_PID && id <= 0) || (kind == P_PGID && id < 0))
         return -EINVAL;
     int64_t otherwise = child_meant(kind, id, &options, &meant);
@@ -134,7 +130,7 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
         return error != 0 ? error : otherwise;
     bool is_told = true;
     if (found != NULL) {
-        told = process_info(found, SIGNAL_CHILD, status);
+        told = process_info(found, SIGCHLD, status);
         is_told = tell_child_usage(found, usage);
         if ((options & WNOWAIT) == 0)
             take_child(found);

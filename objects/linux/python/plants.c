@@ -177,7 +177,7 @@ void plants_begin_history(void)
 
 static void end_process(const struct plant *plant)
 {
-    signal_send(process_of(plant->process), NULL, SIGNAL_KILL);
+    signal_send(process_of(plant->process), NULL, SIGKILL);
 }
 
 void plants_press(const struct session *session)

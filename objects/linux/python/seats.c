@@ -12,8 +12,6 @@
 #include "objects/session/exec.h"
 #include "objects/session/session.h"
 
-enum { KEYBOARD = 2 }; /* SIGINT */
-
 struct thread *seats_find_face(uint64_t number)
 {
     struct thread *thread = threads_next(NULL);
@@ -116,7 +114,7 @@ void seats_interrupt(struct thread *face)
             signal_send(task->process, task,
                         face->ending ? PYTHON_SIGNAL_END : PYTHON_SIGNAL_INTERRUPT);
         else if (is_in_front(task))
-            signal_send(task->process, NULL, face->ending ? SIGNAL_KILL : KEYBOARD);
+            signal_send(task->process, NULL, face->ending ? SIGKILL : SIGINT);
     }
 }
 
@@ -124,7 +122,7 @@ void seats_end_processes(const struct session *session)
 {
     for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
         if (task->seat.session == session && is_in_front(task))
-            signal_send(task->process, NULL, SIGNAL_KILL);
+            signal_send(task->process, NULL, SIGKILL);
     }
 }
 

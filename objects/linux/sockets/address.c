@@ -54,15 +54,15 @@ int64_t address_endpoint(const struct address *address, int family, struct endpo
     if (address->bytes < sizeof(uint16_t))
         return -EINVAL;
     *endpoint = (struct endpoint){.port = (uint16_t)(four->port[0] << 8 | four->port[1])};
-    if (family == FAMILY_IP) {
+    if (family == AF_INET) {
         if (address->bytes < sizeof *four)
             return -EINVAL;
         memcpy(endpoint->address, four->address, sizeof four->address);
-        return address->family == FAMILY_IP ? 0 : -EAFNOSUPPORT;
+        return address->family == AF_INET ? 0 : -EAFNOSUPPORT;
     }
     if (address->bytes < sizeof *six - sizeof six->scope)
         return -EINVAL;
-    if (address->family != FAMILY_IP6)
+    if (address->family != AF_INET6)
         return -EAFNOSUPPORT;
     if (memcmp(six->address, mapped, sizeof mapped) == 0) {
         memcpy(endpoint->address, six->address + sizeof mapped, sizeof endpoint->address);
@@ -79,7 +79,7 @@ void address_of_endpoint(const struct endpoint *endpoint, int family, struct add
 {
     const uint8_t port[2] = {(uint8_t)(endpoint->port >> 8), (uint8_t)endpoint->port};
     *address = (struct address){.family = (uint16_t)family};
-    if (family == FAMILY_IP) {
+    if (family == AF_INET) {
         struct ip_address *four = (void *)address->data;
         address->bytes = sizeof *four;
         memcpy(four->port, port, sizeof port);

@@ -12,7 +12,7 @@
 #include "objects/linux/sockets/limits.h"
 #include "objects/network/endpoint.h"
 
-enum { FAMILY_NONE = 0, FAMILY_UNIX = 1, FAMILY_IP = 2, FAMILY_IP6 = 10, FAMILY_NETLINK = 16 };
+enum { AF_UNSPEC = 0, AF_UNIX = 1, AF_INET = 2, AF_INET6 = 10, AF_NETLINK = 16 };
 
 struct address {
     uint32_t bytes; /* 0: there is none */

@@ -9,23 +9,31 @@
 #include "objects/linux/sockets/address.h"
 #include "objects/linux/sockets/calls.h"
 
-enum { UP = 1, BROADCAST = 2, LOOPBACK = 8, RUNNING = 64, MULTICAST = 4096, CARRIER = 65536 };
-enum { KIND_ETHERNET = 1, KIND_LOOPBACK = 772 };
+enum {
+    IFF_UP = 1,
+    IFF_BROADCAST = 2,
+    IFF_LOOPBACK = 8,
+    IFF_RUNNING = 64,
+    IFF_MULTICAST = 4096,
+    IFF_LOWER_UP = 65536
+};
+enum { ARPHRD_ETHER = 1, ARPHRD_LOOPBACK = 772 };
 
 struct interface interface_of(unsigned link)
 {
     const struct network_counts *counts = network_counts();
     if (link == LINK_LOOP)
         return (struct interface){.name = "lo",
-                                  .flags = UP | RUNNING | CARRIER | LOOPBACK,
+                                  .flags = IFF_UP | IFF_RUNNING | IFF_LOWER_UP | IFF_LOOPBACK,
                                   .packet_bytes_max = 65536,
-                                  .kind = KIND_LOOPBACK,
+                                  .kind = ARPHRD_LOOPBACK,
                                   .came = counts->within,
                                   .left = counts->within};
     struct interface wire = {.name = "eth0",
-                             .flags = UP | RUNNING | CARRIER | BROADCAST | MULTICAST,
+                             .flags = IFF_UP | IFF_RUNNING | IFF_LOWER_UP | IFF_BROADCAST |
+                                      IFF_MULTICAST,
                              .packet_bytes_max = 1500,
-                             .kind = KIND_ETHERNET,
+                             .kind = ARPHRD_ETHER,
                              .came = counts->came,
                              .left = counts->left};
     for (unsigned i = 0; i < sizeof wire.hardware; i++)
@@ -85,7 +93,7 @@ static void set_address(struct question *told, unsigned link, uint32_t request)
     struct own_address all[ROUTES_ADDRESSES_MAX];
     (void)routes_addresses(all);
     const struct own_address *own = &all[link - LINK_LOOP];
-    told->ip.family = FAMILY_IP;
+    told->ip.family = AF_INET;
     memcpy(&told->ip.address, own->address.address, sizeof told->ip.address);
     if (request == SIOCGIFNETMASK || request == SIOCGIFBRDADDR)
         told->ip.address =

@@ -54,11 +54,9 @@ void ip_opened(struct socket *socket, struct file *file)
 
 /* --- Addresses -------------------------------------------------------------------------------- */
 
-enum { FREE_BIND = 15, FREE_BIND6 = 78 }; /* options */
-
 static bool is_only6(const struct socket *socket)
 {
-    return socket->family == FAMILY_IP6 && option_value(socket, LEVEL_IP6, ONLY_IP6) != 0;
+    return socket->family == AF_INET6 && option_value(socket, IPPROTO_IPV6, IPV6_V6ONLY) != 0;
 }
 
 static bool is_known(const struct endpoint *endpoint)
@@ -115,7 +113,7 @@ int64_t ip_take_port(struct socket *socket)
 /* Only programs of one user share a port. */
 static bool is_another_users(const struct socket *socket, const struct endpoint *local)
 {
-    if (local->port == 0 || option_value(socket, LEVEL_SOCKET, SHARE_PORT) == 0)
+    if (local->port == 0 || option_value(socket, SOL_SOCKET, SO_REUSEPORT) == 0)
         return false;
     for (const struct socket *other = sockets_next(NULL); other != NULL;
          other = sockets_next(other)) {
@@ -125,7 +123,7 @@ static bool is_another_users(const struct socket *socket, const struct endpoint 
         struct endpoint its = local_of(other);
         if (its.port == local->port && memcmp(&its, local, sizeof its.address6) == 0 &&
             (its.version == ENDPOINT_IP4) == (local->version == ENDPOINT_IP4) &&
-            (other->kind == KIND_TCP || option_value(other, LEVEL_SOCKET, REUSE_ADDRESS) == 0))
+            (other->kind == KIND_TCP || option_value(other, SOL_SOCKET, SO_REUSEADDR) == 0))
             return true;
     }
     return false;
@@ -133,15 +131,15 @@ static bool is_another_users(const struct socket *socket, const struct endpoint 
 
 static int64_t may_bind(const struct socket *socket, const struct endpoint *local)
 {
-    bool is_free = option_value(socket, LEVEL_IP, FREE_BIND) != 0 ||
-                   option_value(socket, LEVEL_IP6, FREE_BIND6) != 0;
+    bool is_free = option_value(socket, IPPROTO_IP, IP_FREEBIND) != 0 ||
+                   option_value(socket, IPPROTO_IPV6, IPV6_FREEBIND) != 0;
     if (ip_of(socket)->is_bound || ip_has_port(socket) || /* who has sent something has one, too */
         (local->version == ENDPOINT_IP4 && is_only6(socket)))
         return -EINVAL;
     if ((!endpoint_is_any(local) && !routes_is_own(local) && !is_free) || !is_known(local))
         return -EADDRNOTAVAIL;
     if (local->port != 0 && local->port < PORT_OF_ALL_MIN &&
-        !identity_can(identity_current(), CAN_BIND_LOW_PORTS))
+        !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
     return is_another_users(socket, local) ? -EADDRINUSE : 0;
 }
@@ -151,10 +149,10 @@ int64_t ip_bind(struct socket *socket, const struct address *told)
     struct ip_socket *ip = ip_of(socket);
     struct endpoint local;
     struct address address = *told;
-    if (socket->family == FAMILY_IP && address.family == FAMILY_NONE) /* as old programs say it */
-        address.family = FAMILY_IP;
+    if (socket->family == AF_INET && address.family == AF_UNSPEC) /* as old programs say it */
+        address.family = AF_INET;
     int64_t error = address_endpoint(&address, socket->family, &local);
-    if (error == 0 && told->family == FAMILY_NONE && !endpoint_is_any(&local))
+    if (error == 0 && told->family == AF_UNSPEC && !endpoint_is_any(&local))
         return -EAFNOSUPPORT;
     if (error != 0)
         return error == -ENETUNREACH ? -EADDRNOTAVAIL : error;
@@ -173,9 +171,9 @@ int64_t remote_of(const struct socket *socket, const struct address *address,
                   struct endpoint *remote)
 {
     const struct endpoint *bound = &ip_of(socket)->bound;
-    bool datagrams = socket->type == TYPE_DATAGRAM;
-    int family = datagrams && address->bytes >= 16 && address->family == FAMILY_IP ? FAMILY_IP
-                                                                                   : socket->family;
+    bool datagrams = socket->type == SOCK_DGRAM;
+    int family =
+        datagrams && address->bytes >= 16 && address->family == AF_INET ? AF_INET : socket->family;
     int64_t error = address_endpoint(address, family, remote);
     if (error != 0)
         return error;
@@ -243,7 +241,7 @@ size_t ip_under_way(const struct socket *socket)
 static void ip_init(struct ip_socket *ip, uint32_t kind, int family, int type, int protocol)
 {
     socket_init(&ip->socket, kind, family, type, protocol);
-    ip->bound.version = family == FAMILY_IP6 ? ENDPOINT_IP6 : ENDPOINT_IP4;
+    ip->bound.version = family == AF_INET6 ? ENDPOINT_IP6 : ENDPOINT_IP4;
 }
 
 struct socket *ip_socket_of_stream(struct stream *stream, int family)
@@ -253,7 +251,7 @@ struct socket *ip_socket_of_stream(struct stream *stream, int family)
         stream_close(stream);
         return NULL;
     }
-    ip_init(ip, KIND_TCP, family, TYPE_STREAM, TCP);
+    ip_init(ip, KIND_TCP, family, SOCK_STREAM, IPPROTO_TCP);
     ip->stream = stream;
     (void)stream_set_option(stream, STREAM_AS_LINUX, 1);
     return &ip->socket;
@@ -275,9 +273,9 @@ static bool may_connect(void)
 
 struct socket *ip_socket_new(int family, int type, int protocol)
 {
-    if (type == TYPE_STREAM && !may_connect())
+    if (type == SOCK_STREAM && !may_connect())
         return NULL;
-    if (type == TYPE_STREAM) {
+    if (type == SOCK_STREAM) {
         struct stream *stream = stream_new();
         return stream == NULL ? NULL : ip_socket_of_stream(stream, family);
     }

@@ -61,6 +61,4 @@ int64_t remote_of(const struct socket *socket, const struct address *address,
 int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
                     const struct endpoint *source, struct route *route);
 
-enum { REUSE_ADDRESS = 2, SHARE_PORT = 15, ONLY_IP6 = 26 }; /* options */
-
 #endif

@@ -11,7 +11,7 @@
 #include "objects/linux/sockets/socket.h"
 #include "objects/linux/system/calls.h"
 
-enum { FILES = 1, CREDENTIALS = 2 };
+enum { SCM_RIGHTS = 1, SCM_CREDENTIALS = 2 };
 
 /* struct msghdr and struct mmsghdr. */
 struct message {
@@ -66,9 +66,9 @@ static int64_t take_credentials(const void *data, size_t bytes, struct letter *l
     if (bytes != sizeof *sender)
         return -EINVAL;
     memcpy(sender, data, sizeof *sender);
-    if ((sender->process != process_current()->id && !identity_can(own, CAN_ADMINISTER)) ||
-        (!is_one_of(own->users, sender->user) && !identity_can(own, CAN_SET_USER)) ||
-        (!is_one_of(own->groups, sender->group) && !identity_can(own, CAN_SET_GROUP)))
+    if ((sender->process != process_current()->id && !identity_can(own, CAP_SYS_ADMIN)) ||
+        (!is_one_of(own->users, sender->user) && !identity_can(own, CAP_SETUID)) ||
+        (!is_one_of(own->groups, sender->group) && !identity_can(own, CAP_SETGID)))
         return -EPERM;
     letter->has_sender = true;
     return process_of(sender->process) != NULL ? 0 : -ESRCH;
@@ -81,33 +81,35 @@ static void take_head(const struct control *control, const uint8_t *data, size_t
     int32_t value = bytes > 0 ? *data : 0;
     if (bytes >= sizeof value)
         memcpy(&value, data, sizeof value);
-    if ((control->level == LEVEL_IP && control->type == 1) ||
-        (control->level == LEVEL_IP6 && control->type == 67))
+    if ((control->level == IPPROTO_IP && control->type == IP_TOS) ||
+        (control->level == IPPROTO_IPV6 && control->type == IPV6_TCLASS))
         letter->service = value;
-    if ((control->level == LEVEL_IP && control->type == 2) ||
-        (control->level == LEVEL_IP6 && control->type == 52))
+    if ((control->level == IPPROTO_IP && control->type == IP_TTL) ||
+        (control->level == IPPROTO_IPV6 && control->type == IPV6_HOPLIMIT))
         letter->hops = value;
-    if (control->level == LEVEL_IP && control->type == 8 && bytes >= 12) /* struct in_pktinfo */
+    if (control->level == IPPROTO_IP && control->type == IP_PKTINFO &&
+        bytes >= 12) /* struct in_pktinfo */
         memcpy(letter->source.address, data + 4, sizeof letter->source.address);
-    if (control->level == LEVEL_IP6 && control->type == 50 && bytes >= 20) { /* in6_pktinfo */
-        struct address source = {.bytes = 28, .family = FAMILY_IP6};
+    if (control->level == IPPROTO_IPV6 && control->type == IPV6_PKTINFO &&
+        bytes >= 20) { /* in6_pktinfo */
+        struct address source = {.bytes = 28, .family = AF_INET6};
         memcpy(source.data + 8, data, sizeof letter->source.address6);
-        (void)address_endpoint(&source, FAMILY_IP6, &letter->source);
+        (void)address_endpoint(&source, AF_INET6, &letter->source);
     }
 }
 
 static int64_t take_one(const struct socket *socket, const struct control *control,
                         const uint8_t *data, size_t bytes, struct letter *letter)
 {
-    if (socket->family != FAMILY_UNIX) {
+    if (socket->family != AF_UNIX) {
         take_head(control, data, bytes, letter);
         return 0;
     }
-    if (control->level != LEVEL_SOCKET)
+    if (control->level != SOL_SOCKET)
         return 0;
-    if (control->type == FILES)
+    if (control->type == SCM_RIGHTS)
         return take_files((const int32_t *)(const void *)data, bytes / sizeof(int32_t), letter);
-    return control->type == CREDENTIALS ? take_credentials(data, bytes, letter) : -EINVAL;
+    return control->type == SCM_CREDENTIALS ? take_credentials(data, bytes, letter) : -EINVAL;
 }
 
 static int64_t take_control(const struct socket *socket, uint64_t told, uint64_t bytes,
@@ -182,14 +184,14 @@ static bool tell_files(struct control_room *room, struct letter *letter, bool cl
     bool all = given == letter->file_count;
     letter_drop_files(letter);
     if (given > 0)
-        (void)tell_control(room, LEVEL_SOCKET, FILES, numbers, given * sizeof *numbers);
+        (void)tell_control(room, SOL_SOCKET, SCM_RIGHTS, numbers, given * sizeof *numbers);
     return all;
 }
 
 /* Returns whether all had room; what there was of it is left in `room`. */
 static bool tell_all(struct control_room *room, struct letter *letter, bool closes)
 {
-    bool fits = !letter->has_sender || tell_control(room, LEVEL_SOCKET, CREDENTIALS,
+    bool fits = !letter->has_sender || tell_control(room, SOL_SOCKET, SCM_CREDENTIALS,
                                                     &letter->sender, sizeof letter->sender);
     for (unsigned i = 0; i < letter->note_count; i++) {
         const struct note *note = &letter->notes[i];
@@ -251,12 +253,12 @@ int64_t linux_recvmsg(int number, uint64_t told, int flags)
     if (got < 0)
         return got;
     struct control_room room = {message.control, message.control_bytes};
-    bool fits = tell_all(&room, &letter, (flags & CLOSES_AT_EXEC) != 0);
+    bool fits = tell_all(&room, &letter, (flags & MSG_CMSG_CLOEXEC) != 0);
     if (message.address != 0) {
         error = address_give(&letter.address, message.address, message.address_bytes);
         message.address_bytes = letter.address.bytes;
     }
-    message.flags = letter.flags | (fits ? 0 : CUT_CONTROL) | (flags & CLOSES_AT_EXEC);
+    message.flags = letter.flags | (fits ? 0 : MSG_CTRUNC) | (flags & MSG_CMSG_CLOEXEC);
     message.control_bytes -= room.left;
     if (error == 0 && !program_give(told, &message, sizeof message))
         error = -EFAULT;
@@ -295,14 +297,14 @@ int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags,
     uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&patience);
     for (unsigned i = 0; i < count; i++) {
         int64_t got = linux_recvmsg(number, messages + i * sizeof(struct many_messages),
-                                    (flags & ~WAIT_FOR_ONE) | (i > 0 ? LATER_ONE : 0));
+                                    (flags & ~MSG_WAITFORONE) | (i > 0 ? LATER_ONE : 0));
         const uint32_t bytes = (uint32_t)got;
         if (got >= 0 && !program_give(bytes_at(messages, i), &bytes, sizeof bytes))
             got = -EFAULT;
         if (got < 0)
             return i > 0 ? (int64_t)i : got;
-        if ((flags & WAIT_FOR_ONE) != 0)
-            flags |= AT_ONCE;
+        if ((flags & MSG_WAITFORONE) != 0)
+            flags |= MSG_DONTWAIT;
         if (abi_clock() >= deadline_ns)
             return i + 1;
     }

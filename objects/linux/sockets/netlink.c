@@ -8,8 +8,6 @@
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
 
-enum { TYPE_RAW = 3 };
-
 struct told {
     struct told *next;
     size_t bytes;
@@ -60,12 +58,12 @@ static void take_port(struct socket *socket)
 static int64_t take_name(const struct address *address, struct sockaddr_nl *name)
 {
     memcpy(name, address->data, sizeof *name);
-    return address->bytes < sizeof *name || address->family != FAMILY_NETLINK ? -EINVAL : 0;
+    return address->bytes < sizeof *name || address->family != AF_NETLINK ? -EINVAL : 0;
 }
 
 static void make_name(uint32_t port, uint32_t groups, struct address *address)
 {
-    const struct sockaddr_nl name = {FAMILY_NETLINK, 0, port, groups};
+    const struct sockaddr_nl name = {AF_NETLINK, 0, port, groups};
     address->bytes = sizeof name;
     memcpy(address->data, &name, sizeof name);
 }
@@ -88,7 +86,7 @@ static int64_t netlink_bind(struct socket *socket, const struct address *address
 static int64_t netlink_connect(struct socket *socket, const struct address *address)
 {
     struct sockaddr_nl name;
-    if (address->bytes >= sizeof address->family && address->family == FAMILY_NONE)
+    if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC)
         return 0;
     if (take_name(address, &name) != 0)
         return -EINVAL;
@@ -245,12 +243,12 @@ static int64_t netlink_receive(struct socket *socket, void *buffer, size_t bytes
         return -EAGAIN;
     size_t whole = netlink->first->bytes;
     memcpy(buffer, netlink->first->data, whole < bytes ? whole : bytes);
-    if ((flags & TAKE_NOTHING) == 0)
+    if ((flags & MSG_PEEK) == 0)
         drop_first(netlink);
     if (letter != NULL) {
         make_name(0, 0, &letter->address);
-        letter->flags |= whole > bytes ? CUT : 0;
-        letter->has_sender = option_value(socket, LEVEL_SOCKET, PASS_CREDENTIALS) != 0;
+        letter->flags |= whole > bytes ? MSG_TRUNC : 0;
+        letter->has_sender = option_value(socket, SOL_SOCKET, SO_PASSCRED) != 0;
     }
     return (int64_t)whole;
 }
@@ -309,14 +307,14 @@ const struct socket_kind netlink_kind = {.bind = netlink_bind,
 
 int64_t netlink_socket_new(int type, int protocol, struct socket **socket)
 {
-    if (type != TYPE_RAW && type != TYPE_DATAGRAM)
+    if (type != SOCK_RAW && type != SOCK_DGRAM)
         return -ESOCKTNOSUPPORT;
     if (protocol != NETLINK_ROUTE && protocol != NETLINK_SOCK_DIAG)
         return -EPROTONOSUPPORT;
     struct netlink_socket *netlink = calloc(1, sizeof *netlink);
     if (netlink == NULL)
         return -ENOBUFS;
-    socket_init(&netlink->socket, KIND_NETLINK, FAMILY_NETLINK, type, protocol);
+    socket_init(&netlink->socket, KIND_NETLINK, AF_NETLINK, type, protocol);
     *socket = &netlink->socket;
     return 0;
 }

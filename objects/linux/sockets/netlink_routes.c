@@ -6,19 +6,19 @@
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/netlink.h"
 
-enum { STATE_UNKNOWN = 0, STATE_UP = 6 };                 /* of a link (RFC 2863) */
+enum { IF_OPER_UNKNOWN = 0, IF_OPER_UP = 6 };             /* of a link (RFC 2863) */
 enum { VERBS = 4, VERB_GET = RTM_GETLINK - RTM_NEWLINK }; /* of each subject */
 
 static uint8_t family_of(const struct endpoint *endpoint)
 {
-    return endpoint->version == ENDPOINT_IP6 ? FAMILY_IP6 : FAMILY_IP;
+    return endpoint->version == ENDPOINT_IP6 ? AF_INET6 : AF_INET;
 }
 
 /* The body of each request begins with a family; one that has no addresses here means all. */
 static bool is_asked_for(const struct netlink_request *request, const struct endpoint *endpoint)
 {
     uint8_t family = request->body[0];
-    return (family != FAMILY_IP && family != FAMILY_IP6) || family == family_of(endpoint);
+    return (family != AF_INET && family != AF_INET6) || family == family_of(endpoint);
 }
 
 static void add_number(struct netlink_answer *answer, unsigned type, uint32_t number)
@@ -52,7 +52,7 @@ static void tell_link(const struct netlink_request *request, unsigned link)
                                                  .tx_packets = (uint32_t)counts.tx_packets,
                                                  .rx_bytes = (uint32_t)counts.rx_bytes,
                                                  .tx_bytes = (uint32_t)counts.tx_bytes};
-    const uint8_t state = link == LINK_LOOP ? STATE_UNKNOWN : STATE_UP, mode = 0, carrier = 1;
+    const uint8_t state = link == LINK_LOOP ? IF_OPER_UNKNOWN : IF_OPER_UP, mode = 0, carrier = 1;
     struct netlink_answer answer = {.bytes = 0};
     netlink_add(&answer, &head, sizeof head);
     add_text(&answer, IFLA_IFNAME, interface.name);
@@ -106,7 +106,7 @@ static void tell_address(const struct netlink_request *request, const struct own
     struct netlink_answer answer = {.bytes = 0};
     netlink_add(&answer, &head, sizeof head);
     add_address(&answer, IFA_ADDRESS, &own->address);
-    if (head.ifa_family == FAMILY_IP) {
+    if (head.ifa_family == AF_INET) {
         const struct interface interface = interface_of(own->link);
         add_address(&answer, IFA_LOCAL, &own->address);
         if (own->link == LINK_WIRE)
@@ -168,7 +168,7 @@ static void tell_routes(const struct netlink_request *request)
 static int tell_one_route(const struct netlink_request *request)
 {
     struct endpoint target = {.version =
-                                  request->body[0] == FAMILY_IP6 ? ENDPOINT_IP6 : ENDPOINT_IP4};
+                                  request->body[0] == AF_INET6 ? ENDPOINT_IP6 : ENDPOINT_IP4};
     struct route route;
     size_t bytes;
     const uint8_t *address = netlink_attribute(request, sizeof(struct rtmsg), RTA_DST, &bytes);

@@ -1,6 +1,7 @@
 /* Options of sockets. What is in the table is kept and told again; a few change something. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
+#include <linux/netlink.h>
 #include <string.h>
 
 #include "objects/linux/files/file.h"
@@ -8,125 +9,95 @@
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/ip.h"
 
-enum {
-    SOCKET = LEVEL_SOCKET,
-    IP = LEVEL_IP,
-    IP6 = LEVEL_IP6,
-    CONTROL = TCP,
-    NETLINK = LEVEL_NETLINK
-};
 enum { ANY, SWITCH, BUFFER }; /* a switch is 0 or 1 */
 
-enum {
-    TYPE = 3,
-    FAILURE = 4,
-    SEND_BUFFER = 7,
-    RECEIVE_BUFFER = 8,
-    LINGER = 13,
-    PEER = 17,
-    SEND_LOW_MARK = 19,
-    RECEIVE_PATIENCE = 20,
-    SEND_PATIENCE = 21,
-    ATTACH_FILTER = 26,
-    DETACH_FILTER = 27,
-    LISTENS = 30,
-    SEND_BUFFER_FORCED = 32,
-    RECEIVE_BUFFER_FORCED = 33,
-    PROTOCOL = 38,
-    FAMILY = 39,
-    RECEIVE_PATIENCE_NEW = 66,
-    SEND_PATIENCE_NEW = 67
-};
-
-enum { FIN_PATIENCE = 8, DEFER_ACCEPT = 9, WINDOW_MAX = 10, FACTS = 11, CONGESTION = 13 };
-enum { HEAD_OPTIONS = 4, PATH_BYTES = 14, PATH6_BYTES = 24, JOIN6 = 20, LEAVE6 = 21 };
-
+/* A socket stores each value at the index of its row: add rows only at the end. */
 static const struct option {
     int level, number, kind, initial, least, most;
 } options[] = {
-    {SOCKET, 1, SWITCH, 0, 0, 0},     /* debug */
-    {SOCKET, 2, SWITCH, 0, 0, 0},     /* reuse of an address, */
-    {SOCKET, 15, SWITCH, 0, 0, 0},    /* ... of a port */
-    {SOCKET, 5, SWITCH, 0, 0, 0},     /* no route */
-    {SOCKET, 6, SWITCH, 0, 0, 0},     /* broadcast */
-    {SOCKET, 9, SWITCH, 0, 0, 0},     /* keep alive */
-    {SOCKET, 10, SWITCH, 0, 0, 0},    /* urgent data among the others */
-    {SOCKET, 11, SWITCH, 0, 0, 0},    /* no checksum */
-    {SOCKET, 12, ANY, 0, 0, 1 << 30}, /* priority */
-    {SOCKET, 16, SWITCH, 0, 0, 0},    /* credentials */
-    {SOCKET, 18, ANY, 1, 0, INT32_MAX},
-    {SOCKET, 29, SWITCH, 0, 0, 0}, /* time stamps */
-    {SOCKET, 34, SWITCH, 0, 0, 0},
-    {SOCKET, 36, ANY, 0, 0, INT32_MAX},
-    {SOCKET, SEND_BUFFER, BUFFER, SEND_BUFFER_BYTES, 4608, 0},
-    {SOCKET, RECEIVE_BUFFER, BUFFER, SEND_BUFFER_BYTES, 2304, 0},
-    {IP, 1, ANY, 0, INT32_MIN, INT32_MAX}, /* kind of service */
-    {IP, 2, ANY, 64, 1, 255},              /* hops */
-    {IP, 8, SWITCH, 0, 0, 0},
-    {IP, 10, ANY, 1, 0, 5},
-    {IP, 11, SWITCH, 0, 0, 0},
-    {IP, 12, SWITCH, 0, 0, 0},
-    {IP, 13, SWITCH, 0, 0, 0},
-    {IP, 20, SWITCH, 0, 0, 0},
-    {IP, 33, ANY, 1, 0, 255},
-    {IP, 34, SWITCH, 1, 0, 0},
-    {IP6, 16, ANY, 64, 0, 255},
-    {IP6, 18, ANY, 1, 0, 255},
-    {IP6, 19, SWITCH, 1, 0, 0},
-    {IP6, 23, ANY, 1, 0, 5},
-    {IP6, 25, SWITCH, 0, 0, 0},
-    {IP6, 26, SWITCH, 0, 0, 0}, /* no clients of IPv4 */
-    {IP6, 49, SWITCH, 0, 0, 0},
-    {IP6, 51, SWITCH, 0, 0, 0},
-    {IP6, 66, SWITCH, 0, 0, 0},
-    {IP6, 67, ANY, 0, 0, 255},
-    {IP6, 74, SWITCH, 0, 0, 0},
-    {CONTROL, 1, SWITCH, 0, 0, 0}, /* short pieces at once */
-    {CONTROL, 2, ANY, 536, 88, 32767},
-    {CONTROL, 3, SWITCH, 0, 0, 0},
-    {CONTROL, 4, ANY, 7200, 1, 32767}, /* seconds until a silent peer is asked, */
-    {CONTROL, 5, ANY, 75, 1, 32767},   /* between two questions, */
-    {CONTROL, 6, ANY, 9, 1, 127},      /* and how many */
-    {CONTROL, 7, ANY, 6, 1, 127},
-    {CONTROL, 8, ANY, 60, INT32_MIN, INT32_MAX},
-    {CONTROL, 9, ANY, 0, INT32_MIN, INT32_MAX},
-    {CONTROL, 10, ANY, 0, 0, INT32_MAX},
-    {CONTROL, 12, SWITCH, 1, 0, 0},
-    {CONTROL, 18, ANY, 0, 0, INT32_MAX},
-    {CONTROL, 36, SWITCH, 0, 0, 0}, /* tell how much is left to read */
-    {SOCKET, 35, SWITCH, 0, 0, 0},  /* time stamps in nanoseconds */
-    {IP, 15, SWITCH, 0, 0, 0},      /* bind to an address that is not there yet */
-    {IP6, 78, SWITCH, 0, 0, 0},
-    {IP6, 62, SWITCH, 0, 0, 0}, /* no pieces */
+    {SOL_SOCKET, SO_DEBUG, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_REUSEADDR, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_REUSEPORT, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_DONTROUTE, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_BROADCAST, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_KEEPALIVE, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_OOBINLINE, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_NO_CHECK, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_PRIORITY, ANY, 0, 0, 1 << 30},
+    {SOL_SOCKET, SO_PASSCRED, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_RCVLOWAT, ANY, 1, 0, INT32_MAX},
+    {SOL_SOCKET, SO_TIMESTAMP, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_PASSSEC, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_MARK, ANY, 0, 0, INT32_MAX},
+    {SOL_SOCKET, SO_SNDBUF, BUFFER, SEND_BUFFER_BYTES, 4608, 0},
+    {SOL_SOCKET, SO_RCVBUF, BUFFER, SEND_BUFFER_BYTES, 2304, 0},
+    {IPPROTO_IP, IP_TOS, ANY, 0, INT32_MIN, INT32_MAX},
+    {IPPROTO_IP, IP_TTL, ANY, 64, 1, 255},
+    {IPPROTO_IP, IP_PKTINFO, SWITCH, 0, 0, 0},
+    {IPPROTO_IP, IP_MTU_DISCOVER, ANY, 1, 0, 5},
+    {IPPROTO_IP, IP_RECVERR, SWITCH, 0, 0, 0},
+    {IPPROTO_IP, IP_RECVTTL, SWITCH, 0, 0, 0},
+    {IPPROTO_IP, IP_RECVTOS, SWITCH, 0, 0, 0},
+    {IPPROTO_IP, IP_RECVORIGDSTADDR, SWITCH, 0, 0, 0},
+    {IPPROTO_IP, IP_MULTICAST_TTL, ANY, 1, 0, 255},
+    {IPPROTO_IP, IP_MULTICAST_LOOP, SWITCH, 1, 0, 0},
+    {IPPROTO_IPV6, IPV6_UNICAST_HOPS, ANY, 64, 0, 255},
+    {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, ANY, 1, 0, 255},
+    {IPPROTO_IPV6, IPV6_MULTICAST_LOOP, SWITCH, 1, 0, 0},
+    {IPPROTO_IPV6, IPV6_MTU_DISCOVER, ANY, 1, 0, 5},
+    {IPPROTO_IPV6, IPV6_RECVERR, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_V6ONLY, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_RECVPKTINFO, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_RECVHOPLIMIT, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_RECVTCLASS, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_TCLASS, ANY, 0, 0, 255},
+    {IPPROTO_IPV6, IPV6_RECVORIGDSTADDR, SWITCH, 0, 0, 0},
+    {IPPROTO_TCP, TCP_NODELAY, SWITCH, 0, 0, 0},
+    {IPPROTO_TCP, TCP_MAXSEG, ANY, 536, 88, 32767},
+    {IPPROTO_TCP, TCP_CORK, SWITCH, 0, 0, 0},
+    {IPPROTO_TCP, TCP_KEEPIDLE, ANY, 7200, 1, 32767},
+    {IPPROTO_TCP, TCP_KEEPINTVL, ANY, 75, 1, 32767},
+    {IPPROTO_TCP, TCP_KEEPCNT, ANY, 9, 1, 127},
+    {IPPROTO_TCP, TCP_SYNCNT, ANY, 6, 1, 127},
+    {IPPROTO_TCP, TCP_LINGER2, ANY, 60, INT32_MIN, INT32_MAX},
+    {IPPROTO_TCP, TCP_DEFER_ACCEPT, ANY, 0, INT32_MIN, INT32_MAX},
+    {IPPROTO_TCP, TCP_WINDOW_CLAMP, ANY, 0, 0, INT32_MAX},
+    {IPPROTO_TCP, TCP_QUICKACK, SWITCH, 1, 0, 0},
+    {IPPROTO_TCP, TCP_USER_TIMEOUT, ANY, 0, 0, INT32_MAX},
+    {IPPROTO_TCP, TCP_INQ, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_TIMESTAMPNS, SWITCH, 0, 0, 0},
+    {IPPROTO_IP, IP_FREEBIND, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_FREEBIND, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_DONTFRAG, SWITCH, 0, 0, 0},
     /* Hints, which Linux need not follow either. */
-    {SOCKET, 46, ANY, 0, 0, INT32_MAX},          /* how long to poll */
-    {SOCKET, 47, ANY, -1, INT32_MIN, INT32_MAX}, /* pace */
-    {SOCKET, 49, ANY, -1, INT32_MIN, INT32_MAX}, /* processor */
-    {IP, 24, SWITCH, 0, 0, 0},                   /* choose the port late */
-    {IP6, 70, SWITCH, 1, 0, 0},                  /* labels of flows */
-    {CONTROL, 16, SWITCH, 0, 0, 0},              /* thin streams */
-    {CONTROL, 23, ANY, 0, 0, INT32_MAX},         /* data with the first segment, taken */
-    {CONTROL, 30, SWITCH, 0, 0, 0},              /* ... and sent */
-    {CONTROL, 25, ANY, 0, INT32_MIN, INT32_MAX}, /* how much may wait unsent */
+    {SOL_SOCKET, SO_BUSY_POLL, ANY, 0, 0, INT32_MAX},
+    {SOL_SOCKET, SO_MAX_PACING_RATE, ANY, -1, INT32_MIN, INT32_MAX},
+    {SOL_SOCKET, SO_INCOMING_CPU, ANY, -1, INT32_MIN, INT32_MAX},
+    {IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_AUTOFLOWLABEL, SWITCH, 1, 0, 0},
+    {IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, SWITCH, 0, 0, 0},
+    {IPPROTO_TCP, TCP_FASTOPEN, ANY, 0, 0, INT32_MAX},
+    {IPPROTO_TCP, TCP_FASTOPEN_CONNECT, SWITCH, 0, 0, 0},
+    {IPPROTO_TCP, TCP_NOTSENT_LOWAT, ANY, 0, INT32_MIN, INT32_MAX},
     /* Of groups: they have one interface, and nothing comes from them. */
-    {IP, 32, ANY, 0, INT32_MIN, INT32_MAX},
-    {IP, 49, SWITCH, 1, 0, 0},
-    {IP6, 17, ANY, 0, 0, LINK_WIRE},
-    {IP6, 29, SWITCH, 1, 0, 0},
-    {NETLINK, 1, ANY, 0, 1, 64},
-    {NETLINK, 2, ANY, 0, 1, 64},
-    {NETLINK, 3, SWITCH, 0, 0, 0},
-    {NETLINK, 11, SWITCH, 0, 0, 0}, /* errors may come with a text */
+    {IPPROTO_IP, IP_MULTICAST_IF, ANY, 0, INT32_MIN, INT32_MAX},
+    {IPPROTO_IP, IP_MULTICAST_ALL, SWITCH, 1, 0, 0},
+    {IPPROTO_IPV6, IPV6_MULTICAST_IF, ANY, 0, 0, LINK_WIRE},
+    {IPPROTO_IPV6, IPV6_MULTICAST_ALL, SWITCH, 1, 0, 0},
+    {SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, ANY, 0, 1, 64},
+    {SOL_NETLINK, NETLINK_DROP_MEMBERSHIP, ANY, 0, 1, 64},
+    {SOL_NETLINK, NETLINK_PKTINFO, SWITCH, 0, 0, 0},
+    {SOL_NETLINK, NETLINK_EXT_ACK, SWITCH, 0, 0, 0},
 };
 
 _Static_assert(sizeof options / sizeof *options <= OPTIONS_MAX, "each has a place");
 
 static bool has_level(const struct socket *socket, int level)
 {
-    return level == SOCKET || (level == IP && socket_is_ip(socket)) ||
-           (level == IP6 && socket->family == FAMILY_IP6) ||
-           (level == CONTROL && socket->kind == KIND_TCP) ||
-           (level == NETLINK && socket->kind == KIND_NETLINK);
+    return level == SOL_SOCKET || (level == IPPROTO_IP && socket_is_ip(socket)) ||
+           (level == IPPROTO_IPV6 && socket->family == AF_INET6) ||
+           (level == IPPROTO_TCP && socket->kind == KIND_TCP) ||
+           (level == SOL_NETLINK && socket->kind == KIND_NETLINK);
 }
 
 static int place_of(const struct socket *socket, int level, int number)
@@ -153,7 +124,7 @@ int option_value(const struct socket *socket, int level, int option)
 
 static int64_t unknown(const struct socket *socket, int level)
 {
-    return level == SOCKET || socket->family != FAMILY_UNIX ? -ENOPROTOOPT : -EOPNOTSUPP;
+    return level == SOL_SOCKET || socket->family != AF_UNIX ? -ENOPROTOOPT : -EOPNOTSUPP;
 }
 
 /* --- Setting ---------------------------------------------------------------------------------- */
@@ -182,7 +153,7 @@ static int64_t set_linger(struct socket *socket, const int32_t *told, uint32_t b
         return -EINVAL;
     socket->linger[0] = told[0] != 0;
     socket->linger[1] = told[0] != 0 ? told[1] : socket->linger[1];
-    return note_change(socket, SOCKET, LINGER, told[0] != 0 && told[1] == 0);
+    return note_change(socket, SOL_SOCKET, SO_LINGER, told[0] != 0 && told[1] == 0);
 }
 
 static const char congestion[2][16] = {"cubic", "reno"};
@@ -213,13 +184,13 @@ static int64_t set_filter(struct socket *socket, bool attach, uint32_t bytes)
 /* Some have bounds that depend on more than the number. */
 static int64_t bound_of_tcp(const struct socket *socket, int option, int *wanted)
 {
-    if (option == FIN_PATIENCE)
+    if (option == TCP_LINGER2)
         *wanted = *wanted < 0 ? -1 : *wanted == 0 ? 60 : *wanted > 120 ? 120 : *wanted;
-    if (option == DEFER_ACCEPT && *wanted < 0)
+    if (option == TCP_DEFER_ACCEPT && *wanted < 0)
         *wanted = 0;
-    if (option == WINDOW_MAX && *wanted == 0 && kind_of(socket)->phase(socket) != PHASE_CLOSED)
+    if (option == TCP_WINDOW_CLAMP && *wanted == 0 && kind_of(socket)->phase(socket) != TCP_CLOSE)
         return -EINVAL;
-    if (option == WINDOW_MAX && *wanted != 0 && *wanted < 1152)
+    if (option == TCP_WINDOW_CLAMP && *wanted != 0 && *wanted < 1152)
         *wanted = 1152;
     return 0;
 }
@@ -242,7 +213,7 @@ static int64_t set_known(struct socket *socket, int place, bool forced, const in
     int wanted = 0;
     if (bytes >= sizeof wanted)
         wanted = *value;
-    else if (known->level == IP && bytes > 0)
+    else if (known->level == IPPROTO_IP && bytes > 0)
         wanted = *(const uint8_t *)value;
     else
         return -EINVAL;
@@ -250,12 +221,12 @@ static int64_t set_known(struct socket *socket, int place, bool forced, const in
         wanted = wanted != 0;
     else if (known->kind == BUFFER)
         wanted = buffer_bytes(known, wanted, forced);
-    else if (wanted == -1 && (known->level == IP || known->level == IP6))
+    else if (wanted == -1 && (known->level == IPPROTO_IP || known->level == IPPROTO_IPV6))
         wanted = known->initial;
     else if (wanted < known->least || wanted > known->most)
         return -EINVAL;
-    int64_t error = known->level == CONTROL ? bound_of_tcp(socket, known->number, &wanted) : 0;
-    if (known->level == IP6 && known->number == ONLY_IP6 && ip_has_port(socket))
+    int64_t error = known->level == IPPROTO_TCP ? bound_of_tcp(socket, known->number, &wanted) : 0;
+    if (known->level == IPPROTO_IPV6 && known->number == IPV6_V6ONLY && ip_has_port(socket))
         error = -EINVAL;
     if (error != 0)
         return error;
@@ -267,27 +238,27 @@ static int64_t set_of_socket(struct socket *socket, int option, const int32_t *v
                              uint32_t bytes)
 {
     struct file *file = socket->file;
-    bool forced = option == SEND_BUFFER_FORCED || option == RECEIVE_BUFFER_FORCED;
+    bool forced = option == SO_SNDBUFFORCE || option == SO_RCVBUFFORCE;
     switch (option) {
-    case RECEIVE_PATIENCE:
-    case RECEIVE_PATIENCE_NEW:
+    case SO_RCVTIMEO_OLD:
+    case SO_RCVTIMEO_NEW:
         return set_patience(&file->read_patience_ns, (const int64_t *)(const void *)value, bytes);
-    case SEND_PATIENCE:
-    case SEND_PATIENCE_NEW:
+    case SO_SNDTIMEO_OLD:
+    case SO_SNDTIMEO_NEW:
         return set_patience(&file->write_patience_ns, (const int64_t *)(const void *)value, bytes);
-    case LINGER:
+    case SO_LINGER:
         return set_linger(socket, value, bytes);
-    case ATTACH_FILTER:
-    case DETACH_FILTER:
-        return set_filter(socket, option == ATTACH_FILTER, bytes);
+    case SO_ATTACH_FILTER:
+    case SO_DETACH_FILTER:
+        return set_filter(socket, option == SO_ATTACH_FILTER, bytes);
     default:
         break;
     }
-    if (forced && !identity_can(identity_current(), CAN_ADMINISTER_NETWORK))
+    if (forced && !identity_can(identity_current(), CAP_NET_ADMIN))
         return -EPERM;
     if (forced)
-        option = option == SEND_BUFFER_FORCED ? SEND_BUFFER : RECEIVE_BUFFER;
-    int place = place_of(socket, SOCKET, option);
+        option = option == SO_SNDBUFFORCE ? SO_SNDBUF : SO_RCVBUF;
+    int place = place_of(socket, SOL_SOCKET, option);
     return place < 0 ? -ENOPROTOOPT : set_known(socket, place, forced, value, bytes);
 }
 
@@ -302,16 +273,18 @@ int64_t linux_setsockopt(int number, int level, int option, uint64_t told, uint3
         return -EINVAL;
     if (!program_take(value, told, bytes < sizeof value ? bytes : sizeof value))
         return -EFAULT;
-    if (level == SOCKET)
+    if (level == SOL_SOCKET)
         return set_of_socket(socket, option, value, bytes);
-    if (level == TCP && option == CONGESTION && socket->kind == KIND_TCP)
+    if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
         return set_congestion(socket, (const char *)value,
                               bytes < sizeof value ? bytes : sizeof value);
-    if (level == IP && (option == 35 || option == 36)) /* groups of machines: there are none */
+    if (level == IPPROTO_IP && (option == IP_ADD_MEMBERSHIP || option == IP_DROP_MEMBERSHIP))
         return bytes < 8 || (*value & 0xf0) != 0xe0 ? -EINVAL : -ENODEV;
-    if (level == IP6 && (option == JOIN6 || option == LEAVE6) && has_level(socket, level))
+    if (level == IPPROTO_IPV6 &&
+        (option == IPV6_ADD_MEMBERSHIP || option == IPV6_DROP_MEMBERSHIP) &&
+        has_level(socket, level))
         return bytes < 20 || (*value & 0xff) != 0xff ? -EINVAL : -ENODEV;
-    if (level == IP && option == HEAD_OPTIONS && bytes == 0 && has_level(socket, level))
+    if (level == IPPROTO_IP && option == IP_OPTIONS && bytes == 0 && has_level(socket, level))
         return 0; /* none, as always */
     int place = place_of(socket, level, option);
     return place < 0 ? unknown(socket, level) : set_known(socket, place, false, value, bytes);
@@ -340,32 +313,32 @@ static int64_t tell_of_socket(struct socket *socket, int option, void *value, ui
     const struct socket_kind *kind = kind_of(socket);
     int told;
     switch (option) {
-    case RECEIVE_PATIENCE:
-    case RECEIVE_PATIENCE_NEW:
+    case SO_RCVTIMEO_OLD:
+    case SO_RCVTIMEO_NEW:
         return tell_patience(file->read_patience_ns, value, bytes);
-    case SEND_PATIENCE:
-    case SEND_PATIENCE_NEW:
+    case SO_SNDTIMEO_OLD:
+    case SO_SNDTIMEO_NEW:
         return tell_patience(file->write_patience_ns, value, bytes);
-    case LINGER:
+    case SO_LINGER:
         return tell(socket->linger, sizeof socket->linger, value, bytes);
-    case PEER:
+    case SO_PEERCRED:
         return tell(&socket->peer, sizeof socket->peer, value, bytes);
-    case SEND_LOW_MARK:
+    case SO_SNDLOWAT:
         told = 1;
         break;
-    case TYPE:
+    case SO_TYPE:
         told = socket->type;
         break;
-    case FAMILY:
+    case SO_DOMAIN:
         told = socket->family;
         break;
-    case PROTOCOL:
+    case SO_PROTOCOL:
         told = socket->protocol;
         break;
-    case LISTENS:
+    case SO_ACCEPTCONN:
         told = socket->listens;
         break;
-    case FAILURE:
+    case SO_ERROR:
         told = kind->take_failure == NULL ? 0 : kind->take_failure(socket);
         break;
     default:
@@ -392,27 +365,29 @@ static int64_t tell_facts(const struct socket *socket, void *value, uint32_t *by
 static int64_t tell_any(struct socket *socket, int level, int option, void *value, uint32_t *bytes)
 {
     int place = place_of(socket, level, option);
-    if (level == IP6 && socket->family == FAMILY_IP)
+    if (level == IPPROTO_IPV6 && socket->family == AF_INET)
         return -EOPNOTSUPP;
-    if (place >= 0 && level == IP && *bytes > 0 && *bytes < 4 && socket->values[place] < 256) {
+    if (place >= 0 && level == IPPROTO_IP && *bytes > 0 && *bytes < 4 &&
+        socket->values[place] < 256) {
         *(uint8_t *)value = (uint8_t)socket->values[place];
         *bytes = 1;
         return 0;
     }
     if (place >= 0)
         return tell(&socket->values[place], sizeof socket->values[place], value, bytes);
-    if (level == TCP && option == CONGESTION && socket->kind == KIND_TCP)
+    if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
         return tell(congestion[socket->congestion], sizeof congestion[0], value, bytes);
-    if (level == TCP && option == FACTS && socket->kind == KIND_TCP)
+    if (level == IPPROTO_TCP && option == TCP_INFO && socket->kind == KIND_TCP)
         return tell_facts(socket, value, bytes);
-    if (level == IP && option == HEAD_OPTIONS && has_level(socket, level))
+    if (level == IPPROTO_IP && option == IP_OPTIONS && has_level(socket, level))
         return tell("", 0, value, bytes);
-    if (option == (level == IP ? PATH_BYTES : PATH6_BYTES) && (level == IP || level == IP6) &&
-        has_level(socket, level)) {
+    if (option == (level == IPPROTO_IP ? IP_MTU : IPV6_MTU) &&
+        (level == IPPROTO_IP || level == IPPROTO_IPV6) && has_level(socket, level)) {
         const int32_t told = (int32_t)ip_packet_bytes_max(socket);
         return told < 0 ? told : tell(&told, sizeof told, value, bytes);
     }
-    return level == SOCKET ? tell_of_socket(socket, option, value, bytes) : unknown(socket, level);
+    return level == SOL_SOCKET ? tell_of_socket(socket, option, value, bytes)
+                               : unknown(socket, level);
 }
 
 int64_t linux_getsockopt(int number, int level, int option, uint64_t told, uint64_t room_at)

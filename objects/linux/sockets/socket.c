@@ -2,7 +2,10 @@
 #include "objects/linux/sockets/socket.h"
 
 #include <asm-generic/errno.h>
+#include <asm/ioctls.h>
+#include <asm/signal.h>
 #include <linux/fcntl.h>
+#include <linux/sockios.h>
 #include <linux/stat.h>
 #include <string.h>
 
@@ -16,8 +19,6 @@
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/netlink.h"
 #include "objects/linux/sockets/unix.h"
-
-#define SIGPIPE_NUMBER 13
 
 const struct socket_kind *kind_of(const struct socket *socket)
 {
@@ -77,19 +78,19 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
     const struct socket *socket = file->state;
     int32_t told = 0;
     switch ((uint32_t)request) {
-    case 0x541b: /* FIONREAD */
+    case FIONREAD:
         if (socket->listens)
             return -EINVAL;
         told = (int32_t)kind_of(socket)->unread(socket);
         return give(argument, &told, sizeof told);
-    case 0x5411: /* TIOCOUTQ */
+    case TIOCOUTQ:
         if (socket->kind == KIND_TCP && socket->listens)
             return -EINVAL;
         told = (int32_t)ip_under_way(socket);
         return give(argument, &told, sizeof told);
-    case 0x8905: /* SIOCATMARK */
+    case SIOCATMARK:
         return give(argument, &told, sizeof told);
-    case 0x8906: { /* SIOCGSTAMP */
+    case SIOCGSTAMP_OLD: {
         uint64_t ns = socket->kind == KIND_UDP ? udp_last_ns(socket) : 0;
         const int64_t time[2] = {(int64_t)(ns / 1000000000u), (int64_t)(ns % 1000000000u / 1000)};
         return ns == 0 ? -ENOENT : give(argument, time, sizeof time);
@@ -151,7 +152,7 @@ static struct file *open_socket(struct socket *socket, uint32_t flags)
         return NULL;
     }
     socket->file = file;
-    file->quiet = socket->type != TYPE_STREAM;
+    file->quiet = socket->type != SOCK_STREAM;
     kind_of(socket)->opened(socket, file);
     return file;
 }
@@ -180,26 +181,26 @@ struct socket *socket_of_number(int number, int64_t *error)
 
 static int64_t make_socket(int family, uint32_t type, int protocol, struct socket **socket)
 {
-    int kind = (int)(type & TYPE_MASK);
-    if ((type & ~(uint32_t)(TYPE_MASK | O_NONBLOCK | O_CLOEXEC)) != 0 || kind == 0 || kind > 10)
+    int kind = (int)(type & SOCK_TYPE_MASK);
+    if ((type & ~(uint32_t)(SOCK_TYPE_MASK | O_NONBLOCK | O_CLOEXEC)) != 0 || kind == 0 ||
+        kind > SOCK_PACKET)
         return -EINVAL;
-    if (family == FAMILY_UNIX) {
-        if (protocol != 0 && protocol != FAMILY_UNIX)
+    if (family == AF_UNIX) {
+        if (protocol != 0 && protocol != AF_UNIX)
             return -EPROTONOSUPPORT;
-        kind = kind == 3 ? TYPE_DATAGRAM : kind;
-        if (kind != TYPE_STREAM && kind != TYPE_DATAGRAM && kind != TYPE_PACKETS)
+        kind = kind == SOCK_RAW ? SOCK_DGRAM : kind;
+        if (kind != SOCK_STREAM && kind != SOCK_DGRAM && kind != SOCK_SEQPACKET)
             return -ESOCKTNOSUPPORT;
         *socket = unix_socket_new(kind);
-    } else if (family == FAMILY_IP || family == FAMILY_IP6) {
-        if (kind != TYPE_STREAM && kind != TYPE_DATAGRAM)
+    } else if (family == AF_INET || family == AF_INET6) {
+        if (kind != SOCK_STREAM && kind != SOCK_DGRAM)
             return -ESOCKTNOSUPPORT;
-        int wanted = kind == TYPE_STREAM ? TCP : UDP;
+        int wanted = kind == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
         if (protocol != 0 && protocol != wanted)
             return -EPROTONOSUPPORT;
         *socket = ip_socket_new(family, kind, wanted);
     } else {
-        return family == FAMILY_NETLINK ? netlink_socket_new(kind, protocol, socket)
-                                        : -EAFNOSUPPORT;
+        return family == AF_NETLINK ? netlink_socket_new(kind, protocol, socket) : -EAFNOSUPPORT;
     }
     return *socket == NULL ? -ENOBUFS : 0;
 }
@@ -214,8 +215,8 @@ int64_t linux_socket(int family, uint32_t type, int protocol)
 int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbers)
 {
     struct socket *one, *other;
-    if (family == FAMILY_IP || family == FAMILY_IP6 || family == FAMILY_NETLINK)
-        return (type & TYPE_MASK) == 0 ? -ESOCKTNOSUPPORT : -EOPNOTSUPP;
+    if (family == AF_INET || family == AF_INET6 || family == AF_NETLINK)
+        return (type & SOCK_TYPE_MASK) == 0 ? -ESOCKTNOSUPPORT : -EOPNOTSUPP;
     int64_t error = make_socket(family, type, protocol, &one);
     if (error != 0)
         return error;
@@ -262,7 +263,8 @@ int64_t linux_listen(int number, int backlog)
 /* Wait for the file, or say how the call ends instead. */
 static int64_t wait_for(struct file *file, const void *what, int flags, uint64_t deadline_ns)
 {
-    if ((file->flags & O_NONBLOCK) != 0 || (flags & AT_ONCE) != 0 || abi_clock() >= deadline_ns)
+    if ((file->flags & O_NONBLOCK) != 0 || (flags & MSG_DONTWAIT) != 0 ||
+        abi_clock() >= deadline_ns)
         return -EAGAIN;
     uint64_t due_ns = file_due_ns(file);
     int64_t error = file_wait(file, what, due_ns < deadline_ns ? due_ns : deadline_ns);
@@ -344,7 +346,7 @@ static int64_t tell_name(int number, bool peer, uint64_t told, uint64_t room_at)
     if (error != 0)
         return error;
     const struct socket_kind *kind = kind_of(socket);
-    if (peer && kind->phase != NULL && kind->phase(socket) == PHASE_CLOSED)
+    if (peer && kind->phase != NULL && kind->phase(socket) == TCP_CLOSE)
         return -ENOTCONN;
     error = kind->name(socket, peer, &address);
     return error != 0 ? error : address_tell(&address, told, room_at);
@@ -366,7 +368,7 @@ int64_t linux_shutdown(int number, int how)
     struct socket *socket = socket_of_number(number, &error);
     if (error != 0)
         return error;
-    if (how < 0 || how > 2)
+    if (how < SHUT_RD || how > SHUT_RDWR)
         return -EINVAL;
     return kind_of(socket)->shutdown(socket, how + 1);
 }
@@ -377,7 +379,7 @@ int64_t linux_shutdown(int number, int how)
 static int64_t send_once(struct socket *socket, struct cursor *cursor, struct letter *letter)
 {
     const struct socket_kind *kind = kind_of(socket);
-    bool is_stream = socket->type == TYPE_STREAM;
+    bool is_stream = socket->type == SOCK_STREAM;
     const void *data;
     size_t bytes = cursor->bytes;
     if (is_stream && bytes > SEND_PIECE_BYTES)
@@ -420,7 +422,7 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
 {
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->write_patience_ns);
-    if ((flags & (socket->kind == KIND_TCP ? FAST_OPEN : OUT_OF_BAND)) != 0)
+    if ((flags & (socket->kind == KIND_TCP ? MSG_FASTOPEN : MSG_OOB)) != 0)
         return -EOPNOTSUPP;
     int64_t done = pass_done(cursor);
     if (done > 0 && cursor->bytes == 0)
@@ -432,12 +434,12 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
         if (sent >= 0) {
             done += sent;
             note_done(sent);
-            if (cursor->bytes == 0 || socket->type != TYPE_STREAM)
+            if (cursor->bytes == 0 || socket->type != SOCK_STREAM)
                 return done;
             continue;
         }
-        if (sent == -EPIPE && done == 0 && !file->quiet && (flags & NO_SIGNAL) == 0)
-            signal_send(process_current(), NULL, SIGPIPE_NUMBER);
+        if (sent == -EPIPE && done == 0 && !file->quiet && (flags & MSG_NOSIGNAL) == 0)
+            signal_send(process_current(), NULL, SIGPIPE);
         if (sent == -EAGAIN)
             sent = wait_for(file, file->awaited_too != NULL ? file->awaited_too : file->awaited,
                             flags, deadline_ns);
@@ -451,12 +453,12 @@ static int64_t receive_once(struct socket *socket, struct cursor *cursor, int fl
                             struct letter *letter)
 {
     const struct socket_kind *kind = kind_of(socket);
-    bool throws_away = socket->kind == KIND_TCP && (flags & CUT) != 0;
+    bool throws_away = socket->kind == KIND_TCP && (flags & MSG_TRUNC) != 0;
     size_t bytes = kind->unread(socket);
     bytes = bytes < cursor->bytes ? bytes : cursor->bytes;
     void *room;
     int64_t error = cursor_room(cursor, throws_away ? 0 : bytes, &room);
-    if (error != 0 && socket->type != TYPE_STREAM) { /* the message is lost, as on Linux */
+    if (error != 0 && socket->type != SOCK_STREAM) { /* the message is lost, as on Linux */
         (void)kind->receive(socket, cursor, 0, flags, letter);
         letter_drop_files(letter);
     }
@@ -470,7 +472,7 @@ static int64_t receive_once(struct socket *socket, struct cursor *cursor, int fl
         cursor_pass(cursor, given);
     else
         cursor_give(cursor, room, given);
-    return socket->type != TYPE_STREAM && (flags & CUT) != 0 ? got : (int64_t)given;
+    return socket->type != SOCK_STREAM && (flags & MSG_TRUNC) != 0 ? got : (int64_t)given;
 }
 
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
@@ -479,10 +481,10 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->read_patience_ns);
     bool wants_all =
-        (flags & WAIT_FOR_ALL) != 0 && (flags & TAKE_NOTHING) == 0 && socket->type == TYPE_STREAM;
-    if ((flags & OUT_OF_BAND) != 0)
-        return socket->family == FAMILY_UNIX ? -EOPNOTSUPP : -EINVAL;
-    if ((flags & FROM_ERRORS) != 0)
+        (flags & MSG_WAITALL) != 0 && (flags & MSG_PEEK) == 0 && socket->type == SOCK_STREAM;
+    if ((flags & MSG_OOB) != 0)
+        return socket->family == AF_UNIX ? -EOPNOTSUPP : -EINVAL;
+    if ((flags & MSG_ERRQUEUE) != 0)
         return socket->kind == KIND_UDP ? udp_receive_error(socket, cursor, letter) : -EAGAIN;
     int64_t done = pass_done(cursor);
     if (done > 0 && cursor->bytes == 0)

@@ -6,33 +6,52 @@
 #ifndef OBJECTS_LINUX_SOCKETS_SOCKET_H
 #define OBJECTS_LINUX_SOCKETS_SOCKET_H
 
+#include <asm/socket.h>
+#include <linux/in.h>
+#include <linux/in6.h>
+#include <linux/tcp.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "objects/linux/sockets/address.h"
 
-enum { TYPE_STREAM = 1, TYPE_DATAGRAM = 2, TYPE_PACKETS = 5, TYPE_MASK = 15 };
-enum { TCP = 6, UDP = 17 };
-enum { PHASE_OPEN = 1, PHASE_CLOSED = 7 };
-enum { LEVEL_SOCKET = 1, LEVEL_IP = 0, LEVEL_IP6 = 41, LEVEL_NETLINK = 270 };
-enum { PASS_CREDENTIALS = 16 }; /* an option */
-enum { SHUT_READING = 1, SHUT_WRITING = 2 };
+/* Linux's headers leave these to the C library. */
+enum {
+    SOCK_STREAM = 1,
+    SOCK_DGRAM = 2,
+    SOCK_RAW = 3,
+    SOCK_SEQPACKET = 5,
+    SOCK_PACKET = 10,
+    SOCK_TYPE_MASK = 15
+};
+enum {
+    TCP_ESTABLISHED = 1,
+    TCP_SYN_SENT = 2,
+    TCP_FIN_WAIT2 = 5,
+    TCP_CLOSE = 7,
+    TCP_CLOSE_WAIT = 8,
+    TCP_LAST_ACK = 9,
+    TCP_LISTEN = 10
+};
+enum { SHUT_RD = 0, SHUT_RDWR = 2 };
+enum { SOL_NETLINK = 270 };
+enum { RCV_SHUTDOWN = 1, SEND_SHUTDOWN = 2 };
 
 /* Flags of a message. */
 enum {
-    OUT_OF_BAND = 1,
-    TAKE_NOTHING = 2,
-    CUT_CONTROL = 8,
-    CUT = 0x20,
-    AT_ONCE = 0x40,
-    WAIT_FOR_ALL = 0x100,
-    FROM_ERRORS = 0x2000,
-    NO_SIGNAL = 0x4000,
-    WAIT_FOR_ONE = 0x10000,
+    MSG_OOB = 1,
+    MSG_PEEK = 2,
+    MSG_CTRUNC = 8,
+    MSG_TRUNC = 0x20,
+    MSG_DONTWAIT = 0x40,
+    MSG_WAITALL = 0x100,
+    MSG_ERRQUEUE = 0x2000,
+    MSG_NOSIGNAL = 0x4000,
+    MSG_WAITFORONE = 0x10000,
     LATER_ONE = 0x1000000, /* own: the call has dealt with another message before */
-    FAST_OPEN = 0x20000000,
-    CLOSES_AT_EXEC = 0x40000000
+    MSG_FASTOPEN = 0x20000000,
+    MSG_CMSG_CLOEXEC = 0x40000000
 };
 
 struct file;

@@ -9,25 +9,22 @@
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
 
-enum { SEND_BUFFER = 7, CORK = 3, DEFER = 9, QUICK_ACK = 12, TELL_LEFT = 36 }; /* options */
-enum { TCP_SYNCNT = 7, TCP_USER_TIMEOUT = 18 };
-
 /* Those that change what a stream does. */
 static const struct {
     int level, option;
     enum stream_option known;
     bool inherited; /* by what is accepted, beyond what its stream has from the listener's */
-} known[] = {{LEVEL_SOCKET, REUSE_ADDRESS, STREAM_REUSE_ADDRESS, false},
-             {LEVEL_SOCKET, 9, STREAM_KEEP_ALIVE, true},
-             {LEVEL_SOCKET, 13, STREAM_RESET_AT_CLOSE, false},
-             {LEVEL_SOCKET, SHARE_PORT, STREAM_SHARE_PORT, false},
-             {TCP, 1, STREAM_NO_DELAY, true},
-             {TCP, CORK, STREAM_CORK, true},
-             {TCP, 4, STREAM_KEEP_IDLE_S, true},
-             {TCP, 5, STREAM_KEEP_INTERVAL_S, true},
-             {TCP, 6, STREAM_KEEP_COUNT, true},
-             {TCP, DEFER, STREAM_DEFER_S, false},
-             {TCP, QUICK_ACK, STREAM_QUICK_ACK, false}};
+} known[] = {{SOL_SOCKET, SO_REUSEADDR, STREAM_REUSE_ADDRESS, false},
+             {SOL_SOCKET, SO_KEEPALIVE, STREAM_KEEP_ALIVE, true},
+             {SOL_SOCKET, SO_LINGER, STREAM_RESET_AT_CLOSE, false},
+             {SOL_SOCKET, SO_REUSEPORT, STREAM_SHARE_PORT, false},
+             {IPPROTO_TCP, TCP_NODELAY, STREAM_NO_DELAY, true},
+             {IPPROTO_TCP, TCP_CORK, STREAM_CORK, true},
+             {IPPROTO_TCP, TCP_KEEPIDLE, STREAM_KEEP_IDLE_S, true},
+             {IPPROTO_TCP, TCP_KEEPINTVL, STREAM_KEEP_INTERVAL_S, true},
+             {IPPROTO_TCP, TCP_KEEPCNT, STREAM_KEEP_COUNT, true},
+             {IPPROTO_TCP, TCP_DEFER_ACCEPT, STREAM_DEFER_S, false},
+             {IPPROTO_TCP, TCP_QUICKACK, STREAM_QUICK_ACK, false}};
 
 /* The option is twice what was asked for. */
 static void set_room(struct stream *stream, int buffer_bytes)
@@ -58,8 +55,9 @@ static bool is_owners_port(unsigned port)
 
 static void limit_connect(struct socket *socket)
 {
-    stream_limit_connect(ip_of(socket)->stream, (unsigned)option_value(socket, TCP, TCP_SYNCNT),
-                         (unsigned)option_value(socket, TCP, TCP_USER_TIMEOUT));
+    stream_limit_connect(ip_of(socket)->stream,
+                         (unsigned)option_value(socket, IPPROTO_TCP, TCP_SYNCNT),
+                         (unsigned)option_value(socket, IPPROTO_TCP, TCP_USER_TIMEOUT));
 }
 
 static int64_t tcp_connect(struct socket *socket, const struct address *address)
@@ -72,7 +70,7 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
     if (socket->listens)
         return -EISCONN;
     if (is_owners_port(remote.port) && routes_is_own(&remote) &&
-        !identity_can(identity_current(), CAN_ADMINISTER))
+        !identity_can(identity_current(), CAP_SYS_ADMIN))
         return -EACCES; /* whoever comes there is root */
     enum network_status status;
     if (ip->connecting) {
@@ -118,7 +116,7 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
         if (value != 0)
             (void)stream_set_option(stream, known[i].known, (unsigned)value);
     }
-    set_room(stream, option_value(socket, LEVEL_SOCKET, SEND_BUFFER));
+    set_room(stream, option_value(socket, SOL_SOCKET, SO_SNDBUF));
     (void)stream_set_option(stream, STREAM_RESET_AT_CLOSE,
                             socket->linger[0] != 0 && socket->linger[1] == 0);
     *accepted = ip_socket_of_stream(stream, socket->family);
@@ -162,19 +160,19 @@ static int64_t tcp_receive(struct socket *socket, void *buffer, size_t bytes, in
 {
     struct stream *stream = ip_of(socket)->stream;
     size_t got = stream_unread(stream);
-    if (got > 0 && (bytes == 0 || (flags & CUT) != 0)) {
-        bool leaves = (flags & TAKE_NOTHING) != 0 || bytes == 0;
+    if (got > 0 && (bytes == 0 || (flags & MSG_TRUNC) != 0)) {
+        bool leaves = (flags & MSG_PEEK) != 0 || bytes == 0;
         return leaves ? (int64_t)(got < bytes ? got : bytes) : throw_away(stream, bytes);
     }
-    if (got > 0 && (flags & TAKE_NOTHING) != 0)
+    if (got > 0 && (flags & MSG_PEEK) != 0)
         return (int64_t)stream_peek(stream, buffer, bytes);
     enum network_status status = stream_read(stream, buffer, bytes, &got);
-    if ((status == NETWORK_WAIT && (socket->shut & SHUT_READING) != 0) ||
+    if ((status == NETWORK_WAIT && (socket->shut & RCV_SHUTDOWN) != 0) ||
         (status == NETWORK_NOT_CONNECTED && ip_of(socket)->was_refused))
         return 0;
     const int32_t left = (int32_t)stream_unread(stream);
     if (status == NETWORK_OK && letter != NULL && ip_of(socket)->tells_left)
-        letter_add_note(letter, TCP, TELL_LEFT, &left, sizeof left);
+        letter_add_note(letter, IPPROTO_TCP, TCP_INQ, &left, sizeof left);
     return status == NETWORK_OK ? (int64_t)got : error_of(status);
 }
 
@@ -184,7 +182,7 @@ static int64_t tcp_shutdown(struct socket *socket, int directions)
     struct ip_socket *ip = ip_of(socket);
     if (socket->listens) {
         enum network_status status = NETWORK_OK;
-        if ((directions & SHUT_READING) != 0) {
+        if ((directions & RCV_SHUTDOWN) != 0) {
             status = stream_unlisten(ip->stream);
             socket->listens = status != NETWORK_OK;
         }
@@ -192,7 +190,7 @@ static int64_t tcp_shutdown(struct socket *socket, int directions)
     }
     bool connects = stream_phase(ip->stream) == STREAM_SYN_SENT;
     enum network_status status =
-        stream_shutdown(ip->stream, false, connects || (directions & SHUT_WRITING) != 0);
+        stream_shutdown(ip->stream, false, connects || (directions & SEND_SHUTDOWN) != 0);
     network_deliver();
     if (status == NETWORK_OK && !connects)
         socket->shut |= (unsigned)directions;
@@ -204,19 +202,17 @@ static int64_t tcp_shutdown(struct socket *socket, int directions)
 static unsigned tcp_ready(const struct socket *socket)
 {
     return events_of(stream_ready(ip_of(socket)->stream)) |
-           ((socket->shut & SHUT_READING) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
-           (socket->shut == (SHUT_READING | SHUT_WRITING) ? POLLHUP : 0);
+           ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
+           (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) ? POLLHUP : 0);
 }
 
 static uint8_t tcp_phase(const struct socket *socket)
 {
-    static const uint8_t phases[] = {[STREAM_CLOSED] = PHASE_CLOSED,
-                                     [STREAM_LISTENS] = 10,
-                                     [STREAM_SYN_SENT] = 2,
-                                     [STREAM_ESTABLISHED] = PHASE_OPEN,
-                                     [STREAM_FIN_WAIT] = 5,
-                                     [STREAM_CLOSE_WAIT] = 8,
-                                     [STREAM_CLOSING] = 9};
+    static const uint8_t phases[] = {
+        [STREAM_CLOSED] = TCP_CLOSE,       [STREAM_LISTENS] = TCP_LISTEN,
+        [STREAM_SYN_SENT] = TCP_SYN_SENT,  [STREAM_ESTABLISHED] = TCP_ESTABLISHED,
+        [STREAM_FIN_WAIT] = TCP_FIN_WAIT2, [STREAM_CLOSE_WAIT] = TCP_CLOSE_WAIT,
+        [STREAM_CLOSING] = TCP_LAST_ACK};
     return phases[stream_phase(ip_of(socket)->stream)];
 }
 
@@ -227,11 +223,11 @@ static size_t tcp_unread(const struct socket *socket)
 
 static int64_t tcp_set(struct socket *socket, int level, int option, int value)
 {
-    if (level == LEVEL_SOCKET && option == SEND_BUFFER)
+    if (level == SOL_SOCKET && option == SO_SNDBUF)
         set_room(ip_of(socket)->stream, value);
-    if (level == TCP && option == TELL_LEFT)
+    if (level == IPPROTO_TCP && option == TCP_INQ)
         ip_of(socket)->tells_left = value != 0;
-    if (level == TCP && (option == TCP_SYNCNT || option == TCP_USER_TIMEOUT))
+    if (level == IPPROTO_TCP && (option == TCP_SYNCNT || option == TCP_USER_TIMEOUT))
         limit_connect(socket);
     for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
         if (known[i].level == level && known[i].option == option)

@@ -12,22 +12,15 @@
 #include "objects/network/mailbox.h"
 #include "objects/network/network.h"
 
-/* Options, and kinds of notes: of any socket, of IPv4, of IPv6. */
-enum { BROADCAST = 6, RECEIVE_BUFFER = 8, STAMP = 29, STAMP_NS = 35 };
-enum { SERVICE = 1, HOPS = 2, PLACE = 8, DISCOVERY = 10, ERRORS = 11, TELL_HOPS = 12 };
-enum { TELL_SERVICE = 13, TARGET = 20 };
-enum { HOPS6 = 16, DISCOVERY6 = 23, ERRORS6 = 25, TELL_PLACE6 = 49, PLACE6 = 50, TELL_HOPS6 = 51 };
-enum { NOTE_HOPS6 = 52, NO_PIECES6 = 62, TELL_SERVICE6 = 66, SERVICE6 = 67, TARGET6 = 74 };
-
-enum { NO_PIECES = 2, PROBE = 3 };                  /* of DISCOVERY */
 enum { HEAD_BYTES = 20 + 8, HEAD6_BYTES = 40 + 8 }; /* of a datagram */
-enum { BY_OWN = 1, BY_ICMP = 2, BY_ICMP6 = 3 };     /* where an error comes from */
+enum { SO_EE_ORIGIN_LOCAL = 1, SO_EE_ORIGIN_ICMP = 2, SO_EE_ORIGIN_ICMP6 = 3 };
 
 static int64_t route_to(const struct socket *socket, const struct endpoint *remote,
                         const struct endpoint *source, struct route *route)
 {
     int64_t error = ip_route_to(socket, remote, source, route);
-    bool is_refused = routes_is_broadcast(remote) && !option_value(socket, LEVEL_SOCKET, BROADCAST);
+    bool is_refused =
+        routes_is_broadcast(remote) && !option_value(socket, SOL_SOCKET, SO_BROADCAST);
     return error == 0 && is_refused ? -EACCES : error;
 }
 
@@ -36,7 +29,7 @@ static int64_t udp_connect(struct socket *socket, const struct address *address)
     struct ip_socket *ip = ip_of(socket);
     struct endpoint remote;
     struct route route;
-    if (address->bytes >= sizeof address->family && address->family == FAMILY_NONE) {
+    if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC) {
         mailbox_disconnect(ip->mailbox, !ip->is_bound || ip->bound.port == 0);
         const struct endpoint local = ip_as_bound(socket, ip->bound);
         mailbox_set_address(ip->mailbox, &local);
@@ -81,15 +74,18 @@ static bool is_too_long(const struct socket *socket, const struct route *route, 
     bool six = route->target.version == ENDPOINT_IP6;
     if (bytes + (six ? HEAD6_BYTES : HEAD_BYTES) <= route->packet_bytes_max)
         return false;
-    int discovery = option_value(socket, six ? LEVEL_IP6 : LEVEL_IP, six ? DISCOVERY6 : DISCOVERY);
-    return discovery == NO_PIECES || discovery == PROBE || route->link == LINK_LOOP ||
-           (six && option_value(socket, LEVEL_IP6, NO_PIECES6) != 0);
+    int discovery = option_value(socket, six ? IPPROTO_IPV6 : IPPROTO_IP,
+                                 six ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER);
+    return discovery == IP_PMTUDISC_DO || discovery == IP_PMTUDISC_PROBE ||
+           route->link == LINK_LOOP ||
+           (six && option_value(socket, IPPROTO_IPV6, IPV6_DONTFRAG) != 0);
 }
 
 static void set_head(const struct socket *socket, const struct letter *letter, bool six)
 {
-    int service = option_value(socket, six ? LEVEL_IP6 : LEVEL_IP, six ? SERVICE6 : SERVICE);
-    int hops = option_value(socket, six ? LEVEL_IP6 : LEVEL_IP, six ? HOPS6 : HOPS);
+    int service = option_value(socket, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_TCLASS : IP_TOS);
+    int hops =
+        option_value(socket, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_UNICAST_HOPS : IP_TTL);
     service = letter != NULL && letter->service != 0 ? letter->service : service;
     hops = letter != NULL && letter->hops != 0 ? letter->hops : hops;
     mailbox_set_head(ip_of(socket)->mailbox, (uint8_t)service, (uint8_t)hops);
@@ -116,7 +112,7 @@ static int64_t udp_send(struct socket *socket, const void *data, size_t bytes,
 {
     struct endpoint remote, source;
     struct route route;
-    if ((socket->shut & SHUT_WRITING) != 0)
+    if ((socket->shut & SEND_SHUTDOWN) != 0)
         return -EPIPE;
     mailbox_local(ip_of(socket)->mailbox, &source);
     if (letter != NULL && !endpoint_is_any(&letter->source))
@@ -146,11 +142,11 @@ static int64_t udp_send(struct socket *socket, const void *data, size_t bytes,
 static void add_stamp(const struct socket *socket, uint64_t wall_ns, struct letter *letter)
 {
     int64_t time[2] = {(int64_t)(wall_ns / 1000000000u), (int64_t)(wall_ns % 1000000000u)};
-    if (option_value(socket, LEVEL_SOCKET, STAMP_NS) != 0) {
-        letter_add_note(letter, LEVEL_SOCKET, STAMP_NS, time, sizeof time);
-    } else if (option_value(socket, LEVEL_SOCKET, STAMP) != 0) {
+    if (option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0) {
+        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMPNS, time, sizeof time);
+    } else if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) != 0) {
         time[1] /= 1000;
-        letter_add_note(letter, LEVEL_SOCKET, STAMP, time, sizeof time);
+        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMP, time, sizeof time);
     }
 }
 
@@ -170,21 +166,23 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
     uint32_t place[3] = {link}, place6[5] = {0, 0, 0, 0, link};
     struct address to;
     add_stamp(socket, facts->wall_ns, letter);
-    address_of_endpoint(&facts->to, FAMILY_IP6, &to);
+    address_of_endpoint(&facts->to, AF_INET6, &to);
     memcpy(place6, to.data + 8, sizeof facts->to.address6);
-    note_if(socket, LEVEL_IP6, TELL_PLACE6, letter, PLACE6, place6, sizeof place6);
+    note_if(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, letter, IPV6_PKTINFO, place6, sizeof place6);
     if (facts->to.version == ENDPOINT_IP6) {
-        note_if(socket, LEVEL_IP6, TELL_HOPS6, letter, NOTE_HOPS6, &hops, sizeof hops);
-        note_if(socket, LEVEL_IP6, TELL_SERVICE6, letter, SERVICE6, &service, sizeof service);
-        note_if(socket, LEVEL_IP6, TARGET6, letter, TARGET6, to.data, to.bytes);
+        note_if(socket, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, letter, IPV6_HOPLIMIT, &hops, sizeof hops);
+        note_if(socket, IPPROTO_IPV6, IPV6_RECVTCLASS, letter, IPV6_TCLASS, &service,
+                sizeof service);
+        note_if(socket, IPPROTO_IPV6, IPV6_ORIGDSTADDR, letter, IPV6_ORIGDSTADDR, to.data,
+                to.bytes);
         return;
     }
     place[1] = place[2] = place6[3];
-    address_of_endpoint(&facts->to, FAMILY_IP, &to);
-    note_if(socket, LEVEL_IP, PLACE, letter, PLACE, place, sizeof place);
-    note_if(socket, LEVEL_IP, TELL_HOPS, letter, HOPS, &hops, sizeof hops);
-    note_if(socket, LEVEL_IP, TELL_SERVICE, letter, SERVICE, &facts->service, 1);
-    note_if(socket, LEVEL_IP, TARGET, letter, TARGET, to.data, to.bytes);
+    address_of_endpoint(&facts->to, AF_INET, &to);
+    note_if(socket, IPPROTO_IP, IP_PKTINFO, letter, IP_PKTINFO, place, sizeof place);
+    note_if(socket, IPPROTO_IP, IP_RECVTTL, letter, IP_TTL, &hops, sizeof hops);
+    note_if(socket, IPPROTO_IP, IP_RECVTOS, letter, IP_TOS, &facts->service, 1);
+    note_if(socket, IPPROTO_IP, IP_ORIGDSTADDR, letter, IP_ORIGDSTADDR, to.data, to.bytes);
 }
 
 int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct letter *letter)
@@ -198,12 +196,12 @@ int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct l
             mailbox_take_complaint(ip_of(socket)->mailbox, &complaint, room, bytes, &whole));
     if (error != 0)
         return error;
-    letter->flags |= FROM_ERRORS | (whole > bytes ? CUT : 0);
+    letter->flags |= MSG_ERRQUEUE | (whole > bytes ? MSG_TRUNC : 0);
     bytes = whole < bytes ? whole : bytes;
     cursor_give(cursor, room, bytes);
     address_of_endpoint(&complaint.to, socket->family, &letter->address);
 
-    bool is_own = complaint.why == NETWORK_TOO_LONG, six = socket->family == FAMILY_IP6;
+    bool is_own = complaint.why == NETWORK_TOO_LONG, six = socket->family == AF_INET6;
     struct route route;
     struct address by;
     struct { /* struct sock_extended_err, and who told */
@@ -212,9 +210,9 @@ int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct l
         uint32_t packet_bytes_max, data;
         uint8_t by[28];
     } told = {.error = (uint32_t)-error_of(complaint.why),
-              .origin = is_own                                 ? BY_OWN
-                        : complaint.by.version == ENDPOINT_IP6 ? BY_ICMP6
-                                                               : BY_ICMP,
+              .origin = is_own                                 ? SO_EE_ORIGIN_LOCAL
+                        : complaint.by.version == ENDPOINT_IP6 ? SO_EE_ORIGIN_ICMP6
+                                                               : SO_EE_ORIGIN_ICMP,
               .type = complaint.type,
               .code = complaint.code};
     address_of_endpoint(&complaint.by, socket->family, &by);
@@ -222,7 +220,7 @@ int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct l
         memcpy(told.by, by.data, by.bytes);
     else if (routes_find(&complaint.to, &route))
         told.packet_bytes_max = route.packet_bytes_max;
-    letter_add_note(letter, six ? LEVEL_IP6 : LEVEL_IP, six ? ERRORS6 : ERRORS, &told,
+    letter_add_note(letter, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_RECVERR : IP_RECVERR, &told,
                     (uint32_t)(sizeof told - sizeof told.by) + by.bytes);
     return (int64_t)bytes;
 }
@@ -239,16 +237,16 @@ static int64_t udp_receive(struct socket *socket, void *buffer, size_t bytes, in
         return -failure;
     enum network_status status = mailbox_peek(mailbox, buffer, bytes, &whole, &from, &facts);
     if (status == NETWORK_WAIT) {
-        bool waits = (flags & AT_ONCE) == 0 && (socket->file->flags & O_NONBLOCK) == 0;
-        return (socket->shut & SHUT_READING) != 0 && waits ? 0 : -EAGAIN;
+        bool waits = (flags & MSG_DONTWAIT) == 0 && (socket->file->flags & O_NONBLOCK) == 0;
+        return (socket->shut & RCV_SHUTDOWN) != 0 && waits ? 0 : -EAGAIN;
     }
-    if ((flags & TAKE_NOTHING) == 0)
+    if ((flags & MSG_PEEK) == 0)
         mailbox_drop(mailbox);
-    if (option_value(socket, LEVEL_SOCKET, STAMP) == 0) /* else it is told with the datagram */
+    if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) == 0) /* else it is told with the datagram */
         ip_of(socket)->last_ns = facts.wall_ns;
     if (letter != NULL) {
         address_of_endpoint(&from, socket->family, &letter->address);
-        letter->flags |= whole > bytes ? CUT : 0;
+        letter->flags |= whole > bytes ? MSG_TRUNC : 0;
         add_notes(socket, &facts, letter);
     }
     return (int64_t)whole;
@@ -260,7 +258,8 @@ static int64_t udp_shutdown(struct socket *socket, int directions)
 {
     struct endpoint remote;
     bool connected = mailbox_remote(ip_of(socket)->mailbox, &remote);
-    socket->shut |= (unsigned)directions & (connected ? SHUT_READING | SHUT_WRITING : SHUT_READING);
+    socket->shut |=
+        (unsigned)directions & (connected ? RCV_SHUTDOWN | SEND_SHUTDOWN : RCV_SHUTDOWN);
     task_event(ip_of(socket)->mailbox); /* who reads there ends, connected or not */
     return connected ? 0 : -ENOTCONN;
 }
@@ -268,8 +267,8 @@ static int64_t udp_shutdown(struct socket *socket, int directions)
 static unsigned udp_ready(const struct socket *socket)
 {
     return events_of(mailbox_ready(ip_of(socket)->mailbox)) |
-           ((socket->shut & SHUT_READING) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
-           (socket->shut == (SHUT_READING | SHUT_WRITING) ? POLLHUP : 0);
+           ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
+           (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) ? POLLHUP : 0);
 }
 
 static size_t udp_unread(const struct socket *socket)
@@ -285,7 +284,7 @@ static size_t udp_unread(const struct socket *socket)
 
 uint64_t udp_last_ns(const struct socket *socket)
 {
-    return socket->type == TYPE_DATAGRAM ? ip_of(socket)->last_ns : 0;
+    return socket->type == SOCK_DGRAM ? ip_of(socket)->last_ns : 0;
 }
 
 static size_t udp_message_max(const struct socket *socket)
@@ -296,15 +295,16 @@ static size_t udp_message_max(const struct socket *socket)
 
 static int64_t udp_set(struct socket *socket, int level, int option, int value)
 {
-    if (level == LEVEL_SOCKET && (option == SHARE_PORT || option == REUSE_ADDRESS))
-        mailbox_share_port(ip_of(socket)->mailbox, option_value(socket, level, REUSE_ADDRESS) != 0,
-                           option_value(socket, level, SHARE_PORT) != 0);
-    if (option == (level == LEVEL_IP ? ERRORS : ERRORS6))
-        mailbox_listen(ip_of(socket)->mailbox,
-                       MAILBOX_HEARS_PEER |
-                           (option_value(socket, LEVEL_IP, ERRORS) != 0 ? MAILBOX_KEEPS_IP4 : 0) |
-                           (option_value(socket, LEVEL_IP6, ERRORS6) != 0 ? MAILBOX_KEEPS_IP6 : 0));
-    if (level == LEVEL_SOCKET && option == RECEIVE_BUFFER)
+    if (level == SOL_SOCKET && (option == SO_REUSEPORT || option == SO_REUSEADDR))
+        mailbox_share_port(ip_of(socket)->mailbox, option_value(socket, level, SO_REUSEADDR) != 0,
+                           option_value(socket, level, SO_REUSEPORT) != 0);
+    if (option == (level == IPPROTO_IP ? IP_RECVERR : IPV6_RECVERR))
+        mailbox_listen(
+            ip_of(socket)->mailbox,
+            MAILBOX_HEARS_PEER |
+                (option_value(socket, IPPROTO_IP, IP_RECVERR) != 0 ? MAILBOX_KEEPS_IP4 : 0) |
+                (option_value(socket, IPPROTO_IPV6, IPV6_RECVERR) != 0 ? MAILBOX_KEEPS_IP6 : 0));
+    if (level == SOL_SOCKET && option == SO_RCVBUF)
         mailbox_set_room(ip_of(socket)->mailbox, (size_t)value);
     return 0;
 }

@@ -42,7 +42,7 @@ static void unix_opened(struct socket *socket, struct file *file)
 static size_t unix_unread(const struct socket *socket)
 {
     const struct end *end = end_of(socket);
-    if (socket->type == TYPE_STREAM || end->first == NULL)
+    if (socket->type == SOCK_STREAM || end->first == NULL)
         return end->unread;
     return end->first->bytes;
 }
@@ -59,7 +59,7 @@ void unix_sockets_join(struct socket *one, struct socket *other)
 static int64_t unix_listen(struct socket *socket, int backlog)
 {
     struct end *end = end_of(socket);
-    if (socket->type == TYPE_DATAGRAM)
+    if (socket->type == SOCK_DGRAM)
         return -EOPNOTSUPP;
     if (end->name.bytes == 0 || end->peer != NULL)
         return -EINVAL;
@@ -72,11 +72,11 @@ static int64_t unix_listen(struct socket *socket, int backlog)
 static int64_t connect_datagrams(struct end *end, const struct address *address)
 {
     struct end *other = NULL;
-    if (address->bytes >= sizeof address->family && address->family == FAMILY_NONE) {
+    if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC) {
         set_peer(end, NULL);
         return 0;
     }
-    int64_t error = find_end(address, TYPE_DATAGRAM, &other);
+    int64_t error = find_end(address, SOCK_DGRAM, &other);
     if (error != 0)
         return error;
     if (other->peer != NULL && other->peer != end)
@@ -89,12 +89,12 @@ static int64_t connect_datagrams(struct end *end, const struct address *address)
 static int64_t unix_connect(struct socket *socket, const struct address *address)
 {
     struct end *end = end_of(socket), *listener;
-    if (socket->type == TYPE_DATAGRAM)
+    if (socket->type == SOCK_DGRAM)
         return connect_datagrams(end, address);
     int64_t error = find_end(address, socket->type, &listener);
     if (error != 0)
         return error;
-    if (!listener->socket.listens || (listener->socket.shut & SHUT_READING) != 0)
+    if (!listener->socket.listens || (listener->socket.shut & RCV_SHUTDOWN) != 0)
         return -ECONNREFUSED;
     if (end->peer != NULL || socket->listens)
         return socket->listens ? -EINVAL : -EISCONN;
@@ -126,9 +126,9 @@ static int64_t unix_accept(struct socket *socket, struct socket **accepted)
 {
     struct end *listener = end_of(socket), *end = listener->waiting;
     if (!socket->listens)
-        return socket->type == TYPE_DATAGRAM ? -EOPNOTSUPP : -EINVAL;
+        return socket->type == SOCK_DGRAM ? -EOPNOTSUPP : -EINVAL;
     if (end == NULL)
-        return (socket->shut & SHUT_READING) != 0 ? -EINVAL : -EAGAIN;
+        return (socket->shut & RCV_SHUTDOWN) != 0 ? -EINVAL : -EAGAIN;
     listener->waiting = end->next;
     listener->waiting_count--;
     end->next = NULL;
@@ -141,9 +141,9 @@ static int64_t unix_shutdown(struct socket *socket, int directions)
 {
     struct end *end = end_of(socket);
     socket->shut |= (unsigned)directions;
-    if (end->peer != NULL && socket->type != TYPE_DATAGRAM) {
-        end->peer->socket.shut |= ((directions & SHUT_READING) != 0 ? SHUT_WRITING : 0u) |
-                                  ((directions & SHUT_WRITING) != 0 ? SHUT_READING : 0u);
+    if (end->peer != NULL && socket->type != SOCK_DGRAM) {
+        end->peer->socket.shut |= ((directions & RCV_SHUTDOWN) != 0 ? SEND_SHUTDOWN : 0u) |
+                                  ((directions & SEND_SHUTDOWN) != 0 ? RCV_SHUTDOWN : 0u);
         task_event(end->peer);
     }
     task_event(end);
@@ -157,11 +157,11 @@ static unsigned unix_ready(const struct socket *socket)
     if (socket->listens)
         return end->waiting != NULL ? POLLIN | POLLRDNORM : 0;
     const struct end *to = end->peer;
-    bool connected = to != NULL || socket->type == TYPE_DATAGRAM;
+    bool connected = to != NULL || socket->type == SOCK_DGRAM;
     bool writable = to == NULL || has_room(to, socket);
     return (end->first != NULL ? POLLIN | POLLRDNORM : 0) | (end->failure != 0 ? POLLERR : 0) |
-           ((socket->shut & SHUT_READING) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
-           (socket->shut == (SHUT_READING | SHUT_WRITING) || !connected ? POLLHUP : 0) |
+           ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
+           (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) || !connected ? POLLHUP : 0) |
            (writable ? POLLOUT | POLLWRNORM | POLLWRBAND : 0);
 }
 
@@ -178,8 +178,8 @@ static void unix_close(struct socket *socket)
         unix_close(&other->socket);
     }
     drop_packets(end);
-    if (peer != NULL && socket->type != TYPE_DATAGRAM) {
-        peer->socket.shut = SHUT_READING | SHUT_WRITING;
+    if (peer != NULL && socket->type != SOCK_DGRAM) {
+        peer->socket.shut = RCV_SHUTDOWN | SEND_SHUTDOWN;
         peer->failure = unread ? ECONNRESET : peer->failure;
         task_event(peer);
     }
@@ -211,7 +211,7 @@ struct socket *unix_socket_new(int type)
     struct end *end = calloc(1, sizeof *end);
     if (end == NULL)
         return NULL;
-    socket_init(&end->socket, KIND_UNIX, FAMILY_UNIX, type, 0);
+    socket_init(&end->socket, KIND_UNIX, AF_UNIX, type, 0);
     end->references = 1;
     return &end->socket;
 }

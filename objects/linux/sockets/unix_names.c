@@ -21,7 +21,7 @@ static int64_t find_path(const struct address *address, struct place *place)
 static int64_t check(const struct address *address)
 {
     bool valid = address->bytes >= UNIX_PATH_FIRST && address->bytes <= ADDRESS_UNIX_BYTES_MAX &&
-                 address->family == FAMILY_UNIX;
+                 address->family == AF_UNIX;
     return valid ? 0 : -EINVAL;
 }
 
@@ -64,7 +64,7 @@ static void invent_name(struct address *address)
 {
     static uint32_t last;
     do {
-        *address = (struct address){.bytes = UNIX_PATH_FIRST + 6, .family = FAMILY_UNIX};
+        *address = (struct address){.bytes = UNIX_PATH_FIRST + 6, .family = AF_UNIX};
         last++;
         for (unsigned i = 0; i < 5; i++)
             address->data[UNIX_PATH_FIRST + 1 + i] =
@@ -136,6 +136,6 @@ int64_t unix_name(const struct socket *socket, bool peer, struct address *addres
         return -ENOTCONN;
     *address = peer ? end->peer_name : end->name;
     if (address->bytes == 0)
-        *address = (struct address){.bytes = UNIX_PATH_FIRST, .family = FAMILY_UNIX};
+        *address = (struct address){.bytes = UNIX_PATH_FIRST, .family = AF_UNIX};
     return 0;
 }

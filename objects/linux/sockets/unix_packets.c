@@ -7,8 +7,6 @@
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
 
-enum { SEND_BUFFER = 7, CREDENTIALS = 16 }; /* options */
-
 static size_t all_queued;
 static unsigned files_under_way, sockets_under_way;
 
@@ -90,8 +88,8 @@ static struct packet *make_packet(const struct end *end, const struct end *to, c
     if (letter != NULL && letter->has_sender) {
         packet->has_sender = true;
         packet->sender = letter->sender;
-    } else if (option_value(&end->socket, LEVEL_SOCKET, CREDENTIALS) != 0 ||
-               option_value(&to->socket, LEVEL_SOCKET, CREDENTIALS) != 0 ||
+    } else if (option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0 ||
+               option_value(&to->socket, SOL_SOCKET, SO_PASSCRED) != 0 ||
                to->socket.file == NULL) { /* somebody may ask */
         packet->has_sender = true;
         packet->sender = credentials_own();
@@ -124,8 +122,8 @@ static void add_packet(struct end *to, struct packet *packet)
 /* Whom a datagram goes to. */
 static int64_t find_receiver(struct end *end, const struct letter *letter, struct end **receiver)
 {
-    if (letter != NULL && letter->address.bytes > 0 && end->socket.type == TYPE_DATAGRAM) {
-        int64_t error = find_end(&letter->address, TYPE_DATAGRAM, receiver);
+    if (letter != NULL && letter->address.bytes > 0 && end->socket.type == SOCK_DGRAM) {
+        int64_t error = find_end(&letter->address, SOCK_DGRAM, receiver);
         if (error != 0)
             return error;
     } else if (end->peer == NULL) {
@@ -133,17 +131,17 @@ static int64_t find_receiver(struct end *end, const struct letter *letter, struc
     } else {
         *receiver = end->peer;
     }
-    if ((*receiver)->closed && end->socket.type == TYPE_DATAGRAM) {
+    if ((*receiver)->closed && end->socket.type == SOCK_DGRAM) {
         set_peer(end, NULL);
         return -ECONNREFUSED;
     }
     bool has_another = (*receiver)->peer != NULL && (*receiver)->peer != end;
-    return end->socket.type == TYPE_DATAGRAM && has_another ? -EPERM : 0;
+    return end->socket.type == SOCK_DGRAM && has_another ? -EPERM : 0;
 }
 
 size_t unix_message_max(const struct socket *socket)
 {
-    return (size_t)option_value(socket, LEVEL_SOCKET, SEND_BUFFER) - 32;
+    return (size_t)option_value(socket, SOL_SOCKET, SO_SNDBUF) - 32;
 }
 
 /* How many more bytes the end may have waiting. */
@@ -157,33 +155,33 @@ static size_t room_in(const struct end *to, size_t buffer)
 
 bool has_room(const struct end *to, const struct socket *from)
 {
-    size_t buffer = (size_t)option_value(from, LEVEL_SOCKET, SEND_BUFFER);
+    size_t buffer = (size_t)option_value(from, SOL_SOCKET, SO_SNDBUF);
     return to->queued * 4 <= buffer && room_in(to, buffer) > 0;
 }
 
 int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct letter *letter)
 {
     struct end *end = end_of(socket), *to;
-    bool is_stream = socket->type == TYPE_STREAM;
+    bool is_stream = socket->type == SOCK_STREAM;
     if (is_stream && letter != NULL && letter->address.bytes > 0)
         return end->peer != NULL ? -EISCONN : -EOPNOTSUPP;
     if (!is_stream && bytes > unix_message_max(socket))
         return -EMSGSIZE;
-    int failure = socket->type == TYPE_PACKETS ? unix_take_failure(socket) : 0;
+    int failure = socket->type == SOCK_SEQPACKET ? unix_take_failure(socket) : 0;
     if (failure != 0)
         return -failure;
-    if ((socket->shut & SHUT_WRITING) != 0)
+    if ((socket->shut & SEND_SHUTDOWN) != 0)
         return -EPIPE;
     int64_t error = find_receiver(end, letter, &to);
     if (error != 0)
         return error;
-    if (to->closed || (to->socket.shut & SHUT_READING) != 0)
+    if (to->closed || (to->socket.shut & RCV_SHUTDOWN) != 0)
         return -EPIPE;
     if (is_stream && bytes == 0)
         return 0;
     if (letter != NULL && letter->file_count > FILES_UNDER_WAY_MAX - files_under_way)
         return -ETOOMANYREFS;
-    size_t room = room_in(to, (size_t)option_value(socket, LEVEL_SOCKET, SEND_BUFFER));
+    size_t room = room_in(to, (size_t)option_value(socket, SOL_SOCKET, SO_SNDBUF));
     if (room == 0 || (!is_stream && to->first != NULL && bytes > room)) {
         file_await(socket->file, socket->file->awaited, room_of(to));
         return -EAGAIN;
@@ -232,7 +230,7 @@ static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool 
                            struct letter *letter)
 {
     size_t done = 0;
-    bool asks = letter != NULL && option_value(&end->socket, LEVEL_SOCKET, CREDENTIALS) != 0;
+    bool asks = letter != NULL && option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0;
     for (struct packet *packet = end->first, *next; packet != NULL && (done < bytes || bytes == 0);
          packet = next) {
         next = packet->next;
@@ -268,15 +266,15 @@ static int64_t take_datagram(struct end *end, uint8_t *buffer, size_t bytes, int
     size_t whole = packet->bytes, got = whole < bytes ? whole : bytes;
     memcpy(buffer, packet->data, got);
     if (letter != NULL) {
-        letter->flags |= whole > bytes ? CUT : 0;
+        letter->flags |= whole > bytes ? MSG_TRUNC : 0;
         letter->address = packet->from;
-        if (option_value(&end->socket, LEVEL_SOCKET, CREDENTIALS) != 0)
+        if (option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0)
             tell_sender(packet, letter);
-        tell_files(packet, (flags & TAKE_NOTHING) != 0, letter);
+        tell_files(packet, (flags & MSG_PEEK) != 0, letter);
     }
-    if ((flags & TAKE_NOTHING) == 0)
+    if ((flags & MSG_PEEK) == 0)
         drop_first(end);
-    return (int64_t)((flags & CUT) != 0 ? whole : got);
+    return (int64_t)((flags & MSG_TRUNC) != 0 ? whole : got);
 }
 
 int unix_take_failure(struct socket *socket)
@@ -291,14 +289,14 @@ int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flag
                      struct letter *letter)
 {
     struct end *end = end_of(socket);
-    if (socket->type != TYPE_DATAGRAM && end->peer == NULL)
-        return socket->type == TYPE_STREAM ? -EINVAL : -ENOTCONN;
+    if (socket->type != SOCK_DGRAM && end->peer == NULL)
+        return socket->type == SOCK_STREAM ? -EINVAL : -ENOTCONN;
     if (end->first == NULL) {
         int failure = unix_take_failure(socket);
-        return failure != 0 ? -failure : (socket->shut & SHUT_READING) != 0 ? 0 : -EAGAIN;
+        return failure != 0 ? -failure : (socket->shut & RCV_SHUTDOWN) != 0 ? 0 : -EAGAIN;
     }
-    return socket->type == TYPE_STREAM
-               ? take_stream(end, buffer, bytes, (flags & TAKE_NOTHING) != 0, letter)
+    return socket->type == SOCK_STREAM
+               ? take_stream(end, buffer, bytes, (flags & MSG_PEEK) != 0, letter)
                : take_datagram(end, buffer, bytes, flags, letter);
 }
 

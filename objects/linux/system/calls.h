@@ -3,10 +3,11 @@
 #ifndef OBJECTS_LINUX_SYSTEM_CALLS_H
 #define OBJECTS_LINUX_SYSTEM_CALLS_H
 
+#include <linux/time.h>
+
 #include "objects/linux/entry/common.h"
 
 /* clock.c; deadlines are of the world's clock */
-enum { CLOCK_WALL = 0, CLOCK_OF_PROCESS = 2, CLOCK_OF_TASK = 3 };
 uint64_t ns_of(const struct linux_time *time);
 struct linux_time linux_time_of(uint64_t ns);
 bool time_is_valid(const struct linux_time *time);

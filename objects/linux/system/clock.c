@@ -1,5 +1,8 @@
 /* Clocks, and calls that wait for a time. */
 #include <asm-generic/errno.h>
+#include <linux/resource.h>
+#include <linux/time.h>
+#include <linux/timex.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
@@ -75,14 +78,14 @@ uint64_t deadline_ms(int timeout_ms)
     return timeout_ms < 0 ? ABI_NEVER : timeout_ms == 0 ? 0 : deadline_after(&time);
 }
 
-enum { WALL_COARSE = 5, WALL_ALARM = 8, ATOMIC = 11, CLOCKS = 12 };
-enum { BY_NUMBER = 2 }; /* of a process that is named */
+enum { CLOCKS = CLOCK_TAI + 1 };
+enum { CPUCLOCK_SCHED = 2 }; /* of a process that is named */
 
 /* Of a negative clock: the process or task whose computing it tells. -1: there is none. */
 static int64_t named_cpu_ns(int clock)
 {
     int id = ~(clock >> 3);
-    if ((clock & 3) > BY_NUMBER)
+    if ((clock & 3) > CPUCLOCK_SCHED)
         return -1;
     if ((clock & 4) != 0) {
         const struct task *task = id == 0 ? task_current() : task_of(id);
@@ -95,14 +98,14 @@ static int64_t named_cpu_ns(int clock)
 /* -1: there is no such clock. */
 static int64_t clock_ns(int clock)
 {
-    if (clock < 0 || clock >= CLOCKS || clock == 10)
+    if (clock < 0 || clock >= CLOCKS || clock == CLOCK_SGI_CYCLE)
         return clock < 0 ? named_cpu_ns(clock) : -1;
-    if (clock == CLOCK_OF_PROCESS)
+    if (clock == CLOCK_PROCESS_CPUTIME_ID)
         return (int64_t)process_cpu_ns(process_current());
-    if (clock == CLOCK_OF_TASK)
+    if (clock == CLOCK_THREAD_CPUTIME_ID)
         return (int64_t)task_cpu_ns(task_current());
-    bool by_wall_clock =
-        clock == CLOCK_WALL || clock == WALL_COARSE || clock == WALL_ALARM || clock == ATOMIC;
+    bool by_wall_clock = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
+                         clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
     return abi_call(by_wall_clock ? ABI_CALL_WALL_CLOCK : ABI_CALL_CLOCK, 0, 0, 0);
 }
 
@@ -133,7 +136,7 @@ int64_t linux_clock_getres(int clock, uint64_t told)
 
 int64_t linux_gettimeofday(uint64_t told, uint64_t zone)
 {
-    uint64_t ns = (uint64_t)clock_ns(CLOCK_WALL);
+    uint64_t ns = (uint64_t)clock_ns(CLOCK_REALTIME);
     const int64_t time[2] = {(int64_t)(ns / NS_PER_S), (int64_t)(ns % NS_PER_S / 1000)};
     const uint32_t none[2] = {0};
     if ((told != 0 && !program_give(told, time, sizeof time)) ||
@@ -144,7 +147,7 @@ int64_t linux_gettimeofday(uint64_t told, uint64_t zone)
 
 int64_t linux_time(uint64_t told)
 {
-    int64_t s = clock_ns(CLOCK_WALL) / (int64_t)NS_PER_S;
+    int64_t s = clock_ns(CLOCK_REALTIME) / (int64_t)NS_PER_S;
     return told != 0 && !program_give(told, &s, sizeof s) ? -EFAULT : s;
 }
 
@@ -154,8 +157,6 @@ struct steering {
     int64_t tolerance, s, us, tick_us, rest[14];
 };
 
-enum { ONLY_READS = 0xa001, NOT_IN_STEP = 0x40, CLOCK_IS_UNSURE = 5 };
-
 /* Nothing in a world steers it, and nobody may: it is the nodes'. So it is told as on a Linux without
  * a server of time. */
 int64_t linux_clock_adjtime(int clock, uint64_t at)
@@ -163,28 +164,28 @@ int64_t linux_clock_adjtime(int clock, uint64_t at)
     struct steering asked;
     if (!program_take(&asked, at, sizeof asked))
         return -EFAULT;
-    if (clock != CLOCK_WALL)
+    if (clock != CLOCK_REALTIME)
         return clock_exists(clock) ? -EOPNOTSUPP : -EINVAL;
     uint32_t modes = (uint32_t)asked.modes;
-    if (modes != 0 && modes != ONLY_READS)
+    if (modes != 0 && modes != ADJ_OFFSET_SS_READ)
         return -EPERM;
-    const struct linux_time now = linux_time_of((uint64_t)clock_ns(CLOCK_WALL));
+    const struct linux_time now = linux_time_of((uint64_t)clock_ns(CLOCK_REALTIME));
     const struct steering told = {.modes = modes,
                                   .error_max_us = 16000000,
                                   .error_us = 16000000,
-                                  .status = NOT_IN_STEP,
+                                  .status = STA_UNSYNC,
                                   .constant = 2,
                                   .precision_us = 1,
                                   .tolerance = 500 << 16,
                                   .s = now.s,
                                   .us = now.ns / 1000,
                                   .tick_us = NS_A_TICK / 1000};
-    return program_give(at, &told, sizeof told) ? CLOCK_IS_UNSURE : -EFAULT;
+    return program_give(at, &told, sizeof told) ? TIME_ERROR : -EFAULT;
 }
 
 int64_t linux_adjtimex(uint64_t at)
 {
-    return linux_clock_adjtime(CLOCK_WALL, at);
+    return linux_clock_adjtime(CLOCK_REALTIME, at);
 }
 
 /* `left` 0: the program does not want to know. */
@@ -215,14 +216,14 @@ int64_t linux_nanosleep(uint64_t time_at, uint64_t left)
 int64_t linux_clock_nanosleep(int clock, int flags, uint64_t time_at, uint64_t left)
 {
     struct linux_time time;
-    bool absolute = (flags & 1) != 0;
-    if (clock == CLOCK_OF_TASK || !clock_exists(clock))
+    bool absolute = (flags & TIMER_ABSTIME) != 0;
+    if (clock == CLOCK_THREAD_CPUTIME_ID || !clock_exists(clock))
         return -EINVAL;
     if (!program_take(&time, time_at, sizeof time))
         return -EFAULT;
     if (!time_is_valid(&time))
         return -EINVAL;
-    return absolute ? sleep_until(deadline_at(&time, clock == CLOCK_WALL), 0)
+    return absolute ? sleep_until(deadline_at(&time, clock == CLOCK_REALTIME), 0)
                     : sleep_until(deadline_after(&time), left);
 }
 
@@ -246,18 +247,17 @@ void tell_usage(int64_t told[18], uint64_t cpu_ns, uint64_t pages)
     told[4] = (int64_t)pages * 4; /* KiB */
 }
 
-enum { OWN = 0, CHILDREN = -1, ONE_TASK = 1 };
-
 int64_t linux_getrusage(int who, uint64_t told)
 {
     const struct process *process = process_current();
     int64_t usage[18];
-    if (who < CHILDREN || who > ONE_TASK)
+    if (who < RUSAGE_CHILDREN || who > RUSAGE_THREAD)
         return -EINVAL;
-    if (who == CHILDREN)
+    if (who == RUSAGE_CHILDREN)
         tell_usage(usage, process->children_cpu_ns, process->children_most_pages);
     else
-        tell_usage(usage, who == OWN ? process_cpu_ns(process) : task_cpu_ns(task_current()),
+        tell_usage(usage,
+                   who == RUSAGE_SELF ? process_cpu_ns(process) : task_cpu_ns(task_current()),
                    space_pages(process->space));
     return program_give(told, usage, sizeof usage) ? 0 : -EFAULT;
 }

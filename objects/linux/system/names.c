@@ -31,7 +31,7 @@ void system_set_name(unsigned which, const char *name, size_t bytes)
 static int64_t set_name(unsigned which, uint64_t told, int bytes)
 {
     char wanted[SYSTEM_NAME_BYTES] = {0};
-    if (!identity_can(identity_current(), CAN_ADMINISTER))
+    if (!identity_can(identity_current(), CAP_SYS_ADMIN))
         return -EPERM;
     if (bytes < 0 || bytes >= SYSTEM_NAME_BYTES)
         return -EINVAL;

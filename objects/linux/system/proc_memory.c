@@ -129,9 +129,9 @@ static int64_t add_regions(struct text *text, const struct node *node, bool with
         const char *name = place_name(region, path, process);
         size_t first = text->bytes;
         text_add(text, "%08lx-%08lx %c%c%c%c %08lx 00:%02x %lu ", region->first, region->end,
-                 (region->rights & MAY_READ) != 0 ? 'r' : '-',
-                 (region->rights & MAY_WRITE) != 0 ? 'w' : '-',
-                 (region->rights & MAY_EXECUTE) != 0 ? 'x' : '-', region->shared ? 's' : 'p',
+                 (region->rights & PROT_READ) != 0 ? 'r' : '-',
+                 (region->rights & PROT_WRITE) != 0 ? 'w' : '-',
+                 (region->rights & PROT_EXEC) != 0 ? 'x' : '-', region->shared ? 's' : 'p',
                  region->offset, region->node == NULL ? 0 : volume_of(region->node)->number,
                  region->node == NULL ? 0 : region->node->number);
         if (*name != 0)
@@ -185,7 +185,7 @@ int64_t proc_store_bias(const struct node *node, const char *text, size_t bytes)
         return -EINVAL;
     if (process == NULL)
         return -ESRCH;
-    if (identity_can(identity_current(), CAN_RESOURCE))
+    if (identity_can(identity_current(), CAP_SYS_RESOURCE))
         process->shortage_bias_min = (int16_t)bias;
     if (bias < process->shortage_bias_min)
         return -EACCES;

@@ -1,4 +1,6 @@
 /* /proc/net: sockets, interfaces and routes. */
+#include <linux/if_addr.h>
+#include <linux/net.h>
 #include <linux/stat.h>
 #include <string.h>
 
@@ -15,8 +17,6 @@ static unsigned long inode_of(const struct socket *socket)
     return node == NULL ? 0 : node->number;
 }
 
-enum { UNCONNECTED = 1, CONNECTING, CONNECTED }; /* as Linux numbers them */
-
 static void add_unix(struct text *text, const struct socket *socket)
 {
     struct address name, peer;
@@ -24,9 +24,9 @@ static void add_unix(struct text *text, const struct socket *socket)
     bool connected = kind_of(socket)->name(socket, true, &peer) == 0;
     text_add(text, "%016lx: %08X 00000000 %08X %04X %02X %5lu", (uint64_t)socket,
              socket->file == NULL ? 2 : 2 + connected, socket->listens ? 0x10000 : 0, socket->type,
-             socket->file == NULL ? CONNECTING
-             : connected          ? CONNECTED
-                                  : UNCONNECTED,
+             socket->file == NULL ? SS_CONNECTING
+             : connected          ? SS_CONNECTED
+                                  : SS_UNCONNECTED,
              inode_of(socket));
     if (name.bytes > 2)
         text_add(text, " ");
@@ -41,7 +41,7 @@ static int64_t fill_unix(struct text *text, const struct node *node)
     text_add(text, "Num       RefCount Protocol Flags    Type St Inode Path\n");
     for (const struct socket *socket = sockets_next(NULL); socket != NULL;
          socket = sockets_next(socket)) {
-        if (socket->family == FAMILY_UNIX)
+        if (socket->family == AF_UNIX)
             add_unix(text, socket);
     }
     return 0;
@@ -51,7 +51,7 @@ static int64_t fill_unix(struct text *text, const struct node *node)
 static void add_end(struct text *text, int family, const struct address *address)
 {
     static const struct address any;
-    bool six = family == FAMILY_IP6;
+    bool six = family == AF_INET6;
     const uint8_t *data = (address == NULL || address->bytes == 0 ? &any : address)->data;
     const uint8_t *at = data + (six ? 8 : 4);
     for (unsigned i = 0; i < (six ? 16u : 4u); i += 4)
@@ -71,8 +71,8 @@ static void add_ip(struct text *text, const struct socket *socket, unsigned line
              "%02X %08X:%08X 00:00000000 00000000 %5u        0 %lu 1 0000000000000000 100 0 0 10 "
              "0\n",
              socket->kind == KIND_TCP ? kind_of(socket)->phase(socket)
-             : connected              ? PHASE_OPEN
-                                      : PHASE_CLOSED,
+             : connected              ? TCP_ESTABLISHED
+                                      : TCP_CLOSE,
              (unsigned)(socket->listens ? 0 : ip_under_way(socket)),
              (unsigned)(socket->listens ? ip_under_way(socket) : kind_of(socket)->unread(socket)),
              socket->user, inode_of(socket));
@@ -81,7 +81,7 @@ static void add_ip(struct text *text, const struct socket *socket, unsigned line
 /* Those without a port are not there yet, nor are those of TCP that neither listen nor connect. */
 static bool is_told(const struct socket *socket)
 {
-    return socket->kind == KIND_TCP ? kind_of(socket)->phase(socket) != PHASE_CLOSED
+    return socket->kind == KIND_TCP ? kind_of(socket)->phase(socket) != TCP_CLOSE
                                     : ip_has_port(socket);
 }
 
@@ -91,10 +91,9 @@ static int64_t fill_ip(struct text *text, int family, int type)
 {
     text_add(text,
              "  sl  local_address%s st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode",
-             family == FAMILY_IP
-                 ? " rem_address  "
-                 : "                         remote_address                       ");
-    if (family == FAMILY_IP && type == TYPE_STREAM)
+             family == AF_INET ? " rem_address  "
+                               : "                         remote_address                       ");
+    if (family == AF_INET && type == SOCK_STREAM)
         text_fill(text, 0, TCP_HEAD_BYTES);
     text_add(text, "\n");
     unsigned line = 0;
@@ -109,25 +108,25 @@ static int64_t fill_ip(struct text *text, int family, int type)
 static int64_t fill_tcp(struct text *text, const struct node *node)
 {
     (void)node;
-    return fill_ip(text, FAMILY_IP, TYPE_STREAM);
+    return fill_ip(text, AF_INET, SOCK_STREAM);
 }
 
 static int64_t fill_tcp6(struct text *text, const struct node *node)
 {
     (void)node;
-    return fill_ip(text, FAMILY_IP6, TYPE_STREAM);
+    return fill_ip(text, AF_INET6, SOCK_STREAM);
 }
 
 static int64_t fill_udp(struct text *text, const struct node *node)
 {
     (void)node;
-    return fill_ip(text, FAMILY_IP, TYPE_DATAGRAM);
+    return fill_ip(text, AF_INET, SOCK_DGRAM);
 }
 
 static int64_t fill_udp6(struct text *text, const struct node *node)
 {
     (void)node;
-    return fill_ip(text, FAMILY_IP6, TYPE_DATAGRAM);
+    return fill_ip(text, AF_INET6, SOCK_DGRAM);
 }
 
 static int64_t fill_interfaces(struct text *text, const struct node *node)
@@ -150,7 +149,7 @@ static int64_t fill_interfaces(struct text *text, const struct node *node)
 static int64_t fill_raw(struct text *text, const struct node *node)
 {
     (void)node;
-    return fill_ip(text, FAMILY_IP, 0);
+    return fill_ip(text, AF_INET, 0);
 }
 
 static void add_address6(struct text *text, const struct endpoint *endpoint)
@@ -167,13 +166,8 @@ static uint32_t word_of(const struct endpoint *endpoint)
     return word;
 }
 
-enum {
-    SCOPE_HOST = 0x10,
-    SCOPE_LINK = 0x20,
-    DEPRECATED = 0x20,
-    PERMANENT = 0x80
-}; /* of addresses */
-enum { ROUTE_UP = 1, ROUTE_BY_GATEWAY = 2 };
+enum { IPV6_ADDR_LOOPBACK = 0x10, IPV6_ADDR_LINKLOCAL = 0x20 }; /* of addresses */
+enum { RTF_UP = 1, RTF_GATEWAY = 2 };
 
 static int64_t fill_addresses6(struct text *text, const struct node *node)
 {
@@ -186,11 +180,11 @@ static int64_t fill_addresses6(struct text *text, const struct node *node)
             continue;
         add_address6(text, &own->address);
         text_add(text, "%02x %02x %02x %02x %8s\n", own->link, own->prefix_bits,
-                 own->link == LINK_LOOP               ? SCOPE_HOST
-                 : endpoint_is_of_link(&own->address) ? SCOPE_LINK
+                 own->link == LINK_LOOP               ? IPV6_ADDR_LOOPBACK
+                 : endpoint_is_of_link(&own->address) ? IPV6_ADDR_LINKLOCAL
                                                       : 0,
-                 !own->is_advertised     ? PERMANENT
-                 : own->preferred_s == 0 ? DEPRECATED
+                 !own->is_advertised     ? IFA_F_PERMANENT
+                 : own->preferred_s == 0 ? IFA_F_DEPRECATED
                                          : 0,
                  interface.name);
     }
@@ -204,7 +198,7 @@ static void add_routes(struct text *text, enum endpoint_version version)
         const struct route *route = &all[i];
         const struct interface interface = interface_of(route->link);
         bool is_near = endpoint_is_any(&route->gateway);
-        unsigned flags = ROUTE_UP | (is_near ? 0 : ROUTE_BY_GATEWAY);
+        unsigned flags = RTF_UP | (is_near ? 0 : RTF_GATEWAY);
         if (route->target.version != version)
             continue;
         if (version == ENDPOINT_IP4) {

@@ -229,7 +229,7 @@ static int64_t fill_io(struct text *text, const struct node *node)
 
 static int64_t fill_limits(struct text *text, const struct node *node)
 {
-    static const char *const names[LIMITS][2] = {
+    static const char *const names[RLIM_NLIMITS][2] = {
         {"Max cpu time", "seconds"},     {"Max file size", "bytes"},
         {"Max data size", "bytes"},      {"Max stack size", "bytes"},
         {"Max core file size", "bytes"}, {"Max resident set", "bytes"},
@@ -242,7 +242,7 @@ static int64_t fill_limits(struct text *text, const struct node *node)
     if (process == NULL)
         return -ESRCH;
     text_add(text, "%-26s%-21s%-21s%-10s\n", "Limit", "Soft Limit", "Hard Limit", "Units");
-    for (unsigned i = 0; i < LIMITS; i++) {
+    for (unsigned i = 0; i < RLIM_NLIMITS; i++) {
         text_add(text, "%-26s", names[i][0]);
         for (unsigned j = 0; j < 2; j++) {
             if (process->limits[i][j] == UINT64_MAX)

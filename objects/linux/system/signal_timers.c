@@ -1,5 +1,8 @@
 /* Timers that send signals: alarm, setitimer, timer_create. */
 #include <asm-generic/errno.h>
+#include <asm/siginfo.h>
+#include <asm/signal.h>
+#include <linux/time.h>
 #include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
@@ -14,10 +17,9 @@
 
 /* --- Alarms: three for each process ----------------------------------------------------------- */
 
-enum { BY_TIME = 0, ALARMS = 3 };
-enum { KILL = 9, ALARM = 14, CPU_LIMIT = 24, VIRTUAL_ALARM = 26, PROFILE = 27 };
+enum { ALARMS = ITIMER_PROF + 1 };
 
-static const int alarm_signals[ALARMS] = {ALARM, VIRTUAL_ALARM, PROFILE};
+static const int alarm_signals[ALARMS] = {SIGALRM, SIGVTALRM, SIGPROF};
 
 /* As programs have it: two times with microseconds. */
 struct alarm_setting {
@@ -31,13 +33,13 @@ void alarm_is_due(struct due *due, uint64_t now_ns)
     alarm->next_ns = alarm->interval_ns == 0 ? 0 : now_ns + alarm->interval_ns;
     due_set(due, DUE_ALARM, alarm->next_ns);
     if (process != NULL)
-        signal_send(process, NULL, ALARM);
+        signal_send(process, NULL, SIGALRM);
 }
 
 static struct alarm_setting setting_of(const struct process *process, int which)
 {
     const struct interval_timer *alarm = &process->alarms[which];
-    uint64_t now_ns = which == BY_TIME ? abi_clock() : process_cpu_ns(process);
+    uint64_t now_ns = which == ITIMER_REAL ? abi_clock() : process_cpu_ns(process);
     uint64_t left_us = alarm->next_ns == 0       ? 0
                        : alarm->next_ns > now_ns ? (alarm->next_ns - now_ns + 999) / 1000
                                                  : 1;
@@ -60,11 +62,11 @@ static void set_alarm(struct process *process, int which, const struct alarm_set
 {
     struct interval_timer *alarm = &process->alarms[which];
     uint64_t value_ns = ns_of_us(wanted->value_s, wanted->value_us);
-    uint64_t now_ns = which == BY_TIME ? abi_clock() : process_cpu_ns(process);
+    uint64_t now_ns = which == ITIMER_REAL ? abi_clock() : process_cpu_ns(process);
     alarm->process = process->id;
     alarm->interval_ns = ns_of_us(wanted->interval_s, wanted->interval_us);
     alarm->next_ns = value_ns == 0 ? 0 : now_ns + value_ns;
-    if (which == BY_TIME)
+    if (which == ITIMER_REAL)
         due_set(&alarm->due, DUE_ALARM, alarm->next_ns);
 }
 
@@ -97,8 +99,9 @@ int64_t linux_setitimer(int which, uint64_t new, uint64_t old)
 int64_t linux_alarm(unsigned seconds)
 {
     struct process *process = process_current();
-    const struct alarm_setting before = setting_of(process, BY_TIME), wanted = {.value_s = seconds};
-    set_alarm(process, BY_TIME, &wanted);
+    const struct alarm_setting before = setting_of(process, ITIMER_REAL),
+                               wanted = {.value_s = seconds};
+    set_alarm(process, ITIMER_REAL, &wanted);
     return before.value_s +
            (before.value_us >= US_PER_S / 2 || (before.value_s == 0 && before.value_us > 0));
 }
@@ -106,19 +109,16 @@ int64_t linux_alarm(unsigned seconds)
 /* Who computes longer than it may gets a signal each second, and ends at last. */
 static void look_at_limit(struct process *process)
 {
-    uint64_t s = process_cpu_ns(process) / NS_PER_S, *limits = process->limits[LIMIT_CPU_S];
+    uint64_t s = process_cpu_ns(process) / NS_PER_S, *limits = process->limits[RLIMIT_CPU];
     if (s >= limits[1]) {
-        signal_send(process, NULL, KILL);
+        signal_send(process, NULL, SIGKILL);
     } else if (s >= limits[0]) {
-        signal_send(process, NULL, CPU_LIMIT);
+        signal_send(process, NULL, SIGXCPU);
         limits[0] = s + 1;
     }
 }
 
 /* --- Timers that programs make ---------------------------------------------------------------- */
-
-enum { NOTIFY_SIGNAL = 0, NOTIFY_NONE = 1, NOTIFY_LIBRARY = 2, NOTIFY_TASK = 4, BY_TIMER = -2 };
-enum { ABSOLUTE = 1 };
 
 struct timer_event {
     uint64_t value;
@@ -144,7 +144,7 @@ static unsigned timer_count, computing_count; /* the second: of those that count
 
 static bool counts_computing(const struct signal_timer *timer)
 {
-    return timer->clock == CLOCK_OF_PROCESS || timer->clock == CLOCK_OF_TASK;
+    return timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->clock == CLOCK_THREAD_CPUTIME_ID;
 }
 
 static uint64_t counted_ns(const struct signal_timer *timer)
@@ -172,7 +172,7 @@ static void send(struct signal_timer *timer, uint64_t now_ns)
     set_timer(timer, interval_ns == 0 ? 0 : timer->next_ns + (missed + 1) * interval_ns);
     const struct signal_info info = {
         .number = timer->signal,
-        .code = BY_TIMER,
+        .code = SI_TIMER,
         .words = {(uint32_t)timer->number | (uint64_t)timer->missed << 32, timer->value}};
     if (process == NULL || timer->signal == 0)
         return;
@@ -187,7 +187,7 @@ void signal_timer_is_due(struct due *due, uint64_t now_ns)
 
 void timers_note_computing(struct process *process)
 {
-    for (int i = BY_TIME + 1; i < ALARMS; i++) {
+    for (int i = ITIMER_REAL + 1; i < ALARMS; i++) {
         struct interval_timer *alarm = &process->alarms[i];
         uint64_t now_ns = alarm->next_ns == 0 ? 0 : process_cpu_ns(process);
         if (alarm->next_ns == 0 || alarm->next_ns > now_ns)
@@ -195,7 +195,7 @@ void timers_note_computing(struct process *process)
         alarm->next_ns = alarm->interval_ns == 0 ? 0 : now_ns + alarm->interval_ns;
         signal_send(process, NULL, alarm_signals[i]);
     }
-    if (process->limits[LIMIT_CPU_S][0] != UINT64_MAX && !process->ended)
+    if (process->limits[RLIMIT_CPU][0] != UINT64_MAX && !process->ended)
         look_at_limit(process);
     for (struct signal_timer *timer = computing_count == 0 ? NULL : timers; timer != NULL;
          timer = timer->next) {
@@ -216,19 +216,20 @@ static struct signal_timer *timer_of(int number)
 
 static int64_t check_event(const struct timer_event *event)
 {
-    if (event->notify == NOTIFY_NONE)
+    if (event->notify == SIGEV_NONE)
         return 0;
-    if ((event->notify != NOTIFY_SIGNAL && event->notify != NOTIFY_LIBRARY &&
-         event->notify != NOTIFY_TASK) ||
+    if ((event->notify != SIGEV_SIGNAL && event->notify != SIGEV_THREAD &&
+         event->notify != SIGEV_THREAD_ID) ||
         event->signal < 1 || event->signal >= SIGNALS)
         return -EINVAL;
-    const struct task *task = event->notify == NOTIFY_TASK ? task_of(event->task) : task_current();
+    const struct task *task =
+        event->notify == SIGEV_THREAD_ID ? task_of(event->task) : task_current();
     return task != NULL && task->process == process_current() ? 0 : -EINVAL;
 }
 
 int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
 {
-    struct timer_event event = {.signal = ALARM};
+    struct timer_event event = {.signal = SIGALRM};
     if (event_at != 0 && !program_take(&event, event_at, sizeof event))
         return -EFAULT;
     int64_t error = clock_exists(clock) ? check_event(&event) : -EINVAL;
@@ -245,9 +246,9 @@ int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
         .process = process_current()->id,
         .number = number,
         .clock = clock,
-        .counted = clock == CLOCK_OF_TASK ? task_current()->id : 0,
-        .signal = event.notify == NOTIFY_NONE ? 0 : event.signal,
-        .task = event.notify == NOTIFY_TASK ? event.task : 0,
+        .counted = clock == CLOCK_THREAD_CPUTIME_ID ? task_current()->id : 0,
+        .signal = event.notify == SIGEV_NONE ? 0 : event.signal,
+        .task = event.notify == SIGEV_THREAD_ID ? event.task : 0,
         .value = event_at != 0 ? event.value : (uint64_t)number,
     };
     if (!program_give(number_at, &number, sizeof number)) {
@@ -288,14 +289,14 @@ int64_t linux_timer_settime(int number, int flags, uint64_t new, uint64_t old)
     if (timer == NULL || !time_is_valid(&wanted.value) || !time_is_valid(&wanted.interval))
         return -EINVAL;
     const struct linux_timer_setting before = told_of(timer);
-    bool absolute = (flags & ABSOLUTE) != 0;
+    bool absolute = (flags & TIMER_ABSTIME) != 0;
     timer->missed = 0;
     timer->interval_ns = ns_of(&wanted.interval);
     uint64_t value_ns = ns_of(&wanted.value);
     if (counts_computing(timer))
         set_timer(timer, value_ns == 0 || absolute ? value_ns : counted_ns(timer) + value_ns);
     else
-        set_timer(timer, timer_start(&wanted.value, absolute, timer->clock == CLOCK_WALL));
+        set_timer(timer, timer_start(&wanted.value, absolute, timer->clock == CLOCK_REALTIME));
     return old != 0 && !program_give(old, &before, sizeof before) ? -EFAULT : 0;
 }
 
@@ -328,7 +329,7 @@ int64_t linux_timer_delete(int number)
 
 void alarms_end(struct process *process)
 {
-    due_set(&process->alarms[BY_TIME].due, DUE_ALARM, 0);
+    due_set(&process->alarms[ITIMER_REAL].due, DUE_ALARM, 0);
 }
 
 void timers_end(const struct process *process)

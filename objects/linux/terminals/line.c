@@ -1,11 +1,10 @@
 #include "objects/linux/terminals/line.h"
 
 #include <asm-generic/errno.h>
+#include <asm/signal.h>
 #include <string.h>
 
 #include "objects/linux/files/pipes.h"
-
-enum { INTERRUPT = 2, QUIT = 3, STOP_BY_KEY = 20 };
 
 void line_init(struct line *line, struct pipe *typed, struct pipe *screen)
 {
@@ -150,9 +149,9 @@ static void finish(struct line *line)
 static bool take_signal(struct line *line, uint8_t key)
 {
     const cc_t *keys = line->modes.c_cc;
-    int number = key == keys[VINTR]   ? INTERRUPT
-                 : key == keys[VQUIT] ? QUIT
-                 : key == keys[VSUSP] ? STOP_BY_KEY
+    int number = key == keys[VINTR]   ? SIGINT
+                 : key == keys[VQUIT] ? SIGQUIT
+                 : key == keys[VSUSP] ? SIGTSTP
                                       : 0;
     if ((line->modes.c_lflag & ISIG) == 0 || number == 0 || key == 0)
         return false;

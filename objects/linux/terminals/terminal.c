@@ -2,6 +2,7 @@
 
 #include <asm-generic/errno.h>
 #include <asm-generic/ioctls.h>
+#include <asm/signal.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
 #include <linux/stat.h>
@@ -17,9 +18,6 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/terminals/line.h"
-
-enum { HANG_UP = 1, CONTINUE = 18, WRITES_BEHIND = 22, WINDOW_CHANGED = 28 };
-enum { FLUSHED_KEYS = 1, FLUSHED_SCREEN = 2 }; /* as the user's end is told */
 
 struct terminal {
     struct line line; /* first: its signals come back here */
@@ -75,7 +73,7 @@ void terminal_set_window(struct terminal *terminal, uint16_t rows, uint16_t colu
         return;
     terminal->window[0] = rows;
     terminal->window[1] = columns;
-    signal_group(terminal, WINDOW_CHANGED);
+    signal_group(terminal, SIGWINCH);
 }
 
 uint32_t terminal_of_session(int session, int *group)
@@ -92,8 +90,8 @@ void terminals_end_session(int session)
     struct terminal *terminal = terminal_of(session);
     if (terminal == NULL)
         return;
-    signal_group(terminal, HANG_UP);
-    signal_group(terminal, CONTINUE);
+    signal_group(terminal, SIGHUP);
+    signal_group(terminal, SIGCONT);
     terminal->session = terminal->group = 0;
 }
 
@@ -135,9 +133,10 @@ static int64_t set_group(struct terminal *terminal, int group)
         return -ESRCH;
     if (found->session != self->session)
         return -EPERM;
-    bool blocked = (task_current()->blocked >> (WRITES_BEHIND - 1) & 1) != 0;
-    if (self->group != terminal->group && !blocked && self->actions[WRITES_BEHIND].handler != 1) {
-        signal_send(process_current(), NULL, WRITES_BEHIND);
+    bool blocked = (task_current()->blocked >> (SIGTTOU - 1) & 1) != 0;
+    if (self->group != terminal->group && !blocked &&
+        self->actions[SIGTTOU].handler != HANDLER_IGNORE) {
+        signal_send(process_current(), NULL, SIGTTOU);
         return -ERESTARTSYS;
     }
     terminal->group = group;
@@ -155,9 +154,9 @@ static void empty(struct pipe *pipe)
 
 static int64_t flush(struct terminal *terminal, uint64_t which, bool by_user)
 {
-    if (which > 2)
+    if (which > TCIOFLUSH)
         return -EINVAL;
-    bool reads = which != 1, writes = which != 0;
+    bool reads = which != TCOFLUSH, writes = which != TCIFLUSH;
     if (by_user ? writes : reads)
         line_flush(&terminal->line);
     if (by_user ? reads : writes)
@@ -165,11 +164,12 @@ static int64_t flush(struct terminal *terminal, uint64_t which, bool by_user)
     task_event(terminal->keys);
     task_event(terminal->screen);
     if (!by_user && terminal->packets)
-        terminal->news |= (reads ? FLUSHED_KEYS : 0) | (writes ? FLUSHED_SCREEN : 0);
+        terminal->news |= (reads ? TIOCPKT_FLUSHREAD : 0) | (writes ? TIOCPKT_FLUSHWRITE : 0);
     return 0;
 }
 
-enum { GET_MODES2 = 0x542a, SET_MODES2 = 0x542b, GET_SESSION = 0x5429, OPEN_PEER = 0x5441 };
+/* An ioctl request without its direction and size. */
+#define NUMBER_OF(request) ((request)&0xffff)
 
 /* The newer calls have the speed of both directions behind the modes. */
 struct newer_modes {
@@ -180,14 +180,14 @@ struct newer_modes {
 static int64_t move_modes(struct terminal *terminal, uint32_t request, uint64_t argument)
 {
     struct newer_modes told = {.modes = terminal->line.modes, .speeds = {38400, 38400}};
-    uint32_t kind = request & 0xffff;
-    if (kind == TCGETS || kind == GET_MODES2) {
-        size_t bytes = kind == GET_MODES2 ? sizeof told : sizeof told.modes;
+    uint32_t kind = NUMBER_OF(request);
+    if (kind == TCGETS || kind == NUMBER_OF(TCGETS2)) {
+        size_t bytes = kind == NUMBER_OF(TCGETS2) ? sizeof told : sizeof told.modes;
         return program_give(argument, &told, bytes) ? 0 : -EFAULT;
     }
     if (!program_take(&told.modes, argument, sizeof told.modes))
         return -EFAULT;
-    if (kind == TCSETSF || kind == SET_MODES2 + 2)
+    if (kind == TCSETSF || kind == NUMBER_OF(TCSETSF2))
         line_flush(&terminal->line);
     line_set_modes(&terminal->line, &told.modes);
     task_event(terminal->keys);
@@ -202,28 +202,28 @@ static int64_t set_window(struct terminal *terminal, uint64_t argument)
     if (memcmp(terminal->window, window, sizeof window) == 0)
         return 0;
     memcpy(terminal->window, window, sizeof window);
-    signal_group(terminal, WINDOW_CHANGED);
+    signal_group(terminal, SIGWINCH);
     return 0;
 }
 
 static int64_t control(struct terminal *terminal, uint64_t request, uint64_t argument)
 {
-    switch ((uint32_t)request & 0xffff) {
+    switch (NUMBER_OF((uint32_t)request)) {
     case TCGETS:
     case TCSETS:
     case TCSETSW:
     case TCSETSF:
-    case GET_MODES2:
-    case SET_MODES2:
-    case SET_MODES2 + 1:
-    case SET_MODES2 + 2:
+    case NUMBER_OF(TCGETS2):
+    case NUMBER_OF(TCSETS2):
+    case NUMBER_OF(TCSETSW2):
+    case NUMBER_OF(TCSETSF2):
         return move_modes(terminal, (uint32_t)request, argument);
     case TIOCGWINSZ:
         return program_give(argument, terminal->window, sizeof terminal->window) ? 0 : -EFAULT;
     case TIOCSWINSZ:
         return set_window(terminal, argument);
     case TIOCSCTTY:
-        return take(terminal, argument != 0 && identity_can(identity_current(), CAN_ADMINISTER));
+        return take(terminal, argument != 0 && identity_can(identity_current(), CAP_SYS_ADMIN));
     case TCSBRK:
     case TCSBRKP:
     case TCXONC:
@@ -266,7 +266,7 @@ static int64_t program_control(struct file *file, uint64_t request, uint64_t arg
     case TIOCNOTTY:
         return release(terminal);
     case TIOCGPGRP:
-    case GET_SESSION:
+    case TIOCGSID:
         if (!is_own)
             return -ENOTTY;
         return control_tell(argument,
@@ -441,8 +441,8 @@ void terminal_leave(struct terminal *terminal)
     char name[16];
     (void)snprintf(name, sizeof name, "%d", terminal->number);
     terminal->user_gone = true;
-    signal_group(terminal, HANG_UP);
-    signal_group(terminal, CONTINUE);
+    signal_group(terminal, SIGHUP);
+    signal_group(terminal, SIGCONT);
     struct node *node = terminal->node;
     node->bound = NULL;
     folder_remove(node->parent, name);
@@ -503,7 +503,7 @@ static int64_t user_control(struct file *file, uint64_t request, uint64_t argume
         return 0;
     case TIOCGPGRP:
         return control_tell(argument, terminal->group);
-    case OPEN_PEER:
+    case TIOCGPTPEER:
         return node_open(terminal->node, (uint32_t)argument);
     case FIONREAD:
         return control_tell(argument, (int32_t)pipe_bytes(terminal->screen));

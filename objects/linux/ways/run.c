@@ -1,6 +1,7 @@
 #include "objects/linux/ways/run.h"
 
 #include <asm-generic/errno.h>
+#include <asm/signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +14,7 @@
 #include "objects/linux/ways/limits.h"
 #include "objects/linux/ways/run_start.h"
 
-enum { HANG_UP = 1, CONTINUE = 18, EXITED = 8 /* bits, of a status */ };
+enum { EXITED = 8 }; /* bits, of a status */
 
 struct run {
     const struct run_way *way;
@@ -233,8 +234,8 @@ void run_leave(struct run *run)
         return;
     }
     if (run->terminal != NULL || !run->way->as_sshd) {
-        run_signal(run, HANG_UP);
-        run_signal(run, CONTINUE);
+        run_signal(run, SIGHUP);
+        run_signal(run, SIGCONT);
     }
     let_go(run);
     forget(run);

@@ -219,7 +219,7 @@ static int64_t load(struct process *process, const struct wish *wish, int *statu
     struct node *folder = find(tree_root(), wish->folder == NULL ? wish->user.home : wish->folder);
     user_become(&wish->user, &process->identity);
     if (folder != NULL && S_ISDIR(folder->mode) &&
-        identity_may(&process->identity, folder, TO_EXECUTE) == 0)
+        identity_may(&process->identity, folder, MAY_EXEC) == 0)
         process_set_folder(process, folder);
     else if (wish->folder != NULL)
         return -ENOTDIR;
