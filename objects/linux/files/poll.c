@@ -8,8 +8,8 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/numbers.h"
 #include "objects/linux/memory/program_memory.h"
 
 int64_t poll_block(uint64_t mask, size_t mask_bytes)

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/numbers.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/watches.h"

@@ -14,7 +14,7 @@
 
 #include "objects/core/threads.h"
 #include "objects/linux/entry/registers.h"
-#include "objects/linux/files/numbers.h"
+#include "objects/linux/files/fdtable.h"
 #include "objects/linux/mounts/mount.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/process/limits.h"

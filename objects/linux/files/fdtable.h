@@ -2,8 +2,8 @@
  *
  * The lowest that is free is given next, as on Linux, without a look at all others. A table has room
  * for as many as the process used, so that a fork copies no more. */
-#ifndef OBJECTS_LINUX_FILES_NUMBERS_H
-#define OBJECTS_LINUX_FILES_NUMBERS_H
+#ifndef OBJECTS_LINUX_FILES_FDTABLE_H
+#define OBJECTS_LINUX_FILES_FDTABLE_H
 
 #include <stdbool.h>
 #include <stdint.h>

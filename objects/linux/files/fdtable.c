@@ -1,4 +1,4 @@
-#include "objects/linux/files/numbers.h"
+#include "objects/linux/files/fdtable.h"
 
 #include <asm-generic/errno.h>
 #include <stdlib.h>
