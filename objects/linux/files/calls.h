@@ -142,7 +142,7 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
 int64_t linux_pipe(uint64_t numbers);
 int64_t linux_pipe2(uint64_t numbers, uint32_t flags);
 
-/* counters.c */
+/* eventfd.c */
 int64_t linux_eventfd(unsigned value);
 int64_t linux_eventfd2(unsigned value, int flags);
 int64_t linux_timerfd_create(int clock, uint32_t flags);
