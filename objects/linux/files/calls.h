@@ -24,7 +24,7 @@ int64_t linux_io_pgetevents(uint64_t context, int64_t least, int64_t most, uint6
 /* locks.c */
 int64_t linux_flock(int number, int operation);
 
-/* watches.c */
+/* inotify.c */
 int64_t linux_inotify_init(void);
 int64_t linux_inotify_init1(uint32_t flags);
 int64_t linux_inotify_add_watch(int number, uint64_t path, uint32_t mask);

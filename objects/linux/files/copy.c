@@ -4,8 +4,8 @@
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/files/watches.h"
 #include "objects/linux/memory/program_memory.h"
 
 #define COPIED_AT_ONCE 65536u /* what a pipe takes */

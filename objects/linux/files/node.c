@@ -6,8 +6,8 @@
 
 #include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/files/watches.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"

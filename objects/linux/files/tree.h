@@ -35,7 +35,7 @@ struct node {
     struct entry *lost_name; /* the last one, if it has none any more and is still open */
     struct attribute *attributes; /* attributes.c */
     struct lock *locks;           /* locks.c */
-    struct watch *watches;        /* watches.c */
+    struct watch *watches;        /* inotify.c */
     struct entry *first;          /* of a folder, in the order of their birth; */
     struct entry *last;           /* ... */
     struct entry *index;          /* ... by their names */

@@ -8,8 +8,8 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/files/watches.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/system/proc.h"
