@@ -20,7 +20,7 @@ struct due {
 void due_set(struct due *due, enum due_kind kind, uint64_t at_ns);
 
 /* Each of these is off before its function is called, which may set it anew:
- * timer_file_is_due (files/timers.c), signal_timer_is_due and alarm_is_due (signal_timers.c).
+ * timer_file_is_due (files/timerfd.c), signal_timer_is_due and alarm_is_due (signal_timers.c).
  * Returns when the next one is due, or ABI_NEVER. */
 uint64_t dues_poll(uint64_t now_ns);
 /* One is due earlier than that said: the scheduler has to ask again. */
