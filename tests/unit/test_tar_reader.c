@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/xattr.h"
 #include "tests/unit/support/small_tree.h"
 
 #define BLOCK_BYTES 512u

@@ -6,8 +6,8 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/xattr.h"
 #include "objects/linux/process/identity.h"
 
 #define NO_ID UINT32_MAX

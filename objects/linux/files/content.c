@@ -11,12 +11,12 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/inotify.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
+#include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"

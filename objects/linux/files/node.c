@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"

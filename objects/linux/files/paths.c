@@ -9,10 +9,10 @@
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/acl.h"
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/files/attributes.h"
+#include "objects/linux/files/xattr.h"
 
 #define NS_PER_S 1000000000ull
 #define ATTRIBUTE_KEY "SCHILY.xattr."

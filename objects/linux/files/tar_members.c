@@ -7,9 +7,9 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/files/acl.h"
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/xattr.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/system/proc.h"
 

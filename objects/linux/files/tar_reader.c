@@ -18,10 +18,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/tar_format.h"
 #include "objects/linux/files/tar_members.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/xattr.h"
 
 enum state { HEAD, TEXT, MAP, LIST, DATA, OVER, WRONG };
 

@@ -33,7 +33,7 @@ struct node {
     struct entry *names;     /* all that lead to it; first the one that was made or opened last */
     struct node *parent;     /* of a folder; of others, where they were named last */
     struct entry *lost_name; /* the last one, if it has none any more and is still open */
-    struct attribute *attributes; /* attributes.c */
+    struct attribute *attributes; /* xattr.c */
     struct lock *locks;           /* locks.c */
     struct watch *watches;        /* inotify.c */
     struct entry *first;          /* of a folder, in the order of their birth; */

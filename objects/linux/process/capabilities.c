@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
-#include "objects/linux/files/attributes.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/program_memory.h"
 
 #define LOCK_BITS                                                                     \

@@ -1,6 +1,6 @@
 /* Extended attributes of files: names with values that programs give them. */
-#ifndef OBJECTS_LINUX_FILES_ATTRIBUTES_H
-#define OBJECTS_LINUX_FILES_ATTRIBUTES_H
+#ifndef OBJECTS_LINUX_FILES_XATTR_H
+#define OBJECTS_LINUX_FILES_XATTR_H
 
 #include <linux/xattr.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "objects/linux/files/attributes.h"
+#include "objects/linux/files/xattr.h"
 
 #include <stdlib.h>
 #include <string.h>
