@@ -116,7 +116,7 @@ int64_t linux_symlink(uint64_t text, uint64_t path);
 int64_t linux_symlinkat(uint64_t text, int from, uint64_t path);
 int64_t linux_umask(uint32_t mask);
 
-/* attribute_calls.c */
+/* xattr_calls.c */
 int64_t linux_setxattr(uint64_t path, uint64_t name, uint64_t value, size_t bytes, int flags);
 int64_t linux_lsetxattr(uint64_t path, uint64_t name, uint64_t value, size_t bytes, int flags);
 int64_t linux_fsetxattr(int number, uint64_t name, uint64_t value, size_t bytes, int flags);
