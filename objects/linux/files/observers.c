@@ -4,8 +4,8 @@
 #include <stdint.h>
 
 #include "objects/linux/files/epoll.h"
+#include "objects/linux/files/fasync.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/listeners.h"
 #include "objects/linux/process/task.h"
 
 #define ROW_BITS 10 /* rows stay short with a few thousand observed files */
