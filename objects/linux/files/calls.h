@@ -74,7 +74,7 @@ int64_t linux_openat2(int from, uint64_t path, uint64_t told, size_t bytes);
 int64_t linux_creat(uint64_t path, uint32_t mode);
 int64_t linux_memfd_create(uint64_t name, unsigned flags);
 
-/* listing.c */
+/* getdents.c */
 int64_t linux_getdents(int number, uint64_t at, unsigned bytes);
 int64_t linux_getdents64(int number, uint64_t at, unsigned bytes);
 
