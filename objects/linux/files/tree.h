@@ -131,7 +131,7 @@ size_t node_path(const struct node *node, char *path, size_t bytes_max);
 bool spot_is_within(struct spot spot, struct spot top);
 bool node_is_within(const struct node *node, const struct node *top);
 
-/* -- folder.c: names in one folder, found in a time that hardly grows with their number -- */
+/* -- directory.c: names in one folder, found in a time that hardly grows with their number -- */
 
 /* In no folder yet. Returned; NULL: there is no memory. */
 struct entry *entry_new(const char *name);
