@@ -8,8 +8,8 @@
 #include "objects/core/console.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/shelves.h"
-#include "objects/linux/memory/shortage.h"
 #include "objects/linux/memory/tables.h"
 
 /* Programs that stand at fixed addresses stand below the world's own memory, all others above where

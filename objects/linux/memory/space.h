@@ -47,7 +47,7 @@ void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes);
 bool space_move(struct space *space, uint64_t from, uint64_t bytes, uint64_t to);
 
 /* A page is missing, or may not be used so yet. False: it must not, or memory has ended and the
- * program of this space with it (shortage.h). */
+ * program of this space with it (oom.h). */
 bool space_fault(struct space *space, uint64_t address, bool writes, bool executes);
 
 /* The page of this address can be read, or written, now: it is brought if it is missing. */

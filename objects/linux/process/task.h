@@ -111,7 +111,7 @@ struct process {
     uint32_t mask;
     int io_priority;
     struct scheduling scheduling;             /* of its last task, once that has ended */
-    int16_t shortage_bias, shortage_bias_min; /* memory/shortage.h; the least without a right */
+    int16_t shortage_bias, shortage_bias_min; /* memory/oom.h; the least without a right */
     uint64_t slack_ns;                        /* by which its timers may be late, as it has said; */
     bool wants_small_pages;                   /* ... which all are; */
     uint32_t personality;                     /* ... and so on: they are but told again */

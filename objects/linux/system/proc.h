@@ -87,7 +87,7 @@ void proc_list_file_states(struct node *folder);
 extern const struct file_kind file_memory;
 int64_t proc_fill_maps(struct text *text, const struct node *node);
 int64_t proc_fill_sizes(struct text *text, const struct node *node);
-/* How soon it ends when memory does, and what it says to that (memory/shortage.h). */
+/* How soon it ends when memory does, and what it says to that (memory/oom.h). */
 int64_t proc_fill_score(struct text *text, const struct node *node);
 int64_t proc_fill_bias(struct text *text, const struct node *node);
 int64_t proc_store_bias(const struct node *node, const char *text, size_t bytes);

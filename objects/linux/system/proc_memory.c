@@ -8,7 +8,7 @@
 #include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/shortage.h"
+#include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"

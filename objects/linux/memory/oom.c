@@ -1,4 +1,4 @@
-#include "objects/linux/memory/shortage.h"
+#include "objects/linux/memory/oom.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* When there is no memory left for a program's page. */
-#ifndef OBJECTS_LINUX_MEMORY_SHORTAGE_H
-#define OBJECTS_LINUX_MEMORY_SHORTAGE_H
+#ifndef OBJECTS_LINUX_MEMORY_OOM_H
+#define OBJECTS_LINUX_MEMORY_OOM_H
 
 #include <stdbool.h>
 
