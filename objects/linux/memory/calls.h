@@ -18,7 +18,7 @@ int64_t linux_mprotect(uint64_t at, uint64_t bytes, unsigned protection);
 int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flags, uint64_t to);
 int64_t linux_brk(uint64_t end);
 
-/* advice.c */
+/* madvise.c */
 int64_t linux_msync(uint64_t at, uint64_t bytes, unsigned flags);
 int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice);
 int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told);
