@@ -10,7 +10,7 @@ int64_t linux_execve(uint64_t path, uint64_t arguments, uint64_t environment);
 int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t environment,
                        int flags);
 
-/* maps.c */
+/* mmap.c */
 int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned flags, int number,
                    uint64_t offset);
 int64_t linux_munmap(uint64_t at, uint64_t bytes);
