@@ -86,7 +86,7 @@ int64_t linux_sched_getaffinity(int id, size_t bytes, uint64_t mask);
 int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask);
 int64_t linux_getcpu(uint64_t processor, uint64_t node);
 
-/* resources.c */
+/* rlimit.c */
 int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old);
 int64_t linux_getrlimit(unsigned resource, uint64_t old);
 int64_t linux_setrlimit(unsigned resource, uint64_t new);
