@@ -27,7 +27,7 @@ int64_t linux_semctl(int number, int which, int command, uint64_t argument);
 void semaphores_end(const struct process *process);
 int64_t proc_fill_semaphores(struct text *text, const struct node *node);
 
-/* keyed_queues.c */
+/* msg.c */
 int64_t linux_msgget(int32_t key, int flags);
 int64_t linux_msgsnd(int number, uint64_t from, size_t bytes, int flags);
 int64_t linux_msgrcv(int number, uint64_t to, size_t room, int64_t type, int flags);
