@@ -34,7 +34,7 @@ int64_t linux_msgrcv(int number, uint64_t to, size_t room, int64_t type, int fla
 int64_t linux_msgctl(int number, int command, uint64_t told);
 int64_t proc_fill_queues(struct text *text, const struct node *node);
 
-/* named_queues.c */
+/* mqueue.c */
 int64_t linux_mq_open(uint64_t name, uint32_t flags, uint32_t mode, uint64_t sizes);
 int64_t linux_mq_unlink(uint64_t name);
 int64_t linux_mq_timedsend(int number, uint64_t from, size_t bytes, uint32_t priority,
