@@ -11,7 +11,7 @@ struct node;
 struct process;
 struct text;
 
-/* segments.c */
+/* shm.c */
 int64_t linux_shmget(int32_t key, uint64_t bytes, int flags);
 int64_t linux_shmat(int number, uint64_t at, int flags);
 int64_t linux_shmdt(uint64_t at);
