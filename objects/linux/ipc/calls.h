@@ -18,7 +18,7 @@ int64_t linux_shmdt(uint64_t at);
 int64_t linux_shmctl(int number, int command, uint64_t told);
 int64_t proc_fill_segments(struct text *text, const struct node *node);
 
-/* semaphores.c */
+/* sem.c */
 int64_t linux_semget(int32_t key, int count, int flags);
 int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeout);
 int64_t linux_semop(int number, uint64_t operations, size_t count);
