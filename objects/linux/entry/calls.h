@@ -12,8 +12,8 @@
 #include "objects/linux/process/calls.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/system/calls.h"
-#include "objects/linux/system/names.h"
 #include "objects/linux/system/random.h"
+#include "objects/linux/system/uname.h"
 
 #define CALLS 512 /* numbers from here on are none of Linux's */
 

@@ -7,7 +7,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/services/own_text.h"
-#include "objects/linux/system/names.h"
+#include "objects/linux/system/uname.h"
 
 #define OWN_LINE_END " # this world\n"
 #define UTC_END "\nUTC0\n" /* of a zone's file */
