@@ -32,7 +32,7 @@ int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags,
 int64_t socket_readv(int number, uint64_t pieces, int count);
 int64_t socket_writev(int number, uint64_t pieces, int count);
 
-/* options.c */
+/* sockopt.c */
 int64_t linux_setsockopt(int number, int level, int option, uint64_t value, uint32_t bytes);
 int64_t linux_getsockopt(int number, int level, int option, uint64_t value, uint64_t room_at);
 

@@ -1,7 +1,7 @@
 /* Sockets: what those of the network (ip.h), those within the world (unix.h) and netlink.h's have in
  * common.
  *
- * socket.c has the calls, messages.c those with control messages, options.c what is set; cursor.h is
+ * socket.c has the calls, messages.c those with control messages, sockopt.c what is set; cursor.h is
  * their way through a program's buffers. */
 #ifndef OBJECTS_LINUX_SOCKETS_SOCKET_H
 #define OBJECTS_LINUX_SOCKETS_SOCKET_H
@@ -156,7 +156,7 @@ void letter_drop_files(struct letter *letter);
 /* One of the same kind is replaced. */
 void letter_add_note(struct letter *letter, int level, int type, const void *data, uint32_t bytes);
 
-/* -- options.c -- */
+/* -- sockopt.c -- */
 
 void options_init(struct socket *socket);
 int option_value(const struct socket *socket, int level, int option);
