@@ -1,5 +1,5 @@
 /* Sockets by which programs ask Linux's kernel about the network (netlink(7), rtnetlink(7)). netlink.c
- * has the sockets, netlink_routes.c the answers about links, addresses, routes and neighbours.
+ * has the sockets, rtnetlink.c the answers about links, addresses, routes and neighbours.
  *
  * Each request is answered while it is sent, and each message of an answer is a datagram. One that
  * would change something gets EPERM, as in a container. Groups can be joined, and tell nothing.
