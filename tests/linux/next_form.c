@@ -22,7 +22,7 @@ STATE_VARIABLE(unsigned, moved);
 
 static size_t table_bytes(const struct process *process)
 {
-    return (size_t)process->numbers.room * ENTRY_BYTES;
+    return (size_t)process->fdtable.room * ENTRY_BYTES;
 }
 
 /* It runs out of memory at the end if the world has a file /full. */
@@ -30,7 +30,7 @@ static bool prepare(struct state_memory *memory)
 {
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        void *table = process->numbers.first;
+        void *table = process->fdtable.first;
         if (table != NULL && !state_reserve(memory, table_bytes(process)))
             return false;
     }
@@ -41,10 +41,10 @@ static void apply(struct state_memory *memory)
 {
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        void *table = process->numbers.first;
+        void *table = process->fdtable.first;
         if (table == NULL)
             continue;
-        process->numbers.first = memcpy(state_take(memory), table, table_bytes(process));
+        process->fdtable.first = memcpy(state_take(memory), table, table_bytes(process));
         free(table);
         STATE(moved)++;
     }

@@ -49,7 +49,7 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes)
     return step;
 }
 
-bool shortage_end_one(const struct space *wanting)
+bool oom_kill_one(const struct space *wanting)
 {
     (void)wanting;
     shortages++;

@@ -207,7 +207,7 @@ static int64_t submit(uint64_t context, uint64_t at, bool is_first)
         return -EAGAIN;
     const struct file *file = file_of((int)order.aio_fildes);
     bool counts = (order.aio_flags & IOCB_FLAG_RESFD) != 0;
-    int64_t error = file == NULL ? -EBADF : counts ? counter_add((int)order.aio_resfd, 0) : 0;
+    int64_t error = file == NULL ? -EBADF : counts ? eventfd_add((int)order.aio_resfd, 0) : 0;
     if (error == 0)
         error = check_order(&order, file);
     if (error != 0 || (!file->kind->seeks && !is_first))
@@ -221,7 +221,7 @@ static int64_t submit(uint64_t context, uint64_t at, bool is_first)
     if (ring != NULL)
         put_result(ring, &result);
     if (counts)
-        (void)counter_add((int)order.aio_resfd, 1);
+        (void)eventfd_add((int)order.aio_resfd, 1);
     return 0;
 }
 

@@ -147,7 +147,7 @@ static int64_t move_at(struct file *file, uint64_t at, size_t bytes, uint64_t po
     int64_t moved = writes ? file->kind->write(&elsewhere, from, reached)
                            : file->kind->read(&elsewhere, to, reached);
     if (moved > 0 && file->node != NULL)
-        watches_tell(file->node, writes ? IN_MODIFY : IN_ACCESS);
+        inotify_notify(file->node, writes ? IN_MODIFY : IN_ACCESS);
     return moved;
 }
 
@@ -287,7 +287,7 @@ int64_t file_set_bytes(struct node *node, uint64_t bytes)
     if (!node_resize(node, bytes))
         return -EFBIG;
     written(node);
-    watches_tell(node, IN_MODIFY | FILE_ITSELF);
+    inotify_notify(node, IN_MODIFY | FILE_ITSELF);
     return 0;
 }
 
@@ -404,7 +404,7 @@ int64_t linux_fallocate(int number, int mode, int64_t offset, int64_t bytes)
     if (grows)
         (void)node_resize(node, end);
     written(node);
-    watches_tell(node, IN_MODIFY);
+    inotify_notify(node, IN_MODIFY);
     return 0;
 }
 

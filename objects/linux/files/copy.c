@@ -37,7 +37,7 @@ static int64_t copy(struct file *target, struct file *source, uint64_t position,
         moved = moved == (int64_t)got ? moved : moved < 0 ? moved : 0;
     }
     if (done > 0)
-        watches_tell(source->node, IN_ACCESS);
+        inotify_notify(source->node, IN_ACCESS);
     return done > 0 || moved > 0 ? (int64_t)done : moved;
 }
 

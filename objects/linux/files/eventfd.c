@@ -12,14 +12,14 @@
 #define COUNTER_MAX (UINT64_MAX - 1)
 enum { EFD_SEMAPHORE = 1 };
 
-struct counter {
+struct eventfd {
     uint64_t value;
     bool one_by_one;
 };
 
-static int64_t counter_read(struct file *file, void *buffer, size_t bytes)
+static int64_t eventfd_read(struct file *file, void *buffer, size_t bytes)
 {
-    struct counter *counter = file->state;
+    struct eventfd *counter = file->state;
     if (bytes < sizeof counter->value)
         return -EINVAL;
     if (counter->value == 0)
@@ -31,9 +31,9 @@ static int64_t counter_read(struct file *file, void *buffer, size_t bytes)
     return sizeof told;
 }
 
-static int64_t counter_write(struct file *file, const void *data, size_t bytes)
+static int64_t eventfd_write(struct file *file, const void *data, size_t bytes)
 {
-    struct counter *counter = file->state;
+    struct eventfd *counter = file->state;
     uint64_t more;
     if (bytes < sizeof more)
         return -EINVAL;
@@ -47,9 +47,9 @@ static int64_t counter_write(struct file *file, const void *data, size_t bytes)
     return sizeof more;
 }
 
-static unsigned counter_ready(struct file *file)
+static unsigned eventfd_ready(struct file *file)
 {
-    uint64_t value = ((const struct counter *)file->state)->value;
+    uint64_t value = ((const struct eventfd *)file->state)->value;
     return (value < COUNTER_MAX ? POLLOUT : 0) | (value > 0 ? POLLIN : 0);
 }
 
@@ -59,20 +59,20 @@ static void free_state(struct file *file)
 }
 
 KEPT(067)
-static const struct file_kind counter_kind = {.name = "[eventfd]",
+static const struct file_kind eventfd_kind = {.name = "[eventfd]",
                                               .mode = 0600,
-                                              .read = counter_read,
-                                              .write = counter_write,
-                                              .ready = counter_ready,
+                                              .read = eventfd_read,
+                                              .write = eventfd_write,
+                                              .ready = eventfd_ready,
                                               .close = free_state};
 
-int64_t counter_add(int number, uint64_t more)
+int64_t eventfd_add(int number, uint64_t more)
 {
     struct file *file = file_of(number);
-    if (file == NULL || file->kind != &counter_kind)
+    if (file == NULL || file->kind != &eventfd_kind)
         return file == NULL ? -EBADF : -EINVAL;
     if (more > 0)
-        (void)counter_write(file, &more, sizeof more);
+        (void)eventfd_write(file, &more, sizeof more);
     return 0;
 }
 
@@ -81,14 +81,14 @@ int64_t linux_eventfd2(unsigned value, int flags)
     uint32_t wanted = (uint32_t)flags;
     if ((wanted & ~(uint32_t)(EFD_SEMAPHORE | O_NONBLOCK | O_CLOEXEC)) != 0)
         return -EINVAL;
-    struct counter *counter = malloc(sizeof *counter);
+    struct eventfd *counter = malloc(sizeof *counter);
     struct file *file =
-        counter == NULL ? NULL : file_new(&counter_kind, (wanted & O_NONBLOCK) | O_RDWR, counter);
+        counter == NULL ? NULL : file_new(&eventfd_kind, (wanted & O_NONBLOCK) | O_RDWR, counter);
     if (file == NULL) {
         free(counter);
         return -ENOMEM;
     }
-    *counter = (struct counter){.value = value, .one_by_one = (wanted & EFD_SEMAPHORE) != 0};
+    *counter = (struct eventfd){.value = value, .one_by_one = (wanted & EFD_SEMAPHORE) != 0};
     return file_number(file, 0, (wanted & O_CLOEXEC) != 0);
 }
 

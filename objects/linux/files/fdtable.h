@@ -12,8 +12,8 @@ struct file;
 struct process;
 
 /* A member of struct process; zeros: nothing is open. */
-struct numbers {
-    struct numbered *first;
+struct fdtable {
+    struct fdtable_entry *first;
     int32_t room;
     int32_t free; /* none below is */
 };
@@ -34,8 +34,8 @@ int64_t number_set(struct process *process, int number, struct file *file, bool 
 struct file *number_take(struct process *process, int number);
 
 /* A new process has the same files. False: there is no memory, and it has none. */
-bool numbers_copy(struct process *process, const struct process *from);
+bool fdtable_copy(struct process *process, const struct process *from);
 /* Once all files are closed. */
-void numbers_free(struct process *process);
+void fdtable_free(struct process *process);
 
 #endif

@@ -45,8 +45,8 @@ void file_release(struct file *file)
         file->node->writers -= file_is_writer(file);
         locks_drop(file->node, file);
         if (!file_is_path(file))
-            watches_tell(file->node,
-                         (file->flags & O_ACCMODE) == O_RDONLY ? IN_CLOSE_NOWRITE : IN_CLOSE_WRITE);
+            inotify_notify(file->node, (file->flags & O_ACCMODE) == O_RDONLY ? IN_CLOSE_NOWRITE
+                                                                             : IN_CLOSE_WRITE);
     }
     if (file->kind->close != NULL)
         file->kind->close(file);
@@ -108,7 +108,7 @@ void files_close_all(struct process *process)
 {
     for (int i = number_next(process, 0); i >= 0; i = number_next(process, i + 1))
         close_number(process, i);
-    numbers_free(process);
+    fdtable_free(process);
 }
 
 void files_close_for_exec(struct process *process)
@@ -320,7 +320,7 @@ int64_t file_read(struct file *file, uint64_t to, size_t bytes)
     for (;;) {
         int64_t got = read_once(file, to, bytes);
         if (got > 0 && file->node != NULL)
-            watches_tell(file->node, IN_ACCESS);
+            inotify_notify(file->node, IN_ACCESS);
         if (got != -EAGAIN || (file->flags & O_NONBLOCK) != 0)
             return got;
         if (deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns)
@@ -342,7 +342,7 @@ static int64_t write_once(struct file *file, const void *own, uint64_t from, siz
         return -EFAULT;
     int64_t taken = file->kind->write(file, data, reached);
     if (taken > 0 && file->node != NULL)
-        watches_tell(file->node, IN_MODIFY);
+        inotify_notify(file->node, IN_MODIFY);
     return taken;
 }
 

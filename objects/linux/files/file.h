@@ -105,7 +105,7 @@ int64_t spot_open(struct spot spot, uint32_t flags);
 int64_t node_open(struct node *node, uint32_t flags);
 
 /* To the eventfd with this number, if it has room. 0, -EBADF, or -EINVAL: it is none. */
-int64_t counter_add(int number, uint64_t more);
+int64_t eventfd_add(int number, uint64_t more);
 
 /* Devices, into the tree. */
 void devices_init(void);

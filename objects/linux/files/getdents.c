@@ -91,7 +91,7 @@ static int64_t list_folder(int number, uint64_t at, unsigned bytes, bool old)
     struct list list = {.at = at, .room = bytes, .old = old};
     put_all(&list, file);
     node_note_access(folder);
-    watches_tell(folder, IN_ACCESS);
+    inotify_notify(folder, IN_ACCESS);
     return list.filled == 0 ? list.error : (int64_t)list.filled;
 }
 

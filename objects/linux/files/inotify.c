@@ -123,13 +123,13 @@ static void tell_watches(const struct node *node, const char *name, const struct
     }
 }
 
-void watches_tell_name(const struct node *folder, const char *name, const struct node *node,
-                       uint32_t what, uint32_t cookie)
+void inotify_notify_name(const struct node *folder, const char *name, const struct node *node,
+                         uint32_t what, uint32_t cookie)
 {
     tell_watches(folder, name, node, what, cookie);
 }
 
-void watches_tell(const struct node *node, uint32_t what)
+void inotify_notify(const struct node *node, uint32_t what)
 {
     if (watch_count == 0 || node == NULL)
         return;
@@ -139,7 +139,7 @@ void watches_tell(const struct node *node, uint32_t what)
     tell_watches(node, NULL, node, what, 0);
 }
 
-void watches_end(const struct node *node)
+void inotify_end_node(const struct node *node)
 {
     for (struct watch *watch = node->watches, *next; watch != NULL; watch = next) {
         next = watch->next;

@@ -12,11 +12,11 @@ struct place;
 enum { FILE_ITSELF = 0x10000000 };
 
 /* It happened to the node: its watches are told, and those of folders that have it. */
-void watches_tell(const struct node *node, uint32_t what);
+void inotify_notify(const struct node *node, uint32_t what);
 /* It happened to a name in a folder. `cookie` joins the two halves of a move. */
-void watches_tell_name(const struct node *folder, const char *name, const struct node *node,
-                       uint32_t what, uint32_t cookie);
+void inotify_notify_name(const struct node *folder, const char *name, const struct node *node,
+                         uint32_t what, uint32_t cookie);
 /* The node is no more. */
-void watches_end(const struct node *node);
+void inotify_end_node(const struct node *node);
 
 #endif

@@ -18,11 +18,11 @@ static void take_away(struct place *place)
     node->opened++;
     tree_unlink(place);
     if (!S_ISDIR(node->mode))
-        watches_tell_name(node, NULL, node, IN_ATTRIB, 0);
+        inotify_notify_name(node, NULL, node, IN_ATTRIB, 0);
     struct node named = {.mode = node->mode, .links = 1}; /* the other one may be gone by then */
     node->opened--;
     node_release(node);
-    watches_tell_name(place->folder, place->name, &named, IN_DELETE, 0);
+    inotify_notify_name(place->folder, place->name, &named, IN_DELETE, 0);
 }
 
 int64_t linux_unlinkat(int from, uint64_t path, int flags)
@@ -81,9 +81,9 @@ static void tell_of_move(const struct place *old, const struct place *new, const
 {
     static uint32_t cookie;
     cookie++;
-    watches_tell_name(old->folder, old->name, node, IN_MOVED_FROM, cookie);
-    watches_tell_name(new->folder, new->name, node, IN_MOVED_TO, cookie);
-    watches_tell_name(node, NULL, node, IN_MOVE_SELF, 0);
+    inotify_notify_name(old->folder, old->name, node, IN_MOVED_FROM, cookie);
+    inotify_notify_name(new->folder, new->name, node, IN_MOVED_TO, cookie);
+    inotify_notify_name(node, NULL, node, IN_MOVE_SELF, 0);
 }
 
 static int64_t exchange(const struct place *old, const struct place *new)

@@ -55,7 +55,7 @@ void node_release(struct node *node)
 {
     while (node != NULL && node->links == 0 && node->opened == 0) {
         struct node *folder = node->lost_name == NULL ? NULL : node->lost_name->folder;
-        watches_end(node);
+        inotify_end_node(node);
         if (node->device != NULL && node->device->end != NULL)
             node->device->end(node);
         drop_pages(node, 0, PAGES_NONE);

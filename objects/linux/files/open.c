@@ -61,7 +61,7 @@ static int64_t create(const struct place *place, uint32_t flags, uint32_t mode, 
     *node = tree_add(place, folder_mode_for_new(place->folder, S_IFREG | (mode & 07777)));
     if (*node == NULL)
         return -ENOSPC;
-    watches_tell_name(place->folder, place->name, *node, IN_CREATE, 0);
+    inotify_notify_name(place->folder, place->name, *node, IN_CREATE, 0);
     return 0;
 }
 
@@ -129,7 +129,7 @@ int64_t spot_open(struct spot spot, uint32_t flags)
     }
     file->flags &= ~(uint32_t)O_NOCTTY;
     if (!is_path)
-        watches_tell(node, IN_OPEN);
+        inotify_notify(node, IN_OPEN);
     return file_number(file, 0, (flags & O_CLOEXEC) != 0);
 }
 

@@ -148,7 +148,7 @@ static int64_t add(const struct place *place, uint32_t mode, struct node **node)
     *node = tree_add(place, folder_mode_for_new(place->folder, mode));
     if (*node == NULL)
         return -ENOSPC;
-    watches_tell_name(place->folder, place->name, *node, IN_CREATE, 0);
+    inotify_notify_name(place->folder, place->name, *node, IN_CREATE, 0);
     return 0;
 }
 
@@ -283,8 +283,8 @@ int64_t linux_linkat(int from, uint64_t path, int to, uint64_t new_path, int fla
         error = tree_link(&new, old.node);
     if (error != 0)
         return error;
-    watches_tell_name(old.node, NULL, old.node, IN_ATTRIB, 0);
-    watches_tell_name(new.folder, new.name, old.node, IN_CREATE, 0);
+    inotify_notify_name(old.node, NULL, old.node, IN_ATTRIB, 0);
+    inotify_notify_name(new.folder, new.name, old.node, IN_CREATE, 0);
     return 0;
 }
 
@@ -314,7 +314,7 @@ int64_t linux_symlinkat(uint64_t text, int from, uint64_t path)
         tree_unlink(&place);
         return -ENOSPC;
     }
-    watches_tell_name(place.folder, place.name, node, IN_CREATE, 0);
+    inotify_notify_name(place.folder, place.name, node, IN_CREATE, 0);
     return 0;
 }
 

@@ -69,7 +69,7 @@ static int64_t from_pipe(struct file *from, struct file *to, struct file *at, si
         int64_t got = pipe_peek(pipe, buffer, bytes < PIECE_BYTES ? bytes : PIECE_BYTES);
         int64_t taken = got <= 0 ? got : to->kind->write(at, buffer, (size_t)got);
         if (taken > 0 && to->node != NULL)
-            watches_tell(to->node, IN_MODIFY);
+            inotify_notify(to->node, IN_MODIFY);
         if (taken > 0)
             return pipe_take(pipe, buffer, (size_t)taken);
         if (taken != -EAGAIN)
@@ -103,7 +103,7 @@ static int64_t to_pipe(struct file *from, struct file *to, struct file *at, size
             for (int64_t done = 0; done < got;) /* 4096 and less are put whole only */
                 done += pipe_put(pipe, buffer + done, (size_t)(got - done));
             if (got > 0 && from->node != NULL)
-                watches_tell(from->node, IN_ACCESS);
+                inotify_notify(from->node, IN_ACCESS);
             if (got != -EAGAIN)
                 return got;
             error = wait(from, from->awaited, flags);

@@ -182,7 +182,7 @@ int64_t linux_access(uint64_t path, int mode)
 static void state_changed_by(struct node *node, uint32_t what)
 {
     node->state_ns = node_now_ns();
-    watches_tell(node, what | FILE_ITSELF);
+    inotify_notify(node, what | FILE_ITSELF);
 }
 
 static void state_changed(struct node *node)

@@ -58,7 +58,7 @@ static int64_t take_name(uint64_t at, char name[NAME_BYTES_MAX + 1])
 static void changed(struct node *node)
 {
     node->state_ns = node_now_ns();
-    watches_tell(node, IN_ATTRIB | FILE_ITSELF);
+    inotify_notify(node, IN_ATTRIB | FILE_ITSELF);
 }
 
 static int64_t set_list(struct node *node, const char *name, const void *value, size_t bytes)

@@ -317,9 +317,9 @@ int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t env
     error = take_and_load(loading, arguments, environment, &begins);
     loading_free(loading);
     if (error == 0) {
-        watches_tell(node, IN_OPEN);
-        watches_tell(node, IN_ACCESS);
-        watches_tell(node, IN_CLOSE_NOWRITE);
+        inotify_notify(node, IN_OPEN);
+        inotify_notify(node, IN_ACCESS);
+        inotify_notify(node, IN_CLOSE_NOWRITE);
         forget_program(task);
         *task->registers = begins;
     }

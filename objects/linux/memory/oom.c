@@ -11,7 +11,7 @@
 static bool can_end(const struct process *process)
 {
     return process->space != NULL && space_pages(process->space) > 0 &&
-           process->shortage_bias > -SHORTAGE_BIAS_MAX && !process->is_interpreter;
+           process->oom_score_adj > OOM_SCORE_ADJ_MIN && !process->is_interpreter;
 }
 
 static int64_t all_frames(void)
@@ -22,14 +22,14 @@ static int64_t all_frames(void)
 static int64_t weight_of(const struct process *process)
 {
     return (int64_t)space_frames(process->space) +
-           process->shortage_bias * all_frames() / SHORTAGE_BIAS_MAX;
+           process->oom_score_adj * all_frames() / OOM_SCORE_ADJ_MAX;
 }
 
-int shortage_score(const struct process *process)
+int oom_score(const struct process *process)
 {
     if (!can_end(process))
         return 0;
-    return (int)(SHORTAGE_BIAS_MAX + weight_of(process) * SHORTAGE_BIAS_MAX / all_frames()) * 2 / 3;
+    return (int)(OOM_SCORE_ADJ_MAX + weight_of(process) * OOM_SCORE_ADJ_MAX / all_frames()) * 2 / 3;
 }
 
 static struct process *largest(void)
@@ -43,7 +43,7 @@ static struct process *largest(void)
     return most;
 }
 
-bool shortage_end_one(const struct space *wanting)
+bool oom_kill_one(const struct space *wanting)
 {
     const struct process *most = largest();
     if (most == NULL)

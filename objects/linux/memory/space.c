@@ -324,7 +324,7 @@ bool space_fault(struct space *space, uint64_t address, bool writes, bool execut
     enum outcome outcome;
     do {
         outcome = bring(space, address, wanted);
-    } while (outcome == NO_MEMORY && shortage_end_one(space));
+    } while (outcome == NO_MEMORY && oom_kill_one(space));
     return outcome == DONE;
 }
 

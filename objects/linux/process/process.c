@@ -149,7 +149,7 @@ static struct process *free_place(unsigned kept)
 static bool inherit(struct process *process, const struct process *from)
 {
     *process = *from;
-    if (!numbers_copy(process, from))
+    if (!fdtable_copy(process, from))
         return false;
     process->parent = from->id;
     process->identity = task_current()->identity;

@@ -103,7 +103,7 @@ struct process {
     struct spot image; /* the file of its program */
     uint32_t programs; /* how many it has begun */
     struct signals pending;
-    struct numbers numbers; /* its open files */
+    struct fdtable fdtable; /* its open files */
     uint64_t cpu_ns;        /* of tasks that have ended */
     uint64_t children_cpu_ns, most_pages, children_most_pages;
     struct interval_timer alarms[3]; /* by time, by its own computing, likewise */
@@ -111,7 +111,7 @@ struct process {
     uint32_t mask;
     int io_priority;
     struct scheduling scheduling;             /* of its last task, once that has ended */
-    int16_t shortage_bias, shortage_bias_min; /* memory/oom.h; the least without a right */
+    int16_t oom_score_adj, oom_score_adj_min; /* memory/oom.h; the least without a right */
     uint64_t slack_ns;                        /* by which its timers may be late, as it has said; */
     bool wants_small_pages;                   /* ... which all are; */
     uint32_t personality;                     /* ... and so on: they are but told again */

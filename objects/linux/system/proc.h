@@ -88,9 +88,9 @@ extern const struct file_kind file_memory;
 int64_t proc_fill_maps(struct text *text, const struct node *node);
 int64_t proc_fill_sizes(struct text *text, const struct node *node);
 /* How soon it ends when memory does, and what it says to that (memory/oom.h). */
-int64_t proc_fill_score(struct text *text, const struct node *node);
-int64_t proc_fill_bias(struct text *text, const struct node *node);
-int64_t proc_store_bias(const struct node *node, const char *text, size_t bytes);
+int64_t proc_fill_oom_score(struct text *text, const struct node *node);
+int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node);
+int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size_t bytes);
 /* From or to the memory of any process; returns bytes, or -EIO where nothing can stand. */
 int64_t process_copy(const struct process *process, uint64_t at, void *buffer, size_t bytes,
                      bool writes);

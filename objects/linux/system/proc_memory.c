@@ -156,39 +156,39 @@ int64_t proc_fill_sizes(struct text *text, const struct node *node)
 
 /* --- Who ends when memory does ---------------------------------------------------------------- */
 
-int64_t proc_fill_score(struct text *text, const struct node *node)
+int64_t proc_fill_oom_score(struct text *text, const struct node *node)
 {
     const struct process *process = proc_process(node);
     if (process == NULL)
         return -ESRCH;
-    text_add(text, "%d\n", shortage_score(process));
+    text_add(text, "%d\n", oom_score(process));
     return 0;
 }
 
-int64_t proc_fill_bias(struct text *text, const struct node *node)
+int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node)
 {
     const struct process *process = proc_process(node);
     if (process == NULL)
         return -ESRCH;
-    text_add(text, "%d\n", process->shortage_bias);
+    text_add(text, "%d\n", process->oom_score_adj);
     return 0;
 }
 
-int64_t proc_store_bias(const struct node *node, const char *text, size_t bytes)
+int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size_t bytes)
 {
     struct process *process = proc_process(node);
     char number[16] = {0}, *end;
     memcpy(number, text, bytes < sizeof number ? bytes : sizeof number - 1);
     long bias = strtol(number, &end, 0);
-    if (end == number || end[strspn(end, " \t\n")] != 0 || bias < -SHORTAGE_BIAS_MAX ||
-        bias > SHORTAGE_BIAS_MAX)
+    if (end == number || end[strspn(end, " \t\n")] != 0 || bias < OOM_SCORE_ADJ_MIN ||
+        bias > OOM_SCORE_ADJ_MAX)
         return -EINVAL;
     if (process == NULL)
         return -ESRCH;
     if (identity_can(identity_current(), CAP_SYS_RESOURCE))
-        process->shortage_bias_min = (int16_t)bias;
-    if (bias < process->shortage_bias_min)
+        process->oom_score_adj_min = (int16_t)bias;
+    if (bias < process->oom_score_adj_min)
         return -EACCES;
-    process->shortage_bias = (int16_t)bias;
+    process->oom_score_adj = (int16_t)bias;
     return (int64_t)bytes;
 }

@@ -77,7 +77,7 @@ void spaces_forget_file(const struct node *node)
     (void)node;
 }
 
-void watches_end(const struct node *node)
+void inotify_end_node(const struct node *node)
 {
     (void)node;
 }
