@@ -85,6 +85,10 @@ state-form: $(linux_objects) $(build)/linux/world.ld $(linux_libraries)
 	$(quiet)$(state_form) read $(state_probe)
 	$(quiet)$(state_form) record $(state_probe) '$(renamed)' '$(GONE)'
 
+.PHONY: compatibility
+compatibility:
+	objects/linux/entry/compatibility >docs/compatibility.md
+
 # The same code, each function elsewhere: what a running world is given in tests of renewal.
 linux_moved := $(build)/tests/linux_moved.elf
 $(eval $(call linux_rule,$(linux_moved),$(build)/linux/tests/linux/padding.S.o))

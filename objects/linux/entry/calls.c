@@ -26,7 +26,7 @@ static void take_turns(void)
 
 static const char *name_of(uint64_t number)
 {
-    return number < CALLS && calls[number].name != NULL ? calls[number].name : "(missing)";
+    return number < CALLS && calls[number].name != NULL ? calls[number].name : "(unknown)";
 }
 
 static void trace(const struct task *task, uint64_t number, const struct registers *registers,
@@ -42,9 +42,9 @@ static void count(const struct task *task, uint64_t number)
 {
     if (number >= CALLS || calls_made[number]++ > 0 || calls[number].answer != NULL)
         return;
-    char line[320];
-    (void)snprintf(line, sizeof line, "%s made call %lu, which is missing", task->process->program,
-                   number);
+    char line[360];
+    (void)snprintf(line, sizeof line, "%s called %s (system call %lu), which is not implemented",
+                   task->process->program, name_of(number), number);
     console_log(line);
 }
 
@@ -103,7 +103,8 @@ void calls_tell(void)
     for (unsigned i = 0; i < CALLS; i++) {
         if (calls_made[i] == 0)
             continue;
-        (void)snprintf(line, sizeof line, "call %u %s: %u", i, name_of(i), calls_made[i]);
+        (void)snprintf(line, sizeof line, "call %u %s%s: %u", i, name_of(i),
+                       calls[i].answer == NULL ? " (missing)" : "", calls_made[i]);
         console_log(line);
     }
 }

@@ -21,7 +21,7 @@
  * called rightly all the same. */
 typedef int64_t linux_call(uint64_t, uint64_t, uint64_t, uint64_t, uint64_t, uint64_t);
 
-/* By their numbers; NULL: it is missing. */
+/* By their numbers. `answer` NULL: it is not implemented; `name` NULL: the number is unknown. */
 extern const struct call {
     linux_call *answer;
     const char *name;
