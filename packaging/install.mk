@@ -17,7 +17,7 @@ prefix = $(DESTDIR)$(or $(PREFIX),/usr/local)
 
 release := $(subst $(space),.,$(strip $(shell sed -n 's/^#define RELEASE_M[AI][JN]OR //p; s/^#define RELEASE_PATCH //p' include/release.h)))
 from_help := $(addprefix $(build)/packaging/,eidolon.1 completion.bash completion.zsh)
-demo_files := cluster-sim/demo $(addprefix tests/qemu/,clients.py lab.py programs.py scenario.py)
+demo_files := cluster-sim/demo cluster-sim/demo_cluster.py
 
 # The texts that third-party/LICENCES.md names for what is compiled in.
 licence_texts = $(addprefix $(sources_dir)/,$(shell sed '/^## Used/q' third-party/LICENCES.md | awk -F'|' '/^\| [a-zA-Z0-9]+ \| [0-9]/ { print $$5 }' | tr -d '`,'))
