@@ -82,7 +82,7 @@ class Night(lab.TestCase):
 
     def test_backup_says_its_success_on_standard_output_and_is_remembered(self):
         """So that cron's `>/dev/null` keeps what failed."""
-        cluster = self.cluster()
+        cluster = self.cluster(nodes=1)
         cluster.wait_state("ok")
         self.assertIsNone(cluster.status()["last_backup"])
         folder = self.folder()

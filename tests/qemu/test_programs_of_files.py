@@ -9,6 +9,7 @@ from lab import EIDOLON, FAILED, OK, ROOT, USAGE, Connection, TestCase, eidolon
 from scenario import Scenario
 
 MIB = 1 << 20
+PROGRAMS = os.path.join(ROOT, "tests", "programs")
 
 
 def tree_of(folder):
@@ -23,7 +24,7 @@ def tree_of(folder):
     return found
 
 
-class Files(Scenario):
+class Helpers(Scenario):
     def folder(self, files=()):
         path = os.path.join(self.cluster.parent, self.id())
         os.makedirs(path)
@@ -32,6 +33,23 @@ class Files(Scenario):
             with open(os.path.join(path, name), "wb") as file:
                 file.write(data)
         return path
+
+    def start(self, *arguments):
+        process = subprocess.Popen(
+            [EIDOLON, "run", self.cluster.directory, *arguments],
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            text=True,
+        )
+        self.addCleanup(process.stderr.close)
+        self.addCleanup(process.stdout.close)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+
+class Files(Helpers):
+    OPTIONS = {"nodes": 1}
 
     def run_in(self, folder, *arguments):
         return eidolon(arguments[0], self.cluster.directory, *arguments[1:], folder=folder)
@@ -90,24 +108,11 @@ class Files(Scenario):
         self.assertIn("odd/n", result.stderr)
         self.assertEqual(tree_of(folder), {"odd": None})
 
-    def test_a_transfer_goes_on_through_a_takeover(self):
-        folder = self.folder({"big": os.urandom(6 * MIB)})
-        for arguments in (["put", "big"], ["get", "big", "back"]):
-            host = self.cluster.wait_host()
-            command = [EIDOLON, arguments[0], self.cluster.directory, *arguments[1:]]
-            with subprocess.Popen(command, cwd=folder) as process:
-                self.cluster.kill(host)
-                self.assertIsNone(process.poll(), "the transfer was over before the kill")
-                self.assertEqual(process.wait(180), OK)
-            self.cluster.start_node(host)
-            self.cluster.wait_ok()
-        self.assertEqual(tree_of(folder)["big"], tree_of(folder)["back"])
 
-
-class Runs(Scenario):
+class Runs(Helpers):
     """`run`: programs as they stand in a folder of this host."""
 
-    PROGRAMS = os.path.join(ROOT, "tests", "programs")
+    OPTIONS = {"nodes": 1}
 
     def write(self, name, text):
         os.makedirs(os.path.join(self.cluster.parent, self.id()), exist_ok=True)
@@ -115,19 +120,6 @@ class Runs(Scenario):
         with open(path, "w") as file:
             file.write(text)
         return path
-
-    def start(self, *arguments):
-        process = subprocess.Popen(
-            [EIDOLON, "run", self.cluster.directory, *arguments],
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-            text=True,
-        )
-        self.addCleanup(process.stderr.close)
-        self.addCleanup(process.stdout.close)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
 
     def test_a_cluster_beside_the_program_stays_where_it_is(self):
         program = self.write("reads.py", "print(open('data').read())\n")
@@ -156,23 +148,6 @@ class Runs(Scenario):
         self.assertEqual(self.cluster.try_command("run", "nothing.py").returncode, FAILED)
         self.assertEqual(self.cluster.try_command("run").returncode, USAGE)
 
-    def test_a_web_page_goes_on_without_its_client_and_its_node(self):
-        process = self.start(os.path.join(self.PROGRAMS, "site", "app.py"), "8001")
-        self.assertIn("serving", process.stdout.readline())
-        process.kill()
-        process.wait()
-        host = self.cluster.wait_host()
-        self.cluster.kill(host)
-        page = self.connect_page(self.cluster.forward(8001))
-        self.assertIn("You are visitor 1.", page)
-        self.cluster.execute("__import__('eidolon').stop('app')")
-
-    def connect_page(self, address):
-        client = Connection(address)
-        self.addCleanup(client.close)
-        client.send("GET / HTTP/1.0\r\n\r\n")
-        return client.wait_for("</html>").decode()
-
     def test_control_c_interrupts_the_program(self):
         process = self.start(self.write("wait.py", "print('go')\nwhile True: pass\n"))
         self.assertEqual(process.stdout.readline(), "go\n")
@@ -195,6 +170,38 @@ class Runs(Scenario):
             self.write("own.py", f"name = {name!r}\n")
             self.assertEqual(process.stdout.readline(), f"{name}\n")
         process.send_signal(signal.SIGTERM)
+
+
+class Failover(Helpers):
+    def test_a_transfer_goes_on_through_a_takeover(self):
+        folder = self.folder({"big": os.urandom(6 * MIB)})
+        for arguments in (["put", "big"], ["get", "big", "back"]):
+            host = self.cluster.wait_host()
+            command = [EIDOLON, arguments[0], self.cluster.directory, *arguments[1:]]
+            with subprocess.Popen(command, cwd=folder) as process:
+                self.cluster.kill(host)
+                self.assertIsNone(process.poll(), "the transfer was over before the kill")
+                self.assertEqual(process.wait(180), OK)
+            self.cluster.start_node(host)
+            self.cluster.wait_ok()
+        self.assertEqual(tree_of(folder)["big"], tree_of(folder)["back"])
+
+    def test_a_web_page_goes_on_without_its_client_and_its_node(self):
+        process = self.start(os.path.join(PROGRAMS, "site", "app.py"), "8001")
+        self.assertIn("serving", process.stdout.readline())
+        process.kill()
+        process.wait()
+        host = self.cluster.wait_host()
+        self.cluster.kill(host)
+        page = self.connect_page(self.cluster.forward(8001))
+        self.assertIn("You are visitor 1.", page)
+        self.cluster.execute("__import__('eidolon').stop('app')")
+
+    def connect_page(self, address):
+        client = Connection(address)
+        self.addCleanup(client.close)
+        client.send("GET / HTTP/1.0\r\n\r\n")
+        return client.wait_for("</html>").decode()
 
 
 class OlderWorld(TestCase):

@@ -48,6 +48,7 @@ class Stranger:
 
 
 class SegmentSize(Scenario):
+    OPTIONS = {"nodes": 1}
     PROGRAM = programs.COUNTER
 
     def setUp(self):

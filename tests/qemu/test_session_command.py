@@ -26,7 +26,7 @@ socket.socket().recv(1)
 """
 
 
-class Sessions(Scenario):
+class Helpers(Scenario):
     def sessions(self):
         listed = json.loads(self.cluster.command("session", "list", "-o", "json"))
         self.assertEqual(listed["schema"], 1)
@@ -43,6 +43,8 @@ class Sessions(Scenario):
             self.assertTrue(process.stdout.readline())
             process.kill()
 
+
+class Failover(Helpers):
     def test_what_a_program_left_is_there_after_its_node_died(self):
         self.leave_running("server.py", SERVER, "8001")
         host = self.cluster.wait_host()
@@ -61,6 +63,10 @@ class Sessions(Scenario):
         self.assertTrue(all(character.isprintable() for character in shown.replace("\n", "")))
         self.cluster.command("session", "end", "server")
         self.assertEqual(list(self.sessions()), ["main"])
+
+
+class Sessions(Helpers):
+    OPTIONS = {"nodes": 1}
 
     def test_table_says_what_runs(self):
         self.leave_running("wait.py", "import time; print('up'); time.sleep(10**6)", "one", "two")
