@@ -137,6 +137,14 @@ def kill_recorded(path):
         pass  # it has ended, or never ran
 
 
+def covers(*commands):
+    """Mark a test as the one that checks these commands; test_every_command.py collects them."""
+    def mark(test):
+        test.commands = commands
+        return test
+    return mark
+
+
 class Scenario(unittest.TestCase):
     """Tests that share one started cluster. Each begins when all nodes are up and no cable is cut, in any order."""
 
