@@ -45,8 +45,8 @@ const char *debian_write(struct stretch *tar)
         return fault("it is made by apt and mmdebstrap: sudo apt-get install mmdebstrap uidmap");
     case NO_SOURCE:
         return fault(
-            "this machine's apt knows no packages of Debian: sudo apt-get update; or bring "
-            "Debian's image");
+            "this machine's apt knows no packages of Debian on a network mirror: sudo apt-get "
+            "update; or set EIDOLON_DEBIAN_MIRROR; or bring Debian's image");
     default:
         return fault(
             "mmdebstrap has failed, as it says above; it needs the network and, unless root "

@@ -1,22 +1,40 @@
-# Writes a Debian 12 as a tar to standard output, from the sources that this machine's apt has.
+# Writes a Debian 12 as a tar to standard output, from the sources that this machine's apt has, or
+# from EIDOLON_DEBIAN_MIRROR.
 # Exit status 90: mmdebstrap is missing; 91: apt knows no source of Debian.
 set -eu
 suite=bookworm
 command -v mmdebstrap >/dev/null && command -v apt-get >/dev/null || exit 90
 
+# CODENAME ADDRESS for each source of Debian. The world uses them, too, so it gets neither this
+# machine's files nor its list of mirrors, but the first address of that list.
 sources() {
-    apt-get indextargets --format "deb \$(REPO_URI) $1 main" 'Origin: Debian' \
-        'Identifier: Packages' 'Component: main' "$2" | awk '!seen[$0]++'
+    apt-get indextargets --format '$(CODENAME) $(REPO_URI)' 'Origin: Debian' \
+        'Identifier: Packages' 'Component: main' | while read -r codename address; do
+        case $address in
+        mirror+file:*)
+            list=${address#mirror+file:}
+            address=$(awk '/^[a-z+]+:\/\/[^\/]/ { print $1; exit }' "${list%/}")
+            ;;
+        esac
+        case $address in
+        '' | cdrom:* | file:* | copy:*) ;;
+        *) echo "$codename $address" ;;
+        esac
+    done
 }
-entries=$(sources '$(RELEASE)' "Codename: $suite")
-if [ -n "$entries" ]; then
-    entries="$entries
-$(sources '$(RELEASE)' "Codename: $suite-updates")
-$(sources '$(RELEASE)' "Codename: $suite-security")"
-else # this machine is of another release
-    entries=$(sources "$suite" 'Label: Debian' | head -n 1)
+known=$(sources)
+if ! printf '%s\n' "$known" | grep -q "^$suite "; then # this machine is of another release
+    known=$(printf '%s\n' "$known" | sed -E "s/^[a-z]+/$suite/" | awk '!seen[$1]++')
 fi
-[ -n "$entries" ] || exit 91
+if [ -n "${EIDOLON_DEBIAN_MIRROR:-}" ]; then
+    known="$suite ${EIDOLON_DEBIAN_MIRROR%% *}
+$(printf '%s\n' "$known" | sed -n "/^$suite-security /p")"
+fi
+printf '%s\n' "$known" | grep -q "^$suite " || exit 91
+entries=$(for codename in $suite $suite-updates $suite-security; do
+    printf '%s\n' "$known" |
+        awk -v codename="$codename" '$1 == codename && !seen[$2]++ { print "deb", $2, $1, "main" }'
+done)
 
 # Files are memory, so manuals and translations stay out. If a package ever brings systemd along, the
 # world's own systemctl stays. Where the world has this machine's loopback: docs/system.md.
