@@ -1,4 +1,4 @@
-# What `make install` and `make deb` do. The command finds its files from where it stands itself
+# What `make install`, `make deb` and `make dist` do. The command finds its files from its own place
 # (cluster-sim/command/system/own_files.h), so no path is compiled in and an installed tree can be moved.
 #
 #   bin/eidolon                    the command
@@ -36,7 +36,7 @@ $(build)/packaging/copyright: LICENSE third-party/LICENCES.md $(sources_dir)/unp
 		printf '\n==== %s\n\n' "$$text" && cat "$$text" || exit 1; \
 	done >$@
 
-.PHONY: install uninstall deb
+.PHONY: install uninstall deb dist
 
 install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/packaging/copyright
 	$(call say,INSTALL,'$(prefix)')
@@ -63,4 +63,9 @@ deb: override DESTDIR := $(CURDIR)/$(build)/deb/root
 deb: override PREFIX := /usr
 deb: override ZSH_FUNCTIONS := share/zsh/vendor-completions
 deb: install
+	@third-party/setup.sh packages-deb
 	@packaging/deb $(build) $(release)
+
+dist:
+	@third-party/setup.sh packages-dist
+	@packaging/dist $(build) $(release)

@@ -2,31 +2,44 @@
 # Debian's static library with our sources around it (README.md).
 
 cpython_version := 3.11
-cpython_library := /usr/lib/python$(cpython_version)/config-$(cpython_version)-x86_64-linux-gnu/libpython$(cpython_version).a
+# Debian's packages, unpacked. Of this machine only the compiler is used.
+cpython_root := $(abspath $(sources_dir))/python
+cpython_stamp := $(sources_dir)/python.stamp
+cpython_library_path := $(addprefix $(cpython_root)/,lib/x86_64-linux-gnu usr/lib/x86_64-linux-gnu)
+cpython_run := $(cpython_root)/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2 \
+	--library-path $(subst $(space),:,$(cpython_library_path)) \
+	$(cpython_root)/usr/bin/python$(cpython_version) -BIS -X utf8
+cpython_library := $(cpython_root)/usr/lib/python$(cpython_version)/config-$(cpython_version)-x86_64-linux-gnu/libpython$(cpython_version).a
 cpython_place := /usr/lib/eidolon/python
 cpython_sources := $(sort $(wildcard objects/cpython/*.c))
-cpython_flags := -std=gnu17 $(own_warnings) -I. -isystem /usr/include/python$(cpython_version) -DNDEBUG
+cpython_flags := -std=gnu17 $(own_warnings) -I. -DNDEBUG --sysroot=$(cpython_root) \
+	$(addprefix -isystem $(cpython_root)/usr/include/,python$(cpython_version) x86_64-linux-gnu) \
+	-isystem $(linux_include)$(plain_defaults)
 cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
 	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after
 cpython_modules := $(shell find objects/cpython -name '*.py')
 
 $(build)/cpython/python3: $(cpython_sources) $(wildcard objects/cpython/*.h) objects/linux/python/requests.h \
-		objects/cpython/cpython.mk $(wildcard $(cpython_library)) | $(build)/setup.stamp
+		objects/cpython/cpython.mk $(cpython_stamp) $(linux_include)/stamp
 	$(call say,CC,'objects/cpython')
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(cpython_flags) -O2 -fno-lto -fno-pie -no-pie -s $(cpython_sources) \
-		-Wl,--whole-archive $(cpython_library) -Wl,--no-whole-archive -lexpat -lz -lm \
+		$(addprefix -B,$(cpython_library_path)) $(addprefix -L,$(cpython_library_path)) \
+		-Wl,--whole-archive $(cpython_library) -Wl,--no-whole-archive -l:libexpat.so.1 -l:libz.so.1 -lm \
 		-Wl,--export-dynamic $(addprefix -Wl$(comma)--wrap=,$(cpython_wraps)) -Wl,--disable-new-dtags \
 		-Wl,-rpath,$(cpython_place)/lib -Wl,--dynamic-linker,$(cpython_place)/lib/ld-linux-x86-64.so.2 -o $@
 
-$(build)/cpython/library.zip: objects/cpython/pack $(wildcard $(cpython_library)) | $(build)/setup.stamp
+$(build)/cpython/library.zip: objects/cpython/pack $(cpython_stamp)
 	$(call say,MAKE,'$@')
 	@mkdir -p $(@D)
-	$(quiet)$< library $@
+	$(quiet)$(cpython_run) $< library $@
 
 python_archive := $(build)/python.tar
 $(python_archive): objects/cpython/pack $(build)/cpython/python3 $(build)/cpython/library.zip $(cpython_modules) $(page)
 	$(call say,MAKE,'$@')
-	$(quiet)$< all $@ $(build)/cpython/python3 $(build)/cpython/library.zip $(dir $(page))
+	$(quiet)$(cpython_run) $< all $@ $(build)/cpython/python3 $(build)/cpython/library.zip $(dir $(page))
 
 $(build)/eidolon: | $(python_archive)
+
+# The linters read these headers.
+lint: $(cpython_stamp) $(linux_include)/stamp

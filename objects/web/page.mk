@@ -2,7 +2,7 @@
 
 page := $(build)/page/index
 
-$(page): objects/web/bundle $(wildcard objects/web/page/*) $(addprefix $(sources_dir)/,xterm.stamp codemirror.stamp)
+$(page): objects/web/bundle $(wildcard objects/web/page/*) $(addprefix $(sources_dir)/,xterm.stamp codemirror.stamp esbuild.stamp)
 	$(call say,PAGE,'$(@D)')
 	$(quiet)objects/web/bundle $(build)
 

@@ -1,21 +1,23 @@
-"""Those of CPython's own tests that ask the system most and take seconds, from this machine's
+"""Those of CPython's own tests that ask the system most and take seconds, from the pinned
 packages. None of them asserts a time or uses the network. suites/ runs all of them."""
 
 import io
 import os
+import subprocess
 import sys
 import tempfile
 import unittest
 
 from missing import Missing
 from system_files import PYTHON, archive, programs
-from world import DEADLINE_S
+from world import BUILD, DEADLINE_S
 
 SUITES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "suites")
 sys.path.append(SUITES)
 from places import InWorld  # noqa: E402
 from suite_cpython import Suite  # noqa: E402
 
+FETCH = os.path.join(SUITES, "..", "..", "..", "third-party", "fetch.sh")
 LIBRARY = "/usr/lib/python3.11"
 TOOLS = ("cat", "echo", "env", "hostname", "id", "sleep", "true")
 TIMED = ("test_utime_current*",)
@@ -26,16 +28,27 @@ MODULES = {"test_os": 255, "test_posix": 130, "test_fileio": 90, "test_stat": 15
 HELPERS = ("__init__", "mapping_tests", "tf_inherit_check")  # that they need
 
 
-def system():
-    files = programs(PYTHON, "/bin/sh", *("/usr/bin/" + tool for tool in TOOLS))
-    for folder, folders, names in os.walk(LIBRARY):
+def library(root):
+    """Paths in the world, and below `root`."""
+    for here, folders, names in os.walk(root + LIBRARY):
+        folder = here.removeprefix(root)
         if folder.startswith(LIBRARY + "/test"):  # of 25 MB only what tests share, and modules
-            folders[:] = set(folders) & {"support", "libregrtest", "__pycache__"}
-            if folder.removesuffix("/__pycache__") == LIBRARY + "/test":
+            folders[:] = set(folders) & {"support", "libregrtest"}
+            if folder == LIBRARY + "/test":
                 names = [name for name in names if name.split(".")[0] in (*MODULES, *HELPERS)]
         folders[:] = [name for name in folders if not name.startswith("config-")]
-        files.update((os.path.join(folder, name),) * 2 for name in names)
-    files.update(programs(*(path for path in files if path.endswith(".so"))))
+        yield from ((os.path.join(folder, name), os.path.join(here, name)) for name in names)
+
+
+def system():
+    """The pinned Python, with this machine's tools and shared libraries."""
+    subprocess.run([FETCH, BUILD, "python", "python-tests"], check=True, stdout=subprocess.DEVNULL)
+    root = os.path.join(BUILD, "third-party", "python")
+    files = dict([*library(root), *library(root + "-tests")])
+    files[PYTHON] = root + "/usr/bin/python3.11"
+    binaries = [files[PYTHON], *(path for path in files.values() if path.endswith(".so"))]
+    loaded = programs(*binaries, "/bin/sh", *("/usr/bin/" + tool for tool in TOOLS))
+    files.update((path, path) for path in loaded if path not in binaries)
     return {**files, "/etc/passwd": b"root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/:\n",
             "/etc/group": b"root:x:0:\nnogroup:x:65534:\n"}
 

@@ -15,8 +15,8 @@ ln -s usr/bin "$root/sbin"
 ln -s bin "$root/usr/sbin"
 ln -s ../lib/eidolon/python/bin/python3 "$root/usr/bin/python3"
 ln -s ../run "$root/var/run"
-cp "$package/usr/bin/busybox" "$root/usr/bin"
-cp "$package/usr/share/doc/busybox-static/copyright" "$root/usr/share/doc/busybox"
+install -m 755 "$package/usr/bin/busybox" "$root/usr/bin"
+install -m 644 "$package/usr/share/doc/busybox-static/copyright" "$root/usr/share/doc/busybox"
 "$package/usr/bin/busybox" --list | while read -r name; do
     [ "$name" = busybox ] || ln -s busybox "$root/usr/bin/$name"
 done
