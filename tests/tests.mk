@@ -1,6 +1,6 @@
 # How test programs are built, and the goals that run tests and linters (docs/testing.md).
 
-.PHONY: test test-all test-docs test-runners test-unit test-modules test-world test-linux test-fuzz fuzz
+.PHONY: test test-all test-docs test-runners test-build test-unit test-modules test-world test-linux test-fuzz fuzz
 .PHONY: test-web test-sim test-qemu test-kvm test-raft-hunks test-long model sim-mutants lint
 
 test_sources := $(sort $(wildcard tests/unit/test_*.c))
@@ -119,7 +119,7 @@ $(fuzz_programs): $(build)/fuzz/%: $(build)/fuzz/%.c.o $(fuzz_libraries)
 
 # Stages that mostly wait, and those that compute beside them. ALSO=lint adds the linters.
 waiting_stages = test-qemu test-world test-linux-programs test-web
-computing_stages = $(ALSO) test-docs test-runners test-fuzz test-sim test-modules
+computing_stages = $(ALSO) test-docs test-runners test-build test-fuzz test-sim test-modules
 
 # The core, and the areas of tests/areas that AREAS names.
 test: export EIDOLON_TEST_AREAS = core $(AREAS)
@@ -146,6 +146,9 @@ test-docs:
 # Of what runs tests and linters.
 test-runners:
 	@tests/runners/run
+
+test-build:
+	@tests/build/run
 
 run_modules = @tests/unit/run $(build)/test-results $(test_programs)
 test-unit: test-world $(test_programs)

@@ -108,6 +108,7 @@ class WithDebian(Readme):
     """Needs the Debian mirror that this machine is configured for."""
 
     def test_a_debian_installs_nginx_which_answers_through_a_port_forward(self):
+        self.output([os.path.join(ROOT, "third-party", "setup.sh"), "packages-systems"])
         cluster = lab.Cluster(os.path.join(self.place, "d"))
         self.addCleanup(self.remove_cluster, cluster)
         self.output(self.printed("eidolon create d --system debian", self.place))
