@@ -10,6 +10,7 @@ import http.client
 import json
 import os
 import subprocess
+import tempfile
 from concurrent import futures
 from urllib.parse import urlsplit
 
@@ -79,10 +80,22 @@ def answer_mqtt(port):
 
 def start(test, *command):
     """A program with pipes to its input and from its output, which ends with the test."""
-    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+    errors = tempfile.TemporaryFile()
+    test.addCleanup(errors.close)
+    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                               stderr=errors, bufsize=0)
+    process.error_file = errors
     test.addCleanup(process.communicate)
     test.addCleanup(process.kill)
     return process
+
+
+def read_line(process):
+    line = process.stdout.readline()
+    if not line:
+        process.error_file.seek(0)
+        raise AssertionError(f"{process.args} ended: {process.error_file.read()}")
+    return line
 
 
 def by_lines(test, *command):
@@ -90,7 +103,7 @@ def by_lines(test, *command):
 
     def ask(number):
         process.stdin.write(b"request %d\n" % number)
-        test.assertEqual(process.stdout.readline(), b"%d request %d\n" % (number, number))
+        test.assertEqual(read_line(process), b"%d request %d\n" % (number, number))
     return ask
 
 
@@ -137,7 +150,7 @@ def sftp(test, cluster):
         with open(sent, "wb") as file:
             file.write(data)
         process.stdin.write(f"@put {sent} /tmp/copy\n@get /tmp/copy {back}\n@pwd\n".encode())
-        test.assertIn(b"Remote working directory", process.stdout.readline())
+        test.assertIn(b"Remote working directory", read_line(process))
         with open(back, "rb") as file:
             test.assertEqual(file.read(), data)
     return ask

@@ -110,7 +110,7 @@ class OneNode(Commands):
         program = self.write("waits.py", "import beside, sys, time\n"
                              "print(beside.word, sys.argv[1])\ntime.sleep(10**6)\n")
         client = conversations.start(self, EIDOLON, "run", self.cluster.directory, program, "one")
-        self.assertEqual(client.stdout.readline(), b"imported one\n")
+        self.assertEqual(conversations.read_line(client), b"imported one\n")
         client.kill()
         self.assertIn("waits.py", self.sessions()["waits"]["runs"])
         self.assertIn("imported one", self.cluster.command("session", "show", "waits"))
