@@ -49,13 +49,16 @@ places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d)
 state_form := objects/linux/state_form
 state_forms := $(state_form) $(wildcard objects/linux/forms/*)
 renamed := $(if $(filter state-form,$(MAKECMDGOALS)),$(RENAMED))
-$(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk $(state_forms) $(if $(renamed),FORCE)
+$(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk $(state_forms) \
+		$(if $(renamed),FORCE)
 	@mkdir -p $(@D)
 	@{ $(call places_of,.rodata.kept,256); } >$(@D)/kept_places
 	@{ $(call places_of,.gates,16); } >$(@D)/gate_places
-	@for kind in data bss slots; do $(state_form) places .$$kind '$(renamed)' >$(@D)/$${kind}_places || exit; done
+	@for kind in data bss slots; do \
+		$(state_form) places .$$kind '$(renamed)' >$(@D)/$${kind}_places || exit; done
 	@$(state_form) digests >$(@D)/form_places
-	@sed $(foreach kind,kept gate data bss slots form,-e '/^ *$(kind)_places$$/I{r $(@D)/$(kind)_places' -e 'd}') $< >$@
+	@sed $(foreach kind,kept gate data bss slots form, \
+		-e '/^ *$(kind)_places$$/I{r $(@D)/$(kind)_places' -e 'd}') $< >$@
 
 # link_linux TARGET,OBJECTS,SYMBOLS: twice, as the form of its state is known only then (state_form).
 linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S \

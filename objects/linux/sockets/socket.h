@@ -1,8 +1,8 @@
 /* Sockets: what those of the network (ip.h), those within the world (unix.h) and netlink.h's have in
  * common.
  *
- * socket.c has the calls, messages.c those with control messages, sockopt.c what is set; cursor.h is
- * their way through a program's buffers. */
+ * socket.c has the calls, messages.c those with control messages, sockopt.c what is set; cursor.h
+ * is their way through a program's buffers. */
 #ifndef OBJECTS_LINUX_SOCKETS_SOCKET_H
 #define OBJECTS_LINUX_SOCKETS_SOCKET_H
 
