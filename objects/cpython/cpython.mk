@@ -9,7 +9,8 @@ cpython_library_path := $(addprefix $(cpython_root)/,lib/x86_64-linux-gnu usr/li
 cpython_run := $(cpython_root)/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2 \
 	--library-path $(subst $(space),:,$(cpython_library_path)) \
 	$(cpython_root)/usr/bin/python$(cpython_version) -BIS -X utf8
-cpython_library := $(cpython_root)/usr/lib/python$(cpython_version)/config-$(cpython_version)-x86_64-linux-gnu/libpython$(cpython_version).a
+cpython_config := python$(cpython_version)/config-$(cpython_version)-x86_64-linux-gnu
+cpython_library := $(cpython_root)/usr/lib/$(cpython_config)/libpython$(cpython_version).a
 cpython_place := /usr/lib/eidolon/python
 cpython_sources := $(sort $(wildcard objects/cpython/*.c))
 cpython_flags := -std=gnu17 $(own_warnings) -I. -DNDEBUG --sysroot=$(cpython_root) \
@@ -37,7 +38,7 @@ $(build)/cpython/library.zip: objects/cpython/pack $(cpython_stamp)
 python_archive := $(build)/python.tar
 $(python_archive): objects/cpython/pack $(build)/cpython/python3 $(build)/cpython/library.zip $(cpython_modules) $(page)
 	$(call say,MAKE,'$@')
-	$(quiet)$(cpython_run) $< all $@ $(build)/cpython/python3 $(build)/cpython/library.zip $(dir $(page))
+	$(quiet)$(cpython_run) $< all $@ $(addprefix $(build)/cpython/,python3 library.zip) $(dir $(page))
 
 $(build)/eidolon: | $(python_archive)
 

@@ -2,9 +2,11 @@
 
 page := $(build)/page/index
 
-$(page): objects/web/bundle $(wildcard objects/web/page/*) $(addprefix $(sources_dir)/,xterm.stamp codemirror.stamp esbuild.stamp)
+# The pinned Python compresses to the same bytes on every machine.
+$(page): objects/web/bundle $(wildcard objects/web/page/*) \
+		$(patsubst %,$(sources_dir)/%.stamp,xterm codemirror esbuild python)
 	$(call say,PAGE,'$(@D)')
-	$(quiet)objects/web/bundle $(build)
+	$(quiet)$(cpython_run) objects/web/bundle $(build)
 
 .PHONY: page
 page: $(page)
