@@ -133,6 +133,8 @@ test test-all:
 # What several stages need: no two of them build the same file.
 .PHONY: built-first
 built-first: all $(world_run) $(python_archive) $(linux_programs) $(patsubst %,$(build)/host/lib%.a,hashes kem bearssl http)
+# A test runs `make install`.
+built-first: $(from_help) $(build)/packaging/copyright
 
 # The page in a real Chromium, against tests/web/server.py and against a world with a system.
 test-web: $(page) $(addprefix $(build)/,linux.elf small.tar python.tar world_run)
