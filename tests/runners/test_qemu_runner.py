@@ -1,4 +1,4 @@
-"""`tests/qemu/run` and suite.py, with tests of each kind in the place of the real ones."""
+"""`tests/qemu/run` and harness.py, with tests of each kind in the place of the real ones."""
 
 import signal
 import unittest

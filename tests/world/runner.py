@@ -5,7 +5,7 @@ import sys
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[1:1] = [TESTS, os.path.join(TESTS, "runners")]
-import suite  # noqa: E402
+import harness  # noqa: E402
 
 
 def main():
@@ -14,13 +14,14 @@ def main():
     parser.add_argument("names", nargs="*", metavar="NAME",
                         help="MODULE, MODULE.CLASS or MODULE.CLASS.TEST; by default all tests")
     parser.add_argument("--times", type=int, default=1, help="run each test so many times")
-    parser.add_argument("--jobs", type=int, default=suite.MANY_JOBS,
+    parser.add_argument("--jobs", type=int, default=harness.MANY_JOBS,
                         help="so many at once (%(default)s)")
     options = parser.parse_args()
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
-    groups = [[test] for test in suite.load(kind, os.getcwd(), options.names)] * options.times
-    return suite.run(kind, [(groups, options.jobs)], verbose=bool(options.names))
+    tests = harness.load(kind, os.getcwd(), options.names)
+    groups = [[test] for test in tests] * options.times
+    return harness.run(kind, [(groups, options.jobs)], verbose=bool(options.names))
 
 
 if __name__ == "__main__":
