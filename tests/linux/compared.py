@@ -5,6 +5,7 @@ root, so that an ordinary user can run the test; test_recorded.py checks those f
 """
 
 import os
+import resource
 import subprocess
 from pathlib import Path
 
@@ -15,10 +16,16 @@ SOURCES = Path(__file__).resolve().parent / "programs"
 ELSEWHERE = ("echo_server", "ipv6")
 
 
+def raise_file_limit():
+    """Some programs open more than the 1,024 files that a login gets."""
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+
+
 def output_on_linux(name):
     return subprocess.run([os.path.join(PROGRAMS, name)], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=100,
-                          check=True).stdout
+                          check=True, preexec_fn=raise_file_limit).stdout
 
 
 def comparison(name):

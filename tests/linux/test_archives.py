@@ -6,6 +6,7 @@ import tempfile
 import unittest
 
 from linux_world import PROGRAMS, LinuxWorld
+from privileges import needs_root
 
 WALK = os.path.join(PROGRAMS, "walk")
 
@@ -35,6 +36,7 @@ def make_files(folder):
     os.utime(at("long"), (1, 1000000001))
 
 
+@needs_root
 class Archives(unittest.TestCase):
     maxDiff = None
 

@@ -3,13 +3,13 @@
 To record one, as root: build/tests/linux/NAME >tests/linux/programs/NAME.expected 2>&1
 """
 
-import os
 import unittest
 
 import compared
+from privileges import needs_root
 
 
-@unittest.skipUnless(os.geteuid() == 0, "it needs root")
+@needs_root
 class Recorded(unittest.TestCase):
     maxDiff = None
 

@@ -13,6 +13,7 @@ import fakes
 import lab
 import wire
 from lab import OK, wait_until
+from privileges import needs_root
 from test_lab import alive, kill_switch, switch_pid
 from test_way_in import GATEWAY_MAC, NOBODY, REFUSED, WORLD, answer_to
 from wire import Tap
@@ -94,6 +95,7 @@ class Gateway(GatewayCase):
             self.assertIn(f"\nrelease {release}\n".encode(), control.recv(4096))
         self.assertFalse(os.path.exists(self.path(cluster, 1, "guard.pid")))
 
+    @needs_root
     def test_without_sock_diag_clients_are_judged_as_with_it(self):
         cluster = self.fake_cluster(nodes=1)
         kill_switch(cluster)

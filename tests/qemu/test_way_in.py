@@ -12,6 +12,7 @@ import lab
 import programs
 import wire
 from lab import wait_until
+from privileges import needs_root
 from scenario import Scenario
 from test_lab import kill_switch, switch_pid
 
@@ -86,6 +87,7 @@ class Far:
         return data
 
 
+@needs_root
 class WhoMayEnter(fakes.FakeTestCase):
     def test_terminal_other_users_get_a_sentence(self):
         cluster = self.fake_cluster(nodes=1)
@@ -219,6 +221,7 @@ class Connections(fakes.FakeTestCase):
         self.assertEqual(len(self.far.read(None)), sent)
 
 
+@needs_root
 class HangingDisk(fakes.FakeTestCase):
     def frozen_folder(self):
         """A folder on a disk of its own, and a function that lets that disk hang or go on."""
