@@ -20,6 +20,9 @@ NEXT = os.path.join(world.BUILD, "tests", "linux_next.elf")
 WAITS = os.path.join(world.BUILD, "tests", "linux-alone", "waits")
 # What new code gives its own addresses when it takes over (objects/core/entropy.c).
 TOLD_ANEW = {"implementation", "fill_segment", "blake2b_compress"}
+# Received packets, whose headers (struct pbuf) have no pointer to code. Four bytes of ciphertext
+# before zeros look like one about once in 2,000 times.
+PACKETS = {"memp_memory_PBUF_POOL_base"}
 
 
 def name_at(place):
@@ -55,7 +58,7 @@ class Renewing:
         places = self.places_of_code()
         self.assertEqual(self.renew(SAME), "p 1\nx 0\n")
         places &= self.places_of_code()  # a count that looks like an address has gone on meanwhile
-        self.assertEqual({name_at(place) for place in places} - TOLD_ANEW, set())
+        self.assertEqual({name_at(place) for place in places} - TOLD_ANEW - PACKETS, set())
 
 
 class Logins(Renewing, SshTest):
