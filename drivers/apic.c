@@ -5,8 +5,8 @@
 #include <stddef.h>
 
 #include "drivers/platform.h"
+#include "drivers/processor.h"
 #include "include/check.h"
-#include "kernel/processor.h"
 
 enum {
     LOCAL_BYTES = 4096,

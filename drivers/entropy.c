@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "drivers/platform.h"
+#include "drivers/processor.h"
 #include "drivers/timer.h"
 #include "drivers/virtio.h"
 #include "include/check.h"
-#include "kernel/processor.h"
 
 enum {
     INSTRUCTION_RETRIES = 100,

@@ -6,8 +6,8 @@
 #include "drivers/apic.h"
 #include "drivers/limits.h"
 #include "drivers/platform.h"
+#include "drivers/processor.h"
 #include "include/check.h"
-#include "kernel/processor.h"
 
 enum {
     ADDRESS_PORT = 0xcf8,

@@ -1,5 +1,5 @@
 /* What the drivers ask of the kernel: vectors, device mappings, physical addresses, halting, log lines. Implemented in kernel/. Besides, the instructions of
- * kernel/processor.h are theirs to use.
+ * drivers/processor.h are theirs to use.
  *
  * Interrupts are off while the event loop runs and on only in ring 3 and while the processor halts. A handler registered here
  * therefore never interrupts a driver: it notes what happened and returns, and the trap code acknowledges (apic_end_of_interrupt). The

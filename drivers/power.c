@@ -3,8 +3,8 @@
 
 #include "drivers/limits.h"
 #include "drivers/platform.h"
+#include "drivers/processor.h"
 #include "drivers/timer.h"
-#include "kernel/processor.h"
 
 enum {
     EVENT_BUTTON = 1 << 8,

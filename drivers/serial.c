@@ -7,8 +7,8 @@
 #include "drivers/apic.h"
 #include "drivers/limits.h"
 #include "drivers/platform.h"
+#include "drivers/processor.h"
 #include "drivers/timer.h"
-#include "kernel/processor.h"
 
 enum {
     COM2 = 0x2f8,

@@ -7,8 +7,8 @@
 #include "drivers/acpi.h"
 #include "drivers/apic.h"
 #include "drivers/platform.h"
+#include "drivers/processor.h"
 #include "include/check.h"
-#include "kernel/processor.h"
 
 enum {
     PIT_DATA = 0x40,

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "drivers/platform.h"
+#include "drivers/processor.h"
 #include "include/check.h"
-#include "kernel/processor.h"
 
 enum {
     VENDOR = 0x1af4,

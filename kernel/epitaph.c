@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "drivers/processor.h"
 #include "drivers/timer.h"
 #include "include/check.h"
 #include "include/hash64.h"
 #include "kernel/layout.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
-#include "kernel/processor.h"
 #include "kernel/trap.h"
 
 #define EPITAPH_MAGIC 0x4850415449504545ull

@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "drivers/processor.h"
 #include "include/check.h"
 #include "kernel/epitaph.h"
 #include "kernel/layout.h"
 #include "kernel/limits.h"
 #include "kernel/paging.h"
-#include "kernel/processor.h"
 
 /* Below it is the firmware's, and the epitaph. */
 #define RESERVED_LOW_END (EPITAPH_PHYSICAL + PAGE_BYTES)

@@ -1,8 +1,8 @@
 #include "kernel/probe.h"
 
+#include "drivers/processor.h"
 #include "include/abi.h"
 #include "kernel/paging.h"
-#include "kernel/processor.h"
 #include "kernel/user.h"
 #include "replicate/node.h"
 

@@ -5,12 +5,12 @@
 #include <stdio.h>
 
 #include "drivers/apic.h"
+#include "drivers/processor.h"
 #include "include/check.h"
 #include "kernel/epitaph.h"
 #include "kernel/layout.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
-#include "kernel/processor.h"
 
 enum {
     GATE_INTERRUPT = 0x8e, /* present, ring 0 only, interrupts off */

@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "drivers/processor.h"
 #include "include/abi.h"
 #include "include/check.h"
 #include "kernel/fpu_image.h"
 #include "kernel/limits.h"
-#include "kernel/processor.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
 #include "replicate/node.h"

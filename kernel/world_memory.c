@@ -4,11 +4,11 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "drivers/processor.h"
 #include "include/abi.h"
 #include "include/check.h"
 #include "kernel/memory.h"
 #include "kernel/paging.h"
-#include "kernel/processor.h"
 #include "kernel/space.h"
 #include "kernel/user.h"
 

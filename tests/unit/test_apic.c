@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "kernel/processor.h"
+#include "drivers/processor.h"
 
 static uint64_t processor_read(uint32_t number);
 static void processor_write(uint32_t number, uint64_t value);

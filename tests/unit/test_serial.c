@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "kernel/processor.h"
+#include "drivers/processor.h"
 
 enum { TRAP_VECTOR = 40 };
 

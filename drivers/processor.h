@@ -1,6 +1,6 @@
 /* Single instructions of the processor, and the numbers that go with them. No state. */
-#ifndef EIDOLON_KERNEL_PROCESSOR_H
-#define EIDOLON_KERNEL_PROCESSOR_H
+#ifndef EIDOLON_DRIVERS_PROCESSOR_H
+#define EIDOLON_DRIVERS_PROCESSOR_H
 
 #include <stdint.h>
 
