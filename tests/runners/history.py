@@ -6,6 +6,7 @@ at which all of that check passed.
 
 import os
 import subprocess
+import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 LAST_FULL_RUN = "tests/last-full-run"
@@ -21,6 +22,14 @@ def git(*arguments):
 
 def head():
     return (git("rev-parse", "HEAD") or "").strip() or None
+
+
+def all_files():
+    """Files that are not added yet are meant to be, unless git ignores them."""
+    names = git("ls-files", "-z", "--cached", "--others", "--exclude-standard")
+    if names is None:
+        sys.exit(f"git cannot list the files of {ROOT}; run this in a clone of the repository")
+    return sorted({name for name in names.split("\0") if os.path.isfile(os.path.join(ROOT, name))})
 
 
 def changed_since(commit, moves=True):

@@ -34,6 +34,8 @@ class ScratchClone:
         for runner in ("qemu", "unit"):
             os.makedirs(self.path(f"tests/{runner}"))
             shutil.copy(os.path.join(TESTS, runner, "run"), self.path(f"tests/{runner}"))
+        shutil.copytree(os.path.join(TESTS, "lint"), self.path("tests/lint"),
+                        ignore=shutil.ignore_patterns("__pycache__"))
         self.write("tests/areas", AREAS)
         self.write("tests/last-full-run", "tests unknown\nanalyzer unknown\n")
         self.write(".gitignore", "build/\n__pycache__/\n")
