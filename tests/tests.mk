@@ -62,7 +62,9 @@ $(test_programs): $(build)/asan/%: $(build)/asan/%.c.o $(test_libraries)
 $(build)/asan/tests/unit/test_sealed_file: test_uses := -lzstd
 
 # The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
-$(build)/asan/tests/unit/test_stopped_rewind: $(call objects_of,asan,$(addprefix cluster-sim/command/keep/,disk_knowledge.c store_file.c))
+$(build)/asan/tests/unit/test_stopped_rewind: $(call objects_of,asan, \
+	cluster-sim/command/keep/disk_knowledge.c \
+	cluster-sim/command/keep/store_file.c)
 $(build)/asan/tests/unit/test_stopped_rewind: test_uses := -Wl,--allow-multiple-definition
 
 # Two boards stand in for the same functions: each test names its own.
@@ -78,28 +80,55 @@ $(build)/asan/tests/unit/test_programs: $(call objects_of,asan,$(programs_parts)
 $(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts))
 
 # Memory of Linux programs in a world, with a piece of the test as the world's heap.
-$(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan,$(addprefix objects/linux/memory/,frames.c regions.c shelves.c tables.c))
+$(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
+	objects/linux/memory/frames.c \
+	objects/linux/memory/regions.c \
+	objects/linux/memory/shelves.c \
+	objects/linux/memory/tables.c)
 
 # What a user types.
-$(build)/asan/tests/unit/test_arguments: $(call objects_of,asan,$(addprefix cluster-sim/command/system/,arguments.c file.c outcome.c))
+$(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \
+	cluster-sim/command/system/arguments.c \
+	cluster-sim/command/system/file.c \
+	cluster-sim/command/system/outcome.c)
 
 # Which moment a user means, and what a node tells of them.
-$(build)/asan/tests/unit/test_past: $(call objects_of,asan,$(addprefix cluster-sim/command/,past/past.c keep/moment.c system/when.c system/file.c))
+$(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
+	cluster-sim/command/past/past.c \
+	cluster-sim/command/keep/moment.c \
+	cluster-sim/command/system/when.c \
+	cluster-sim/command/system/file.c)
 
 # What an old world tells, from texts.
-$(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan,cluster-sim/command/keep/renewal_words.c cluster-sim/command/system/file.c)
+$(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan, \
+	cluster-sim/command/keep/renewal_words.c \
+	cluster-sim/command/system/file.c)
 
 # What `status` says of each state, from structs.
-status_judgement := $(addprefix cluster-sim/command/,status/status_behind.c status/status_judge.c system/file.c)
+status_judgement := \
+	cluster-sim/command/status/status_behind.c \
+	cluster-sim/command/status/status_judge.c \
+	cluster-sim/command/system/file.c
 $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_judgement))
-$(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) $(addprefix cluster-sim/command/,status/status_advice.c cluster/hosts.c system/outcome.c))
+$(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
+	cluster-sim/command/status/status_advice.c \
+	cluster-sim/command/cluster/hosts.c \
+	cluster-sim/command/system/outcome.c)
 
 # What happened to a node, from its files.
-$(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan,$(addprefix cluster-sim/command/,birth/ready_cache.c system/file.c system/outcome.c))
-$(build)/asan/tests/unit/test_event_file: $(call objects_of,asan,cluster-sim/command/status/event_file.c cluster-sim/command/system/file.c)
+$(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan, \
+	cluster-sim/command/birth/ready_cache.c \
+	cluster-sim/command/system/file.c \
+	cluster-sim/command/system/outcome.c)
+$(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \
+	cluster-sim/command/status/event_file.c \
+	cluster-sim/command/system/file.c)
 
 # Both ends of the owner's connection to an agent, on real sockets.
-$(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan,cluster-sim/command/network/agent_link.c cluster-sim/command/host/owner_server.c cluster-sim/command/system/file.c)
+$(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan, \
+	cluster-sim/command/network/agent_link.c \
+	cluster-sim/command/host/owner_server.c \
+	cluster-sim/command/system/file.c)
 
 # One program for each decoder. libsodium is the host's: what the fuzzer should see is our code.
 fuzz_programs := $(patsubst %.c,$(build)/fuzz/%,$(fuzz_sources))
