@@ -144,4 +144,8 @@ struct machine {
     void *(*reserve)(void *context, size_t bytes, size_t alignment);
 };
 
+/* Fill the registers of a new world, so that ring 3 starts at `entry` with the stack pointer
+ * `stack` (16-byte aligned). The kernel and the simulator implement it. */
+void machine_registers_init(uint8_t registers[1024], uint64_t entry, uint64_t stack);
+
 #endif

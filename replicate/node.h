@@ -53,7 +53,7 @@ void node_time_told(struct node *node, const struct machine_time *time);
 /* May ring 3 be entered now? */
 bool node_world_runnable(const struct node *node);
 /* The saved registers: WORLD_REGISTERS_BYTES (replicate/world_record.h), 64-byte aligned. The kernel saves into and loads from it, and sanitises what
- * it loads. Their layout is the kernel's: machine_registers_init, below, makes those of a birth. */
+ * it loads. Their layout is the kernel's: machine_registers_init (include/machine.h) makes those of a birth. */
 uint8_t *node_world_registers(struct node *node);
 /* A ring-3 page fault at an address inside [ABI_WORLD_BASE, + memory). Afterwards the world is run again if runnable (the access is repeated): the
  * page was made accessible, or the world waits for room, or it was stopped because its segments do not allow this. */
@@ -75,10 +75,6 @@ bool node_world_give(struct node *node, uint64_t address, const void *data, size
 void node_world_wait_for_room(struct node *node);
 /* A frame for the world's address arrived. Dropped (counted) if this node does not run the world or the bounded queue is full. */
 void node_world_frame_received(struct node *node, const void *frame, size_t bytes);
-
-/* The kernel's part in a birth: fill fresh registers so that ring 3 starts at `entry` with the stack pointer `stack` (16-byte aligned as the ABI of a
- * C function's caller wants). Implemented by the kernel and by the simulator. */
-void machine_registers_init(uint8_t registers[1024], uint64_t entry, uint64_t stack);
 
 /* -- management -- */
 typedef void node_answer_fn(void *context, const char *line);

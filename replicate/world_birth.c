@@ -7,7 +7,6 @@
 #include "include/elf.h"
 #include "include/machine_log.h"
 #include "include/management.h"
-#include "replicate/node.h"
 #include "replicate/world_internal.h"
 
 enum { LOAD_SEGMENTS_MAX = 6 };
