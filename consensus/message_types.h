@@ -16,7 +16,7 @@ enum {
     NODE_MESSAGE_PROBE_ANSWER = 68,
     /* lane 0, with CAPABILITY_DISK_HEALTH: what the sender's disk takes (replicate/node_disk_health.c). */
     NODE_MESSAGE_DISK_HEALTH = 69,
-    /* lane 0: a struct clock_note (replicate/clocks.h). */
+    /* lane 0: a struct clock_note (replicate/world/clocks.h). */
     NODE_MESSAGE_CLOCK = 70,
     /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/moments/keeper.h). */
     NODE_MESSAGE_MOMENTS = 71,

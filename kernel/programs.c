@@ -8,7 +8,7 @@
 #include "kernel/space.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
-#include "replicate/world_rules.h"
+#include "replicate/world/world_rules.h"
 
 enum { ENTRIES = 512, PLACES_AROUND = 16 };
 enum { OPCODE_INT3 = 0xcc, OPCODE_INT1 = 0xf1, INT_N_BYTES = 2 };

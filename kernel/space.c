@@ -14,7 +14,7 @@
 #include "include/check.h"
 #include "kernel/limits.h"
 #include "kernel/paging.h"
-#include "replicate/world_rules.h"
+#include "replicate/world/world_rules.h"
 
 enum {
     ENTRIES = 512,

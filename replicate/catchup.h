@@ -19,9 +19,9 @@
 #include "consensus/group.h"
 #include "consensus/peers.h"
 #include "include/machine.h"
-#include "replicate/image.h"
 #include "replicate/moments/store_moments.h"
 #include "replicate/store.h"
+#include "replicate/world/image.h"
 
 struct catchup;
 

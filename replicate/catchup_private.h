@@ -70,7 +70,7 @@ struct catchup_ask {
 /* MOMENT is a manifest whose snapshot is zeros, with the moment's number in `reserved`. */
 
 /* HASHES: of `count` pages from first_page on; pages that no message names are absent. CHECKS:
- * the same for their checks (replicate/page_check.h). 0, or not told: not known, and pages with
+ * the same for their checks (replicate/world/page_check.h). 0, or not told: not known, and pages with
  * equal hashes count as equal. */
 struct catchup_hashes {
     uint64_t id;

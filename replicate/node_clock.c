@@ -1,4 +1,4 @@
-/* Time between nodes (replicate/clocks.h has how): when notes are sent, what becomes of them, and
+/* Time between nodes (replicate/world/clocks.h has how): when notes are sent, what becomes of them, and
  * the node's own real time. */
 #include <string.h>
 

@@ -9,13 +9,13 @@
 #include "crypto/seal.h"
 #include "replicate/agreement.h"
 #include "replicate/catchup.h"
-#include "replicate/clocks.h"
 #include "replicate/disk_watch.h"
 #include "replicate/limits.h"
 #include "replicate/moments/keeper.h"
 #include "replicate/node.h"
 #include "replicate/store.h"
-#include "replicate/world.h"
+#include "replicate/world/clocks.h"
+#include "replicate/world/world.h"
 
 /* A planned move, as the node that hosted sees it (table in node_move.c). */
 enum move_state { MOVE_IDLE, MOVE_APPROACHING, MOVE_DRAINING, MOVE_TRANSFERRING, MOVE_AWAY, MOVE_DONE, MOVE_FAILED };

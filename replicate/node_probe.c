@@ -10,7 +10,7 @@
 #include "include/check.h"
 #include "include/disk_format.h"
 #include "replicate/node_internal.h"
-#include "replicate/page_check.h"
+#include "replicate/world/page_check.h"
 
 enum {
     PROBE_SAMPLES_MAX = 100000,

@@ -18,8 +18,8 @@
 #include "include/disk_format.h"
 #include "include/machine.h"
 #include "include/status.h"
-#include "replicate/image.h"
-#include "replicate/world_record.h"
+#include "replicate/world/image.h"
+#include "replicate/world/world_record.h"
 
 struct store;
 

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/page_check.h"
 #include "replicate/store_private.h"
+#include "replicate/world/page_check.h"
 
 static bool page_differs(const struct store *store, const struct image *image, uint32_t page)
 {

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/page_check.h"
 #include "replicate/store_private.h"
+#include "replicate/world/page_check.h"
 
 /* -- giving -- */
 

@@ -3,7 +3,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
 #include "replicate/node_internal.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 
 enum { ARMED_SECONDS = 4, SKIP_MAX = 12, LATER_US_MAX = 700, MUCH_LATER_US_MAX = 5000, ALL_PERCENT = 25, OFF_MS_MAX = 1500 };
 

@@ -7,7 +7,7 @@
 #include "include/check.h"
 #include "include/hash64.h"
 #include "replicate/node_internal.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 
 enum {
     COMPLETENESS_WINDOW = 256,

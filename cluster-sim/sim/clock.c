@@ -12,7 +12,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "include/abi.h"
 #include "replicate/node_internal.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 
 enum {
     DRIFT_PPM = 20,       /* of ordinary crystals */

@@ -14,8 +14,8 @@
 #ifndef EIDOLON_REPLICATE_STORE_MOMENTS_H
 #define EIDOLON_REPLICATE_STORE_MOMENTS_H
 
-#include "replicate/moments/moment_list.h"
 #include "replicate/store.h"
+#include "replicate/world/moment_list.h"
 
 /* -- the table -- */
 /* The list as of store_checkpoint. Borrowed; it changes with the checkpoint. */

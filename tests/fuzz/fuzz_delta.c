@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "include/abi.h"
-#include "replicate/delta.h"
-#include "replicate/image.h"
+#include "replicate/world/delta.h"
+#include "replicate/world/image.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { PAGES = 64, MEND_HEADER = 1, MEND_RECORD = 2, ITEM_BYTES_MAX = 40000, RECORD_BYTES_MAX = 8192 };

@@ -5,8 +5,8 @@
 
 #include "crypto/random.h"
 #include "include/abi.h"
-#include "replicate/image.h"
 #include "replicate/store_private.h"
+#include "replicate/world/image.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { PAGES = 256, NODE = 2, SLOTS = 64, CHILDREN_MAX = 6 };

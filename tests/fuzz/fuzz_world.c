@@ -7,7 +7,7 @@
 #include "include/abi.h"
 #include "replicate/limits.h"
 #include "replicate/node.h"
-#include "replicate/world.h"
+#include "replicate/world/world.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/small_world.h"
 

@@ -19,7 +19,7 @@ $(build)/fuzz/tests/fuzz/fuzz_tar: $(call objects_of,fuzz,$(tree_sources) tests/
 # --- Tests: programs that say the same on Linux itself and in a world ----------------------------
 
 # It checks the world's calls with the kernel's own code.
-$(world_run): $(call objects_of,host,replicate/world_rules.c)
+$(world_run): $(call objects_of,host,replicate/world/world_rules.c)
 
 # A world that makes invalid calls, to show that. Linked like the small world of tests.mk.
 refusals_elf := $(build)/tests/refusals.elf

@@ -21,37 +21,37 @@ def patch(name, source, text, *scenarios):
 
 DEFECTS = [
     # -- the gate --
-    own("release_before_commit", "replicate/world_epoch.c",
+    own("release_before_commit", "replicate/world/world_epoch.c",
         "    world->freeze_asked = world->blocked = false;\n",
         "    world->freeze_asked = world->blocked = false;\n"
         "    gate_release_epoch(world->gate, epoch);\n", "one-way", "power"),
-    own("old_host_keeps_sending", "replicate/world.c", "    gate_discard(world->gate);\n    world->hosting = false;",
+    own("old_host_keeps_sending", "replicate/world/world.c", "    gate_discard(world->gate);\n    world->hosting = false;",
         "    gate_release_epoch(world->gate, UINT64_MAX);\n    gate_discard(world->gate);\n    world->hosting = false;", "one-way", "deposed"),
-    own("ring_state_outside_the_image", "replicate/world.c", "gate_resume(world->gate, info.transmit_released, info.console_released);",
+    own("ring_state_outside_the_image", "replicate/world/world.c", "gate_resume(world->gate, info.transmit_released, info.console_released);",
         "gate_resume(world->gate, gate_transmit_released(world->gate), gate_console_released(world->gate));", "moves", "one-way"),
-    own("old_host_keeps_address", "replicate/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
+    own("old_host_keeps_address", "replicate/world/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
     # -- undo and resume --
-    own("undo_forgotten", "replicate/world.c", "        image_undo_epoch(world->image, &world_newest_flight(world)->undo);\n", "", "one-way"),
-    own("undo_oldest_first", "replicate/world.c", "image_undo_epoch(world->image, &world_newest_flight(world)->undo);",
+    own("undo_forgotten", "replicate/world/world.c", "        image_undo_epoch(world->image, &world_newest_flight(world)->undo);\n", "", "one-way"),
+    own("undo_oldest_first", "replicate/world/world.c", "image_undo_epoch(world->image, &world_newest_flight(world)->undo);",
         "image_undo_epoch(world->image, &world_flight(world, 0)->undo);", "deposed", "one-way"),
-    own("undo_open_epoch_forgotten", "replicate/world.c", "    image_undo_open(world->image);\n", "", "deposed", "one-way"),
-    own("record_kept_at_step_down", "replicate/world.c", "    world->record = world->committed_record;\n    if (segments_changed) {\n        image_refresh_rights(world->image);\n    }\n    /* The clocks",
+    own("undo_open_epoch_forgotten", "replicate/world/world.c", "    image_undo_open(world->image);\n", "", "deposed", "one-way"),
+    own("record_kept_at_step_down", "replicate/world/world.c", "    world->record = world->committed_record;\n    if (segments_changed) {\n        image_refresh_rights(world->image);\n    }\n    /* The clocks",
         "    if (segments_changed) {\n        image_refresh_rights(world->image);\n    }\n    /* The clocks", "deposed"),
-    own("registers_not_resumed", "replicate/world.c", "    memcpy(world->registers, world->record.registers, sizeof world->registers);\n", "", "mix"),
+    own("registers_not_resumed", "replicate/world/world.c", "    memcpy(world->registers, world->record.registers, sizeof world->registers);\n", "", "mix"),
     own("parts_not_applied_again", "consensus/group_step.c", "            group->apply_again = true;\n", "", "deposed"),
     # -- programs beside the world's own code --
     own("a_frozen_page_stays_writable_for_programs", "kernel/space.c", "            *entry &= ~ENTRY_WRITABLE;\n", "", "programs"),
-    own("tables_of_programs_kept_over_a_takeover", "replicate/world.c", "        world->machine->pages_replaced(world->machine->context);\n", "", "programs"),
+    own("tables_of_programs_kept_over_a_takeover", "replicate/world/world.c", "        world->machine->pages_replaced(world->machine->context);\n", "", "programs"),
     # -- capture --
-    own("busy_page_forgotten", "replicate/image.c",
+    own("busy_page_forgotten", "replicate/world/image.c",
         "            capture_changes(image, page);\n            image->dirty[",
         "            image->dirty[", "programs"),
-    own("frozen_page_written", "replicate/image.c", "    } else if (entry->state == PAGE_FROZEN) {\n        capture_page(image, page);\n    }",
+    own("frozen_page_written", "replicate/world/image.c", "    } else if (entry->state == PAGE_FROZEN) {\n        capture_page(image, page);\n    }",
         "    } else if (entry->state == PAGE_FROZEN) {\n        image->frozen_left--;\n    }", "heavy"),
-    own("shadow_not_renewed", "replicate/image.c",
+    own("shadow_not_renewed", "replicate/world/image.c",
         "            update_shadow(image, frame, item_at, image->delta->items.runs - runs_before, image_shadow_content(image, entry->shadow));\n", "",
         "calm", "one-way"),
-    own("frozen_page_stays_writable", "replicate/image.c", "        if (entry->rights == PAGE_WRITE) {\n            image->machine->page_protect",
+    own("frozen_page_stays_writable", "replicate/world/image.c", "        if (entry->rights == PAGE_WRITE) {\n            image->machine->page_protect",
         "        if (entry->rights == PAGE_WRITE && page % 7 != 0) {\n            image->machine->page_protect", "calm", "busy"),
     # -- the log --
     own("log_flush_skipped", "consensus/log_write.c", "if (log->machine->block_submit(log->machine->context, &log->flush) == STATUS_OK) {\n            log->round = LOG_ROUND_FLUSHING;",
@@ -106,8 +106,8 @@ DEFECTS = [
         "assembly_parts = 0;\n", "lost-disks", "busy"),
     own("epoch_applied_before_its_last_entry", "replicate/node_apply.c", "    if (node->assembly_next == node->assembly_parts) {", "    if (true) {", "heavy"),
     own("epoch_committed_by_its_first_entry", "replicate/node_apply.c", "    } else if (entry->part + 1 == entry->parts) {", "    } else if (entry->part == 0) {", "heavy"),
-    own("digest_not_compared", "replicate/world.c", "    return is_told(world, &delta.record, delta.digest) ? STATUS_OK : STATUS_REFUSED;", "    return STATUS_OK;", "flips"),
-    own("idle_world_makes_epochs", "replicate/world_epoch.c", "    if (world->dirty_since_ns == 0) {\n        return UINT64_MAX;\n    }",
+    own("digest_not_compared", "replicate/world/world.c", "    return is_told(world, &delta.record, delta.digest) ? STATUS_OK : STATUS_REFUSED;", "    return STATUS_OK;", "flips"),
+    own("idle_world_makes_epochs", "replicate/world/world_epoch.c", "    if (world->dirty_since_ns == 0) {\n        return UINT64_MAX;\n    }",
         "    if (world->dirty_since_ns == 0) {\n        return world->last_freeze_ns + 1000000000u;\n    }", "calm"),
     # -- moments --
     own("rewound_image_not_filled", "replicate/moments/keeper_apply.c",
@@ -120,9 +120,9 @@ DEFECTS = [
         "    checkpoint->record = store->checkpoint.record;\n"
         "    checkpoint->digest += world_record_hash(&checkpoint->record) -\n"
         "                          world_record_hash(&load->checkpoint.record);\n", "moments"),
-    own("clock_goes_back_with_the_world", "replicate/moments/moment_list.c",
+    own("clock_goes_back_with_the_world", "replicate/world/moment_list.c",
         "    record->clock_ns = later(record->clock_ns, rewind->clock_ns);\n", "", "moments"),
-    own("rewind_begins_no_history", "replicate/world.c", "    info->history = rewound.history;\n", "",
+    own("rewind_begins_no_history", "replicate/world/world.c", "    info->history = rewound.history;\n", "",
         "moments"),
     own("rewind_done_again", "replicate/moments/keeper_management.c",
         "    if (rewind->token != request->token) {",
@@ -143,7 +143,7 @@ DEFECTS = [
     own("world_stays_with_a_dead_disk", "replicate/node_disk_health.c", "    if (health != DISK_HEALTH_OK) {\n        give_world_away(node);", "    if (false) {\n        give_world_away(node);",
         "half-dead"),
     # -- time --
-    own("outage_not_in_the_clock", "replicate/world_clock.c", "later(known_ns, world_ns + since_ns)", "world_ns", "moves", "one-way"),
+    own("outage_not_in_the_clock", "replicate/world/world_clock.c", "later(known_ns, world_ns + since_ns)", "world_ns", "moves", "one-way"),
     own("one_hardware_clock_believed", "replicate/node_clock.c", "node->boot->node_count / 2 + 1, time->wall_ns",
         "1, time->wall_ns", "moves", "one-way"),
     # -- the channel --

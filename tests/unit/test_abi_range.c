@@ -9,7 +9,7 @@
 #include "include/abi.h"
 #undef ABI_VERSION
 #define ABI_VERSION 3u
-#include "replicate/world_record.c" // NOLINT(bugprone-suspicious-include): as it would be then
+#include "replicate/world/world_record.c" // NOLINT(bugprone-suspicious-include): as it would be then
 
 static enum status check_world_of(uint32_t abi_version)
 {

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "replicate/clocks.h"
-#include "replicate/world_clock.h"
+#include "replicate/world/clocks.h"
+#include "replicate/world/world_clock.h"
 
 #define MS 1000000ull
 #define SECOND 1000000000ull

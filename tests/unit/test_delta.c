@@ -10,7 +10,7 @@
 
 #include "include/abi.h"
 #include "include/machine.h"
-#include "replicate/delta.h"
+#include "replicate/world/delta.h"
 #include "tests/unit/support/fake_machine.h"
 
 enum { PAGE = REPLICATE_PAGE_BYTES, MEMORY = 16 << 20 };

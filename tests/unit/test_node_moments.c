@@ -11,7 +11,7 @@
 #include "include/abi.h"
 #include "include/management.h"
 #include "replicate/store_private.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_cluster.h"
 
 enum { TURNS = 20000, SEED = 9 };

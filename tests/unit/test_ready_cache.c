@@ -14,8 +14,8 @@
 
 #include "cluster-sim/command/birth/limits.h"
 #include "cluster-sim/command/birth/ready_cache.h"
-#include "replicate/image.h"
-#include "replicate/page_check.h"
+#include "replicate/world/image.h"
+#include "replicate/world/page_check.h"
 
 enum { PAGES = 3, KEYS = BIRTH_WORLDS_KEPT + 1 };
 

@@ -52,7 +52,7 @@ static void test_checkpoint_writes_only_what_changed(void **state)
     }
 }
 
-/* A word of the page makes its hash forget what stands before it (replicate/page_check.h). */
+/* A word of the page makes its hash forget what stands before it (replicate/world/page_check.h). */
 static void test_checkpoint_has_a_change_that_the_hash_does_not_tell(void **state)
 {
     (void)state;

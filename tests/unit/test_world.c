@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "replicate/limits.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 #include "tests/unit/support/world_sides.h"
 
 static bool wait_call(struct side *side, uint64_t deadline)

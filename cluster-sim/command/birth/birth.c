@@ -15,9 +15,9 @@
 #include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/keep/world_source.h"
-#include "replicate/image.h"
-#include "replicate/page_check.h"
-#include "replicate/world_record.h"
+#include "replicate/world/image.h"
+#include "replicate/world/page_check.h"
+#include "replicate/world/world_record.h"
 
 #define BIRTH_SYSTEM "birth.tar"
 

@@ -17,8 +17,8 @@
 #include "include/abi.h"
 #include "include/hash64.h"
 #include "include/system_settings.h"
-#include "replicate/image.h"
-#include "replicate/page_check.h"
+#include "replicate/world/image.h"
+#include "replicate/world/page_check.h"
 
 enum { SETTINGS_PAGES = SETTINGS_LATER_BYTES / DISK_BLOCK_BYTES, READ_PAGES = 64 };
 

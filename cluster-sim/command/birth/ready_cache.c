@@ -15,8 +15,8 @@
 #include "cluster-sim/command/birth/limits.h"
 #include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/system/outcome.h"
-#include "replicate/image.h"
-#include "replicate/page_check.h"
+#include "replicate/world/image.h"
+#include "replicate/world/page_check.h"
 
 #define PAGE_AND_NUMBER_BYTES (DISK_BLOCK_BYTES + sizeof(uint64_t))
 

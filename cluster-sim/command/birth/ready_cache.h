@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "include/disk_format.h"
-#include "replicate/world_record.h"
+#include "replicate/world/world_record.h"
 
 /* As its file has it. Behind it stand the numbers of its pages, ascending, then their contents. */
 struct ready_head {

@@ -21,7 +21,7 @@
 #include "include/boot_config.h"
 #include "include/boot_ssh.h"
 #include "include/status.h"
-#include "replicate/world_record.h"
+#include "replicate/world/world_record.h"
 
 enum {
     BACKUP_VERSION = 1,

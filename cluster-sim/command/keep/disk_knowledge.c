@@ -7,7 +7,7 @@
 #include "replicate/limits.h"
 #include "replicate/moments/store_moments.h"
 #include "replicate/node.h"
-#include "replicate/world.h"
+#include "replicate/world/world.h"
 
 /* Who gives birth to a world needs it. Here none is born, as none is hosted. */
 void machine_registers_init(uint8_t registers[WORLD_REGISTERS_BYTES], uint64_t entry,

@@ -7,8 +7,8 @@
 #include "cluster-sim/command/keep/store_file.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
-#include "replicate/image.h"
-#include "replicate/world_record.h"
+#include "replicate/world/image.h"
+#include "replicate/world/world_record.h"
 
 /* Who has the higher last term, then the higher last index, knows more. The one that knows most of a
  * majority of disks knows all that was committed, as it could lead them (Raft, section 5.4.1). */

@@ -14,8 +14,8 @@
 #include "cluster-sim/command/keep/host_disk.h"
 #include "cluster-sim/command/keep/store_file.h"
 #include "include/boot_config.h"
-#include "replicate/moments/moment_list.h"
-#include "replicate/world_record.h"
+#include "replicate/world/moment_list.h"
+#include "replicate/world/world_record.h"
 
 struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */

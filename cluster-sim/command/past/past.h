@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "include/status.h"
-#include "replicate/moments/moment_list.h"
+#include "replicate/world/moment_list.h"
 
 struct past_moment {
     uint64_t number;

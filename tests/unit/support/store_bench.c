@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "include/abi.h"
-#include "replicate/delta.h"
+#include "replicate/world/delta.h"
 
 static enum page_rights writable(void *context, uint32_t page)
 {

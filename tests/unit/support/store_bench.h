@@ -7,8 +7,8 @@
 
 #include <stdint.h>
 
-#include "replicate/image.h"
 #include "replicate/store.h"
+#include "replicate/world/image.h"
 #include "tests/unit/support/fake_machine.h"
 
 enum { PAGE = REPLICATE_PAGE_BYTES, PAGES = 300, NODE = 2 };

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replicate/world.h"
+#include "replicate/world/world.h"
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/small_world.h"
 

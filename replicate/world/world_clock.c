@@ -1,4 +1,4 @@
-#include "replicate/world_clock.h"
+#include "replicate/world/world_clock.h"
 
 enum { MS = 1000000, PPM = 1000000, SLEW_SECONDS = 10 };
 

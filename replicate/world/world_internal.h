@@ -2,12 +2,12 @@
 #ifndef EIDOLON_REPLICATE_WORLD_INTERNAL_H
 #define EIDOLON_REPLICATE_WORLD_INTERNAL_H
 
-#include "replicate/delta.h"
-#include "replicate/gate.h"
 #include "replicate/limits.h"
-#include "replicate/world.h"
-#include "replicate/world_clock.h"
-#include "replicate/world_rules.h"
+#include "replicate/world/delta.h"
+#include "replicate/world/gate.h"
+#include "replicate/world/world.h"
+#include "replicate/world/world_clock.h"
+#include "replicate/world/world_rules.h"
 
 /* A closed epoch on its way: CAPTURING -> SUBMITTING -> COMMITTING -> (committed: gone). Only the newest is not COMMITTING. */
 enum flight_state { FLIGHT_CAPTURING, FLIGHT_SUBMITTING, FLIGHT_COMMITTING };

@@ -13,7 +13,7 @@
 #include "include/abi.h"
 #include "include/machine.h"
 #include "include/status.h"
-#include "replicate/image.h"
+#include "replicate/world/image.h"
 
 struct gate;
 

@@ -15,13 +15,13 @@
  *   FROZEN         capture, or a write      CLEAN     capture_page
  *   DIRTY, FROZEN  undo of the open epoch   CLEAN     restore_page   (ABSENT if it was first touched in it)
  *   CLEAN, ABSENT  delta, undo of an epoch  CLEAN     image_apply, image_put_page (or ABSENT) */
-#include "replicate/image_private.h"
+#include "replicate/world/image_private.h"
 
 #include <string.h>
 
 #include "include/abi.h"
 #include "include/check.h"
-#include "replicate/delta.h"
+#include "replicate/world/delta.h"
 
 static_assert((int)REPLICATE_PAGE_BYTES == (int)ABI_PAGE_BYTES, "one page size");
 

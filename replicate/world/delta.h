@@ -21,7 +21,7 @@
 
 #include "include/status.h"
 #include "replicate/limits.h"
-#include "replicate/world_record.h"
+#include "replicate/world/world_record.h"
 
 enum { DELTA_VERSION = 1, DELTA_ITEM_BYTES = 6, DELTA_RUN_BYTES = 3 };
 

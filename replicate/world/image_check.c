@@ -1,4 +1,4 @@
-#include "replicate/image_private.h"
+#include "replicate/world/image_private.h"
 
 #include <string.h>
 

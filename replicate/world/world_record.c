@@ -1,4 +1,4 @@
-#include "replicate/world_record.h"
+#include "replicate/world/world_record.h"
 
 #include <stdbool.h>
 #include <string.h>

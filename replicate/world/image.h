@@ -32,7 +32,7 @@ static inline uint64_t image_hash_content(uint32_t page, const uint8_t *content)
     return hash != 0 ? hash : 1;
 }
 
-struct delta_writer; /* replicate/delta.h */
+struct delta_writer; /* replicate/world/delta.h */
 struct undo_record;
 
 /* Called just before the captured content of `page` changes, with that content (4096 bytes; NULL: absent or all zero). The

@@ -1,12 +1,12 @@
 /* What the running world does to the kernel: calls, page faults, frames. Everything it says is checked (RING):
- * the arguments of calls by replicate/world_rules.h. */
+ * the arguments of calls by replicate/world/world_rules.h. */
 #include <stdio.h>
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/moments/moment_list.h"
-#include "replicate/world_code.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/moment_list.h"
+#include "replicate/world/world_code.h"
+#include "replicate/world/world_internal.h"
 
 static uint64_t failure(int64_t number)
 {

@@ -10,14 +10,14 @@
  *   1. committed <= epoch; flights are the epochs committed+1..epoch, oldest first; on a standby there are none.
  *   2. While hosting, `record` belongs to the open epoch; committed_record to `committed`.
  *   3. On a standby, image and record are exactly those of `committed` (NO-TEAR). */
-#include "replicate/world.h"
+#include "replicate/world/world.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "include/check.h"
 #include "include/machine_log.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 
 static void *reserve(const struct machine *machine, size_t bytes)
 {

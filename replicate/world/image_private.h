@@ -2,8 +2,8 @@
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 
-#include "replicate/image.h"
-#include "replicate/page_check.h"
+#include "replicate/world/image.h"
+#include "replicate/world/page_check.h"
 
 enum page_state { PAGE_ABSENT, PAGE_CLEAN, PAGE_DIRTY, PAGE_FROZEN };
 

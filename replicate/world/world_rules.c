@@ -1,4 +1,4 @@
-#include "replicate/world_rules.h"
+#include "replicate/world/world_rules.h"
 
 #include "replicate/limits.h"
 

@@ -3,7 +3,7 @@
  *   2. copies[count % ABI_FRAME_SLOTS] holds frame `count` for released <= count < taken. The same for console bytes.
  *   3. A frame is sent only from gate_release_epoch, never before its epoch's commit (GATE).
  *   4. notices[] is a ring: from `notices_released` to `notices_taken` stand those of the last committed epoch and of the closed ones. */
-#include "replicate/gate.h"
+#include "replicate/world/gate.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "replicate/moments/moment_list.h"
+#include "replicate/world/moment_list.h"
 
 #include <string.h>
 

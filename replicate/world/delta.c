@@ -1,4 +1,4 @@
-#include "replicate/delta.h"
+#include "replicate/world/delta.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* The standby's side of an image: complete deltas and whole pages. Also takes captured epochs back on a host that steps down. */
-#include "replicate/image_private.h"
+#include "replicate/world/image_private.h"
 
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/delta.h"
+#include "replicate/world/delta.h"
 
 /* The captured content of the CLEAN or ABSENT `page` is about to change. */
 static void begin_change(struct image *image, uint32_t page)

@@ -7,7 +7,7 @@
 #include "include/elf.h"
 #include "include/machine_log.h"
 #include "include/management.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 
 enum { LOAD_SEGMENTS_MAX = 6 };
 

@@ -5,7 +5,7 @@
  *   1. No clock steps back. What a program read stands in an epoch, and whoever resumes that epoch
  *      begins at least with what its record says.
  *   2. The monotonic clock contains each outage, to 10 ms, as long as one node was on that knew it:
- *      all nodes follow it (replicate/clocks.h), and tell it to those that come back.
+ *      all nodes follow it (replicate/world/clocks.h), and tell it to those that come back.
  *   3. While no node was on it stands still, with all that waits for it. Of an idle world that is
  *      the time since its last epoch: nobody wrote down what came after.
  *   4. The wall clock runs with the monotonic one, and is led towards real time: by a tenth of the
@@ -22,7 +22,7 @@
 
 #include <stdint.h>
 
-#include "replicate/clocks.h"
+#include "replicate/world/clocks.h"
 
 enum {
     CLOCK_SLEW_PPM_MAX =

@@ -17,7 +17,7 @@
 
 #include "include/status.h"
 #include "replicate/limits.h"
-#include "replicate/world_record.h"
+#include "replicate/world/world_record.h"
 
 #define MOMENT_LIST_WORLD UINT32_MAX
 

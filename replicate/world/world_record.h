@@ -47,7 +47,7 @@ struct world_record {
     uint32_t stop_code;           /* enum world_stop_code, or what the world gave ABI_CALL_EXIT; likewise only kept */
     struct world_segment segments[WORLD_SEGMENTS_MAX];
     char stop_reason[WORLD_REASON_BYTES]; /* text, zero-terminated */
-    /* Sum of all pages' checks (replicate/page_check.h) at the end of `checks_epoch`. A host of
+    /* Sum of all pages' checks (replicate/world/page_check.h) at the end of `checks_epoch`. A host of
      * release 0.1 leaves here what it found: so it says nothing unless that is the record's own
      * epoch. */
     uint64_t checks, checks_epoch;

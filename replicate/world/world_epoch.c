@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 
 static uint64_t now_ns(const struct world *world)
 {

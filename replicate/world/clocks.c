@@ -1,4 +1,4 @@
-#include "replicate/clocks.h"
+#include "replicate/world/clocks.h"
 
 #include <stddef.h>
 

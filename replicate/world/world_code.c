@@ -1,11 +1,11 @@
-#include "replicate/world_code.h"
+#include "replicate/world/world_code.h"
 
 #include <string.h>
 
 #include "include/abi.h"
 #include "include/check.h"
 #include "replicate/limits.h"
-#include "replicate/world_internal.h"
+#include "replicate/world/world_internal.h"
 
 enum { CODE_PAGES = ABI_CODE_BYTES / ABI_PAGE_BYTES };
 
