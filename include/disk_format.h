@@ -6,7 +6,7 @@
  *   block 4              what the management command `probe write` writes; never read. Blocks 64 to 255: `probe bulk`
  *   block 5              what a node writes to see whether its disk answers; never read
  *   log_offset           log region, a ring of records (format in consensus/log.h)
- *   store_offset         page store: slots of one block each (format of map nodes in replicate/store_format.h)
+ *   store_offset         page store: slots of one block each (format of map nodes in replicate/store/store_format.h)
  *
  * Only `eidolon create` makes a disk that may start a cluster: it writes superblock 0 with sequence 1, a checkpoint of an empty
  * image (epoch 0) at Raft index 1, term 1, and the first configuration. All else stays zero. A disk whose first four blocks are zero
@@ -22,7 +22,7 @@
 #define DISK_VOTE_MAGIC 0x45544f564e444945ull /* "EIDNVOTE" */
 #define DISK_LOG_MAGIC 0x474f4c424e444945ull  /* "EIDNBLOG": each write of the log */
 #define DISK_VERSION 2u
-#define DISK_VERSION_TABLE 3u /* of a superblock whose checkpoint has a table of moments (replicate/moments/table_format.h) */
+#define DISK_VERSION_TABLE 3u /* of a superblock whose checkpoint has a table of moments (replicate/store/table_format.h) */
 #define DISK_BLOCK_BYTES 4096u
 #define DISK_VOTE_BLOCK_FIRST 2u
 #define DISK_VOTE_BLOCKS 2u

@@ -43,7 +43,7 @@
  *                 seconds after a change. Then for each moment, oldest first:
  *                   moment NUMBER time_ms N epoch N kind scheduled|named|upgrade|rewind takes N nodes N,N...|- name NAME|-
  *                 kind upgrade, rewind: kept before one. takes: bytes that neither the present nor a later moment has.
- *                 nodes: this one and those linked to it on whose disks it can be read (replicate/moments/store_moments.h)
+ *                 nodes: this one and those linked to it on whose disks it can be read (replicate/store/store_moments.h)
  *   moments every MS
  *                 moments keep themselves each MS (100..600000; 0: as usual) and age that much faster, while this node
  *                 hosts and until its next boot: for tests

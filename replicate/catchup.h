@@ -19,8 +19,8 @@
 #include "consensus/group.h"
 #include "consensus/peers.h"
 #include "include/machine.h"
-#include "replicate/moments/store_moments.h"
-#include "replicate/store.h"
+#include "replicate/store/store.h"
+#include "replicate/store/store_moments.h"
 #include "replicate/world/image.h"
 
 struct catchup;

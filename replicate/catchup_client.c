@@ -3,7 +3,7 @@
 
 #include "consensus/message.h"
 #include "replicate/catchup_private.h"
-#include "replicate/sparse.h"
+#include "replicate/store/sparse.h"
 
 static void tell_ended(struct catchup *catchup, unsigned peer, uint64_t id, enum catchup_outcome outcome)
 {

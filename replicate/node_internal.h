@@ -13,7 +13,7 @@
 #include "replicate/limits.h"
 #include "replicate/moments/keeper.h"
 #include "replicate/node.h"
-#include "replicate/store.h"
+#include "replicate/store/store.h"
 #include "replicate/world/clocks.h"
 #include "replicate/world/world.h"
 

@@ -17,7 +17,7 @@
 #include "include/abi.h"
 #include "include/check.h"
 #include "replicate/node_internal.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "replicate/world/world_internal.h"
 
 enum { ASK_MS = 15, PAUSE_MS = 1500, EVERY_MS = 700, KILL_PERCENT = 35, KILL_MS = 120 };

@@ -13,8 +13,8 @@
 
 #include "consensus/group_entry.h"
 #include "consensus/peers.h"
-#include "replicate/moments/store_moments.h"
 #include "replicate/node.h"
+#include "replicate/store/store_moments.h"
 
 /* NODE_MESSAGE_MOMENTS: what the sender's disk has. */
 struct keeper_report {

@@ -7,7 +7,7 @@
 #include "crypto/random.h"
 #include "include/abi.h"
 #include "replicate/catchup_private.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { PAGES = 130, SELF = 2, PEER = 1, STEPS_MAX = 40 };

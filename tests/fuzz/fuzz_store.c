@@ -5,7 +5,7 @@
 
 #include "crypto/random.h"
 #include "include/abi.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "replicate/world/image.h"
 #include "tests/fuzz/support/fuzz.h"
 

@@ -6,7 +6,7 @@
 
 #include "crypto/random.h"
 #include "include/abi.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { PAGES = 128, NODE = 2, MOMENTS = 3, TURNS_MAX = 10000 };

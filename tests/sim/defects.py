@@ -94,13 +94,13 @@ DEFECTS = [
         "busy"),
     own("checkpoint_between_parts", "replicate/node_checkpoint.c", "    if (!hosting && node->assembly_next != 0) {", "    if (false) {", "heavy"),
     own("checkpoint_of_a_busy_host", "replicate/node_checkpoint.c", "    if (hosting && !world_pipeline_empty(node->world)) {", "    if (false) {", "aimed", "busy"),
-    own("superblock_before_flush", "replicate/store_commit.c", "store->writes_under_way == 0 && !store->write_failed && control_submit(store, BLOCK_FLUSH)",
+    own("superblock_before_flush", "replicate/store/store_commit.c", "store->writes_under_way == 0 && !store->write_failed && control_submit(store, BLOCK_FLUSH)",
         "store->writes_under_way == 0 && !store->write_failed", "aimed", "busy"),
     several("checkpoint_frees_a_live_slot", [
-        ("replicate/store_map.c", "    *entry = reference != NULL ? *reference : no_page;",
+        ("replicate/store/store_map.c", "    *entry = reference != NULL ? *reference : no_page;",
          "    uint32_t live = store->current.pages[page].slot;\n    if (reference == NULL && live != 0 && (store->slot_flags[live] & SLOT_CURRENT) != 0) {\n"
          "        slot_unmark(store, live, SLOT_CURRENT);\n    }\n    *entry = reference != NULL ? *reference : no_page;"),
-        ("replicate/store_map.c", "    if (current_slot != 0 && adopt) {", "    if (current_slot != 0 && adopt && (store->slot_flags[current_slot] & SLOT_CURRENT) != 0) {")],
+        ("replicate/store/store_map.c", "    if (current_slot != 0 && adopt) {", "    if (current_slot != 0 && adopt && (store->slot_flags[current_slot] & SLOT_CURRENT) != 0) {")],
         "aimed", "busy"),
     own("installed_image_not_filled", "replicate/node.c", "assembly_parts = 0;\n    node_begin_filling(node);\n",
         "assembly_parts = 0;\n", "lost-disks", "busy"),
@@ -115,7 +115,7 @@ DEFECTS = [
     own("rewind_to_another_moment", "replicate/moments/keeper_apply.c",
         "store_moment_load(node->store, &keeper->back, rewind->number);",
         "store_moment_load(node->store, &keeper->back, rewind->present);", "moments"),
-    own("rewind_keeps_the_registers", "replicate/moments/store_load.c",
+    own("rewind_keeps_the_registers", "replicate/store/store_load.c",
         "    checkpoint->record = load->checkpoint.record;\n",
         "    checkpoint->record = store->checkpoint.record;\n"
         "    checkpoint->digest += world_record_hash(&checkpoint->record) -\n"
@@ -127,9 +127,9 @@ DEFECTS = [
     own("rewind_done_again", "replicate/moments/keeper_management.c",
         "    if (rewind->token != request->token) {",
         "    if (rewind->token != request->token || node->keeper.list_index == 0) {", "moments"),
-    own("survey_forgets_pages", "replicate/moments/store_survey.c",
+    own("survey_forgets_pages", "replicate/store/store_survey.c",
         "status = page.slot != 0 ? see(store, page.slot) : STATUS_OK;", "status = STATUS_OK;", "moments"),
-    own("slots_used_before_the_survey", "replicate/moments/store_table.c",
+    own("slots_used_before_the_survey", "replicate/store/store_table.c",
         "    past->surveyed = false;\n    survey_begin(store);\n", "", "moments"),
     own("checkpoint_travels_without_its_list", "replicate/catchup_server.c",
         "has_moments ? TRANSFER_LIST : TRANSFER_MANIFEST", "TRANSFER_MANIFEST", "moments"),

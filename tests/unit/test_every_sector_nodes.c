@@ -21,7 +21,7 @@
 
 #include "consensus/group_internal.h"
 #include "consensus/log_internal.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/unit/support/node_cluster.h"
 
 enum { SECTOR = MACHINE_SECTOR_BYTES, BLOCK = DISK_BLOCK_BYTES, FRONT = 5 * BLOCK, LOG_LOOKED_AT = 1 << 20, STORE_LOOKED_AT = 512 << 10, MARGIN = 512 << 10 };

@@ -10,7 +10,7 @@
 
 #include "include/abi.h"
 #include "include/management.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_cluster.h"
 

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/unit/support/nth_failure.h"
 #include "tests/unit/support/store_bench.h"
 

@@ -1,4 +1,4 @@
-/* replicate/store.h: what a checkpoint holds, whatever fails meanwhile; its time and its room. */
+/* replicate/store/store.h: what a checkpoint holds, whatever fails meanwhile; its time and its room. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/unit/support/store_set_up.h"
 
 /* -- checkpoints -- */

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/unit/support/store_set_up.h"
 
 static struct bench *other;

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/unit/support/store_past.h"
 
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, DAY_MS = 24 * HOUR_MS };

@@ -1,4 +1,4 @@
-/* replicate/store.h: what is told of a disk that is opened or adopted, and of what it holds. */
+/* replicate/store/store.h: what is told of a disk that is opened or adopted, and of what it holds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "include/abi.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "tests/unit/support/store_set_up.h"
 
 /* -- opening -- */

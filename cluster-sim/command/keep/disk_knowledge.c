@@ -5,8 +5,8 @@
 #include "consensus/log.h"
 #include "consensus/message.h"
 #include "replicate/limits.h"
-#include "replicate/moments/store_moments.h"
 #include "replicate/node.h"
+#include "replicate/store/store_moments.h"
 #include "replicate/world/world.h"
 
 /* Who gives birth to a world needs it. Here none is born, as none is hosted. */

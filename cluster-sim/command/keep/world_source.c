@@ -13,7 +13,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/system/file.h"
 #include "include/check.h"
-#include "replicate/moments/store_moments.h"
+#include "replicate/store/store_moments.h"
 
 /* --- One disk --- */
 

@@ -7,7 +7,7 @@
 
 #include <stdint.h>
 
-#include "replicate/store.h"
+#include "replicate/store/store.h"
 #include "replicate/world/image.h"
 #include "tests/unit/support/fake_machine.h"
 

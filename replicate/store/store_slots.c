@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 
 uint64_t store_slot_offset(const struct store *store, uint32_t slot)
 {

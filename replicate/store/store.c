@@ -1,12 +1,12 @@
 /* Creation, opening, a new life of the disk, and filling an image. */
-#include "replicate/store.h"
+#include "replicate/store/store.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "include/check.h"
 #include "include/machine_log.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 
 enum {
     FILL_SCAN_PAGES = 4096,

@@ -5,7 +5,7 @@
 #include "include/abi.h"
 #include "include/check.h"
 #include "include/release.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 
 static const struct store_page_reference no_page;
 static const struct disk_block_reference no_block;

@@ -1,7 +1,7 @@
 /* The page store: a node's on-disk checkpoint of the standby image, and the superblocks.
  *
  * Owns: both superblocks, the slots behind store_offset, the map (a tree of sealed nodes from page number to slot, hash, nonce and tag;
- * replicate/store_format.h).
+ * replicate/store/store_format.h).
  *
  * Promises: a checkpoint is complete or not there (NO-TEAR): pages into free slots, changed map nodes into free slots, flush, superblock, flush;
  * only then are old slots free. No sealed byte is used before its tag, held by its parent up to the superblock, is verified (VERIFY). Work is

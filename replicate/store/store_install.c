@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "replicate/world/page_check.h"
 
 /* -- giving -- */

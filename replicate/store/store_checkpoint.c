@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 #include "replicate/world/page_check.h"
 
 static bool page_differs(const struct store *store, const struct image *image, uint32_t page)

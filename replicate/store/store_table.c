@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "include/machine_log.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 
 static const struct table_image no_image;
 

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "include/machine_log.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 
 void survey_begin(struct store *store)
 {

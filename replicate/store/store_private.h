@@ -17,17 +17,17 @@
  *   SUPERBLOCK writes the superblock                       SEAL        written
  *   SEAL       makes it durable                            IDLE        flushed: `next` becomes `current`
  *   SUPERBLOCK and SEAL come twice where the version changes: an older release would take the other superblock.
- *   LOAD       reads the map of a moment into `next`       LOADED      all of it is there (replicate/moments/store_load.c)
+ *   LOAD       reads the map of a moment into `next`       LOADED      all of it is there (replicate/store/store_load.c)
  *   LOADED     nothing                                     IDLE, NODES, PULL   as its user says
  * A failure in any phase goes back to IDLE with `next` = `current`. */
 #ifndef EIDOLON_REPLICATE_STORE_PRIVATE_H
 #define EIDOLON_REPLICATE_STORE_PRIVATE_H
 
 #include "replicate/limits.h"
-#include "replicate/moments/table_private.h"
-#include "replicate/sparse.h"
-#include "replicate/store.h"
-#include "replicate/store_format.h"
+#include "replicate/store/sparse.h"
+#include "replicate/store/store.h"
+#include "replicate/store/store_format.h"
+#include "replicate/store/table_private.h"
 
 enum slot_flag { SLOT_CURRENT = 1, SLOT_PINNED = 2, SLOT_NEXT = 4, SLOT_MOVING = 8, SLOT_KEPT = 16, SLOT_SEEN = 32 };
 

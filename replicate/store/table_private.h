@@ -1,4 +1,4 @@
-/* What the page store has for moments: part of struct store (replicate/store_private.h).
+/* What the page store has for moments: part of struct store (replicate/store/store_private.h).
  *
  * Invariants:
  *  1. Once `surveyed`, each slot of an image of `table` is KEPT. A slot loses that flag only at the end
@@ -8,9 +8,9 @@
 #ifndef EIDOLON_REPLICATE_TABLE_PRIVATE_H
 #define EIDOLON_REPLICATE_TABLE_PRIVATE_H
 
-#include "replicate/moments/store_moments.h"
-#include "replicate/moments/table_format.h"
-#include "replicate/store_format.h"
+#include "replicate/store/store_format.h"
+#include "replicate/store/store_moments.h"
+#include "replicate/store/table_format.h"
 
 enum survey_phase { SURVEY_OVER, SURVEY_CLEAR, SURVEY_WALK, SURVEY_SWEEP };
 

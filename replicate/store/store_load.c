@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/store_private.h"
+#include "replicate/store/store_private.h"
 
 /* Nodes and pages that one step looks at without reading them. */
 enum { SCAN_MAX = 4096 };
