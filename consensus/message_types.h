@@ -5,7 +5,7 @@
 enum {
     GROUP_MESSAGE_FIRST = 1,    /* lane 0: raft's messages (consensus/message.h) */
     GROUP_MESSAGE_LAST = 31,
-    CATCHUP_MESSAGE_FIRST = 32, /* lane 1: manifests and pages (replicate/catchup.h) */
+    CATCHUP_MESSAGE_FIRST = 32, /* lane 1: manifests and pages (replicate/catchup/catchup.h) */
     CATCHUP_MESSAGE_LAST = 63,
     NODE_MESSAGE_RESUMED = 64,  /* lane 0: the sender has resumed the world; tells a planned move's source that it has ended */
     /* lane 0, to the host: a struct node_contradiction (replicate/node_internal.h); and its answer, without content: you are alone with that. */

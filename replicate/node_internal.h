@@ -8,7 +8,7 @@
 #include "crypto/identity.h"
 #include "crypto/seal.h"
 #include "replicate/agreement.h"
-#include "replicate/catchup.h"
+#include "replicate/catchup/catchup.h"
 #include "replicate/disk_watch.h"
 #include "replicate/limits.h"
 #include "replicate/moments/keeper.h"

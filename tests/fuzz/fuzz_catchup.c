@@ -6,7 +6,7 @@
 #include "consensus/message.h"
 #include "crypto/random.h"
 #include "include/abi.h"
-#include "replicate/catchup_private.h"
+#include "replicate/catchup/catchup_private.h"
 #include "replicate/store/store_private.h"
 #include "tests/fuzz/support/fuzz.h"
 

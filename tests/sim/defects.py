@@ -131,7 +131,7 @@ DEFECTS = [
         "status = page.slot != 0 ? see(store, page.slot) : STATUS_OK;", "status = STATUS_OK;", "moments"),
     own("slots_used_before_the_survey", "replicate/store/store_table.c",
         "    past->surveyed = false;\n    survey_begin(store);\n", "", "moments"),
-    own("checkpoint_travels_without_its_list", "replicate/catchup_server.c",
+    own("checkpoint_travels_without_its_list", "replicate/catchup/catchup_server.c",
         "has_moments ? TRANSFER_LIST : TRANSFER_MANIFEST", "TRANSFER_MANIFEST", "moments"),
     own("node_that_lacks_a_moment_waits", "replicate/moments/keeper_apply.c",
         "            catchup_ask(node->catchup, leader, 0);\n", "", "moments"),

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replicate/catchup_private.h"
+#include "replicate/catchup/catchup_private.h"
 #include "replicate/world/delta.h"
 #include "tests/unit/support/fake_machine.h"
 

@@ -18,7 +18,7 @@
 #include <assert.h>
 
 #include "consensus/message_types.h"
-#include "replicate/catchup.h"
+#include "replicate/catchup/catchup.h"
 
 enum catchup_type {
     CATCHUP_MANIFEST = CATCHUP_MESSAGE_FIRST,

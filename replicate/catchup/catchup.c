@@ -1,11 +1,11 @@
-#include "replicate/catchup.h"
+#include "replicate/catchup/catchup.h"
 
 #include <stdarg.h>
 #include <string.h>
 
 #include "consensus/release_hello.h"
 #include "include/machine_log.h"
-#include "replicate/catchup_private.h"
+#include "replicate/catchup/catchup_private.h"
 
 uint64_t catchup_now_ns(const struct catchup *catchup)
 {

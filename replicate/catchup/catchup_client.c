@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "consensus/message.h"
-#include "replicate/catchup_private.h"
+#include "replicate/catchup/catchup_private.h"
 #include "replicate/store/sparse.h"
 
 static void tell_ended(struct catchup *catchup, unsigned peer, uint64_t id, enum catchup_outcome outcome)

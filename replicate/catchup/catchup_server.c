@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "consensus/release_hello.h"
-#include "replicate/catchup_private.h"
+#include "replicate/catchup/catchup_private.h"
 
 static bool any_transfer(const struct catchup *catchup)
 {
