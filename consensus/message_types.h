@@ -8,17 +8,17 @@ enum {
     CATCHUP_MESSAGE_FIRST = 32, /* lane 1: manifests and pages (replicate/catchup/catchup.h) */
     CATCHUP_MESSAGE_LAST = 63,
     NODE_MESSAGE_RESUMED = 64,  /* lane 0: the sender has resumed the world; tells a planned move's source that it has ended */
-    /* lane 0, to the host: a struct node_contradiction (replicate/node_internal.h); and its answer, without content: you are alone with that. */
+    /* lane 0, to the host: a struct node_contradiction (replicate/node/node_internal.h); and its answer, without content: you are alone with that. */
     NODE_MESSAGE_CONTRADICTION = 65,
     NODE_MESSAGE_ALONE = 66,
-    /* lane 0: a number (8 bytes) that the receiver sends back, unless it is 0 (replicate/node_probe.c); a body is only there to be carried. */
+    /* lane 0: a number (8 bytes) that the receiver sends back, unless it is 0 (replicate/node/node_probe.c); a body is only there to be carried. */
     NODE_MESSAGE_PROBE = 67,
     NODE_MESSAGE_PROBE_ANSWER = 68,
-    /* lane 0, with CAPABILITY_DISK_HEALTH: what the sender's disk takes (replicate/node_disk_health.c). */
+    /* lane 0, with CAPABILITY_DISK_HEALTH: what the sender's disk takes (replicate/node/node_disk_health.c). */
     NODE_MESSAGE_DISK_HEALTH = 69,
     /* lane 0: a struct clock_note (replicate/world/clocks.h). */
     NODE_MESSAGE_CLOCK = 70,
-    /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/moments/keeper.h). */
+    /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/node/keeper.h). */
     NODE_MESSAGE_MOMENTS = 71,
 };
 

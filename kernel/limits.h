@@ -30,7 +30,7 @@ enum {
     EPITAPH_PAUSE_MS = 2000,
     /* The same before there is a clock: ticks of a counter whose rate is 1 to 5 GHz. */
     EPITAPH_PAUSE_TICKS = 2000000000,
-    /* A reason why a world was stopped (replicate/node.h). */
+    /* A reason why a world was stopped (replicate/node/node.h). */
     FAULT_REASON_BYTES_MAX = 200,
     /* Longest halt or stay in ring 3 without an interrupt: the loop looks round at least once a second, whatever it was told. */
     LOOP_ROUND_NS_MAX = 1000000000,

@@ -7,7 +7,7 @@
 #define EIDOLON_KERNEL_LOOP_H
 
 #include "include/boot_network.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 
 /* Start the network for `node`; what arrives is told to it from loop_run. `boot` (checked) and
  * `network` (NULL: none) are borrowed for ever.

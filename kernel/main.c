@@ -30,7 +30,7 @@
 #include "kernel/random.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 
 /* From boot.S: long mode, interrupts off, on the kernel's stack. `start_info` is the physical address of what the loader tells. */
 _Noreturn void kernel_main(uint64_t start_info);

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 
 /* Take what has arrived and execute at most MANAGEMENT_LINES_PER_ROUND_MAX commands. Returns true if it took or sent
  * anything: then the port must be polled once more before the processor halts. */

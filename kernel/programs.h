@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "kernel/user.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 
 /* The calls that concern programs alone. False: `number` is another one. */
 bool programs_call(struct node *node, struct user_registers *registers, uint64_t number,

@@ -10,7 +10,7 @@
 #include "kernel/limits.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 #include "replicate/world/world_record.h"
 
 static_assert(sizeof(struct user_registers) == WORLD_REGISTERS_BYTES, "the block of the world record");

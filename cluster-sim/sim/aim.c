@@ -2,7 +2,7 @@
  * it, or between the parts of an epoch: there the power is cut on purpose, of that node or of all. */
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "replicate/world/world_internal.h"
 
 enum { ARMED_SECONDS = 4, SKIP_MAX = 12, LATER_US_MAX = 700, MUCH_LATER_US_MAX = 5000, ALL_PERCENT = 25, OFF_MS_MAX = 1500 };

@@ -6,7 +6,7 @@
 #include "consensus/group_internal.h"
 #include "include/check.h"
 #include "include/hash64.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "replicate/world/world_internal.h"
 
 enum {

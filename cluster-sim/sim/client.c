@@ -6,7 +6,7 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "include/check.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { RETRY_MS = 200, HASTY_RETRY_MS = 10, HASTY_PAUSE_MS = 50, BURST_MAX = 30, SHORT_BURST_MAX = 6, LONG_PERCENT = 15, LOST_PERCENT = 2 };
 

@@ -11,7 +11,7 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "include/abi.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "replicate/world/world_internal.h"
 
 enum {

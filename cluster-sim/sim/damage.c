@@ -10,7 +10,7 @@
 #include "consensus/log_internal.h"
 #include "include/abi.h"
 #include "include/check.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "replicate/world/image_private.h"
 
 enum { RETURN_RETRY_MS = 100 };

@@ -8,7 +8,7 @@
 #include "consensus/group_internal.h"
 #include "crypto/seal.h"
 #include "include/check.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { REQUESTS_MAX = 64, SLOW_FACTOR = 100, ERROR_PERCENT = 20, HUNG_LOOK_NS = 100000000 };
 

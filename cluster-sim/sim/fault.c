@@ -6,7 +6,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
 #include "include/check.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 /* Before most faults the clients are roused: a fault that meets an idle cluster tells little. */
 enum { ROUSE_PERCENT = 60, ROUSED_MS = 40 };

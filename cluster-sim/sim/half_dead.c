@@ -4,7 +4,7 @@
  *   - A disk that stops answering costs two seconds, if a majority of other nodes is well. */
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 /* The world is elsewhere within this time: half a second until the disk is asked, one until its
  * silence says enough, the rest for the move, with messages that are lost and sent again. */

@@ -16,7 +16,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "include/abi.h"
 #include "include/check.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "replicate/store/store_private.h"
 #include "replicate/world/world_internal.h"
 

@@ -7,7 +7,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
 #include "include/check.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 static struct sim_link *link_of(struct sim *sim, unsigned a, unsigned b, unsigned lane)
 {

@@ -1,4 +1,4 @@
-/* A node's life: its clock and memory, the event loop of replicate/node.h in virtual time, power. */
+/* A node's life: its clock and memory, the event loop of replicate/node/node.h in virtual time, power. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "crypto/identity.h"
 #include "include/check.h"
 #include "include/hash64.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { EVENT_NS = 3000, LOOP_NS = 20000, RESTART_MS = 300, MEMORY_BYTES = 256 << 20 };
 

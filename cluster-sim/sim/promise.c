@@ -2,7 +2,7 @@
  * boot number than before. Not looked at where a fault made the disk forget. */
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 /* In the first turn of a life, before any link is up. */
 static void check_kept(struct sim_node *node)

@@ -1,7 +1,7 @@
 /* Raft's rules that are not seen in what is committed, or only much later. The library's own state is looked at. */
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 /* A leader counts on what its followers have. What they acknowledged and is committed is a promise. */
 static void check_matches(struct sim_node *node)

@@ -1,7 +1,7 @@
 /* After all faults have healed: liveness, then a quiet phase in which nothing may move (IDLE) and all nodes are equal. */
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { SERVED_SECONDS = 2, CALM_SECONDS = 4, IDLE_SECONDS = 5, TURNS_MAX = 400 * IDLE_SECONDS };
 

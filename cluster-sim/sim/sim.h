@@ -1,6 +1,6 @@
 /* The simulator: a cluster of nodes in one process, in virtual time, from a seed.
  *
- * It drives the real replicate/, consensus/ and crypto/ code through the seam (include/machine.h) and replicate/node.h, as the kernel does. One
+ * It drives the real replicate/, consensus/ and crypto/ code through the seam (include/machine.h) and replicate/node/node.h, as the kernel does. One
  * thread; no real time; everything random comes from the seed, so that the same seed and build give the same trace hash. Files: main.c
  * options and runs; core.c time, events, the trace; node.c a node's life; disk.c, net.c models of the machine; world.c the
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
@@ -15,7 +15,7 @@
 #include "include/boot_config.h"
 #include "include/disk_format.h"
 #include "include/machine.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 
 enum {
     SIM_NODES_MAX = 5,

@@ -20,7 +20,7 @@
  * counter that jumped: the older ones are forgotten.
  *
  * Notes go only to peers that told CAPABILITY_CLOCKS. Pure data: no I/O, no memory of its own; what
- * comes from a peer is checked by clock_note_valid. Called by replicate/node_clock.c alone. */
+ * comes from a peer is checked by clock_note_valid. Called by replicate/node/node_clock.c alone. */
 #ifndef EIDOLON_REPLICATE_CLOCKS_H
 #define EIDOLON_REPLICATE_CLOCKS_H
 

@@ -124,7 +124,7 @@ uint64_t world_off_ns(const struct world *world);
  * as soon as the world is resumed, and at least every CLOCK_STEER_MAX_MS. */
 void world_real_time(struct world *world, uint64_t real_ns);
 
-/* -- the running world: as node_world_* (replicate/node.h) -- */
+/* -- the running world: as node_world_* (replicate/node/node.h) -- */
 /* Host: the world's heap reaches to the end of what this node has for it, from the open epoch on.
  * OK: that is committed. BUSY: not yet; call again. REFUSED: the world does not run. */
 MUST_CHECK enum status world_grow(struct world *world);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "include/hash64.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { MEND_FRONT = 1, MEND_CHECKSUM = 2, MEND_BEHIND = 4 };

@@ -7,7 +7,7 @@
 #include "crypto/random.h"
 #include "include/abi.h"
 #include "replicate/limits.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/small_world.h"
 

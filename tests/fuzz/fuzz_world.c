@@ -6,7 +6,7 @@
 #include "crypto/random.h"
 #include "include/abi.h"
 #include "replicate/limits.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 #include "replicate/world/world.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/small_world.h"

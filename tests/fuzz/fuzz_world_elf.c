@@ -4,7 +4,7 @@
 
 #include "crypto/random.h"
 #include "include/abi.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 #include "replicate/world/world_internal.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/small_world.h"

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/agreement.h"
+#include "replicate/node/agreement.h"
 
 #define MS 1000000ull
 

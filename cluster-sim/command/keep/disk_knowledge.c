@@ -5,7 +5,7 @@
 #include "consensus/log.h"
 #include "consensus/message.h"
 #include "replicate/limits.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 #include "replicate/store/store_moments.h"
 #include "replicate/world/world.h"
 

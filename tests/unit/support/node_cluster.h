@@ -7,7 +7,7 @@
 #define EIDOLON_TESTS_NODE_CLUSTER_H
 
 #include "include/boot_config.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "tests/unit/support/fake_links.h"
 
 enum {

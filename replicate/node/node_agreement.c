@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "consensus/message_types.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 /* An epoch is committed and stands in the image. */
 void node_agreement_applied(struct node *node, bool contradicts)

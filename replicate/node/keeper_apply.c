@@ -7,7 +7,7 @@
  *
  * Until the store can do that the entry is offered again, and those behind it wait. */
 #include "include/event.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { MS = 1000000 };
 

@@ -4,7 +4,7 @@
 #include "include/check.h"
 #include "consensus/message_types.h"
 #include "include/event.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 static void discard_parts(void *context)
 {

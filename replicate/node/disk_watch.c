@@ -1,4 +1,4 @@
-#include "replicate/disk_watch.h"
+#include "replicate/node/disk_watch.h"
 
 #include "include/disk_format.h"
 #include "replicate/sorted.h"

@@ -10,7 +10,7 @@
 
 #include "include/abi.h"
 #include "include/event.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 static void fail(struct node *node, const char *reason)
 {

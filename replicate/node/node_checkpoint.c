@@ -1,5 +1,5 @@
 /* Checkpoints of this node's own image: when one begins, what it covers, and what follows when it is durable. */
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 void node_want_checkpoint(void *context)
 {

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "consensus/message_types.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { MS = 1000000, SECOND = 1000000000, READ_SOON_MS = 10, READ_SELDOM_MS = 4000, EXACT_MS = 2 };
 

@@ -4,7 +4,7 @@
 
 #include "include/boot_config.h"
 #include "include/hash64.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 
 static bool refuse(char reason[REASON_BYTES_MAX], const char *text)
 {

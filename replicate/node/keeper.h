@@ -1,5 +1,5 @@
 /* The keeper: what a node does for the moments of its cluster. Part of struct node
- * (replicate/node_internal.h), called from the event loop only.
+ * (replicate/node/node_internal.h), called from the event loop only.
  *
  * Owns the list as of the last applied entry, what peers have told of their disks, and on the host
  * the one request that is under way.
@@ -13,7 +13,7 @@
 
 #include "consensus/group_entry.h"
 #include "consensus/peers.h"
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 #include "replicate/store/store_moments.h"
 
 /* NODE_MESSAGE_MOMENTS: what the sender's disk has. */

@@ -7,7 +7,7 @@
 
 #include "include/management.h"
 #include "include/release.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 void node_say(const struct node_answer *answer, const char *format, ...)
 {

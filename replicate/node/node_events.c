@@ -8,7 +8,7 @@
 
 #include "include/event.h"
 #include "include/release.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { SECOND = 1000000000, MS = 1000000 };
 

@@ -9,7 +9,7 @@
 #include "consensus/message_types.h"
 #include "include/check.h"
 #include "include/disk_format.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 #include "replicate/world/page_check.h"
 
 enum {

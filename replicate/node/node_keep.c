@@ -1,7 +1,7 @@
 /* A checkpoint that stays on the disk for a while, for somebody who reads it there (include/management.h,
  * keep-checkpoint). It is the store's pin, which catch-up needs, too, and comes first: a reader finds that
  * what it reads no longer verifies, and asks again. */
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 static bool catchup_needs_store(const struct node *node)
 {

@@ -1,6 +1,6 @@
 /* The node: creation, boot, the loop's steps, and the binding of its parts. What becomes of the disk stands in node_disk.c, callbacks of the
  * group in node_apply.c, planned moves in node_move.c, the management port in node_management.c. */
-#include "replicate/node.h"
+#include "replicate/node/node.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "include/check.h"
 #include "include/machine_log.h"
 #include "consensus/message_types.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 /* How often a disk that has not given the image's pages is asked again. */
 enum { FILL_RETRY_NS = 1000000 };

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "include/hash64.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { MS = 1000000, LOOK_MS = 20 };
 

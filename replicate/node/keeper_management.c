@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "include/management.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 enum { WORDS_MAX = 4, MOMENT_LINE_BYTES = 116 };
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "consensus/message_types.h"
-#include "replicate/node_internal.h"
+#include "replicate/node/node_internal.h"
 
 /* After so many questions in vain the pause between two grows no more: 17 minutes. */
 enum { ASKS_DOUBLED_MAX = 10 };

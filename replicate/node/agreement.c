@@ -1,4 +1,4 @@
-#include "replicate/agreement.h"
+#include "replicate/node/agreement.h"
 
 #include "include/check.h"
 
