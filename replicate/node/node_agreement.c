@@ -1,4 +1,4 @@
-/* What becomes of a contradiction between a host and what the log tells (replicate/agreement): the standby's reports, the host's verdict. */
+/* What becomes of a contradiction between a host and what the log tells (replicate/node/agreement.h): the standby's reports, the host's verdict. */
 #include <string.h>
 
 #include "consensus/message_types.h"

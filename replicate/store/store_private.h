@@ -1,4 +1,4 @@
-/* Inside of replicate/store: shared by the store*.c files alone, also those of replicate/moments.
+/* Inside of replicate/store: shared by the store*.c files alone.
  *
  * Invariants (store_check):
  *  1. A slot's flags say who needs it; a slot without flags is free. `free_slots` counts those.

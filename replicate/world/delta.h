@@ -1,7 +1,7 @@
 /* The plain delta: what changed in an epoch, and its mirror, the undo record.
  *
  * Owns the format of a delta before sealing (and after opening), and the comparison of two versions of a page. Knows nothing of page states:
- * replicate/image appends to a writer and applies runs; replicate/world finishes a delta and hands it to sealing in parts of
+ * replicate/world/image appends to a writer and applies runs; replicate/world finishes a delta and hands it to sealing in parts of
  * DELTA_PART_BYTES_MAX; replicate/node decodes what it opened.
  *
  * Format, little-endian: struct delta_wire_header; page items; the world record as the runs in which it differs from zero.
@@ -88,7 +88,7 @@ MUST_CHECK enum status delta_decode(const uint8_t *delta, size_t bytes, uint64_t
 /* Start an empty undo record in `buffer` (borrowed as long as the record lives; `capacity` is at least UNDO_BYTES_MAX). */
 void undo_record_init(struct undo_record *undo, void *buffer, size_t capacity);
 
-/* -- for replicate/image -- */
+/* -- for replicate/world/image -- */
 
 /* Compare two versions of `page` (4096 bytes each; NULL: absent) and append the change to `now` and its mirror to `before`. Returns whether
  * they differ. Never more than DELTA_ITEM_BYTES + REPLICATE_PAGE_BYTES each. About 2 us for a page that changed little. */

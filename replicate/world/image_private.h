@@ -1,4 +1,4 @@
-/* Inside of replicate/image: shared by image.c (content, host), image_standby.c and image_check.c alone. */
+/* Inside of replicate/world/image: shared by image.c (content, host), image_standby.c and image_check.c alone. */
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 

@@ -69,7 +69,7 @@ MUST_CHECK enum status world_load(struct world *world, const struct world_record
 /* A buffer of DELTA_BYTES_MAX to assemble a delta in; free while this node does not host. Borrowed. */
 uint8_t *world_delta_buffer(struct world *world);
 /* Apply a complete plain delta that stands in the delta buffer. REFUSED: it was applied to an image that was exact, and the digest after it is not what
- * its host says: the host's image was not what the log tells (replicate/agreement). The digest here is this image's. CORRUPT: memory of this node has
+ * its host says: the host's image was not what the log tells (replicate/node/agreement.h). The digest here is this image's. CORRUPT: memory of this node has
  * flipped, nothing changed. INVALID, TRUNCATED, UNKNOWN_VERSION: malformed, nothing changed. UNSUPPORTED: the world has more memory than this node has for
  * it. STALE: not the next epoch. NO_MEMORY. */
 MUST_CHECK enum status world_apply_delta(struct world *world, size_t bytes);

@@ -1,4 +1,4 @@
-/* Moments in clusters of whole nodes, asked for by the management port (replicate/moments). */
+/* Moments in clusters of whole nodes, asked for by the management port (replicate/node/keeper.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

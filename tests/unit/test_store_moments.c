@@ -1,4 +1,4 @@
-/* Moments on one disk, and the rules of their list (replicate/moments). */
+/* Moments on one disk, and the rules of their list (replicate/store/store_moments.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
