@@ -1,5 +1,5 @@
 # What `make install`, `make deb` and `make dist` do. The command finds its files from its own place
-# (cluster-sim/command/system/own_files.h), so no path is compiled in and an installed tree can be moved.
+# (cluster-sim/command/base/own_files.h), so no path is compiled in and an installed tree can be moved.
 #
 #   bin/eidolon                    the command
 #   lib/eidolon/kernel.elf         the kernel, with the world in it

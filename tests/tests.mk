@@ -88,47 +88,47 @@ $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 
 # What a user types.
 $(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \
-	cluster-sim/command/system/arguments.c \
-	cluster-sim/command/system/file.c \
-	cluster-sim/command/system/outcome.c)
+	cluster-sim/command/base/arguments.c \
+	cluster-sim/command/base/file.c \
+	cluster-sim/command/base/outcome.c)
 
 # Which moment a user means, and what a node tells of them.
 $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
 	cluster-sim/command/past/past.c \
-	cluster-sim/command/keep/moment.c \
-	cluster-sim/command/system/when.c \
-	cluster-sim/command/system/file.c)
+	cluster-sim/command/base/moment.c \
+	cluster-sim/command/base/when.c \
+	cluster-sim/command/base/file.c)
 
 # What an old world tells, from texts.
 $(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan, \
 	cluster-sim/command/keep/renewal_words.c \
-	cluster-sim/command/system/file.c)
+	cluster-sim/command/base/file.c)
 
 # What `status` says of each state, from structs.
 status_judgement := \
 	cluster-sim/command/status/status_behind.c \
 	cluster-sim/command/status/status_judge.c \
-	cluster-sim/command/system/file.c
+	cluster-sim/command/base/file.c
 $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_judgement))
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_advice.c \
 	cluster-sim/command/cluster/hosts.c \
-	cluster-sim/command/system/outcome.c)
+	cluster-sim/command/base/outcome.c)
 
 # What happened to a node, from its files.
 $(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan, \
 	cluster-sim/command/birth/ready_cache.c \
-	cluster-sim/command/system/file.c \
-	cluster-sim/command/system/outcome.c)
+	cluster-sim/command/base/file.c \
+	cluster-sim/command/base/outcome.c)
 $(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \
 	cluster-sim/command/status/event_file.c \
-	cluster-sim/command/system/file.c)
+	cluster-sim/command/base/file.c)
 
 # Both ends of the owner's connection to an agent, on real sockets.
 $(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan, \
 	cluster-sim/command/network/agent_link.c \
 	cluster-sim/command/host/owner_server.c \
-	cluster-sim/command/system/file.c)
+	cluster-sim/command/base/file.c)
 
 # One program for each decoder. libsodium is the host's: what the fuzzer should see is our code.
 fuzz_programs := $(patsubst %.c,$(build)/fuzz/%,$(fuzz_sources))

@@ -5,7 +5,7 @@
 #ifndef EIDOLON_COMMAND_HELP_H
 #define EIDOLON_COMMAND_HELP_H
 
-#include "cluster-sim/command/system/outcome.h"
+#include "cluster-sim/command/base/outcome.h"
 
 /* `eidolon help`, followed by the `count` borrowed `words`. None: the overview. `--all`: every
  * command, the exit codes and the environment. Otherwise as help_print_command, for the first two.

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/help_text.h"
 #include "cluster-sim/command/status/monitor.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/table.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"

@@ -5,9 +5,9 @@
 #ifndef EIDOLON_COMMAND_TABLE_H
 #define EIDOLON_COMMAND_TABLE_H
 
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
-#include "cluster-sim/command/system/outcome.h"
 
 struct command {
     const char *name;    /* one word or two */

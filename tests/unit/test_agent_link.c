@@ -13,9 +13,9 @@
 
 #include <cmocka.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/host/owner_server.h"
 #include "cluster-sim/command/network/agent_link.h"
-#include "cluster-sim/command/system/file.h"
 #include "tests/unit/support/crypto_set_up.h"
 
 enum { NODE = 3, LONG_MS = 30000, SHORT_MS = 300, TICKETS_MAX = 64 };

@@ -1,5 +1,5 @@
 /* What a user types behind a command, held against forms of each kind
- * (cluster-sim/command/system/arguments.h). */
+ * (cluster-sim/command/base/arguments.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/system/arguments.h"
+#include "cluster-sim/command/base/arguments.h"
 
 enum { TEXTS_MAX = 12 };
 

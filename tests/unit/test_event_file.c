@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/status/event_file.h"
-#include "cluster-sim/command/system/limits.h"
 
 static char folder[] = "/tmp/eidolon-events-XXXXXX";
 

@@ -1,4 +1,4 @@
-/* Small files of the command (cluster-sim/command/system/file.h) over a loss of power: a new name is kept once
+/* Small files of the command (cluster-sim/command/base/file.h) over a loss of power: a new name is kept once
  * its folder was flushed behind the rename, and not before. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -34,7 +34,7 @@ static int watched_fsync(int descriptor)
 #define rename watched_rename
 #define fsync watched_fsync
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
-#include "cluster-sim/command/system/file.c"
+#include "cluster-sim/command/base/file.c"
 
 static void test_file_that_was_written_keeps_its_name_over_a_loss_of_power(void **state)
 {

@@ -7,13 +7,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/birth/cradle.h"
 #include "cluster-sim/command/birth/ready_cache.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/cluster/tar_head.h"
 #include "cluster-sim/command/keep/first_world.h"
-#include "cluster-sim/command/system/own_files.h"
 #include "include/abi.h"
 #include "include/hash64.h"
 #include "include/system_settings.h"

@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/birth/limits.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/outcome.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
 

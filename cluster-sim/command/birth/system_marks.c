@@ -8,7 +8,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/cluster/tar_head.h"
+#include "cluster-sim/command/base/tar_head.h"
 
 /* What stands in a page in place of its bytes, with zeros behind it. */
 struct mark {

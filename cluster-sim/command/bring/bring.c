@@ -7,13 +7,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/bring/container.h"
 #include "cluster-sim/command/bring/debian.h"
 #include "cluster-sim/command/bring/folder.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
-#include "cluster-sim/command/system/own_files.h"
 #include "include/boot_config.h"
 #include "include/check.h"
 

@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_BRING_H
 #define EIDOLON_COMMAND_BRING_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/system/arguments.h"
 
 /* Fill in what `options` has of a system, and the sizes that `arguments` leave open; says them. Once:
  * what it makes lives as long as the command, and has no name until `create` keeps it.

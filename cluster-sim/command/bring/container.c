@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/layers.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/system_file.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/check.h"
 
 #define DOCKER_LIST "manifest.json"

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "cluster-sim/command/system/limits.h"
+#include "cluster-sim/command/base/limits.h"
 
 enum {
     /* Of each file that is made on the way: an image's layers may hold more than is left of them. */

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/check.h"
 
 static char folder[PATH_MAX] = ".";

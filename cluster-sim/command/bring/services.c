@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/shell.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"

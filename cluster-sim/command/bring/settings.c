@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/scratch.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/tar_head.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/check.h"
 #include "include/system_settings.h"
 

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/cluster/tar_head.h"
 #include "include/disk_format.h"
 
 const char *const system_root_folders[] = {"bin", "usr", "lib", "lib64", "sbin", "etc", NULL};

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "cluster-sim/command/system/limits.h"
+#include "cluster-sim/command/base/limits.h"
 
 enum {
     CARRY_PIECE_BYTES = 128 << 10, /* of one request: few round trips, and each is one commit */

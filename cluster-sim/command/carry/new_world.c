@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/birth/birth.h"
 #include "cluster-sim/command/bring/bring.h"
 #include "cluster-sim/command/bring/settings.h"
@@ -11,7 +12,6 @@
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"
 
 enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,

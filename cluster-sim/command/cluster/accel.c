@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"
 
 static const char *const names[] = {

@@ -19,8 +19,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/outcome.h"
 
 enum bundle_part {
     BUNDLE_CLUSTER,

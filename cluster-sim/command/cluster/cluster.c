@@ -8,10 +8,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
-#include "cluster-sim/command/system/file.h"
 
 #define CLUSTER_HEADING "eidolon-cluster"
 enum { CLUSTER_VERSION = 1 };

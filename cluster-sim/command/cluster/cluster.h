@@ -32,10 +32,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/accel.h"
 #include "cluster-sim/command/cluster/hosts.h"
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/outcome.h"
 #include "include/boot_config.h"
 
 enum { CLUSTER_ID_BYTES = 16, NODE_PATH_BYTES = 64 };

@@ -9,6 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/host/node_folder.h"
@@ -19,7 +20,6 @@
 #include "cluster-sim/command/status/monitor.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/status/status_world.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 

@@ -10,13 +10,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/disk_format.h"
 #include "include/q35.h"
 

@@ -2,9 +2,9 @@
 #ifndef EIDOLON_COMMAND_CREATE_H
 #define EIDOLON_COMMAND_CREATE_H
 
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/cluster/time_server.h"
-#include "cluster-sim/command/system/outcome.h"
 
 struct cluster_secrets;
 

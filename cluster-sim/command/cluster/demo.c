@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/own_files.h"
+#include "cluster-sim/command/base/own_files.h"
 
 enum outcome demo_run(void)
 {

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_DEMO_H
 #define EIDOLON_COMMAND_DEMO_H
 
-#include "cluster-sim/command/system/outcome.h"
+#include "cluster-sim/command/base/outcome.h"
 
 /* Become that program; returns only when that fails. */
 MUST_CHECK enum outcome demo_run(void);

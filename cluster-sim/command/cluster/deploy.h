@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_DEPLOY_H
 #define EIDOLON_COMMAND_DEPLOY_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
 
 /* Hosts that fail do not keep the others from it; each is said, with what to do. */
 enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments);

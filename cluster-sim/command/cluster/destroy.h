@@ -5,9 +5,9 @@
 #ifndef EIDOLON_COMMAND_DESTROY_H
 #define EIDOLON_COMMAND_DESTROY_H
 
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
-#include "cluster-sim/command/system/outcome.h"
 
 /* DEGRADED: some hosts still have their nodes; each is named, with what to do there, and the folder is
  * as it was. */

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 #include "crypto/identity.h"
 #include "crypto/random.h"
 #include "crypto/seal.h"

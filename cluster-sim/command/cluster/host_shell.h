@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-#include "cluster-sim/command/system/outcome.h"
+#include "cluster-sim/command/base/outcome.h"
 
 /* How the line ends when something is missing on the host. `eidolon` itself ends with less, and ssh
  * with 255 when it did not come that far. */

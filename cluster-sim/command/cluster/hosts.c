@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 
 enum { ADDRESS_TEXT_BYTES = 16, PREFIX_MIN = 8, PREFIX_MAX = 30 };
 

@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/outcome.h"
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "include/boot_network.h"
 
 struct hosts {

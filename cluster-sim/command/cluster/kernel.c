@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/status/event_file.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/own_files.h"
 
 /* A whole file in memory; `data` is freed with free(). */
 struct content {

@@ -11,8 +11,8 @@
 #ifndef EIDOLON_COMMAND_KERNEL_H
 #define EIDOLON_COMMAND_KERNEL_H
 
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/outcome.h"
 #include <limits.h>
 #include <stdbool.h>
 

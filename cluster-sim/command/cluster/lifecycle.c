@@ -9,6 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/bring/services.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/create.h"
@@ -20,8 +22,6 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/guard.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/process.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 

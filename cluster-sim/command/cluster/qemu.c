@@ -9,14 +9,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/network/guard.h"
 #include "cluster-sim/command/status/event_file.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/own_files.h"
-#include "cluster-sim/command/system/process.h"
 
 #define DISTRIBUTION_QEMU "qemu-system-x86_64"
 

@@ -8,9 +8,9 @@
 
 #include <sodium.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/status/monitor.h"
-#include "cluster-sim/command/system/file.h"
 #include "crypto/identity.h"
 
 #define FOLDER "ssh"

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/limits.h"
 #include "include/boot_config.h"
 #include "include/hash64.h"
 

@@ -6,8 +6,8 @@
 
 #include <stdint.h>
 
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/outcome.h"
 
 struct boot_config;
 

@@ -7,8 +7,8 @@
 #include <sys/pidfd.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/system/file.h"
 
 enum {
     PAUSE_FIRST_MS = 100,

@@ -4,8 +4,8 @@
 #include <signal.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/host/agent.h"
-#include "cluster-sim/command/system/file.h"
 
 void agent_leave(struct agent *agent, uint64_t ticket)
 {

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/host/agent.h"
 #include "cluster-sim/command/host/node_folder.h"
-#include "cluster-sim/command/system/file.h"
 
 /* `FROM BASE64` into the file `path`, which begins anew with its byte 0. */
 static const char *take_piece(const char *path, size_t bytes_max, const char *text)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/qemu.h"
@@ -16,7 +17,6 @@
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/keep/resize.h"
 #include "cluster-sim/command/status/status_past.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/agent.h"
 #include "include/boot_config.h"
 #include "include/release.h"

@@ -11,8 +11,8 @@
 #include <net/if.h>
 #include <stdbool.h>
 
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/outcome.h"
 
 struct host_wire {
     char bridge[IFNAMSIZ]; /* empty: a tap was named */

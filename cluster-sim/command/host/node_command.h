@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_NODE_COMMAND_H
 #define EIDOLON_COMMAND_NODE_COMMAND_H
 
-#include "cluster-sim/command/system/arguments.h"
+#include "cluster-sim/command/base/arguments.h"
 
 enum outcome node_command_run(const struct arguments *arguments);
 enum outcome node_command_install(const struct arguments *arguments);

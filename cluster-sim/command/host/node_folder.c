@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/accel.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/first_world.h"
-#include "cluster-sim/command/system/file.h"
 
 enum { CHECKSUM_DIGITS = 2 * BUNDLE_CHECKSUM_BYTES };
 

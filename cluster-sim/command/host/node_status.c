@@ -7,11 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/host/service.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/status/status_world.h"
-#include "cluster-sim/command/system/file.h"
 
 enum { LOG_TAIL_BYTES = 1 << 18 };
 

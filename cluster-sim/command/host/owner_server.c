@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 #include "include/check.h"
 
 enum { MS_NS = 1000000, READ_BYTES = 16384, BACKLOG = 16, LINK_ALIGNMENT = 64 };

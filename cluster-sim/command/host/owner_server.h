@@ -14,8 +14,8 @@
 
 #include <stdint.h>
 
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/poll.h"
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/poll.h"
 #include "crypto/owner_link.h"
 
 enum {

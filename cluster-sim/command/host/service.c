@@ -6,8 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/system/file.h"
 
 enum { LOOK_MS = 200, COMMAND_BYTES = SERVICE_NAME_BYTES + 128 };
 

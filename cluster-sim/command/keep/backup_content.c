@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster-sim/command/system/limits.h"
+#include "cluster-sim/command/base/limits.h"
 #include "include/abi.h"
 
 static bool is_text(const char *text, size_t bytes)

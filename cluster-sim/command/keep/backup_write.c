@@ -5,9 +5,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/backup_content.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/release.h"
 
 static void describe(const struct cluster *cluster, const struct world_source *source,

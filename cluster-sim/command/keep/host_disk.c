@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/agent.h"
 
 /* So many pieces are asked for at once: an agent takes no more, and a long way costs its time once for

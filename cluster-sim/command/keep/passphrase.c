@@ -8,7 +8,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 
 #define MARK "\xef\xbb\xbf" /* the byte order mark of UTF-8 */
 enum { MARK_BYTES = sizeof MARK - 1 };

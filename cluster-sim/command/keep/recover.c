@@ -6,15 +6,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/keep/moment.h"
 #include "cluster-sim/command/keep/recover_next.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/process.h"
 
 #define STOPPED "stopped by `eidolon recover`"
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/carry/carry.h"
 #include "cluster-sim/command/carry/new_world.h"
 #include "cluster-sim/command/cluster/create.h"
@@ -17,7 +18,6 @@
 #include "cluster-sim/command/keep/renewal_words.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/boot_config.h"
 
 struct wish {

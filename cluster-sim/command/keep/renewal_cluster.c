@@ -11,14 +11,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/past/copy.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/own_files.h"
 
 /* --- Files --- */
 

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/create.h"
@@ -16,7 +17,6 @@
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/world_source.h"
 #include "cluster-sim/command/network/agents.h"
-#include "cluster-sim/command/system/file.h"
 
 /* --- A world between two clusters --- */
 

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/keep/renewal_words.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec.h"
 
 enum {

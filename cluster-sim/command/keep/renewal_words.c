@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 
 /* The sources are data of this command, so that it needs no further file. */
 __asm__(".section .rodata\n"

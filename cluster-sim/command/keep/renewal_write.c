@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/keep/renewal_words.h"
-#include "cluster-sim/command/system/file.h"
 
 enum {
     SEND_BYTES = 65536,  /* then what was gathered is sent */

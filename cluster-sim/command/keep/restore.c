@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
@@ -16,11 +18,9 @@
 #include "cluster-sim/command/keep/backup.h"
 #include "cluster-sim/command/keep/backup_content.h"
 #include "cluster-sim/command/keep/first_world.h"
-#include "cluster-sim/command/keep/moment.h"
 #include "cluster-sim/command/keep/passphrase.h"
 #include "cluster-sim/command/keep/restore_folder.h"
 #include "cluster-sim/command/keep/sealed_file.h"
-#include "cluster-sim/command/system/file.h"
 
 struct heir {
     const struct restore_options *options;

@@ -4,10 +4,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/system/file.h"
 #include "crypto/identity.h"
 
 struct former {

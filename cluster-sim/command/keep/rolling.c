@@ -8,9 +8,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/commands.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/system/file.h"
 
 enum {
     STARTS_MAX =

@@ -9,8 +9,8 @@
 #include <sodium.h>
 #include <zstd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/hash64.h"
 
 enum {

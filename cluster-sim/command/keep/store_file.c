@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/system/limits.h"
 #include "include/abi.h"
 #include "include/check.h"
 

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
@@ -11,8 +13,6 @@
 #include "cluster-sim/command/network/guard.h"
 #include "cluster-sim/command/past/releases.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/own_files.h"
 #include "cluster-sim/command/world/system.h"
 
 #define KERNEL_NEXT "kernel.next"

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/disk_knowledge.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/check.h"
 #include "replicate/store/store_moments.h"
 

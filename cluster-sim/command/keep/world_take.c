@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
 
 /* --- One node --- */
 

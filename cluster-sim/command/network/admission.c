@@ -6,11 +6,11 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/gateway.h"
 #include "cluster-sim/command/network/holders.h"
 #include "cluster-sim/command/network/peer.h"
-#include "cluster-sim/command/system/file.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 #include "include/agent.h"
 
 enum { MS_NS = 1000000, READ_BYTES = 16384, LINK_ALIGNMENT = 64, SENTENCE_BYTES = 400 };

@@ -22,8 +22,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/poll.h"
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/poll.h"
 #include "crypto/owner_link.h"
 
 enum agent_link_state { AGENT_DOWN, AGENT_RESOLVING, AGENT_CONNECTING, AGENT_PROVING, AGENT_READY };

@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/system/file.h"
 
 static struct background_call calls[COMMAND_NODES_MAX];
 

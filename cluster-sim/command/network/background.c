@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/switch_log.h"
-#include "cluster-sim/command/system/file.h"
 
 static volatile sig_atomic_t terminated;
 

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/system/file.h"
 
 static void call_end(struct background_call *call, enum status status, const char *sentence)
 {

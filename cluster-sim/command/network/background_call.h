@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/limits.h"
 #include "include/status.h"
 
 struct background_call {

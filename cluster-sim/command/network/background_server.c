@@ -6,8 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/release.h"
 
 void background_server_init(struct background *background)

@@ -9,9 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/thread.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/thread.h"
 
 struct pcap_header {
     uint32_t magic;

@@ -10,9 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/peer.h"
 #include "cluster-sim/command/network/stack.h"
-#include "cluster-sim/command/system/file.h"
 
 enum {
     /* Of 50 ms, so a second. A busy cluster commits an answer late, and what comes twice costs

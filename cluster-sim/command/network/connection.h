@@ -18,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/poll.h"
+#include "cluster-sim/command/base/poll.h"
 
 enum connection_state { CONNECTION_FREE, CONNECTION_OPENING, CONNECTION_OPEN, CONNECTION_RESET };
 

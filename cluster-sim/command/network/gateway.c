@@ -9,10 +9,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/syn_watch.h"
-#include "cluster-sim/command/system/file.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/poll.h"
+#include "cluster-sim/command/base/poll.h"
 
 struct Slirp;
 

@@ -11,14 +11,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/process.h"
+#include "cluster-sim/command/base/thread.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/gateway.h"
 #include "cluster-sim/command/network/holders.h"
 #include "cluster-sim/command/network/syn_watch.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/process.h"
-#include "cluster-sim/command/system/thread.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/thread.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/thread.h"
 
 static void *keep(void *context)
 {

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/limits.h"
+#include "cluster-sim/command/base/limits.h"
 #include "include/status.h"
 
 struct keeper {

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 
 enum { PING_PAUSE_FIRST_MS = 250, PING_PAUSE_MOST_MS = 2000 };
 

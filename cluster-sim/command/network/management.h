@@ -17,9 +17,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/poll.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/poll.h"
 #include "include/status.h"
 
 enum management_link_state { MANAGEMENT_DOWN, MANAGEMENT_SYNCHRONISING, MANAGEMENT_READY };

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/poll.h"
+#include "cluster-sim/command/base/poll.h"
 
 struct tcp_pcb;
 

@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/poll.h"
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/poll.h"
 
 enum { SWITCH_GATEWAY = 0, SWITCH_TAP_FIRST = 1 + COMMAND_NODES_MAX };
 

@@ -5,8 +5,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/thread.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/thread.h"
 
 static pthread_t thread;
 static int file = -1; /* the log */

@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/ssh_settings.h"
 
 void tunnel_init(struct tunnel *tunnel, const struct cluster *cluster)

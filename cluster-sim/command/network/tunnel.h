@@ -23,9 +23,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "cluster-sim/command/base/poll.h"
 #include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/tunnel_client.h"
-#include "cluster-sim/command/system/poll.h"
 
 enum tunnel_state { TUNNEL_DOWN, TUNNEL_CONNECTING, TUNNEL_LOGGING_IN, TUNNEL_UP };
 

@@ -7,9 +7,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/network/peer.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/limits.h"
 
 /* PROTOCOL.mux: each message begins with its length and its type. */
 #define MUX_VERSION 4u

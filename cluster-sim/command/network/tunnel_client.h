@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/poll.h"
+#include "cluster-sim/command/base/poll.h"
 
 enum tunnel_client_state { TUNNEL_FREE, TUNNEL_WAITING, TUNNEL_OPENING, TUNNEL_OPEN };
 

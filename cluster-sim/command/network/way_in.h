@@ -14,10 +14,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/poll.h"
 #include "cluster-sim/command/network/connection.h"
 #include "cluster-sim/command/network/tunnel.h"
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/poll.h"
 #include "include/status.h"
 
 enum { FORWARD_TO_WORLD = 0 };

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/disk.h"
@@ -18,7 +19,6 @@
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/world_take.h"
-#include "cluster-sim/command/system/file.h"
 
 struct making {
     const struct cluster *from;

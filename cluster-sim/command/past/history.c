@@ -4,10 +4,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/keep/moment.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/past/nodes.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/json.h"
 
 static struct past past;
 static struct cluster_status status;

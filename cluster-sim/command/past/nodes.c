@@ -4,10 +4,10 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/keep/world_source.h"
 #include "cluster-sim/command/keep/world_take.h"
-#include "cluster-sim/command/system/file.h"
 #include "include/check.h"
 
 static enum status ask(unsigned node, const char *line, struct background_call *call)

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/keep/moment.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/limits.h"
-#include "cluster-sim/command/system/when.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/limits.h"
+#include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/base/when.h"
 
 /* --- The list --- */
 

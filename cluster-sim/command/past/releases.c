@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/past/nodes.h"
-#include "cluster-sim/command/system/file.h"
 
 static struct past past;
 static struct background_call call;

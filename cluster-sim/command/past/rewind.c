@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/past/history.h"
 #include "cluster-sim/command/past/nodes.h"
-#include "cluster-sim/command/system/file.h"
 
 static struct cluster_status status;
 static struct background_call call;

@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_PAST_REWIND_H
 #define EIDOLON_COMMAND_PAST_REWIND_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
 
 MUST_CHECK enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments);
 

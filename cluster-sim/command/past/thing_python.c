@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/scratch.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/thing.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec.h"
 #include "cluster-sim/command/world/remote.h"
 #include "cluster-sim/command/world/sessions.h"

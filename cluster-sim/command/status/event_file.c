@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/file.h"
 
 enum { READ_BYTES = 1 << 16, LINE_BYTES_MAX = 512 };
 

@@ -5,14 +5,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/when.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/status/event_file.h"
 #include "cluster-sim/command/status/status_past.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/json.h"
-#include "cluster-sim/command/system/when.h"
 
 /* --- Since when --- */
 

@@ -4,9 +4,9 @@
 #ifndef EIDOLON_COMMAND_EVENTS_H
 #define EIDOLON_COMMAND_EVENTS_H
 
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
-#include "cluster-sim/command/system/outcome.h"
 
 /* DEGRADED: a host does not answer, so what only it knows is missing; said. */
 MUST_CHECK enum outcome events_command(struct cluster *cluster, const struct arguments *arguments);

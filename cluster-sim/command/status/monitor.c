@@ -6,10 +6,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/network/agents.h"
-#include "cluster-sim/command/system/file.h"
 
 enum { HEX_BYTES = 2 * IDENTITY_PUBLIC_BYTES + 1, TEXT_BYTES = 1024 };
 #define HEADING "eidolon-monitor 1"

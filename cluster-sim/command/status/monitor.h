@@ -13,9 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
-#include "cluster-sim/command/system/outcome.h"
 #include "crypto/identity.h"
 
 #define MONITOR_FILE "monitor"

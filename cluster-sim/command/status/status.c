@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/agents.h"
@@ -11,8 +13,6 @@
 #include "cluster-sim/command/network/management.h"
 #include "cluster-sim/command/status/status_judge.h"
 #include "cluster-sim/command/status/status_world.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/process.h"
 #include "include/release.h"
 
 /* --- Parsing --- */

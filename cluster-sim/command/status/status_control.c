@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster-sim/command/system/json.h"
+#include "cluster-sim/command/base/json.h"
 
 enum { WORD_BYTES = ABI_NOTICE_TEXT_BYTES + 1 };
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/status/status_behind.h"
-#include "cluster-sim/command/system/file.h"
 
 /* --- One node --- */
 

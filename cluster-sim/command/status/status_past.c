@@ -7,9 +7,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/status/event_file.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/json.h"
 
 static uint64_t ms_of(const struct timespec *time)
 {

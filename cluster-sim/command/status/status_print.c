@@ -2,12 +2,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/status/monitor.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_control.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/json.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 #include "include/release.h"

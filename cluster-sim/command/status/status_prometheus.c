@@ -4,8 +4,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/names.h"
 
 /* What samples of this cluster bear. */
 static const struct cluster *about;

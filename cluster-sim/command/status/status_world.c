@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/world/exec.h"
 
 /* --- Does it answer? --- */

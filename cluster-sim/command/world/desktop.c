@@ -7,8 +7,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec.h"
 
 enum { KEY_BYTES = 32, LINK_BYTES = 2 * PATH_MAX };

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec_input.h"
 #include "cluster-sim/command/world/terminal.h"
 

@@ -8,9 +8,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/names.h"
 #include "cluster-sim/command/world/shell.h"
 #include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"

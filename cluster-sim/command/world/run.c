@@ -12,9 +12,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/names.h"
-#include "cluster-sim/command/system/plain.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/names.h"
+#include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/world/exec.h"
 #include "cluster-sim/command/world/remote.h"
 #include "cluster-sim/command/world/run_folder.h"

@@ -6,8 +6,8 @@
 #ifndef EIDOLON_COMMAND_RUN_H
 #define EIDOLON_COMMAND_RUN_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
 
 /* FAILED: the program raised, or ended with another status than 0. */
 MUST_CHECK enum outcome run_program(struct cluster *cluster, const struct arguments *arguments);

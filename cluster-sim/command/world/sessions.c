@@ -6,9 +6,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/json.h"
-#include "cluster-sim/command/system/plain.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/world/exec.h"
 #include "cluster-sim/command/world/shell.h"
 #include "include/boot_config.h"

@@ -10,8 +10,8 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/exec_input.h"
 #include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/terminal.h"

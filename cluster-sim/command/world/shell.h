@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_SHELL_H
 #define EIDOLON_COMMAND_SHELL_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
 
 /* What the command returns when it failed itself: any other number may be a program's. As ssh has it. */
 enum { SHELL_FAILED = 255 };

@@ -9,10 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/system/file.h"
 #include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/ssh_settings.h"
 #include "cluster-sim/command/world/system.h"

@@ -2,8 +2,8 @@
 #ifndef EIDOLON_COMMAND_SSH_H
 #define EIDOLON_COMMAND_SSH_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
 
 /* Becomes `ssh`, whose exit status is then the command's; returns when that does not come to be,
  * which is said, or after `--config`. *entered stays as long as the command runs. */

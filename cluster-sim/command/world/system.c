@@ -8,13 +8,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/bring/bring.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/own_files.h"
-#include "cluster-sim/command/system/plain.h"
 #include "cluster-sim/command/world/remote.h"
 
 enum {

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/json.h"
-#include "cluster-sim/command/system/outcome.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/world/remote.h"
 
 enum { ANSWER_BYTES = 4096 };

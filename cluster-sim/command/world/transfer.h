@@ -6,8 +6,8 @@
 #ifndef EIDOLON_COMMAND_TRANSFER_H
 #define EIDOLON_COMMAND_TRANSFER_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/system/arguments.h"
 #include "cluster-sim/command/world/remote.h"
 
 /* The commands. */

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/world/remote.h"
 
 struct getting {

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/world/remote.h"
 
 enum { DEPTH_MAX = 32 }; /* of folders: what a path in the world may have */

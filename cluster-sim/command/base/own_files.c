@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/own_files.h"
+#include "cluster-sim/command/base/own_files.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -21,7 +21,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "cluster-sim/command/system/outcome.h"
+#include "cluster-sim/command/base/outcome.h"
 
 enum { ARGUMENT_OPTIONS_MAX = 20, ARGUMENT_VARIABLES_MAX = 256 };
 

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/names.h"
+#include "cluster-sim/command/base/names.h"
 
 #include <stdint.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include <poll.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/system/limits.h"
+#include "cluster-sim/command/base/limits.h"
 
 struct poll_set {
     struct pollfd entries[COMMAND_POLLS_MAX];

@@ -1,9 +1,9 @@
-#include "cluster-sim/command/system/arguments.h"
+#include "cluster-sim/command/base/arguments.h"
 
 #include <stdint.h>
 #include <string.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 #include "include/check.h"
 
 enum { NUMBER_MOST = 999999999 };

@@ -1,8 +1,8 @@
-#include "cluster-sim/command/system/when.h"
+#include "cluster-sim/command/base/when.h"
 
 #include <string.h>
 
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 
 static bool parse_age(const char *text, time_t now, struct when *when)
 {

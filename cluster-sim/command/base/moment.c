@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/moment.h"
+#include "cluster-sim/command/base/moment.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/file.h"
+#include "cluster-sim/command/base/file.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/outcome.h"
+#include "cluster-sim/command/base/outcome.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/tar_head.h"
+#include "cluster-sim/command/base/tar_head.h"
 
 #include <stddef.h>
 #include <stdio.h>

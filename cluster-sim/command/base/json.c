@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/json.h"
+#include "cluster-sim/command/base/json.h"
 
 #include <stdio.h>
 #include <time.h>

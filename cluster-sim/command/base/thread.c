@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/thread.h"
+#include "cluster-sim/command/base/thread.h"
 
 #include <signal.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/plain.h"
+#include "cluster-sim/command/base/plain.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/system/process.h"
+#include "cluster-sim/command/base/process.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/system/file.h"
-#include "cluster-sim/command/system/limits.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/limits.h"
 
 /* Start time of process `pid` in clock ticks since boot (field 22 of its stat). False: there is none, or it is a zombie. */
 static bool process_start_time(pid_t pid, unsigned long long *start_time)
