@@ -19,7 +19,7 @@
  *                     `log next N end 0|1` and, unless it is empty, `data BASE64`. N: from where the
  *                     next piece is; end 1: there is none yet
  *   agent events MS   what happened to the node from that time on (ms since 1970), oldest first: lines
- *                     `event TIME LEVEL KIND sentence` (cluster-sim/command/status/event_file.h), then
+ *                     `event TIME LEVEL KIND sentence` (cluster-sim/command/state/event_file.h), then
  *                     `events next MS end 0|1`. MS: from when the next ones are; end 1: there are none
  *   agent monitor HEX|none
  *                     whoever holds this public key (Ed25519) may look from now on, and nobody else:

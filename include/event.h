@@ -14,7 +14,7 @@
  *   majority   too few hear each other      disk       slow, silent, refusing, blank, damaged, well
  *   clock      a host's clock is wrong      world      the world was stopped, or begins anew
  *
- * Events that the host has to tell (cluster-sim/command/status/event_file.h) have the same form
+ * Events that the host has to tell (cluster-sim/command/state/event_file.h) have the same form
  * and further kinds. */
 #ifndef EIDOLON_EVENT_H
 #define EIDOLON_EVENT_H

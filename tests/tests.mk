@@ -112,7 +112,7 @@ status_judgement := \
 $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_judgement))
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_advice.c \
-	cluster-sim/command/cluster/hosts.c \
+	cluster-sim/command/state/hosts.c \
 	cluster-sim/command/base/outcome.c)
 
 # What happened to a node, from its files.
@@ -121,7 +121,7 @@ $(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan, \
 	cluster-sim/command/base/file.c \
 	cluster-sim/command/base/outcome.c)
 $(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \
-	cluster-sim/command/status/event_file.c \
+	cluster-sim/command/state/event_file.c \
 	cluster-sim/command/base/file.c)
 
 # Both ends of the owner's connection to an agent, on real sockets.

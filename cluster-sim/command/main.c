@@ -6,7 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/help_text.h"
-#include "cluster-sim/command/status/monitor.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/table.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"

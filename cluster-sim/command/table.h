@@ -7,7 +7,7 @@
 
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 struct command {
     const char *name;    /* one word or two */

@@ -10,7 +10,7 @@ from lab import ROOT, TestCase, altered_hardware, wait_until
 
 KERNEL = os.path.join(ROOT, "build", "kernel.elf")
 LESSER = ("\n-cpu\n[^\n]*\n", "\n-cpu\nWestmere,+fsgsbase,+rdrand\n")
-MODEL = "Westmere,+fsgsbase"  # as it begins; cluster-sim/command/cluster/accel.h has all of it
+MODEL = "Westmere,+fsgsbase"  # as it begins; cluster-sim/command/state/accel.h has all of it
 
 
 def model(cluster, node):

@@ -1,4 +1,4 @@
-/* What a machine keeps of its node's past (cluster-sim/command/status/event_file.h): lines of logs
+/* What a machine keeps of its node's past (cluster-sim/command/state/event_file.h): lines of logs
  * and of files `events`, however they were written, cut or repeated. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "cluster-sim/command/base/limits.h"
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/event_file.h"
 
 static char folder[] = "/tmp/eidolon-events-XXXXXX";
 

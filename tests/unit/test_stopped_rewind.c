@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/disk_knowledge.h"
+#include "cluster-sim/command/state/disk.h"
 #include "tests/unit/support/node_cluster.h"
 
 enum { TURNS = 5000 };

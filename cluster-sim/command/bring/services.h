@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_BRING_SERVICES_H
 #define EIDOLON_COMMAND_BRING_SERVICES_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* For `start`, when the world answers: it gets its system if it has none, a clone gets its name, and
  * the ports of an image are forwarded and printed. A world of an older release has neither name nor

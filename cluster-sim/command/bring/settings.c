@@ -12,7 +12,7 @@
 #include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/scratch.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "include/check.h"
 #include "include/system_settings.h"
 

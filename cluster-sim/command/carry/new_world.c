@@ -9,9 +9,9 @@
 #include "cluster-sim/command/bring/bring.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
-#include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 #include "include/boot_config.h"
 
 enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,

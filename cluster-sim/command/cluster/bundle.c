@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/keep/store_file.h"
+#include "cluster-sim/command/state/disk.h"
 
 #define HEADING "eidolon-node"
 enum { VERSION = 1, HEAD_BYTES_MAX = 512 };

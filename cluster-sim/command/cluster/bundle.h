@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 enum bundle_part {
     BUNDLE_CLUSTER,

@@ -17,7 +17,7 @@
 #include "cluster-sim/command/keep/renewal.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/status/monitor.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/status/status_world.h"
 #include "cluster-sim/command/world/system.h"

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* `form`: json, prometheus, or any other for a table (NULL, too). The outcome is the cluster's
  * state, except for prometheus: there the state is in the samples, and the outcome is OK. */

@@ -14,9 +14,9 @@
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/bundle.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/kernel.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 #include "include/disk_format.h"
 #include "include/q35.h"
 

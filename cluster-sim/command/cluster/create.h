@@ -3,8 +3,8 @@
 #define EIDOLON_COMMAND_CREATE_H
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/time_server.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/time_server.h"
 
 struct cluster_secrets;
 

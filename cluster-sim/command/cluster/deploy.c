@@ -5,9 +5,9 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/bundle.h"
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/cluster/host_shell.h"
 #include "cluster-sim/command/host/host_wire.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* The bundle comes by standard input, so it stands in no command line. The name of the bridge is
  * the only word that is put in, and it has letters only that mean nothing to a shell. */

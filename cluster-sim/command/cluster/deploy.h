@@ -4,7 +4,7 @@
 #define EIDOLON_COMMAND_DEPLOY_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Hosts that fail do not keep the others from it; each is said, with what to do. */
 enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments);

@@ -3,12 +3,12 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/cluster/bundle.h"
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/cluster/host_shell.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status.h"
 
 /* Its words are names that hosts.h makes, so they mean nothing to a shell. A node that was installed

@@ -7,7 +7,7 @@
 
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* DEGRADED: some hosts still have their nodes; each is named, with what to do there, and the folder is
  * as it was. */

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "include/boot_first.h"
 
 /* False: the node has been started, so the cluster has begun, and a blank disk may only join it

@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/first_start.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/state/disk.h"
 
 #define MAKER "grub-mkrescue"
 #define PACKAGES "grub-common grub-pc-bin grub-efi-amd64-bin mtools xorriso"

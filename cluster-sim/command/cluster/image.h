@@ -6,7 +6,7 @@
 #ifndef EIDOLON_COMMAND_IMAGE_H
 #define EIDOLON_COMMAND_IMAGE_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* `file` as the caller meant it; a file of that name is replaced. FAILED: said. */
 MUST_CHECK enum outcome image_write_iso(const struct cluster *cluster, unsigned node,

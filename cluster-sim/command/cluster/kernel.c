@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/event_file.h"
 
 /* A whole file in memory; `data` is freed with free(). */
 struct content {

@@ -12,7 +12,7 @@
 #define EIDOLON_COMMAND_KERNEL_H
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include <limits.h>
 #include <stdbool.h>
 

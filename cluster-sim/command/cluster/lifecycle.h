@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_LIFECYCLE_H
 #define EIDOLON_COMMAND_LIFECYCLE_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Start what is not running (background process, nodes) and wait until the world's terminal answers.
  * TIMED_OUT: it did not in `timeout_s`; what runs goes on. NO_QUORUM: no majority of nodes can take part; what runs goes on.

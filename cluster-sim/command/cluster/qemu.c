@@ -12,11 +12,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/process.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/network/guard.h"
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/event_file.h"
 
 #define DISTRIBUTION_QEMU "qemu-system-x86_64"
 

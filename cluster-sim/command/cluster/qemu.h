@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Start the QEMU of `node` and return when its sockets listen. Already running: nothing happens.
  * FAILED: QEMU or the kernel is missing, a file of the node is, or QEMU ended at once; said with QEMU's own words. `*for_all`: it failed for what keeps

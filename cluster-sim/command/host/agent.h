@@ -22,11 +22,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/host/owner_server.h"
 #include "cluster-sim/command/network/management.h"
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/event_file.h"
 
 /* A node that is ended in order. */
 struct agent_leave {

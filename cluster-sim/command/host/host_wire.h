@@ -12,7 +12,7 @@
 #include <stdbool.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 struct host_wire {
     char bridge[IFNAMSIZ]; /* empty: a tap was named */

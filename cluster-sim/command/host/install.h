@@ -4,8 +4,8 @@
 #define EIDOLON_COMMAND_INSTALL_H
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/host/host_wire.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Write the unit, enable it and start it; one that runs is restarted only if the unit or, by
  * `changed`, the node's files are new.

@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/accel.h"
 #include "cluster-sim/command/cluster/bundle.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/disk.h"
 
 enum { CHECKSUM_DIGITS = 2 * BUNDLE_CHECKSUM_BYTES };
 

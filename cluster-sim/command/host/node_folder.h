@@ -17,7 +17,7 @@
 #include <limits.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Enter the folder of the node whose bundle, or whose folder, is at `path`, and make it the working
  * directory. A bundle makes the folder first, or brings its files up to date; the disk stays.

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Print it; `node` is the folder's. OK: the node runs and the world answers. DEGRADED: the world does
  * without it. NO_QUORUM: no world answers. */

@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 #define SERVICE_UNITS "/etc/systemd/system"
 enum { SERVICE_NAME_BYTES = HOSTS_NODE_NAME_BYTES + 24, SERVICE_REASON_BYTES = 400 };

@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/backup_write.h"
 #include "cluster-sim/command/keep/passphrase.h"
 #include "cluster-sim/command/keep/sealed_file.h"
 #include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/status/events.h"
 
 /* What is written, and where to. */

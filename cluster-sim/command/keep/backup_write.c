@@ -6,8 +6,8 @@
 #include <time.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/backup_content.h"
+#include "cluster-sim/command/state/disk.h"
 #include "include/release.h"
 
 static void describe(const struct cluster *cluster, const struct world_source *source,

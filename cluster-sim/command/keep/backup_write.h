@@ -2,9 +2,9 @@
 #ifndef EIDOLON_COMMAND_BACKUP_WRITE_H
 #define EIDOLON_COMMAND_BACKUP_WRITE_H
 
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/keep/sealed_file.h"
 #include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* *error 0: the status is what world_source_page says. Otherwise IO_ERROR: the file cannot be written,
  * for that errno value. */

@@ -14,9 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/backup_content.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"
 
 #define FIRST_WORLD_FILE "first-world"

@@ -25,7 +25,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* `yes`: do not ask. FAILED: a majority is there or may be, nothing is left, or the user does not
  * want it; said, and what ran goes on. Otherwise as lifecycle_start, but OK also without the lost

@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/state/cluster.h"
 
 struct recovery {
     struct world_source source; /* the survivor's world */

@@ -9,7 +9,7 @@
 #ifndef EIDOLON_COMMAND_RENEWAL_H
 #define EIDOLON_COMMAND_RENEWAL_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* The new one has the small system and CPython (carry/carry.h). `world_mib` 0: as large as it has to
  * be. `python_first`: as in struct cluster. `yes`: do not ask. FAILED: the old world goes on; said. */

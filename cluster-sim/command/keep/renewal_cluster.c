@@ -16,9 +16,9 @@
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 
 /* --- Files --- */
 

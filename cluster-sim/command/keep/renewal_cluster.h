@@ -14,7 +14,7 @@
 #ifndef EIDOLON_COMMAND_RENEWAL_CLUSTER_H
 #define EIDOLON_COMMAND_RENEWAL_CLUSTER_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 struct create_heritage;
 

@@ -11,12 +11,12 @@
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/world_source.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 
 /* --- A world between two clusters --- */
 

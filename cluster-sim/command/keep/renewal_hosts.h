@@ -16,7 +16,7 @@
 #ifndef EIDOLON_COMMAND_RENEWAL_HOSTS_H
 #define EIDOLON_COMMAND_RENEWAL_HOSTS_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Make RENEWAL_HERE. `*term`: the last one of the hosts' disks. */
 MUST_CHECK enum outcome renewal_fetch(const struct cluster *cluster, uint64_t *term);

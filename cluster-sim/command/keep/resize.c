@@ -9,10 +9,10 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/rolling.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"
 
 enum { LOOK_MS = 100 };

@@ -7,7 +7,7 @@
 #ifndef EIDOLON_COMMAND_RESIZE_H
 #define EIDOLON_COMMAND_RESIZE_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* USAGE: no such size, or less than the world has. NO_QUORUM: the cluster is stopped. DEGRADED: a
  * node is not well. FAILED: this world or its nodes cannot grow, or it was interrupted. All said. */

@@ -13,14 +13,14 @@
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/keep/backup.h"
 #include "cluster-sim/command/keep/backup_content.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/keep/passphrase.h"
 #include "cluster-sim/command/keep/restore_folder.h"
 #include "cluster-sim/command/keep/sealed_file.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 
 struct heir {
     const struct restore_options *options;

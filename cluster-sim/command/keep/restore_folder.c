@@ -6,8 +6,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 #include "crypto/identity.h"
 
 struct former {

@@ -6,7 +6,7 @@
 #ifndef EIDOLON_COMMAND_ROLLING_H
 #define EIDOLON_COMMAND_ROLLING_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status.h"
 
 struct rolling {

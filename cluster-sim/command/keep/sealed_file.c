@@ -10,7 +10,7 @@
 #include <zstd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/state/disk.h"
 #include "include/hash64.h"
 
 enum {

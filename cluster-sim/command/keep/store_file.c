@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/limits.h"
-#include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/state/disk.h"
 #include "include/abi.h"
 #include "include/check.h"
 

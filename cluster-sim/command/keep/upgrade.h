@@ -8,7 +8,7 @@
 #ifndef EIDOLON_COMMAND_UPGRADE_H
 #define EIDOLON_COMMAND_UPGRADE_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Let all nodes run the kernel `named`, a path as the caller sees it; NULL: that of this command.
  * FAILED: a node did not become well under it, and all run what they ran before; or nothing was

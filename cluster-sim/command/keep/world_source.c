@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/keep/disk_knowledge.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/state/disk.h"
 #include "include/check.h"
 #include "replicate/store/store_moments.h"
 

@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/state/cluster.h"
 
 struct world_taker {
     const char *what; /* the command, for messages */

@@ -7,10 +7,10 @@
 #include <sys/socket.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/gateway.h"
 #include "cluster-sim/command/network/holders.h"
 #include "cluster-sim/command/network/peer.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/status/status.h"
 #include "crypto/identity.h"
 

@@ -23,7 +23,6 @@
 #ifndef EIDOLON_COMMAND_BACKGROUND_H
 #define EIDOLON_COMMAND_BACKGROUND_H
 
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/background_hosts.h"
 #include "cluster-sim/command/network/capture.h"
 #include "cluster-sim/command/network/gateway.h"
@@ -31,6 +30,7 @@
 #include "cluster-sim/command/network/management.h"
 #include "cluster-sim/command/network/switch.h"
 #include "cluster-sim/command/network/way_in.h"
+#include "cluster-sim/command/state/cluster.h"
 
 struct background_client {
     int descriptor;              /* -1: free */

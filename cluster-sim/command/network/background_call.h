@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/base/limits.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "include/status.h"
 
 struct background_call {

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/status/monitor.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 #include "include/boot_config.h"
 
 /* Our own key, and by what the nodes are known: the owner's, or those of who may only look. */

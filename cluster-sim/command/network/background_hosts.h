@@ -6,9 +6,9 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/agent_link.h"
 #include "cluster-sim/command/network/tunnel.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "crypto/identity.h"
 
 struct background_hosts {

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/syn_watch.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

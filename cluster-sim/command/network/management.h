@@ -19,7 +19,7 @@
 
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/poll.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "include/status.h"
 
 enum management_link_state { MANAGEMENT_DOWN, MANAGEMENT_SYNCHRONISING, MANAGEMENT_READY };

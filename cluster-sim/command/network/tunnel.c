@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
-#include "cluster-sim/command/world/ssh_settings.h"
+#include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/state/ssh_settings.h"
 
 void tunnel_init(struct tunnel *tunnel, const struct cluster *cluster)
 {

@@ -24,8 +24,8 @@
 #include <sys/types.h>
 
 #include "cluster-sim/command/base/poll.h"
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/tunnel_client.h"
+#include "cluster-sim/command/state/cluster.h"
 
 enum tunnel_state { TUNNEL_DOWN, TUNNEL_CONNECTING, TUNNEL_LOGGING_IN, TUNNEL_UP };
 

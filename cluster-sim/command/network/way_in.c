@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/cluster.h"
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/stack.h"
+#include "cluster-sim/command/state/cluster.h"
 
 bool way_in_init(struct way_in *way_in,
                  void (*output)(void *context, const uint8_t *frame, size_t bytes), void *context)

@@ -13,12 +13,12 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/keep/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 
 struct making {
     const struct cluster *from;

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status.h"
 
 /* Before the first node gets `kernel`; `status` is of now. A moment that cannot be kept is told, and

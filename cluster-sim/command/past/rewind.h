@@ -4,7 +4,7 @@
 #define EIDOLON_COMMAND_PAST_REWIND_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 MUST_CHECK enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments);
 

@@ -12,7 +12,7 @@
 #define EIDOLON_COMMAND_PAST_THING_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* The command `get`, with `--at` and without. */
 MUST_CHECK enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments);

@@ -11,7 +11,7 @@
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/network/agents.h"
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/status/status_past.h"
 
 /* --- Since when --- */

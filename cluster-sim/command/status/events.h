@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* DEGRADED: a host does not answer, so what only it knows is missing; said. */
 MUST_CHECK enum outcome events_command(struct cluster *cluster, const struct arguments *arguments);

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/types.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status_past.h"
 #include "cluster-sim/command/world/system_look.h"
 #include "include/abi.h"

@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status.h"
 
 /* Write it to `to`; nothing if all is well. */

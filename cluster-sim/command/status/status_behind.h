@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_BEHIND_H
 #define EIDOLON_COMMAND_STATUS_BEHIND_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status.h"
 
 /* A node that still reads its image or applies its log after a start: `reason` says how far it is,

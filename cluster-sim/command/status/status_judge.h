@@ -5,7 +5,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_JUDGE_H
 #define EIDOLON_COMMAND_STATUS_JUDGE_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status.h"
 
 /* May there be a majority that no agent tells of? Then the world itself is to be asked. */

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/status/status.h"
 
 static uint64_t ms_of(const struct timespec *time)

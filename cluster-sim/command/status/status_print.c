@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/status/monitor.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_control.h"

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_WORLD_H
 #define EIDOLON_COMMAND_STATUS_WORLD_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status.h"
 
 /* Does it answer at its own address? Sets world_answers, or world_reason: why nobody knows. Takes

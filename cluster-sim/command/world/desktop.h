@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Print a link that is good once; `open`: give it to the user's browser, too. The port of 127.0.0.1 in
  * it stays the same for as long as the cluster lives, if it is free. */

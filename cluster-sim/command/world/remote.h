@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 enum { REMOTE_PENDING_MAX = 16, REMOTE_NAME_BYTES_MAX = 4096, REMOTE_LINE_BYTES_MAX = 256 };
 

@@ -7,7 +7,7 @@
 #define EIDOLON_COMMAND_RUN_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* FAILED: the program raised, or ended with another status than 0. */
 MUST_CHECK enum outcome run_program(struct cluster *cluster, const struct arguments *arguments);

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 #define RUN_LINUX_HOME "srv/"
 

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Print what sessions there are and what they do, as a table or as JSON; or all that the world keeps
  * of one: its threads, their last exceptions, its last output. */

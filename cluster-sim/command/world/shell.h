@@ -4,7 +4,7 @@
 #define EIDOLON_COMMAND_SHELL_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* What the command returns when it failed itself: any other number may be a program's. As ssh has it. */
 enum { SHELL_FAILED = 255 };

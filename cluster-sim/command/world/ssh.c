@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/ssh_keys.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/state/ssh_settings.h"
 #include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/world/sessions.h"
-#include "cluster-sim/command/world/ssh_settings.h"
 #include "cluster-sim/command/world/system.h"
 #include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"

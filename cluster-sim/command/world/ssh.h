@@ -3,7 +3,7 @@
 #define EIDOLON_COMMAND_SSH_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* Becomes `ssh`, whose exit status is then the command's; returns when that does not come to be,
  * which is said, or after `--config`. *entered stays as long as the command runs. */

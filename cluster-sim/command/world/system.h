@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_SYSTEM_H
 #define EIDOLON_COMMAND_SYSTEM_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/world/system_look.h"
 
 /* Bring it if the world has none, with progress. It may be interrupted, and called again.

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_TERMINAL_H
 #define EIDOLON_COMMAND_TERMINAL_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* The world answers a request that came late behind a line that ends with this; what stands before it was a session's. */
 enum { COMMAND_LATE_MARK = 0x1e };

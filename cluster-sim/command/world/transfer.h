@@ -7,7 +7,7 @@
 #define EIDOLON_COMMAND_TRANSFER_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/world/remote.h"
 
 /* The commands. */

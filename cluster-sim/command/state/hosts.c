@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/hosts.h"
+#include "cluster-sim/command/state/hosts.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

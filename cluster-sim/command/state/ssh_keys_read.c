@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 
 #include <errno.h>
 #include <string.h>

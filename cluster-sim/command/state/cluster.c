@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 #include <errno.h>
 #include <fcntl.h>

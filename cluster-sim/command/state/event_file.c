@@ -1,4 +1,4 @@
-#include "cluster-sim/command/status/event_file.h"
+#include "cluster-sim/command/state/event_file.h"
 
 #include <fcntl.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 enum { READ_BYTES = 1 << 16, LINE_BYTES_MAX = 512 };
 

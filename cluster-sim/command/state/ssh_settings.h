@@ -6,7 +6,7 @@
 #include <limits.h>
 #include <stddef.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 /* The name of the stanza. */
 #define SSH_SETTINGS_HOST "eidolon"

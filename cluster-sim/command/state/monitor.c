@@ -1,4 +1,4 @@
-#include "cluster-sim/command/status/monitor.h"
+#include "cluster-sim/command/state/monitor.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/state/disk.h"
 
 enum { HEX_BYTES = 2 * IDENTITY_PUBLIC_BYTES + 1, TEXT_BYTES = 1024 };
 #define HEADING "eidolon-monitor 1"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/time_server.h"
+#include "cluster-sim/command/state/time_server.h"
 
 #include <arpa/inet.h>
 #include <stddef.h>

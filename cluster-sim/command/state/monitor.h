@@ -15,7 +15,7 @@
 
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "crypto/identity.h"
 
 #define MONITOR_FILE "monitor"

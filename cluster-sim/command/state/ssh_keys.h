@@ -9,7 +9,7 @@
 #ifndef EIDOLON_COMMAND_SSH_KEYS_H
 #define EIDOLON_COMMAND_SSH_KEYS_H
 
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "crypto/identity.h"
 #include "include/boot_ssh.h"
 

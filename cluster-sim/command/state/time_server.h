@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 
 struct boot_config;
 

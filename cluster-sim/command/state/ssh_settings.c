@@ -1,9 +1,9 @@
-#include "cluster-sim/command/world/ssh_settings.h"
+#include "cluster-sim/command/state/ssh_settings.h"
 
 #include <assert.h>
 #include <stdio.h>
 
-#include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 
 /* The path of a file of the cluster in quotes, as ssh_config(5) takes it. False: it cannot be written
  * there. */

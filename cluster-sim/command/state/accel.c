@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/accel.h"
+#include "cluster-sim/command/state/accel.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/cluster.h"
+#include "cluster-sim/command/state/cluster.h"
 #include "include/boot_config.h"
 
 static const char *const names[] = {

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/ssh_keys.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -9,8 +9,8 @@
 #include <sodium.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/disk.h"
-#include "cluster-sim/command/status/monitor.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "crypto/identity.h"
 
 #define FOLDER "ssh"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/disk.h"
+#include "cluster-sim/command/state/disk.h"
 
 #include <errno.h>
 #include <fcntl.h>

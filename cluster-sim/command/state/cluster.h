@@ -34,8 +34,8 @@
 
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/cluster/accel.h"
-#include "cluster-sim/command/cluster/hosts.h"
+#include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/hosts.h"
 #include "include/boot_config.h"
 
 enum { CLUSTER_ID_BYTES = 16, NODE_PATH_BYTES = 64 };

@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/cluster/cluster.h"
-#include "cluster-sim/command/cluster/time_server.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/time_server.h"
 #include "include/boot_config.h"
 #include "include/boot_network.h"
 #include "include/boot_ssh.h"
