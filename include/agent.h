@@ -36,7 +36,7 @@
  *                     it is whole, and this is its BLAKE2b (16 bytes): the node has it from its next
  *                     start on
  *   agent bundle FROM BASE64, agent bundle done
- *                     the same with a bundle of the node (cluster-sim/command/cluster/bundle.h), which is down:
+ *                     the same with a bundle of the node (cluster-sim/command/disks/bundle.h), which is down:
  *                     another disk with all that belongs to it, which waits then
  *   agent bundle take the node begins with what waits, in place of all that it had
  *   agent bundle drop what waits is removed. Neither minds if nothing does

@@ -63,8 +63,8 @@ $(build)/asan/tests/unit/test_sealed_file: test_uses := -lzstd
 
 # The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
 $(build)/asan/tests/unit/test_stopped_rewind: $(call objects_of,asan, \
-	cluster-sim/command/keep/disk_knowledge.c \
-	cluster-sim/command/keep/store_file.c)
+	cluster-sim/command/disks/disk_knowledge.c \
+	cluster-sim/command/disks/store_file.c)
 $(build)/asan/tests/unit/test_stopped_rewind: test_uses := -Wl,--allow-multiple-definition
 
 # Two boards stand in for the same functions: each test names its own.

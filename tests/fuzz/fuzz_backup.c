@@ -1,7 +1,7 @@
-/* What stands in a backup, below its seal (cluster-sim/command/keep/backup_content.h). Input: a byte of what is
+/* What stands in a backup, below its seal (cluster-sim/command/disks/backup_content.h). Input: a byte of what is
  * mended, then the content. */
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
-#include "cluster-sim/command/keep/backup_content.c"
+#include "cluster-sim/command/disks/backup_content.c"
 
 #include "include/machine.h"
 #include "tests/fuzz/support/fuzz.h"

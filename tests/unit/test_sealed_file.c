@@ -1,4 +1,4 @@
-/* A file that only a passphrase opens (cluster-sim/command/keep/sealed_file.h): whatever is done to it, nobody
+/* A file that only a passphrase opens (cluster-sim/command/disks/sealed_file.h): whatever is done to it, nobody
  * reads from it what was not written. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +21,7 @@ static int derive_quickly(unsigned char *out, unsigned long long bytes, const ch
 #define crypto_pwhash_argon2id derive_quickly
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
-#include "cluster-sim/command/keep/sealed_file.c"
+#include "cluster-sim/command/disks/sealed_file.c"
 
 #include <sys/mman.h>
 

@@ -1,5 +1,5 @@
 /* The command reads the disk of a node that lost its power at any point of a rewind: it finds the
- * world as that node would (cluster-sim/command/keep/disk_knowledge.h). */
+ * world as that node would (cluster-sim/command/disks/disk_knowledge.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/keep/disk_knowledge.h"
+#include "cluster-sim/command/disks/disk_knowledge.h"
 #include "cluster-sim/command/state/disk.h"
 #include "tests/unit/support/node_cluster.h"
 

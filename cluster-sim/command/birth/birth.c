@@ -11,7 +11,7 @@
 #include "cluster-sim/command/birth/system_marks.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/keep/world_source.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"

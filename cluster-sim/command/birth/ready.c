@@ -13,7 +13,7 @@
 #include "cluster-sim/command/birth/ready_cache.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/disks/first_world.h"
 #include "include/abi.h"
 #include "include/hash64.h"
 #include "include/system_settings.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/host_shell.h"
+#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/state/cluster.h"
 

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/host_shell.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
+#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/network/agents.h"

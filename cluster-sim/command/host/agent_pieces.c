@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/host/agent.h"
 #include "cluster-sim/command/host/node_folder.h"
 

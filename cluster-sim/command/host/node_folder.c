@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/bundle.h"
-#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
 

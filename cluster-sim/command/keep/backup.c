@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/disks/sealed_file.h"
 #include "cluster-sim/command/keep/backup_write.h"
 #include "cluster-sim/command/keep/passphrase.h"
-#include "cluster-sim/command/keep/sealed_file.h"
 #include "cluster-sim/command/keep/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/status/events.h"

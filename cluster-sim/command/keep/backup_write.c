@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/keep/backup_content.h"
+#include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/release.h"
 

@@ -8,7 +8,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/identity.h"

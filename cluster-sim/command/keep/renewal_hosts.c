@@ -11,7 +11,7 @@
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/world_source.h"
 #include "cluster-sim/command/network/agents.h"

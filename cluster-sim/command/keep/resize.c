@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/keep/rolling.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"

@@ -8,7 +8,7 @@
 #define EIDOLON_COMMAND_RESTORE_FOLDER_H
 
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/keep/backup_content.h"
+#include "cluster-sim/command/disks/backup_content.h"
 
 /* Make `directory`, all or nothing. `file` is the backup's name, for messages. FAILED: it has no
  * folder, or that cannot be made; said. */

@@ -5,9 +5,9 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/cluster/bundle.h"
 #include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/cluster/lifecycle.h"
+#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/keep/rolling.h"
 #include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/guard.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/keep/disk_knowledge.h"
+#include "cluster-sim/command/disks/disk_knowledge.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/check.h"

@@ -9,9 +9,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/keep/backup_content.h"
+#include "cluster-sim/command/disks/backup_content.h"
+#include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/keep/host_disk.h"
-#include "cluster-sim/command/keep/store_file.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/boot_config.h"
 #include "replicate/world/moment_list.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/bundle.h"
+#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "include/agent.h"
 

@@ -14,7 +14,7 @@
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/world_take.h"
 #include "cluster-sim/command/state/disk.h"

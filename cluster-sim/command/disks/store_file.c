@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/store_file.h"
+#include "cluster-sim/command/disks/store_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

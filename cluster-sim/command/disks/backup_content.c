@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/backup_content.h"
+#include "cluster-sim/command/disks/backup_content.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/sealed_file.h"
+#include "cluster-sim/command/disks/sealed_file.h"
 
 #include <errno.h>
 #include <stdbool.h>

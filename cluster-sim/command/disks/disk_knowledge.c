@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/disk_knowledge.h"
+#include "cluster-sim/command/disks/disk_knowledge.h"
 
 #include <string.h>
 

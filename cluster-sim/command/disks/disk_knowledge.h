@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "cluster-sim/command/keep/store_file.h"
+#include "cluster-sim/command/disks/store_file.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
 #include "replicate/world/image.h"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/first_world.h"
+#include "cluster-sim/command/disks/first_world.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/keep/store_file.h"
+#include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/keep/world_source.h"
 
 static_assert(STORE_BLOCK_BYTES == DISK_BLOCK_BYTES, "a page is a block");

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/keep/backup_content.h"
+#include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"

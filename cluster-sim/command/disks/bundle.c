@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/bundle.h"
+#include "cluster-sim/command/disks/bundle.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/keep/first_world.h"
-#include "cluster-sim/command/keep/store_file.h"
+#include "cluster-sim/command/disks/first_world.h"
+#include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/disk.h"
 
 #define HEADING "eidolon-node"
