@@ -106,8 +106,8 @@ $(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan, \
 
 # What `status` says of each state, from structs.
 status_judgement := \
-	cluster-sim/command/status/status_behind.c \
-	cluster-sim/command/status/status_judge.c \
+	cluster-sim/command/nodes/status_behind.c \
+	cluster-sim/command/nodes/status_judge.c \
 	cluster-sim/command/base/file.c
 $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_judgement))
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/status/status_judge.h"
+#include "cluster-sim/command/nodes/status_judge.h"
 
 static const struct cluster cluster = {.nodes = 3};
 static struct cluster_status status;

@@ -6,7 +6,7 @@
 #ifndef EIDOLON_COMMAND_BIRTH_H
 #define EIDOLON_COMMAND_BIRTH_H
 
-#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/nodes/create.h"
 
 /* False: the world takes its system when it starts. So it is with another kernel than the command's
  * own, and where this machine has no QEMU. */

@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_CRADLE_H
 #define EIDOLON_COMMAND_CRADLE_H
 
-#include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/world_source.h"
 
 enum cradle_kind {
     CRADLE_MARKED, /* the tar has marks, so nothing of it runs */

@@ -4,7 +4,7 @@
 #ifndef EIDOLON_COMMAND_READY_H
 #define EIDOLON_COMMAND_READY_H
 
-#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/nodes/create.h"
 
 /* Put it onto the first disks of the cluster in whose folder we work; it is born first if the cache
  * lacks it (ready_cache.h). Returns 0 or an errno value; ECANCELED: said. ENOTSUP: nothing was done, as

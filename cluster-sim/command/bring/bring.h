@@ -4,7 +4,7 @@
 #define EIDOLON_COMMAND_BRING_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/nodes/create.h"
 
 /* Fill in what `options` has of a system, and the sizes that `arguments` leave open; says them. Once:
  * what it makes lives as long as the command, and has no name until `create` keeps it.

@@ -4,7 +4,7 @@
 #ifndef EIDOLON_COMMAND_CARRY_NEW_WORLD_H
 #define EIDOLON_COMMAND_CARRY_NEW_WORLD_H
 
-#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/nodes/create.h"
 
 /* Gather the files of the system, and what a world of this cluster is told with them. Once.
  * `python_first`: as in struct cluster. */

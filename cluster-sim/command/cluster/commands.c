@@ -10,16 +10,16 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/keep/renewal.h"
-#include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status_world.h"
 #include "cluster-sim/command/state/monitor.h"
-#include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/status/status_world.h"
 #include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/host_shell.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/host/host_wire.h"
+#include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* The bundle comes by standard input, so it stands in no command line. The name of the bridge is

@@ -2,14 +2,14 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/cluster/host_shell.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
-#include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/host_shell.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status.h"
 
 /* Its words are names that hosts.h makes, so they mean nothing to a shell. A node that was installed
  * with --folder has its service, and stands elsewhere. */

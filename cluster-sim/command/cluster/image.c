@@ -13,8 +13,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/first_start.h"
-#include "cluster-sim/command/cluster/kernel.h"
-#include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk.h"
 
 #define MAKER "grub-mkrescue"

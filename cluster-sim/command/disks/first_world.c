@@ -10,7 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/store_file.h"
-#include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/nodes/world_source.h"
 
 static_assert(STORE_BLOCK_BYTES == DISK_BLOCK_BYTES, "a page is a block");
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/nodes/qemu.h"
 
 enum {
     PAUSE_FIRST_MS = 100,

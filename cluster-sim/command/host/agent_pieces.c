@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/host/agent.h"
 #include "cluster-sim/command/host/node_folder.h"
+#include "cluster-sim/command/nodes/qemu.h"
 
 /* `FROM BASE64` into the file `path`, which begins anew with its byte 0. */
 static const char *take_piece(const char *path, size_t bytes_max, const char *text)

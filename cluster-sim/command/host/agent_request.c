@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/host/agent.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/keep/resize.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/disk.h"
-#include "cluster-sim/command/status/status_past.h"
 #include "include/agent.h"
 #include "include/boot_config.h"
 #include "include/release.h"

@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/host/service.h"
-#include "cluster-sim/command/status/status.h"
-#include "cluster-sim/command/status/status_world.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status_world.h"
 
 enum { LOG_TAIL_BYTES = 1 << 18 };
 

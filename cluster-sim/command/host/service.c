@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/nodes/qemu.h"
 
 enum { LOOK_MS = 200, COMMAND_BYTES = SERVICE_NAME_BYTES + 128 };
 

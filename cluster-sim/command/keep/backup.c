@@ -14,7 +14,7 @@
 #include "cluster-sim/command/disks/sealed_file.h"
 #include "cluster-sim/command/keep/backup_write.h"
 #include "cluster-sim/command/keep/passphrase.h"
-#include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/status/events.h"
 

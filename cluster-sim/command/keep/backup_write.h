@@ -3,7 +3,7 @@
 #define EIDOLON_COMMAND_BACKUP_WRITE_H
 
 #include "cluster-sim/command/disks/sealed_file.h"
-#include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* *error 0: the status is what world_source_page says. Otherwise IO_ERROR: the file cannot be written,

@@ -9,12 +9,12 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/base/process.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/keep/recover_next.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
-#include "cluster-sim/command/network/agents.h"
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/status.h"
 
 #define STOPPED "stopped by `eidolon recover`"
 

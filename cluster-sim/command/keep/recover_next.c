@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
+#include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/identity.h"
 

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct recovery {

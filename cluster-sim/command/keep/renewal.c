@@ -10,14 +10,14 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/carry/carry.h"
 #include "cluster-sim/command/carry/new_world.h"
-#include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/renewal_hosts.h"
 #include "cluster-sim/command/keep/renewal_objects.h"
 #include "cluster-sim/command/keep/renewal_words.h"
-#include "cluster-sim/command/network/agents.h"
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "include/boot_config.h"
 
 struct wish {

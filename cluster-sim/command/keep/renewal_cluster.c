@@ -15,7 +15,7 @@
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
-#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"

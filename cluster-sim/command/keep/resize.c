@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/create.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/keep/rolling.h"
-#include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"
 

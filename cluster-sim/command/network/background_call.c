@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
 
 static void call_end(struct background_call *call, enum status status, const char *sentence)
 {

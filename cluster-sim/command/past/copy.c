@@ -12,11 +12,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/settings.h"
-#include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
-#include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 

@@ -5,9 +5,9 @@
 #include <sys/random.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/keep/world_source.h"
-#include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/nodes/world_take.h"
 #include "include/check.h"
 
 static enum status ask(unsigned node, const char *line, struct background_call *call)

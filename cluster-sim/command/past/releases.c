@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/kernel.h"
+#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/past/nodes.h"
 
 static struct past past;

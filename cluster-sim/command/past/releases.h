@@ -8,8 +8,8 @@
 
 #include <stdbool.h>
 
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status.h"
 
 /* Before the first node gets `kernel`; `status` is of now. A moment that cannot be kept is told, and
  * hinders nothing. FAILED: moments with names are in the way, a node is missing whose disk has

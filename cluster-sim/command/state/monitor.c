@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/state/disk.h"
 
 enum { HEX_BYTES = 2 * IDENTITY_PUBLIC_BYTES + 1, TEXT_BYTES = 1024 };

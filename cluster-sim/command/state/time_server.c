@@ -8,8 +8,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/limits.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/qemu.h"
 #include "include/boot_config.h"
 #include "include/hash64.h"
 

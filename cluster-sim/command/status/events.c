@@ -8,11 +8,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/when.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
 #include "cluster-sim/command/host/node_folder.h"
-#include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/event_file.h"
-#include "cluster-sim/command/status/status_past.h"
 
 /* --- Since when --- */
 

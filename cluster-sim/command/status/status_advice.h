@@ -11,8 +11,8 @@
 
 #include <stdio.h>
 
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status.h"
 
 /* Write it to `to`; nothing if all is well. */
 void status_advise(const struct cluster *cluster, const struct cluster_status *status, FILE *to);

@@ -4,7 +4,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_CONTROL_H
 #define EIDOLON_COMMAND_STATUS_CONTROL_H
 
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/status.h"
 
 /* A row for each task, and what else there is to know; nothing if there is no task. `host` runs the
  * world. */

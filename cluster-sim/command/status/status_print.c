@@ -4,8 +4,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/monitor.h"
-#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/world/system.h"

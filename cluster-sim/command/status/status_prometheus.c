@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "cluster-sim/command/base/names.h"
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/status.h"
 
 /* What samples of this cluster bear. */
 static const struct cluster *about;

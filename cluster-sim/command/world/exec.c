@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/world/exec_input.h"
 #include "cluster-sim/command/world/terminal.h"
 

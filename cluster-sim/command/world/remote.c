@@ -10,7 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/world/shell.h"
 #include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"

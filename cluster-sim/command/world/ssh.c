@@ -11,9 +11,9 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
-#include "cluster-sim/command/status/status.h"
 #include "cluster-sim/command/world/sessions.h"
 #include "cluster-sim/command/world/system.h"
 #include "cluster-sim/command/world/terminal.h"

@@ -2,8 +2,8 @@
 #ifndef EIDOLON_COMMAND_SYSTEM_H
 #define EIDOLON_COMMAND_SYSTEM_H
 
+#include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/world/system_look.h"
 
 /* Bring it if the world has none, with progress. It may be interrupted, and called again.
  * A cluster that was made without `--system` gets the command's own, if its folder has none.

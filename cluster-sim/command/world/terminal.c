@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/status.h"
 
 /* The last words of a session that its own program ended: objects/session/session.c. */
 #define SESSION_ENDED "(session ended)\r\n"

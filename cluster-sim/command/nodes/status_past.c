@@ -1,4 +1,4 @@
-#include "cluster-sim/command/status/status_past.h"
+#include "cluster-sim/command/nodes/status_past.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/event_file.h"
-#include "cluster-sim/command/status/status.h"
 
 static uint64_t ms_of(const struct timespec *time)
 {

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/host_disk.h"
+#include "cluster-sim/command/nodes/host_disk.h"
 
 #include <assert.h>
 #include <sodium.h>

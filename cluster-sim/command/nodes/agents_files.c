@@ -8,8 +8,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
 
 enum {
     PIECE_BYTES = 5760,

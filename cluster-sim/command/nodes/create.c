@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/create.h"
+#include "cluster-sim/command/nodes/create.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -13,8 +13,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
-#include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "include/disk_format.h"

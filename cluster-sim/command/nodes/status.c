@@ -1,4 +1,4 @@
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,13 +6,13 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
-#include "cluster-sim/command/cluster/qemu.h"
-#include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/management.h"
-#include "cluster-sim/command/status/status_judge.h"
-#include "cluster-sim/command/status/status_world.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status_judge.h"
+#include "cluster-sim/command/nodes/status_world.h"
 #include "include/release.h"
 
 /* --- Parsing --- */

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/status/status_world.h"
+#include "cluster-sim/command/nodes/status_world.h"
 
 #include <arpa/inet.h>
 #include <poll.h>

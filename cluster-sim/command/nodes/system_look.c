@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/system_look.h"
+#include "cluster-sim/command/nodes/system_look.h"
 
 #include <inttypes.h>
 #include <poll.h>

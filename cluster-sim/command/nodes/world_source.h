@@ -11,7 +11,7 @@
 
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/disks/store_file.h"
-#include "cluster-sim/command/keep/host_disk.h"
+#include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/boot_config.h"
 #include "replicate/world/moment_list.h"

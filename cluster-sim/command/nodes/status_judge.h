@@ -5,8 +5,8 @@
 #ifndef EIDOLON_COMMAND_STATUS_JUDGE_H
 #define EIDOLON_COMMAND_STATUS_JUDGE_H
 
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status.h"
 
 /* May there be a majority that no agent tells of? Then the world itself is to be asked. */
 bool status_is_blind(const struct cluster *cluster, const struct cluster_status *status);

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/nodes/qemu.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,9 +12,9 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/process.h"
-#include "cluster-sim/command/cluster/kernel.h"
 #include "cluster-sim/command/host/host_wire.h"
-#include "cluster-sim/command/network/guard.h"
+#include "cluster-sim/command/nodes/guard.h"
+#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
 

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct world_taker {

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
 
 static struct background_call calls[COMMAND_NODES_MAX];
 

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/kernel.h"
+#include "cluster-sim/command/nodes/kernel.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/cluster/qemu.h"
+#include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/event_file.h"
 
 /* A whole file in memory; `data` is freed with free(). */

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/rolling.h"
+#include "cluster-sim/command/nodes/rolling.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/cluster/commands.h"
-#include "cluster-sim/command/cluster/lifecycle.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
 
 enum {
     STARTS_MAX =

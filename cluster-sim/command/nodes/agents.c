@@ -1,4 +1,4 @@
-#include "cluster-sim/command/network/agents.h"
+#include "cluster-sim/command/nodes/agents.h"
 
 #include <errno.h>
 #include <sodium.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/world_source.h"
+#include "cluster-sim/command/nodes/world_source.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_STATUS_WORLD_H
 #define EIDOLON_COMMAND_STATUS_WORLD_H
 
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status.h"
 
 /* Does it answer at its own address? Sets world_answers, or world_reason: why nobody knows. Takes
  * COMMAND_STATUS_DEADLINE_MS at most. */

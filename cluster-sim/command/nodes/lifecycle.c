@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/lifecycle.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -12,16 +12,16 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/bring/services.h"
-#include "cluster-sim/command/cluster/create.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/keep/renewal.h"
 #include "cluster-sim/command/keep/renewal_cluster.h"
-#include "cluster-sim/command/network/agents.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/network/guard.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/guard.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/ssh_keys.h"
-#include "cluster-sim/command/status/status.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 

@@ -10,9 +10,9 @@
 #include <string.h>
 #include <sys/types.h>
 
+#include "cluster-sim/command/nodes/status_past.h"
+#include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status_past.h"
-#include "cluster-sim/command/world/system_look.h"
 #include "include/abi.h"
 
 enum cluster_state { CLUSTER_OK, CLUSTER_DEGRADED, CLUSTER_NO_QUORUM, CLUSTER_STOPPED };

@@ -5,9 +5,9 @@
 
 #include <stdbool.h>
 
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/event_file.h"
-#include "cluster-sim/command/status/status.h"
 #include "crypto/identity.h"
 
 /* Is each node's QEMU up? Sets pid, absence and host_silent of all nodes. */

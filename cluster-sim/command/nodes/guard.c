@@ -1,4 +1,4 @@
-#include "cluster-sim/command/network/guard.h"
+#include "cluster-sim/command/nodes/guard.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,11 +14,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/base/thread.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/gateway.h"
 #include "cluster-sim/command/network/holders.h"
 #include "cluster-sim/command/network/syn_watch.h"
+#include "cluster-sim/command/nodes/qemu.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

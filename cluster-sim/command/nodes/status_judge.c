@@ -1,10 +1,10 @@
-#include "cluster-sim/command/status/status_judge.h"
+#include "cluster-sim/command/nodes/status_judge.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/status/status_behind.h"
+#include "cluster-sim/command/nodes/status_behind.h"
 
 /* --- One node --- */
 

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/host_shell.h"
+#include "cluster-sim/command/nodes/host_shell.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,12 +1,12 @@
-#include "cluster-sim/command/keep/world_take.h"
+#include "cluster-sim/command/nodes/world_take.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/qemu.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/status/status.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status.h"
 
 /* --- One node --- */
 

@@ -2,8 +2,8 @@
 #ifndef EIDOLON_COMMAND_STATUS_BEHIND_H
 #define EIDOLON_COMMAND_STATUS_BEHIND_H
 
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status.h"
 
 /* A node that still reads its image or applies its log after a start: `reason` says how far it is,
  * unless one stands there already. */

@@ -6,8 +6,8 @@
 #ifndef EIDOLON_COMMAND_ROLLING_H
 #define EIDOLON_COMMAND_ROLLING_H
 
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/status/status.h"
 
 struct rolling {
     struct cluster *cluster;

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/status/status_behind.h"
+#include "cluster-sim/command/nodes/status_behind.h"
 
 #include <stdio.h>
 #include <string.h>
