@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/help_text.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/table.h"
-#include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 #include "include/check.h"
 

@@ -35,7 +35,7 @@ static struct session sessions[SESSIONS_MAX];
 static const struct language *language; /* of those that are made for whoever asks */
 static volatile bool collection_is_due; /* unused: the state's form has it */
 static const char last_words[] =
-    "(session ended)\r\n"; /* cluster-sim/command/world/terminal.c knows it */
+    "(session ended)\r\n"; /* cluster-sim/command/client/terminal.c knows it */
 
 /* --- Which there are -------------------------------------------------------------------------- */
 

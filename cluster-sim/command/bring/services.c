@@ -9,9 +9,9 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/world/shell.h"
-#include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 #include "objects/linux/services/places.h"
 

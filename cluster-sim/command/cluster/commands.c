@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/keep/renewal.h"
@@ -20,7 +21,6 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/status_world.h"
 #include "cluster-sim/command/state/monitor.h"
-#include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 
 static struct background_call call;

@@ -6,8 +6,8 @@
 #include <sys/mman.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/keep/renewal_words.h"
-#include "cluster-sim/command/world/exec.h"
 
 enum {
     ASK_BYTES_MAX = 32768, /* keys in one question */

@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/guard.h"
@@ -13,7 +14,6 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/past/releases.h"
-#include "cluster-sim/command/world/system.h"
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"

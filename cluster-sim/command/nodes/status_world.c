@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/world/exec.h"
+#include "cluster-sim/command/client/exec.h"
 
 /* --- Does it answer? --- */
 

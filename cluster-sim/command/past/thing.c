@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/history.h"
-#include "cluster-sim/command/world/transfer.h"
 
 /* What the world says to `verb` about `path`; *things: how many it names. */
 static enum outcome ask(const struct cluster *cluster, const char *verb, const char *path,

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/keep/renewal_objects.h"
 #include "cluster-sim/command/keep/renewal_words.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/thing.h"
-#include "cluster-sim/command/world/remote.h"
 
 enum { LISTED_MAX = 10 };
 

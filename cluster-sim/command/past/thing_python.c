@@ -8,12 +8,12 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/client/sessions.h"
+#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/thing.h"
-#include "cluster-sim/command/world/exec.h"
-#include "cluster-sim/command/world/remote.h"
-#include "cluster-sim/command/world/sessions.h"
-#include "cluster-sim/command/world/system.h"
 
 /* In both worlds. A cluster has one copy at a time, so one name is enough. */
 #define SESSION "eidolon-get"

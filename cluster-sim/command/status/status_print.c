@@ -4,11 +4,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_control.h"
-#include "cluster-sim/command/world/system.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 

@@ -91,7 +91,7 @@ static bool ended(void *session, int status)
         return false;
     program->run = NULL;
     program->status = (status & 127) != 0 ? 128 + (status & 127) : status >> 8 & 255;
-    if (program->status != 0) /* cluster-sim/command/world/terminal.c knows it */
+    if (program->status != 0) /* cluster-sim/command/client/terminal.c knows it */
         session_write(session, line,
                       (size_t)snprintf(line, sizeof line, "(exit status %d) ", program->status));
     int bytes = snprintf(line, sizeof line, "nothing: it ended with status %d", program->status);

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/run_linux.h"
+#include "cluster-sim/command/client/run_linux.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/world/run_folder.h"
-#include "cluster-sim/command/world/shell.h"
-#include "cluster-sim/command/world/system.h"
-#include "cluster-sim/command/world/tar_write.h"
+#include "cluster-sim/command/client/run_folder.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/client/tar_write.h"
 
 /* --- Its files -------------------------------------------------------------------------------- */
 

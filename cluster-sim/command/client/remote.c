@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/client/remote.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -10,9 +10,9 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/world/shell.h"
-#include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"
 
 enum { LOOK_IDLE_MS = 5000 };

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/tar_write.h"
+#include "cluster-sim/command/client/tar_write.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cluster-sim/command/world/run_folder.h"
+#include "cluster-sim/command/client/run_folder.h"
 
 enum { BLOCK_BYTES = 512, NAME_BYTES = 100 };
 

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/run_folder.h"
+#include "cluster-sim/command/client/run_folder.h"
 
 #include <dirent.h>
 #include <limits.h>

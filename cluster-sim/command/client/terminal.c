@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/terminal.h"
+#include "cluster-sim/command/client/terminal.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* `put`: a folder's things are read one after the other; each request goes out before the answers
  * to those before it have come. */
-#include "cluster-sim/command/world/transfer.h"
+#include "cluster-sim/command/client/transfer.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/client/remote.h"
 
 enum { DEPTH_MAX = 32 }; /* of folders: what a path in the world may have */
 

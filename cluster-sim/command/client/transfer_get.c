@@ -1,6 +1,6 @@
 /* `get`: a folder is listed, its files are asked for several at a time, then its folders have their
  * turn. */
-#include "cluster-sim/command/world/transfer.h"
+#include "cluster-sim/command/client/transfer.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/client/remote.h"
 
 struct getting {
     struct remote *remote;

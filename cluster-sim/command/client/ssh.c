@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/ssh.h"
+#include "cluster-sim/command/client/ssh.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/sessions.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
-#include "cluster-sim/command/world/sessions.h"
-#include "cluster-sim/command/world/system.h"
-#include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"
 
 #define HOST SSH_SETTINGS_HOST

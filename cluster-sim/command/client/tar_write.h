@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/world/transfer.h"
+#include "cluster-sim/command/client/transfer.h"
 
 /* Add what stands at `path` as `name`, a folder with all in it that `filter` lets through. Links are
  * followed. Returns 0 or an errno value; what cannot be read is told and left out, and the rest goes on. */

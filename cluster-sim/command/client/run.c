@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/run.h"
+#include "cluster-sim/command/client/run.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -15,13 +15,13 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/base/plain.h"
-#include "cluster-sim/command/world/exec.h"
-#include "cluster-sim/command/world/remote.h"
-#include "cluster-sim/command/world/run_folder.h"
-#include "cluster-sim/command/world/run_linux.h"
-#include "cluster-sim/command/world/sessions.h"
-#include "cluster-sim/command/world/system.h"
-#include "cluster-sim/command/world/transfer.h"
+#include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/client/run_folder.h"
+#include "cluster-sim/command/client/run_linux.h"
+#include "cluster-sim/command/client/sessions.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/client/transfer.h"
 #include "include/boot_config.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/shell.h"
+#include "cluster-sim/command/client/shell.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/exec_input.h"
+#include "cluster-sim/command/client/sessions.h"
+#include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/world/exec_input.h"
-#include "cluster-sim/command/world/sessions.h"
-#include "cluster-sim/command/world/terminal.h"
 #include "include/boot_config.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/system.h"
+#include "cluster-sim/command/client/system.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/bring/system_file.h"
-#include "cluster-sim/command/world/remote.h"
+#include "cluster-sim/command/client/remote.h"
 
 enum {
     PIECE_BYTES = 65536,

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/desktop.h"
+#include "cluster-sim/command/client/desktop.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/world/exec.h"
 
 enum { KEY_BYTES = 32, LINK_BYTES = 2 * PATH_MAX };
 

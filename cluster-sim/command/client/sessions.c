@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/sessions.h"
+#include "cluster-sim/command/client/sessions.h"
 
 #include <stdint.h>
 #include <stdio.h>
@@ -9,8 +9,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/plain.h"
-#include "cluster-sim/command/world/exec.h"
-#include "cluster-sim/command/world/shell.h"
+#include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/client/shell.h"
 #include "include/boot_config.h"
 
 #define NO_SESSION "there is no such session" /* objects/session/port_sessions.c says so */

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/world/transfer.h"
+#include "cluster-sim/command/client/transfer.h"
 
 enum {
     RUN_FILES_MAX = 2000, /* of a program's folder: more is not a program */

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/exec.h"
+#include "cluster-sim/command/client/exec.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/exec_input.h"
+#include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/world/exec_input.h"
-#include "cluster-sim/command/world/terminal.h"
 
 enum {
     INTERRUPT_BYTE = 0x03, /* Ctrl-C, in the world's protocol */

@@ -7,8 +7,8 @@
 #define EIDOLON_COMMAND_TRANSFER_H
 
 #include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/world/remote.h"
 
 /* The commands. */
 MUST_CHECK enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments);

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/world/exec_input.h"
+#include "cluster-sim/command/client/exec_input.h"
 
 #include <errno.h>
 #include <stdio.h>
