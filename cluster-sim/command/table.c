@@ -5,8 +5,6 @@
 #include <string.h>
 
 #include "cluster-sim/command/birth/birth.h"
-#include "cluster-sim/command/bring/bring.h"
-#include "cluster-sim/command/bring/services.h"
 #include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/run.h"
@@ -35,6 +33,8 @@
 #include "cluster-sim/command/past/history.h"
 #include "cluster-sim/command/past/rewind.h"
 #include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/rootfs/bring.h"
+#include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/time_server.h"
 #include "cluster-sim/command/status/events.h"

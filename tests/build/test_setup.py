@@ -75,7 +75,7 @@ class SourcesOfDebian(MachineTest):
         (self.top / "known").write_text("".join(f"{line}\n" for line in known))
         self.program("apt-get", "cat known")
         self.program("mmdebstrap", "cat")
-        script = ROOT / "cluster-sim/command/bring/debian.sh"
+        script = ROOT / "cluster-sim/command/rootfs/debian.sh"
         return self.command("/bin/sh", script, status=status, **variables).splitlines()
 
     def test_list_of_mirrors_becomes_its_first_network_address(self):

@@ -8,10 +8,10 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/birth/birth.h"
 #include "cluster-sim/command/birth/limits.h"
-#include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/settings.h"
 #include "include/system_settings.h"
 
 #define CRADLE "birth"

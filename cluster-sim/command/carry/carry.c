@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/limits.h"
 #include "cluster-sim/command/carry/limits.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/rootfs/limits.h"
 
 /* The name and the source of each module, each with a zero behind it; then an empty name. */
 extern const char carry_modules[];

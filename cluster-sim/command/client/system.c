@@ -11,11 +11,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/plain.h"
-#include "cluster-sim/command/bring/bring.h"
-#include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/bring/settings.h"
-#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/rootfs/bring.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 
 enum {
     PIECE_BYTES = 65536,

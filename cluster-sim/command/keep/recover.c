@@ -11,10 +11,10 @@
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/keep/recover_next.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
 
 #define STOPPED "stopped by `eidolon recover`"
 

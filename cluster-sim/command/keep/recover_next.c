@@ -8,8 +8,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/identity.h"
 

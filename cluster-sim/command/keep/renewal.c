@@ -10,7 +10,6 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/carry/carry.h"
 #include "cluster-sim/command/carry/new_world.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/keep/renewal_hosts.h"
 #include "cluster-sim/command/keep/renewal_objects.h"
 #include "cluster-sim/command/keep/renewal_words.h"
@@ -18,6 +17,7 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
 #include "include/boot_config.h"
 
 struct wish {

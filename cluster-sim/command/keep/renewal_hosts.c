@@ -8,13 +8,13 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/settings.h"
-#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/disks/first_world.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 

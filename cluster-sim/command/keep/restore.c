@@ -11,7 +11,6 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
-#include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/sealed_file.h"
@@ -19,6 +18,7 @@
 #include "cluster-sim/command/keep/passphrase.h"
 #include "cluster-sim/command/keep/restore_folder.h"
 #include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 

@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/settings.h"
-#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "include/disk_format.h"

@@ -11,12 +11,12 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/disks/first_world.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/world_take.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 

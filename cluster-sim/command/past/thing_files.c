@@ -6,13 +6,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/bring/scratch.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 
 static enum outcome pack(const struct thing_way *way, struct stretch *packed)
 {

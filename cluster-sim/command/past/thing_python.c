@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/scratch.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 
 /* In both worlds. A cluster has one copy at a time, so one name is enough. */
 #define SESSION "eidolon-get"

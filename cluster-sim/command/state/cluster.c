@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/host/node_status.h"
-#include "cluster-sim/command/keep/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
 
 #define CLUSTER_HEADING "eidolon-cluster"
 enum { CLUSTER_VERSION = 1 };

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/services.h"
+#include "cluster-sim/command/rootfs/services.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/bring/settings.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/settings.h"
 #include "include/boot_config.h"
 #include "objects/linux/services/places.h"
 

@@ -6,7 +6,7 @@
 #ifndef EIDOLON_COMMAND_BRING_LAYERS_H
 #define EIDOLON_COMMAND_BRING_LAYERS_H
 
-#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 
 enum { LAYER_DIGEST_BYTES = 32 };
 

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_BRING_FOLDER_H
 #define EIDOLON_COMMAND_BRING_FOLDER_H
 
-#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 
 /* Has it something that a system's root has, or an image's folder? */
 bool folder_may_be_system(const char *path);

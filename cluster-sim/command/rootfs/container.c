@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/container.h"
+#include "cluster-sim/command/rootfs/container.h"
 
 #include <archive_entry.h>
 #include <limits.h>
@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/layers.h"
-#include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/rootfs/layers.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 #include "include/check.h"
 
 #define DOCKER_LIST "manifest.json"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/folder.h"
+#include "cluster-sim/command/rootfs/folder.h"
 
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 #include "include/check.h"
 
 static bool has(const char *folder, const char *name)

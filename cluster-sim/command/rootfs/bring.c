@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/bring.h"
+#include "cluster-sim/command/rootfs/bring.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,12 +8,12 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/bring/container.h"
-#include "cluster-sim/command/bring/debian.h"
-#include "cluster-sim/command/bring/folder.h"
-#include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/bring/settings.h"
-#include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/rootfs/container.h"
+#include "cluster-sim/command/rootfs/debian.h"
+#include "cluster-sim/command/rootfs/folder.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 #include "include/boot_config.h"
 #include "include/check.h"
 

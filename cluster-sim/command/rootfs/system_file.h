@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 #include "include/status.h"
 
 #define SYSTEM_FILE "system.tar"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/settings.h"
+#include "cluster-sim/command/rootfs/settings.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -10,8 +10,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/tar_head.h"
-#include "cluster-sim/command/bring/limits.h"
-#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/check.h"
 #include "include/system_settings.h"

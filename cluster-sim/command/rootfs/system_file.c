@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/system_file.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/tar_head.h"
-#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/rootfs/limits.h"
 #include "include/disk_format.h"
 
 const char *const system_root_folders[] = {"bin", "usr", "lib", "lib64", "sbin", "etc", NULL};

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/debian.h"
+#include "cluster-sim/command/rootfs/debian.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -14,7 +14,7 @@ enum { NO_TOOL = 90, NO_SOURCE = 91 };
 
 /* The script is data of this command, so that it needs no further file. */
 __asm__(".section .rodata\n"
-        "debian_script: .incbin \"cluster-sim/command/bring/debian.sh\"\n.byte 0\n"
+        "debian_script: .incbin \"cluster-sim/command/rootfs/debian.sh\"\n.byte 0\n"
         ".previous\n");
 extern const char debian_script[];
 

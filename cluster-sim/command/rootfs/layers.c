@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/layers.h"
+#include "cluster-sim/command/rootfs/layers.h"
 
 #include <archive_entry.h>
 #include <limits.h>
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
 
 #define WHITEOUT ".wh."       /* before a name: what lower layers have there is gone */

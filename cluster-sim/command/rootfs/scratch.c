@@ -1,4 +1,4 @@
-#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/bring/limits.h"
+#include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
 
 static char folder[PATH_MAX] = ".";

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "cluster-sim/command/bring/scratch.h"
+#include "cluster-sim/command/rootfs/scratch.h"
 
 /* Is this tar, which is not packed, such an archive and no root file system? */
 bool container_is_in(struct stretch archive);

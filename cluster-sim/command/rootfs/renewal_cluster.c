@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/renewal_cluster.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,10 +13,10 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/bring/settings.h"
-#include "cluster-sim/command/bring/system_file.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
