@@ -117,7 +117,7 @@ $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_jud
 
 # What happened to a node, from its files.
 $(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan, \
-	cluster-sim/command/birth/ready_cache.c \
+	cluster-sim/command/rootfs/boot/ready_cache.c \
 	cluster-sim/command/base/file.c \
 	cluster-sim/command/base/outcome.c)
 $(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \

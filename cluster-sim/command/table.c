@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster-sim/command/birth/birth.h"
 #include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/run.h"
@@ -33,6 +32,7 @@
 #include "cluster-sim/command/past/history.h"
 #include "cluster-sim/command/past/rewind.h"
 #include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/rootfs/boot/birth.h"
 #include "cluster-sim/command/rootfs/bring.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/monitor.h"

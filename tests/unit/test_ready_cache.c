@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/birth/limits.h"
-#include "cluster-sim/command/birth/ready_cache.h"
+#include "cluster-sim/command/rootfs/boot/limits.h"
+#include "cluster-sim/command/rootfs/boot/ready_cache.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/birth/birth.h"
+#include "cluster-sim/command/rootfs/boot/birth.h"
 #include "cluster-sim/command/rootfs/bring.h"
 #include "cluster-sim/command/rootfs/renewal_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/birth/ready_cache.h"
+#include "cluster-sim/command/rootfs/boot/ready_cache.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,7 +14,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/birth/limits.h"
+#include "cluster-sim/command/rootfs/boot/limits.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
 

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/birth/ready.h"
+#include "cluster-sim/command/rootfs/boot/ready.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,10 +9,10 @@
 
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/tar_head.h"
-#include "cluster-sim/command/birth/cradle.h"
-#include "cluster-sim/command/birth/ready_cache.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/rootfs/boot/cradle.h"
+#include "cluster-sim/command/rootfs/boot/ready_cache.h"
 #include "cluster-sim/command/rootfs/system_file.h"
 #include "include/abi.h"
 #include "include/hash64.h"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/birth/birth.h"
+#include "cluster-sim/command/rootfs/boot/birth.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -6,12 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/birth/cradle.h"
-#include "cluster-sim/command/birth/ready.h"
-#include "cluster-sim/command/birth/system_marks.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/rootfs/boot/cradle.h"
+#include "cluster-sim/command/rootfs/boot/ready.h"
+#include "cluster-sim/command/rootfs/boot/system_marks.h"
 #include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"

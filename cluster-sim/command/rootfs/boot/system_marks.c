@@ -1,4 +1,4 @@
-#include "cluster-sim/command/birth/system_marks.h"
+#include "cluster-sim/command/rootfs/boot/system_marks.h"
 
 #include <errno.h>
 #include <fcntl.h>

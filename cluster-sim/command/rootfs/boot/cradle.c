@@ -1,4 +1,4 @@
-#include "cluster-sim/command/birth/cradle.h"
+#include "cluster-sim/command/rootfs/boot/cradle.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/birth/birth.h"
-#include "cluster-sim/command/birth/limits.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/rootfs/boot/birth.h"
+#include "cluster-sim/command/rootfs/boot/limits.h"
 #include "cluster-sim/command/rootfs/renewal_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "include/system_settings.h"
