@@ -127,7 +127,7 @@ $(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \
 # Both ends of the owner's connection to an agent, on real sockets.
 $(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan, \
 	cluster-sim/command/network/agent_link.c \
-	cluster-sim/command/host/owner_server.c \
+	cluster-sim/command/agent/owner_server.c \
 	cluster-sim/command/base/file.c)
 
 # One program for each decoder. libsodium is the host's: what the fuzzer should see is our code.

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/agent/node_command.h"
 #include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/run.h"
@@ -17,7 +18,6 @@
 #include "cluster-sim/command/cluster/deploy.h"
 #include "cluster-sim/command/cluster/destroy.h"
 #include "cluster-sim/command/cluster/image.h"
-#include "cluster-sim/command/host/node_command.h"
 #include "cluster-sim/command/keep/backup.h"
 #include "cluster-sim/command/keep/recover.h"
 #include "cluster-sim/command/keep/renewal.h"

@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
+#include "cluster-sim/command/agent/owner_server.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/host/owner_server.h"
 #include "cluster-sim/command/network/agent_link.h"
 #include "tests/unit/support/crypto_set_up.h"
 

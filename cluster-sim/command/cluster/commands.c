@@ -9,10 +9,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/host/node_folder.h"
-#include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/keep/renewal.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/agent/host_wire.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/cluster.h"
 

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
+#include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/host/node_folder.h"
-#include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/nodes/lifecycle.h"

@@ -9,10 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/host_wire.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/process.h"
-#include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/state/disk.h"

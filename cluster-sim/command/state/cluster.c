@@ -8,9 +8,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/host/node_folder.h"
-#include "cluster-sim/command/host/node_status.h"
 #include "cluster-sim/command/rootfs/renewal_cluster.h"
 
 #define CLUSTER_HEADING "eidolon-cluster"

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/agent/node_folder.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/when.h"
-#include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status_past.h"

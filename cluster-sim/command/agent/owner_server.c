@@ -1,4 +1,4 @@
-#include "cluster-sim/command/host/owner_server.h"
+#include "cluster-sim/command/agent/owner_server.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -4,8 +4,8 @@
 #include <signal.h>
 #include <string.h>
 
+#include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/host/agent.h"
 
 void agent_leave(struct agent *agent, uint64_t ticket)
 {

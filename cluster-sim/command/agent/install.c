@@ -1,4 +1,4 @@
-#include "cluster-sim/command/host/install.h"
+#include "cluster-sim/command/agent/install.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,9 +9,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/service.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/host/service.h"
 
 enum { UNIT_BYTES = 4 * PATH_MAX };
 

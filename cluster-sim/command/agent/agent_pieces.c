@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/agent.h"
+#include "cluster-sim/command/agent/node_folder.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/host/agent.h"
-#include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/nodes/qemu.h"
 
 /* `FROM BASE64` into the file `path`, which begins anew with its byte 0. */

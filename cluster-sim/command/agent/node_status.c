@@ -1,4 +1,4 @@
-#include "cluster-sim/command/host/node_status.h"
+#include "cluster-sim/command/agent/node_status.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/service.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/host/service.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/status_world.h"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/host/agent.h"
+#include "cluster-sim/command/agent/agent.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/host/service.h"
+#include "cluster-sim/command/agent/service.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -22,8 +22,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/host/host_wire.h"
-#include "cluster-sim/command/host/owner_server.h"
+#include "cluster-sim/command/agent/host_wire.h"
+#include "cluster-sim/command/agent/owner_server.h"
 #include "cluster-sim/command/network/management.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/event_file.h"

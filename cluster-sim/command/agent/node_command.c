@@ -1,13 +1,13 @@
-#include "cluster-sim/command/host/node_command.h"
+#include "cluster-sim/command/agent/node_command.h"
 
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/host/agent.h"
-#include "cluster-sim/command/host/host_wire.h"
-#include "cluster-sim/command/host/install.h"
-#include "cluster-sim/command/host/node_folder.h"
+#include "cluster-sim/command/agent/agent.h"
+#include "cluster-sim/command/agent/host_wire.h"
+#include "cluster-sim/command/agent/install.h"
+#include "cluster-sim/command/agent/node_folder.h"
 
 enum outcome node_command_run(const struct arguments *arguments)
 {

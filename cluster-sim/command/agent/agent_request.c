@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/agent.h"
+#include "cluster-sim/command/agent/node_folder.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/host/agent.h"
-#include "cluster-sim/command/host/node_folder.h"
 #include "cluster-sim/command/keep/resize.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/qemu.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/host/agent.h"
 
 /* What follows the events of an answer. */
 enum { ANSWER_END_BYTES = 64 };

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/host/node_folder.h"
+#include "cluster-sim/command/agent/node_folder.h"
 
 #include <errno.h>
 #include <fcntl.h>

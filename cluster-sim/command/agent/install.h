@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_INSTALL_H
 #define EIDOLON_COMMAND_INSTALL_H
 
+#include "cluster-sim/command/agent/host_wire.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/host/host_wire.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Write the unit, enable it and start it; one that runs is restarted only if the unit or, by

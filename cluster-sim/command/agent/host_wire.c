@@ -1,4 +1,4 @@
-#include "cluster-sim/command/host/host_wire.h"
+#include "cluster-sim/command/agent/host_wire.h"
 
 #include <errno.h>
 #include <fcntl.h>
