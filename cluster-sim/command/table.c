@@ -18,8 +18,6 @@
 #include "cluster-sim/command/cluster/deploy.h"
 #include "cluster-sim/command/cluster/destroy.h"
 #include "cluster-sim/command/cluster/image.h"
-#include "cluster-sim/command/keep/backup.h"
-#include "cluster-sim/command/keep/recover.h"
 #include "cluster-sim/command/keep/renewal.h"
 #include "cluster-sim/command/keep/resize.h"
 #include "cluster-sim/command/keep/upgrade.h"
@@ -38,6 +36,8 @@
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/time_server.h"
 #include "cluster-sim/command/status/events.h"
+#include "cluster-sim/command/verbs/backup/backup.h"
+#include "cluster-sim/command/verbs/backup/recover.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 

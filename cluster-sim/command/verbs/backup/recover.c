@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/recover.h"
+#include "cluster-sim/command/verbs/backup/recover.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -10,11 +10,11 @@
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/keep/recover_next.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/verbs/backup/recover_next.h"
 
 #define STOPPED "stopped by `eidolon recover`"
 

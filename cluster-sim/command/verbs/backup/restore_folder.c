@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/restore_folder.h"
+#include "cluster-sim/command/verbs/backup/restore_folder.h"
 
 #include <errno.h>
 #include <string.h>

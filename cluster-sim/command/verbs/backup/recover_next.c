@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/recover_next.h"
+#include "cluster-sim/command/verbs/backup/recover_next.h"
 
 #include <errno.h>
 #include <stdio.h>

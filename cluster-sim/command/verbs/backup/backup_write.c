@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/backup_write.h"
+#include "cluster-sim/command/verbs/backup/backup_write.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -14,13 +14,13 @@
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/sealed_file.h"
-#include "cluster-sim/command/keep/backup.h"
-#include "cluster-sim/command/keep/passphrase.h"
-#include "cluster-sim/command/keep/restore_folder.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/verbs/backup/backup.h"
+#include "cluster-sim/command/verbs/backup/passphrase.h"
+#include "cluster-sim/command/verbs/backup/restore_folder.h"
 
 struct heir {
     const struct restore_options *options;

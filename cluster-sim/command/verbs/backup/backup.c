@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/backup.h"
+#include "cluster-sim/command/verbs/backup/backup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,11 +12,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/sealed_file.h"
-#include "cluster-sim/command/keep/backup_write.h"
-#include "cluster-sim/command/keep/passphrase.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/status/events.h"
+#include "cluster-sim/command/verbs/backup/backup_write.h"
+#include "cluster-sim/command/verbs/backup/passphrase.h"
 
 /* What is written, and where to. */
 struct target {

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/passphrase.h"
+#include "cluster-sim/command/verbs/backup/passphrase.h"
 
 #include <errno.h>
 #include <fcntl.h>
