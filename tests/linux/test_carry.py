@@ -1,4 +1,4 @@
-"""Objects of a world without a system in one with CPython (cluster-sim/command/carry/world).
+"""Objects of a world without a system in one with CPython (cluster-sim/command/legacy/carry/world).
 
 carried/told.xz is what such a world told of the programs in carried/. Each has a `check()`, which
 has to print in the new world what it prints where CPython has run the program itself."""

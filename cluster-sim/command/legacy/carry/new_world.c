@@ -1,4 +1,4 @@
-#include "cluster-sim/command/carry/new_world.h"
+#include "cluster-sim/command/legacy/carry/new_world.h"
 
 #include <errno.h>
 #include <string.h>

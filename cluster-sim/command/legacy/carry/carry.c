@@ -1,12 +1,12 @@
-#include "cluster-sim/command/carry/carry.h"
+#include "cluster-sim/command/legacy/carry/carry.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/carry/limits.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/legacy/carry/limits.h"
 #include "cluster-sim/command/rootfs/limits.h"
 
 /* The name and the source of each module, each with a zero behind it; then an empty name. */
@@ -17,7 +17,7 @@ __asm__(".section .rodata\n"
         ".irp name, __init__, byte_code, classes, folders, functions, library, pieces, sources, "
         "support, things, told, translate\n"
         ".asciz \"\\name\"\n"
-        ".incbin \"cluster-sim/command/carry/world/\\name\\().py\"\n"
+        ".incbin \"cluster-sim/command/legacy/carry/world/\\name\\().py\"\n"
         ".byte 0\n"
         ".endr\n"
         ".byte 0\n"
