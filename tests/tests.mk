@@ -101,7 +101,7 @@ $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
 
 # What an old world tells, from texts.
 $(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan, \
-	cluster-sim/command/keep/renewal_words.c \
+	cluster-sim/command/legacy/renewal_words.c \
 	cluster-sim/command/base/file.c)
 
 # What `status` says of each state, from structs.

@@ -1,4 +1,4 @@
-/* What an old world tells of its objects (cluster-sim/command/keep/renewal_words.h), also where it is no such
+/* What an old world tells of its objects (cluster-sim/command/legacy/renewal_words.h), also where it is no such
  * thing. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/legacy/renewal_words.h"
 
 /* Objects from the answer `text` to a question after one with the key 1. */
 static enum status take(struct renewal_objects *objects, const char *text, uint32_t to)

@@ -13,7 +13,7 @@
 #include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/keep/renewal.h"
+#include "cluster-sim/command/legacy/renewal.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"

@@ -12,7 +12,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/keep/renewal.h"
+#include "cluster-sim/command/legacy/renewal.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/create.h"

@@ -7,7 +7,7 @@
 #ifndef EIDOLON_COMMAND_CARRY_H
 #define EIDOLON_COMMAND_CARRY_H
 
-#include "cluster-sim/command/keep/renewal_objects.h"
+#include "cluster-sim/command/legacy/renewal_objects.h"
 
 /* The size of the new world, for one of `old_mib` with these objects. `named_mib`: what the user
  * wants; 0: enough for the objects, and as much room as there was. Says it if that is more. */

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/keep/renewal_objects.h"
+#include "cluster-sim/command/legacy/renewal_objects.h"
 
 /* In both worlds, while they are at it. */
 #define RENEWAL_SESSION "eidolon-renewal"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/legacy/renewal_words.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,8 +8,8 @@
 /* The sources are data of this command, so that it needs no further file. */
 __asm__(".section .rodata\n"
         ".global renewal_out_source, renewal_in_source\n"
-        "renewal_out_source: .incbin \"cluster-sim/command/keep/renewal_out.py\"\n.byte 0\n"
-        "renewal_in_source: .incbin \"cluster-sim/command/keep/renewal_in.py\"\n.byte 0\n"
+        "renewal_out_source: .incbin \"cluster-sim/command/legacy/renewal_out.py\"\n.byte 0\n"
+        "renewal_in_source: .incbin \"cluster-sim/command/legacy/renewal_in.py\"\n.byte 0\n"
         ".previous\n");
 
 /* --- The table --- */

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/renewal_hosts.h"
+#include "cluster-sim/command/legacy/renewal_hosts.h"
 
 #include <errno.h>
 #include <stdio.h>

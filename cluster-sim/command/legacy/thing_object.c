@@ -6,8 +6,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/remote.h"
-#include "cluster-sim/command/keep/renewal_objects.h"
-#include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/legacy/renewal_objects.h"
+#include "cluster-sim/command/legacy/renewal_words.h"
 #include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/past/thing.h"
 

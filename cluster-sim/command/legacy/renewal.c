@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/renewal.h"
+#include "cluster-sim/command/legacy/renewal.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/keep/renewal_hosts.h"
-#include "cluster-sim/command/keep/renewal_objects.h"
-#include "cluster-sim/command/keep/renewal_words.h"
 #include "cluster-sim/command/legacy/carry/carry.h"
 #include "cluster-sim/command/legacy/carry/new_world.h"
+#include "cluster-sim/command/legacy/renewal_hosts.h"
+#include "cluster-sim/command/legacy/renewal_objects.h"
+#include "cluster-sim/command/legacy/renewal_words.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/lifecycle.h"

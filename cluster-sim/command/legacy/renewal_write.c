@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/legacy/renewal_words.h"
 
 enum {
     SEND_BYTES = 65536,  /* then what was gathered is sent */

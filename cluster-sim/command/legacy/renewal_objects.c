@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/renewal_objects.h"
+#include "cluster-sim/command/legacy/renewal_objects.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/exec.h"
-#include "cluster-sim/command/keep/renewal_words.h"
+#include "cluster-sim/command/legacy/renewal_words.h"
 
 enum {
     ASK_BYTES_MAX = 32768, /* keys in one question */
