@@ -94,7 +94,7 @@ $(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \
 
 # Which moment a user means, and what a node tells of them.
 $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
-	cluster-sim/command/past/past.c \
+	cluster-sim/command/verbs/history/past.c \
 	cluster-sim/command/base/moment.c \
 	cluster-sim/command/base/when.c \
 	cluster-sim/command/base/file.c)

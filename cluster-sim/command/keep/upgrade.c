@@ -13,7 +13,7 @@
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/past/releases.h"
+#include "cluster-sim/command/verbs/history/releases.h"
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"

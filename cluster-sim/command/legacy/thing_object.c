@@ -8,8 +8,8 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/legacy/renewal_objects.h"
 #include "cluster-sim/command/legacy/renewal_words.h"
-#include "cluster-sim/command/past/copy.h"
-#include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/verbs/history/copy.h"
+#include "cluster-sim/command/verbs/history/thing.h"
 
 enum { LISTED_MAX = 10 };
 

@@ -14,11 +14,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/nodes/create.h"
-#include "cluster-sim/command/past/copy.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/verbs/history/copy.h"
 
 /* --- Files --- */
 

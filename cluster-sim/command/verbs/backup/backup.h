@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/past/past.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/verbs/history/past.h"
 
 /* Write `file`, which must not exist, all or nothing. The world is that of the end of an epoch which
  * has all that was committed when the command began; it runs on meanwhile, as do all nodes.

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/past/past.h"
+#include "cluster-sim/command/verbs/history/past.h"
 
 #include <stdio.h>
 #include <string.h>

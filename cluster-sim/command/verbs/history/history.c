@@ -1,4 +1,4 @@
-#include "cluster-sim/command/past/history.h"
+#include "cluster-sim/command/verbs/history/history.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/moment.h"
-#include "cluster-sim/command/past/nodes.h"
+#include "cluster-sim/command/verbs/history/nodes.h"
 
 static struct past past;
 static struct cluster_status status;

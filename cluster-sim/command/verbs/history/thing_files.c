@@ -9,10 +9,10 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/past/copy.h"
-#include "cluster-sim/command/past/thing.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/scratch.h"
+#include "cluster-sim/command/verbs/history/copy.h"
+#include "cluster-sim/command/verbs/history/thing.h"
 
 static enum outcome pack(const struct thing_way *way, struct stretch *packed)
 {

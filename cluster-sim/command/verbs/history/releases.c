@@ -1,11 +1,11 @@
-#include "cluster-sim/command/past/releases.h"
+#include "cluster-sim/command/verbs/history/releases.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/kernel.h"
-#include "cluster-sim/command/past/nodes.h"
+#include "cluster-sim/command/verbs/history/nodes.h"
 
 static struct past past;
 static struct background_call call;

@@ -5,8 +5,8 @@
 
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/past/past.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/verbs/history/past.h"
 
 /* The list as the leader has it, or else the node that knows most. Says nothing. INVALID: the release
  * of all that answer knows no moments. CLOSED: none answers. */

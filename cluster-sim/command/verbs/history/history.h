@@ -4,8 +4,8 @@
 #define EIDOLON_COMMAND_PAST_HISTORY_H
 
 #include "cluster-sim/command/base/arguments.h"
-#include "cluster-sim/command/past/past.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/verbs/history/past.h"
 
 MUST_CHECK enum outcome history_list(struct cluster *cluster, const struct arguments *arguments);
 MUST_CHECK enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments);

@@ -11,9 +11,9 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/past/copy.h"
-#include "cluster-sim/command/past/thing.h"
 #include "cluster-sim/command/rootfs/scratch.h"
+#include "cluster-sim/command/verbs/history/copy.h"
+#include "cluster-sim/command/verbs/history/thing.h"
 
 /* In both worlds. A cluster has one copy at a time, so one name is enough. */
 #define SESSION "eidolon-get"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/past/rewind.h"
+#include "cluster-sim/command/verbs/history/rewind.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/past/history.h"
-#include "cluster-sim/command/past/nodes.h"
+#include "cluster-sim/command/verbs/history/history.h"
+#include "cluster-sim/command/verbs/history/nodes.h"
 
 static struct cluster_status status;
 static struct background_call call;

@@ -5,9 +5,9 @@
 
 #include <sys/types.h>
 
-#include "cluster-sim/command/past/past.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
+#include "cluster-sim/command/verbs/history/past.h"
 
 /* `restore DIR NEW --at`: a clone with keys of its own, all or nothing. Of `options` the new
  * folder and the place of its nodes count. */

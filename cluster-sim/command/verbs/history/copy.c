@@ -1,4 +1,4 @@
-#include "cluster-sim/command/past/copy.h"
+#include "cluster-sim/command/verbs/history/copy.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/past/nodes.h"
+#include "cluster-sim/command/verbs/history/nodes.h"
 
 #include <stdio.h>
 #include <string.h>

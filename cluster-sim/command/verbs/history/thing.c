@@ -1,11 +1,11 @@
-#include "cluster-sim/command/past/thing.h"
+#include "cluster-sim/command/verbs/history/thing.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster-sim/command/client/transfer.h"
-#include "cluster-sim/command/past/copy.h"
-#include "cluster-sim/command/past/history.h"
+#include "cluster-sim/command/verbs/history/copy.h"
+#include "cluster-sim/command/verbs/history/history.h"
 
 /* What the world says to `verb` about `path`; *things: how many it names. */
 static enum outcome ask(const struct cluster *cluster, const char *verb, const char *path,
