@@ -29,7 +29,7 @@
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
  *   agent lose-disk   make the disk of the node blank, which is down
  *   agent resize MIB  give the node, which is down, memory and a disk for a world of so much; a disk
- *                     that cannot grow becomes blank (cluster-sim/command/keep/resize.h)
+ *                     that cannot grow becomes blank (cluster-sim/command/verbs/resize.h)
  *   agent kernel FROM BASE64
  *                     a piece of another kernel, from its byte FROM on; the first one is from 0
  *   agent kernel done HEX

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/commands.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/verbs/commands.h"
 
 enum {
     STARTS_MAX =

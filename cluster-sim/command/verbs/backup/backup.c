@@ -14,9 +14,9 @@
 #include "cluster-sim/command/disks/sealed_file.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
-#include "cluster-sim/command/status/events.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 #include "cluster-sim/command/verbs/backup/passphrase.h"
+#include "cluster-sim/command/verbs/events.h"
 
 /* What is written, and where to. */
 struct target {

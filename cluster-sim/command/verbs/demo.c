@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/demo.h"
+#include "cluster-sim/command/verbs/demo.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/resize.h"
+#include "cluster-sim/command/verbs/resize.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/commands.h"
+#include "cluster-sim/command/verbs/commands.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/first_start.h"
+#include "cluster-sim/command/verbs/first_start.h"
 
 #include <fcntl.h>
 #include <string.h>

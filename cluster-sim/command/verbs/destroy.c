@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/destroy.h"
+#include "cluster-sim/command/verbs/destroy.h"
 
 #include <stdio.h>
 

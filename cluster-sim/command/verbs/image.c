@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/image.h"
+#include "cluster-sim/command/verbs/image.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/cluster/first_start.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/verbs/first_start.h"
 
 #define MAKER "grub-mkrescue"
 #define PACKAGES "grub-common grub-pc-bin grub-efi-amd64-bin mtools xorriso"

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/status/events.h"
+#include "cluster-sim/command/verbs/events.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/keep/upgrade.h"
+#include "cluster-sim/command/verbs/upgrade.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "cluster-sim/command/cluster/deploy.h"
+#include "cluster-sim/command/verbs/deploy.h"
 
 #include <stdio.h>
 #include <string.h>
