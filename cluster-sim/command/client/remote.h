@@ -74,7 +74,7 @@ bool remote_has_heard(struct remote *remote);
 bool remote_is_system(const struct cluster *cluster);
 /* What stands before a path in messages. */
 const char *remote_top(const struct cluster *cluster);
-/* A file's name as the world has it, and back (system/names.h). False: it does not fit. */
+/* A file's name as the world has it, and back (base/names.h). False: it does not fit. */
 MUST_CHECK bool remote_name_there(const struct cluster *cluster, const char *name, char *to,
                                   size_t bytes_max);
 MUST_CHECK bool remote_name_here(const struct cluster *cluster, const char *name, char *to,

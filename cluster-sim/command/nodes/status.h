@@ -106,7 +106,7 @@ struct node_status {
 };
 
 struct cluster_status {
-    unsigned only;                           /* the one node that can be told of, on its host (host/node_status.h); 0: all */
+    unsigned only;                           /* the one node that can be told of, on its host (agent/node_status.h); 0: all */
     enum cluster_state state;
     bool background_alive;                   /* the background process answers */
     bool background_runs;                    /* ... or its process is there at least */

@@ -12,10 +12,10 @@
  *   DIR/first-world                    the world with which all these begin, if there is one already (first_world.h)
  *   DIR/HOST.node                      of a cluster on hosts: all that a host needs to run its node
  *   DIR/nodeN/kernel.elf               the kernel that it runs, or ran last (kernel.h)
- *   DIR/system.tar .settings .rename   of a world of Linux programs: its first files, and what it is told with them (bring/)
+ *   DIR/system.tar .settings .rename   of a world of Linux programs: its first files, and what it is told with them (rootfs/)
  *   DIR/isolated                       exists: programs of the world reach nothing outside
  *   DIR/old-world renewal-*             further clusters, of a world that was or is being renewed (renewal_cluster.h)
- *   DIR/moment-copy .lock              another one, while something is read from a moment (past/copy.h)
+ *   DIR/moment-copy .lock              another one, while something is read from a moment (history/copy.h)
  *   DIR/kernel.before .next            what the nodes ran before the last upgrade; what they get while one is under way (upgrade.h)
  *   DIR/nodeN/qemu.pid qemu.log node.log note    its QEMU, what it said since its start, what the node said, who stopped it last; .log.1: before that
  *   DIR/nodeN/events .1                  what happened to it, for longer than its log is kept (event_file.h)

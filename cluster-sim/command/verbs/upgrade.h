@@ -4,7 +4,7 @@
  * Nothing is remembered but in which kernel each node runs, so whatever ends this command, the next
  * call goes on where it was. DIR/kernel.before is what the nodes ran before. They get it back if one
  * does not become well under the new one. The background process stays, with its connections; beside
- * one of release 0.2.0 each node gets a guard (network/guard.h). */
+ * one of release 0.2.0 each node gets a guard (nodes/guard.h). */
 #ifndef EIDOLON_COMMAND_UPGRADE_H
 #define EIDOLON_COMMAND_UPGRADE_H
 

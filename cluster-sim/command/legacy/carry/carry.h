@@ -1,4 +1,4 @@
-/* The objects of a world without a system (keep/renewal_objects.h), into one with the small system
+/* The objects of a world without a system (renewal_objects.h), into one with the small system
  * and CPython: `eidolon world renew`.
  *
  * The package in world/ does the work there. It is data of this command, and is in the new world only

@@ -44,7 +44,7 @@ bool past_is_name(const char *text);
 /* The moment that `text` means at the time `now`:
  *   17         its number                    release-2   its name
  *   last       the newest one                yesterday   as 1d
- *   10m, 2026-01-31 14:30, 14:30 (system/when.h): the newest one that is not younger than that
+ *   10m, 2026-01-31 14:30, 14:30 (base/when.h): the newest one that is not younger than that
  * INVALID: it is none of these forms. NOT_FOUND: no moment has that number or name. EMPTY: none is
  * that old. */
 MUST_CHECK enum status past_find(const struct past *past, const char *text, time_t now,

@@ -1,4 +1,4 @@
-/* What becomes of moments when a running cluster gets another kernel (keep/upgrade.h).
+/* What becomes of moments when a running cluster gets another kernel (verbs/upgrade.h).
  *
  * Before one that knows moments, the present is kept as one. Releases 0.1 and 0.2 know none, and stand
  * aside on a disk that has any: so all are dropped before such a kernel, and the disks are of the

@@ -7,7 +7,7 @@
  *   files     by the system's own `tar`, with owners, rights, times and links
  *   objects   any, with all that hangs from it. `root` and names of sessions are the present's. In
  *             a world of an earlier release, which has no system, as a renewal brings them over
- *             (keep/renewal_objects.h) */
+ *             (legacy/renewal_objects.h) */
 #ifndef EIDOLON_COMMAND_PAST_THING_H
 #define EIDOLON_COMMAND_PAST_THING_H
 
