@@ -234,16 +234,17 @@ test-kvm: $(products) $(processor_checks)
 # What takes minutes and more of its kind than `test` has.
 write_prefixes := $(build)/asan/tests/unit/test_write_prefixes
 every_sector_nodes := $(build)/asan/tests/unit/test_every_sector_nodes
+long_test = PYTHONPATH=$(subst $(space),:,tests $(wildcard tests/qemu/*/)) python3 -B -m unittest
 test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@EIDOLON_TEST_IMAGES=$(or $(IMAGES),100000) $(write_prefixes)
 	@EIDOLON_TEST_SECTORS=1 $(every_sector_nodes)
 	@EIDOLON_POWER_CUTS=$(or $(CUTS),50) tests/qemu/run PowerCut
 	@EIDOLON_FAULTS=$(or $(FAULTS),100) tests/qemu/run test_system_faults again_and_again
-	@EIDOLON_FAULTS=$(or $(FAULTS),100) PYTHONPATH=tests:tests/qemu python3 -B -m unittest servers_faults
-	@EIDOLON_FAULTS=$(or $(FAULTS),10) PYTHONPATH=tests:tests/qemu python3 -B -m unittest python_faults
-	@PYTHONPATH=tests:tests/qemu python3 -B -m unittest system_installs
-	@EIDOLON_REWINDS=$(or $(REWINDS),30) PYTHONPATH=tests:tests/qemu python3 -B -m unittest history_long
-	@PYTHONPATH=tests:tests/qemu python3 -B -m unittest renewal_long
+	@EIDOLON_FAULTS=$(or $(FAULTS),100) $(long_test) servers_faults
+	@EIDOLON_FAULTS=$(or $(FAULTS),10) $(long_test) python_faults
+	@$(long_test) system_installs
+	@EIDOLON_REWINDS=$(or $(REWINDS),30) $(long_test) history_long
+	@$(long_test) renewal_long
 	@BUILD=$(abspath $(build)) tests/linux/run earlier_release
 
 # tests/lint/run, with the flags of each variant. Clang does not know two of gcc's options.

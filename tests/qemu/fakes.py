@@ -6,6 +6,7 @@ import struct
 import lab
 
 FAKE_QEMU = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fake_qemu")
+FAKE_SYSTEMD = os.path.join(os.path.dirname(FAKE_QEMU), "fake_systemd")
 ENVIRONMENT = {"EIDOLON_QEMU": FAKE_QEMU, "EIDOLON_KERNEL": FAKE_QEMU}
 
 

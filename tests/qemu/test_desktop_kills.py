@@ -7,11 +7,11 @@ import sys
 import unittest
 from urllib.parse import urlsplit
 
+import browser_clients
+from lab import ROOT
 from scenario import Scenario
 
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[1:1] = [TESTS, os.path.join(TESTS, "web")]
-import browser_clients  # noqa: E402
+sys.path.append(os.path.join(ROOT, "tests", "web"))
 from chromium import Browser, Page, find_browser, wait  # noqa: E402
 
 TEXT = "document.querySelector('.CodeMirror')?.CodeMirror.getValue()"

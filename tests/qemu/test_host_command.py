@@ -340,7 +340,7 @@ class RunningServices(HostOfTest):
         for name in ("units", "var", "run/systemd/system", "state", "bin"):
             os.makedirs(os.path.join(self.kept, name))
         for name in ("systemctl", "journalctl"):
-            fake = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fake_systemd")
+            fake = fakes.FAKE_SYSTEMD
             os.symlink(fake, os.path.join(self.kept, "bin", name))
 
     def there(self):

@@ -9,10 +9,8 @@ import sys
 
 import hosts
 import lab
+import ssh_clients
 from lab import eidolon, wait_until
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import ssh_clients  # noqa: E402
 
 ECHO = """
 import socket

@@ -81,7 +81,7 @@ class TestPackage(lab.TestCase):
 
     def complete(self, shell, *words):
         """What the shell offers for the last of `words`."""
-        return run(shell, os.path.join(ROOT, "tests", "qemu", f"complete.{shell}"), self.prefix,
+        return run(shell, os.path.join(os.path.dirname(__file__), f"complete.{shell}"), self.prefix,
                    *words, folder=self.place).split()
 
     def test_shells_complete_commands_options_folders_and_nodes(self):

@@ -3,15 +3,11 @@
 The broker and its clients are mosquitto's. The world's connection must outlive each death.
 """
 
-import os
 import subprocess
-import sys
 
 from lab import wait_until
+from mqtt_broker import Broker
 from scenario import Scenario
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-from mqtt_broker import Broker  # noqa: E402
 
 DEATHS = 3
 BATCHES_A_DEATH = 6  # of ten commands

@@ -3,15 +3,12 @@
 import os
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 
+import ssh_clients
 from lab import wait_until
 from scenario import Scenario
-
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import ssh_clients  # noqa: E402
 
 IDLE_SECONDS = 15
 LINES = 30000  # 10 MB: the client takes 2 MB ahead, and hosts are to die before the end

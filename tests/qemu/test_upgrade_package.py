@@ -9,12 +9,12 @@ import shutil
 import subprocess
 
 import compat
+import fakes
 import lab
 import test_hosts
 from lab import OK, ROOT, wait_until
 from test_upgrade_fixes import RANDOM, REPLACE, SERVICE, SERVICE_SAW, STILL_BROKEN
 
-FAKE_SYSTEMD = os.path.join(ROOT, "tests", "qemu", "fake_systemd")
 PRIVATE = ("/etc/systemd/system", "/run")
 CONTROL = """Package: eidolon
 Version: {}
@@ -38,7 +38,7 @@ class UpgradeByPackage(test_hosts.Hosts):
         for name in "etc/systemd/system", "var/lib/dpkg", "run/systemd/system", "fake":
             os.makedirs(os.path.join(root, name))
         for name in "systemctl", "journalctl":
-            os.symlink(FAKE_SYSTEMD, os.path.join(root, "fake", name))
+            os.symlink(fakes.FAKE_SYSTEMD, os.path.join(root, "fake", name))
         self.install(host, compat.PACKAGE_81BB865)
         self.on_host(host, f"{root}/usr/bin/eidolon", "node", "install", self.bundle(host),
                      "--bridge", "br0", "--folder", f"{root}/node")

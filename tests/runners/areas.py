@@ -10,6 +10,7 @@ The variable holds names of areas, `core` for none, or `all`. Without it all tes
 import collections
 import functools
 import os
+import re
 import sys
 from fnmatch import fnmatchcase
 
@@ -72,9 +73,8 @@ def has_source(area, path):
 
 def affected_by(path):
     """The areas that must run when this file changes."""
-    folder, name = os.path.split(path)
-    if os.path.dirname(folder) == "tests" and name.startswith("test_"):
-        module = f"{os.path.basename(folder)}:{os.path.splitext(name)[0]}"
+    if test := re.fullmatch(r"tests/([^/]+)/(?:.*/)?(test_[^/.]*)[^/]*", path):
+        module = ":".join(test.groups())
         owners = {name for name, area in table().items() for pattern in area.tests
                   if fnmatchcase(module, pattern.partition(".")[0])}
     else:

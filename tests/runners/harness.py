@@ -32,9 +32,10 @@ def flatten(suite):
             yield item
 
 
-def discover(kind, folder):
-    """The tests of `folder` that are in the selected areas."""
-    tests = list(flatten(unittest.TestLoader().discover(folder, top_level_dir=folder)))
+def discover(kind, *folders):
+    """The tests of `folders` that are in the selected areas, in the order of their modules."""
+    suites = [unittest.TestLoader().discover(folder, top_level_dir=folder) for folder in folders]
+    tests = sorted(flatten(suites), key=lambda test: type(test).__module__)
     broken = [test for test in tests if type(test).__module__ == "unittest.loader"]
     unused = areas.unused_patterns(kind, [f"{kind}:{test.id()}" for test in tests])
     if unused and not broken and "EIDOLON_TEST_AREAS" in os.environ:

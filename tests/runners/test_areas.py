@@ -28,7 +28,10 @@ class Changed(unittest.TestCase):
                             ("docs/guide.md", "core"), ("drivers/README.md", "core"),
                             ("docs/disks.md", "core disks"), ("tests/qemu/test_new.py", "core"),
                             ("tests/qemu/test_module.py", "core disks"),
-                            ("tests/unit/test_network.c", "core network"), ("Makefile", ALL)):
+                            ("tests/qemu/subject/test_module.py", "core disks"),
+                            ("tests/qemu/support/lab.py", ALL),
+                            ("tests/unit/subject/test_network.c", "core network"),
+                            ("Makefile", ALL)):
             with self.subTest(path):
                 self.clone.write(path, "new\n")
                 found = self.changed()

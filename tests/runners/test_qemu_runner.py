@@ -176,6 +176,18 @@ class QemuRunnerTest(unittest.TestCase):
             self.assertEqual((0, f"{count} passed, 0 failed"),
                              self.closing("random", "in_area", EIDOLON_TEST_AREAS=areas))
 
+    def test_modules_in_subfolders_keep_their_names_and_import_each_other(self):
+        self.clone.write("tests/qemu/support/base.py", "from test_module import Random\n")
+        self.clone.write("tests/qemu/disks/test_disks.py",
+                         "import base\nclass Disks(base.Random): pass\n")
+        self.assertEqual((0, "1 passed, 0 failed"), self.closing("test_disks.Disks."), self.output)
+        self.assertIn("ok      test_disks.Disks.", self.output)
+
+    def test_two_modules_of_one_name_are_refused(self):
+        self.clone.write("tests/qemu/disks/test_module.py", "")
+        self.assertEqual(1, self.closing("in_area")[0])
+        self.assertIn("'test_module' module incorrectly imported", self.output)
+
     def test_an_area_that_names_a_missing_test_is_refused(self):
         self.assertEqual((1, "tests/areas names tests that do not exist: qemu:test_disks"),
                          self.closing(EIDOLON_TEST_AREAS="core"))
