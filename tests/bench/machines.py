@@ -1,4 +1,4 @@
-"""Nodes on hosts of their own, which are network namespaces (tests/qemu/hosts.py), and a client on
+"""Nodes on hosts of their own, which are network namespaces (tests/qemu/support/hosts.py), and a client on
 the same network. They take root."""
 
 import contextlib

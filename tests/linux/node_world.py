@@ -11,7 +11,7 @@ import world
 from linux_world import LinuxWorld
 from system_files import archive
 
-sys.path.append(os.path.join(world.TOP, "tests", "qemu"))
+sys.path.append(os.path.join(world.TOP, "tests", "qemu", "support"))
 import lab  # noqa: E402
 
 

@@ -7,7 +7,7 @@ import unittest
 from puppet import PuppetWorld
 from world import DEADLINE_S, TOP
 
-sys.path.append(os.path.join(TOP, "tests", "qemu"))  # last: some of its tests have names of ours
+sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
 from wire import Tap, segment_of, tcp_frame  # noqa: E402
 
 WORLD, PEER = "10.0.2.15", "10.0.2.77"

@@ -15,7 +15,7 @@ import system_files
 from puppet import PuppetWorld
 from world import DEADLINE_S, TOP, wait_until
 
-sys.path.append(os.path.join(TOP, "tests", "qemu"))  # last: some of its tests have names of ours
+sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
 import wire6  # noqa: E402
 from wire6 import ICMP, PIECE, TCP, UDP, Connection6, Neighbour6, address_of  # noqa: E402
 

@@ -9,7 +9,7 @@ import time
 
 from world import DEADLINE_S, TOP, WorldTest
 
-sys.path.insert(0, os.path.join(TOP, "tests", "qemu"))
+sys.path.insert(0, os.path.join(TOP, "tests", "qemu", "support"))
 from wire import Tap, checksum, tcp_frame  # noqa: E402
 
 WORLD_ADDRESS, NEIGHBOUR_ADDRESS, PORT = "10.0.2.15", "10.0.2.77", 8001

@@ -8,7 +8,7 @@ import threading
 
 from world import TOP, WorldTest
 
-sys.path.insert(0, os.path.join(TOP, "tests", "qemu"))
+sys.path.insert(0, os.path.join(TOP, "tests", "qemu", "support"))
 from wire import Tap, udp_frame  # noqa: E402
 
 RESOLVER = "10.0.2.53"

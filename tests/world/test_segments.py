@@ -7,7 +7,7 @@ import unittest
 
 from world import DEADLINE_S, TOP, World, wait_until
 
-sys.path.append(os.path.join(TOP, "tests", "qemu"))
+sys.path.append(os.path.join(TOP, "tests", "qemu", "support"))
 from wire import Tap, segment_of, tcp_frame  # noqa: E402
 
 WORLD_ADDRESS, NEIGHBOUR_ADDRESS = "10.0.2.15", "10.0.2.77"

@@ -13,7 +13,7 @@ import tempfile
 import time
 import unittest
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 EIDOLON = os.environ.get("EIDOLON", os.path.join(ROOT, "build", "eidolon"))
 QEMU = os.path.join(ROOT, "build", "qemu-system-x86_64")
 RESULTS = os.path.join(ROOT, "build", "test-results", "qemu")
@@ -53,7 +53,7 @@ def eidolon(*arguments, stdin=None, timeout_s=180, environment=None, folder=None
 
 def altered_hardware(*alterations):
     """The environment of a cluster whose nodes have other hardware: altered_qemu says how. Each alteration is (pattern, replacement)."""
-    return {"EIDOLON_QEMU": os.path.join(ROOT, "tests", "qemu", "altered_qemu"), "EIDOLON_ALTERATIONS": json.dumps(alterations)}
+    return {"EIDOLON_QEMU": os.path.join(ROOT, "tests", "qemu", "support", "altered_qemu"), "EIDOLON_ALTERATIONS": json.dumps(alterations)}
 
 
 class Connection:
