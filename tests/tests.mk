@@ -218,8 +218,8 @@ sim-mutants: $(build)/eidolon-sim
 		tests/sim/mutants $(build) $(call objects_of,host,$(simulator_sources))
 
 # Static programs that tests put into worlds to check the processor.
-processor_checks := $(patsubst tests/qemu/processor/%.c,$(build)/tests/processor/%,$(wildcard tests/qemu/processor/*.c))
-$(processor_checks): $(build)/tests/processor/%: tests/qemu/processor/%.c
+processor_checks := $(patsubst tests/qemu/hardware/processor/%.c,$(build)/tests/processor/%,$(wildcard tests/qemu/hardware/processor/*.c))
+$(processor_checks): $(build)/tests/processor/%: tests/qemu/hardware/processor/%.c
 	$(call say,CC,'$<')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -D_GNU_SOURCE -O2 -static -s $< -o $@

@@ -19,7 +19,7 @@ ALL_RIGHT = {
 
 
 def run_check(cluster, name):
-    """Run a program of tests/qemu/processor in the world."""
+    """Run a program of tests/qemu/hardware/processor in the world."""
     cluster.command("put", os.path.join(BUILD, "tests", "processor", name), "--to", "/tmp/")
     return cluster.try_command("shell", "--", f"/tmp/{name}")
 
