@@ -1,6 +1,6 @@
 """What Linux answers to the programs of programs/, a world answers, too.
 
-tests/qemu/test_linux_programs.py asks the same of a world on a node."""
+tests/qemu/system/test_linux_programs.py asks the same of a world on a node."""
 
 import unittest
 

@@ -1,6 +1,6 @@
 """world_run refuses the calls that the kernel refuses (refusals/world.c).
 
-tests/qemu/test_refusals_on_node.py shows that the kernel gives the same results."""
+tests/qemu/system/test_refusals_on_node.py shows that the kernel gives the same results."""
 
 import os
 import subprocess
