@@ -1,7 +1,7 @@
 /* The text of the help and of the manual page. help.c lays it out.
  *
  * Each command of table.h that has a summary has a topic, which describes exactly the options of its
- * form. tests/qemu/test_help.py checks that, and that each example is accepted. */
+ * form. tests/qemu/command/test_help.py checks that, and that each example is accepted. */
 #ifndef EIDOLON_COMMAND_HELP_TEXT_H
 #define EIDOLON_COMMAND_HELP_TEXT_H
 

@@ -11,7 +11,7 @@ import sys
 import time
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:0] = [os.path.join(TESTS, "qemu", folder) for folder in ("", "support", "hosts")] + [TESTS]
+sys.path[:0] = [os.path.join(TESTS, "qemu", folder) for folder in ("support", "hosts")] + [TESTS]
 sys.dont_write_bytecode = True
 
 from lab import EIDOLON, wait_until
