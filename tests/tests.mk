@@ -3,7 +3,7 @@
 .PHONY: test test-all test-docs test-runners test-build test-unit test-modules test-world test-linux test-fuzz fuzz
 .PHONY: test-web test-sim test-qemu test-kvm test-raft-hunks test-long model sim-mutants lint
 
-test_sources := $(sort $(wildcard tests/unit/test_*.c))
+test_sources := $(sort $(wildcard tests/unit/test_*.c tests/unit/*/test_*.c))
 # The file tree has a function of a name that nodes have, too: only its own tests take what supports it.
 test_support_sources := $(filter-out tests/unit/support/small_tree.c,$(sort $(wildcard tests/unit/support/*.c)))
 fuzz_sources := $(sort $(wildcard tests/fuzz/fuzz_*.c))
@@ -48,14 +48,18 @@ $(world_run): $(call objects_of,host,$(sort $(wildcard tests/world/*.c)))
 test-world: $(linux_image) $(world_run) $(python_archive) $(build)/small.tar
 	@BUILD=$(abspath $(build)) tests/world/run
 
-test_programs := $(patsubst %.c,$(build)/asan/%,$(test_sources))
+# All programs stand in one folder, whichever subfolder has their source.
+test_program_of = $(patsubst %.c,$(build)/asan/tests/unit/%,$(notdir $(1)))
+test_programs := $(call test_program_of,$(test_sources))
+$(foreach source,$(test_sources), \
+	$(eval $(call test_program_of,$(source)): $(call objects_of,asan,$(source))))
 # What tests share is a library too: a test that stands in for a module links without those who use the real one.
 test_libraries := $(addprefix $(build)/asan/,libsupport.a libportable.a libraft.a libsodium.a)
 
 $(eval $(call archive_rule,$(build)/asan/libportable.a,$(call objects_of,asan,$(portable_sources))))
 $(eval $(call archive_rule,$(build)/asan/libsupport.a,$(call objects_of,asan,$(test_support_sources))))
 
-$(test_programs): $(build)/asan/%: $(build)/asan/%.c.o $(test_libraries)
+$(test_programs): $(test_libraries)
 	$(call say,LD,'$@')
 	$(quiet)$(CC) $(asan_flags) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(test_uses) -lcmocka -o $@
 
