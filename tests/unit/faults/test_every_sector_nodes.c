@@ -1,5 +1,5 @@
 /* Every sector, seen by whole nodes. A cluster lives, makes checkpoints and comes to rest; all its nodes lose power. Then one sector of node 1's disk is
- * harmed (tests/unit/test_every_sector.c says how, and looks at what is read), and the nodes start again.
+ * harmed (tests/unit/faults/test_every_sector.c says how, and looks at what is read), and the nodes start again.
  *   Three nodes: node 1, which is alone for a while every other time, never hosts alone and gives no disk up; with its peers it ends up as a voter
  *   with the image that all have, under a new incarnation if it had to give its own up, and then it has said which part of its disk is broken.
  *   Nothing that was committed is lost, and the cluster goes on.
