@@ -117,7 +117,7 @@ take_out() {
 # Link test program `name` ($1) with the scratch copy of `source` ($2) in the place of the library's.
 build_without() {
     $compile -c "$scratch/raft/src/$2" -o "$scratch/changed.o" || fail "$2 does not compile with a change taken out"
-    local test=$build/asan/tests/unit/test_raft_patch_$1.c.o
+    local test=$build/asan/tests/unit/consensus/test_raft_patch_$1.c.o
     $link "$scratch/changed.o" "$test" "${link_inputs[@]}" -o "$scratch/program" ||
         fail "test_raft_patch_$1 does not link with $2 changed"
 }
