@@ -79,7 +79,7 @@ $(addprefix $(build)/asan/tests/unit/test_,ahci disk e1000e nvme): $(build)/asan
 $(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/tests/unit/catchup_pair.c.o
 
 # Programs beside a world's own code: the kernel's part of it, over a world that stands in for a node.
-programs_parts := tests/unit/programs_world.c $(programs_sources)
+programs_parts := tests/unit/kernel/programs_world.c $(programs_sources)
 $(build)/asan/tests/unit/test_programs: $(call objects_of,asan,$(programs_parts))
 $(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts))
 

@@ -7,7 +7,7 @@
 #include "kernel/programs.h"
 #include "kernel/trap.h"
 #include "tests/fuzz/support/fuzz.h"
-#include "tests/unit/programs_world.h"
+#include "tests/unit/kernel/programs_world.h"
 
 enum { TABLES = WORLD_HEAP + 1, TABLE_COUNT = 8, ENTRIES_MAX = 200, STEPS_MAX = 200 };
 

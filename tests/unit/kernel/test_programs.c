@@ -11,7 +11,7 @@
 #include "kernel/limits.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"
-#include "tests/unit/programs_world.h"
+#include "tests/unit/kernel/programs_world.h"
 
 enum { ROOT = WORLD_HEAP + 1, TABLES = WORLD_HEAP + 2, DATA = WORLD_HEAP + 100 };
 

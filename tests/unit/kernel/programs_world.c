@@ -1,4 +1,4 @@
-#include "tests/unit/programs_world.h"
+#include "tests/unit/kernel/programs_world.h"
 
 #include <stdio.h>
 #include <stdlib.h>
