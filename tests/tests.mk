@@ -76,7 +76,7 @@ $(addprefix $(build)/asan/tests/unit/test_virtio_,blk net): $(build)/asan/tests/
 $(addprefix $(build)/asan/tests/unit/test_,ahci disk e1000e nvme): $(build)/asan/tests/unit/support/fake_board.c.o
 
 # Both sides of the catch-up share stand-ins, which the library would give to programs that use the real modules.
-$(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/tests/unit/catchup_pair.c.o
+$(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/tests/unit/replicate/catchup_pair.c.o
 
 # Programs beside a world's own code: the kernel's part of it, over a world that stands in for a node.
 programs_parts := tests/unit/kernel/programs_world.c $(programs_sources)

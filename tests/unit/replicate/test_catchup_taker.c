@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/catchup_pair.h"
+#include "tests/unit/replicate/catchup_pair.h"
 
 /* The follower has a part of the checkpoint, and what was on the wire is lost. */
 static void pull_some_pages(void)

@@ -1,4 +1,4 @@
-#include "tests/unit/catchup_pair.h"
+#include "tests/unit/replicate/catchup_pair.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/catchup_pair.h"
+#include "tests/unit/replicate/catchup_pair.h"
 
 static void test_catchup_brings_a_blank_node_to_the_checkpoint(void **state)
 {
