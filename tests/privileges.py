@@ -1,5 +1,5 @@
-"""`needs_root` marks a test or a class that an ordinary user skips. tests/areas must keep it out of
-the core."""
+"""`needs_root` marks a test or a class that an ordinary user skips, or a function whose call skips
+the test. tests/areas must keep such tests out of the core."""
 
 import os
 import unittest

@@ -5,9 +5,9 @@ import os
 import subprocess
 
 import fakes
-import hosts
 import lab
 from lab import OK
+from privileges import needs_root
 
 FLAGS = "fpu fsgsbase smep smap"
 BOOTS = "echo '0.000 info timer: counter 2 kHz'; echo '0.001 error boot: no boot configuration'"
@@ -33,11 +33,11 @@ echo >>{place}/probes
 """
 
 
+@needs_root
 class Accel(lab.TestCase):
     BESIDE_OTHERS = True
 
     def setUp(self):
-        hosts.need_root()
         self.place = self.folder()
         self.directory = os.path.join(self.place, "c")
         os.mkdir(os.path.join(self.place, "dev"))

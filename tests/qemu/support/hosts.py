@@ -15,10 +15,10 @@ import os
 import re
 import signal
 import subprocess
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from lab import EIDOLON, wait_until
+from privileges import needs_root
 
 NAMES = re.compile(r"^eidolon-(\d+)-\d+-\w+$")
 WIRE_PREFIX = 24
@@ -40,11 +40,6 @@ def remove_leftovers():
         match = NAMES.match(name)
         if match and not os.path.exists(f"/proc/{match.group(1)}"):
             subprocess.run(["ip", "netns", "del", name], capture_output=True)
-
-
-def need_root():
-    if os.geteuid() != 0:
-        raise unittest.SkipTest("namespaces and mounts take root")
 
 
 class Machine:
@@ -155,8 +150,8 @@ class Network:
 
     count = 0
 
+    @needs_root
     def __init__(self, mtu=1500, network="192.168.70.0"):
-        need_root()
         remove_leftovers()
         Network.count += 1
         self.number = Network.count
