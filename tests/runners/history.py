@@ -5,11 +5,13 @@ at which all of that check passed.
 """
 
 import os
+import re
 import subprocess
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 LAST_FULL_RUN = "tests/last-full-run"
+NO_CODE = re.compile(r"(#include .*|#(ifndef|define) \w+_H)?")
 
 
 def git(*arguments):
@@ -32,15 +34,44 @@ def all_files():
     return sorted({name for name in names.split("\0") if os.path.isfile(os.path.join(ROOT, name))})
 
 
-def changed_since(commit, moves=True):
-    """The paths that differ from `commit`, with files that are not added yet. With `moves`, both
-    paths of a file that only moved count. None if git does not know the commit."""
-    how = ["--no-renames"] if moves else ["--find-renames=100%", "--diff-filter=r"]
-    changed = git("diff", "--name-only", "-z", *how, commit, "--") if commit else None
+def new_files():
+    return set(git("ls-files", "-z", "--others", "--exclude-standard").split("\0")) - {""}
+
+
+def changed_since(commit):
+    """The paths that differ from `commit`, with files that are not added yet. Both paths of a file
+    that moved count. None if git does not know the commit."""
+    changed = git("diff", "--name-only", "-z", "--no-renames", commit, "--") if commit else None
     if changed is None:
         return None
-    new = git("ls-files", "-z", "--others", "--exclude-standard")
-    return set((changed + new).split("\0")) - {"", LAST_FULL_RUN}
+    return (set(changed.split("\0")) | new_files()) - {"", LAST_FULL_RUN}
+
+
+def code_changed_since(commit):
+    """The C files in which more has changed than their path, #include lines, include guards and
+    blank lines. git must know the commit."""
+    # Its own marks for changed lines, as a line of C may begin like a diff's header.
+    patch = git("-c", "core.quotePath=false", "diff", "--no-ext-diff", "--no-color", "--no-prefix",
+                "--unified=0", "--find-renames", "-l0", "--output-indicator-old=<",
+                "--output-indicator-new=>", commit, "--", "*.c", "*.h")
+    changed = {name for name in new_files() if name.endswith((".c", ".h"))}
+    for line in patch.split("\n"):
+        if line.startswith("+++ "):
+            name = line.removeprefix("+++ ")
+        elif line.startswith(("<", ">")) and not NO_CODE.fullmatch(line[1:]):
+            changed.add(name)
+    return changed - {"/dev/null"}
+
+
+def to_analyze(sources):
+    """The .c files whose code, or whose own header's, changed since the analyzer's last complete
+    run. All of them if that run is unknown, or had other settings."""
+    commit = last_full_runs()["analyzer"]
+    changed = changed_since(commit)
+    if changed is None or ".clang-tidy" in changed:
+        return sources
+    code = code_changed_since(commit)
+    return [name for name in sources if name in code or name[:-1] + "h" in code]
 
 
 def clean_head():
