@@ -222,7 +222,8 @@ sim-mutants: $(build)/eidolon-sim
 		tests/sim/mutants $(build) $(call objects_of,host,$(simulator_sources))
 
 # Static programs that tests put into worlds to check the processor.
-processor_checks := $(patsubst tests/qemu/hardware/processor/%.c,$(build)/tests/processor/%,$(wildcard tests/qemu/hardware/processor/*.c))
+processor_checks := $(patsubst tests/qemu/hardware/processor/%.c,$(build)/tests/processor/%, \
+	$(wildcard tests/qemu/hardware/processor/*.c))
 $(processor_checks): $(build)/tests/processor/%: tests/qemu/hardware/processor/%.c
 	$(call say,CC,'$<')
 	@mkdir -p $(@D)

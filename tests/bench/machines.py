@@ -1,5 +1,5 @@
-"""Nodes on hosts of their own, which are network namespaces (tests/qemu/support/hosts.py), and a client on
-the same network. They take root."""
+"""Nodes on hosts of their own, which are network namespaces (tests/qemu/support/hosts.py), and a
+client on the same network. They take root."""
 
 import contextlib
 import os
