@@ -7,6 +7,7 @@ It needs no build. It also reports a folder of sources that the list lacks, and 
 without sources. Exit status 1 when it finds something.
 """
 
+import collections
 import os
 import re
 import sys
@@ -19,6 +20,9 @@ LIST = "tests/lint/layers"
 SOURCE_ENDINGS = (".c", ".h", ".S")
 INCLUDE = re.compile(r'\s*#\s*include\s*(["<])([^">]+)[">]')
 
+# Where the list names a subfolder: subfolders that are joined by `+` have the same word.
+Place = collections.namedtuple("Place", "line word")
+
 
 def numbered_lines(name):
     with open(os.path.join(ROOT, name), encoding="utf-8", errors="replace") as file:
@@ -26,7 +30,7 @@ def numbered_lines(name):
 
 
 def read_list():
-    """{folder: {part: its line in the list}}, and the list's errors. A folder is a path prefix."""
+    """{folder: {part: its Place}}, and the list's errors. A folder is a path prefix."""
     sections, errors, parts = {}, [], None
     for number, line in numbered_lines(LIST):
         words = line.partition("#")[0].split()
@@ -37,10 +41,11 @@ def read_list():
         elif words and parts is None:
             errors.append(f"{LIST}:{number}: a layer needs a folder above it, not indented")
         else:
-            for part in (word.rstrip("/") for word in words):
+            for part, word in ((name.rstrip("/"), word) for word in words
+                               for name in word.split("+")):
                 if part in parts:
                     errors.append(f"{LIST}:{number}: {part} is listed twice; remove one")
-                parts.setdefault(part, number)
+                parts.setdefault(part, Place(number, word))
     return {folder.removeprefix("./"): parts for folder, parts in sections.items()}, errors
 
 
@@ -65,7 +70,7 @@ def check_folders(sections, sources):
             yield (f"{LIST}: {shown(folder, part)} has sources but no layer; "
                    f"add `{part}` below {folder or './'}")
         for part in sorted(set(parts) - present):
-            yield (f"{LIST}:{parts[part]}: {shown(folder, part)} has no sources; "
+            yield (f"{LIST}:{parts[part].line}: {shown(folder, part)} has no sources; "
                    "remove it from the list")
 
 
@@ -82,8 +87,10 @@ def resolve(source, quote, name, files):
 def check_include(sections, source, header):
     for folder, parts in sections.items():
         own, other = part_of(folder, source), part_of(folder, header)
-        if own != other and own in parts and other in parts and parts[other] <= parts[own]:
-            where = "beside" if parts[other] == parts[own] else "above"
+        if own not in parts or other not in parts or parts[own] == parts[other]:
+            continue
+        if parts[other].line <= parts[own].line:
+            where = "beside" if parts[other].line == parts[own].line else "above"
             yield (f"includes {header}, but {shown(folder, other)} is {where} "
                    f"{shown(folder, own)} in {LIST}; move what it needs down, or this code up")
 

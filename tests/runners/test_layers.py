@@ -45,6 +45,12 @@ class LayersTest(unittest.TestCase):
         self.clone.write("left/c.S", '#include "right/d.h"\n')
         self.assert_findings("left/c.S:1: includes right/d.h, but right/ is beside left/")
 
+    def test_joined_folders_include_each_other_but_not_what_is_above(self):
+        self.clone.write("tests/lint/layers", LAYERS.replace("left  right", "left+right"))
+        self.clone.write("left/c.h", '#include "right/d.h"\n')
+        self.clone.write("right/d.h", '#include "left/c.h"\n#include "top/a.h"\n')
+        self.assert_findings("right/d.h:2: includes top/a.h, but top/ is above right/")
+
     def test_subfolders_have_their_own_order(self):
         self.clone.write("top/inner/b.h", '#include "top/a.h"\n')
         self.assert_findings("top/inner/b.h:1: includes top/a.h, but top/* is above top/inner/")
