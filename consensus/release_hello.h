@@ -33,7 +33,8 @@ enum {
     CAPABILITY_PAGE_CHECKS = 1u << 3, /* understands CATCHUP_CHECKS; contradictions have checks */
     /* runs worlds of ABI 2, with programs beside their own code: told by a node whose processor can */
     CAPABILITY_PROGRAMS = 1u << 4,
-    /* keeps moments (replicate/node/keeper.h): their list in the log, their messages, disks of version 3 */
+    /* keeps moments (replicate/node/keeper.h): their list in the log, their messages, disks of
+     * version 3 */
     CAPABILITY_MOMENTS = 1u << 5,
 };
 #define CAPABILITIES_OWN                                                \

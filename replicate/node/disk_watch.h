@@ -3,8 +3,8 @@
  * Owns one small write with its flush, to a block that nobody reads, made every DISK_WATCH_MS whether
  * the node works or not: so nodes can compare, and a disk that died while all was quiet is found
  * before somebody needs it. Time in which the node itself was held up does not count as the disk's.
- * Judges nothing by itself but what needs no comparison: replicate/node/node_disk_health.c has the others'
- * reports.
+ * Judges nothing by itself but what needs no comparison: replicate/node/node_disk_health.c has the
+ * others' reports.
  *
  * Bounds: one request under way; the last DISK_WATCH_SAMPLES durations. A disk that never answers
  * keeps the request for ever, and costs nothing more. */

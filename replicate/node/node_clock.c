@@ -1,5 +1,5 @@
-/* Time between nodes (replicate/world/clocks.h has how): when notes are sent, what becomes of them, and
- * the node's own real time. */
+/* Time between nodes (replicate/world/clocks.h has how): when notes are sent, what becomes of them,
+ * and the node's own real time. */
 #include <string.h>
 
 #include "consensus/message_types.h"

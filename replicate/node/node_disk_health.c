@@ -1,9 +1,10 @@
 /* A host whose disk does not answer, or is far slower than the others', gives the world to another
  * node: by a planned move, as everything else of this node still works.
  *
- * Each node watches its own disk (replicate/node/disk_watch.h), and tells the others what it takes: that
- * is what "slow" is measured by, and how a host knows whom the world is better off with. A node with
- * such a disk leaves elections to others for a while, as one does whose image is not there yet. */
+ * Each node watches its own disk (replicate/node/disk_watch.h), and tells the others what it takes:
+ * that is what "slow" is measured by, and how a host knows whom the world is better off with. A
+ * node with such a disk leaves elections to others for a while, as one does whose image is not
+ * there yet. */
 #include <string.h>
 
 #include "consensus/message_types.h"

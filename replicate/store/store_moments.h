@@ -1,4 +1,5 @@
-/* The moments on a node's disk: the part of the page store (replicate/store/store.h) that keeps them.
+/* The moments on a node's disk: the part of the page store (replicate/store/store.h) that keeps
+ * them.
  *
  * Owns the *table*: the list of moments as of the checkpoint, and for each one where its image
  * stands, if this disk has it. An image is the map of a former checkpoint, so it shares all that has

@@ -7,7 +7,7 @@
  *   lead         how far a peer's counter is ahead of ours: measured here.
  *   real time    UTC, by the node's hardware clock or its time server, as a distance from its own
  *                counter. Nobody is believed alone: clocks_real takes the median of the nodes.
- *   world clock  monotonic, from 1 at birth (replicate/world/world_clock.h). It runs with the counter of
+ *   world clock  monotonic, from 1 at birth (world_clock.h). It runs with the counter of
  *                the host. The others know what it shows, as they know their lead over the host.
  *   wall clock   the world's UTC (ditto): is led towards the median, and never set back.
  *

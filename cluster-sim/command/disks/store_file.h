@@ -1,4 +1,5 @@
-/* The page store of one node, read or written here by the nodes' own code (replicate/store/store.h).
+/* The page store of one node, read or written here by the nodes' own code
+ * (replicate/store/store.h).
  *
  * Stands in the node's place behind the seam (include/machine.h): a disk that is an image file, and
  * nothing else of a machine. So what a backup takes is verified as a node verifies it, and what a

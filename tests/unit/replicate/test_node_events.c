@@ -1,5 +1,5 @@
-/* What nodes tell a person of what happened (replicate/node/node_events.c), on whole nodes in virtual
- * time: each thing once, with its time of day, by the node that knows it. */
+/* What nodes tell a person of what happened (replicate/node/node_events.c), on whole nodes in
+ * virtual time: each thing once, with its time of day, by the node that knows it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

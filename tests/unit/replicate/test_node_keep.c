@@ -1,4 +1,5 @@
-/* A checkpoint that stays on a node's disk while somebody reads it there (replicate/node/node_keep.c). */
+/* A checkpoint that stays on a node's disk while somebody reads it there
+ * (replicate/node/node_keep.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

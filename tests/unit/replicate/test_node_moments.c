@@ -1,4 +1,5 @@
-/* Moments in clusters of whole nodes, asked for by the management port (replicate/node/keeper.h). */
+/* Moments in clusters of whole nodes, asked for by the management port
+ * (replicate/node/keeper.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* New code for a running world: handed out in pieces, exchanged all at once (replicate/world/world_code.h). */
+/* New code for a running world: handed out in pieces, exchanged all at once
+ * (replicate/world/world_code.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
