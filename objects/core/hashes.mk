@@ -4,7 +4,7 @@ hashes_files := $(addprefix lwip/src/netif/ppp/polarssl/,md5.c sha1.c)
 
 third_party_flags_hashes = -std=gnu99 -w -DPPP_SUPPORT=1 -DLWIP_INCLUDED_POLARSSL_MD5=1 \
 	-DLWIP_INCLUDED_POLARSSL_SHA1=1 -I$(lwip_options_world) \
-	-Iobjects/linux/bounds -I$(sources_dir)/lwip/src/include
+	-I$(sources_dir)/lwip/src/include
 
 $(sources_dir)/hashes.stamp: $(sources_dir)/lwip.stamp
 	@touch $@

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "include/abi.h"
-#include "world_bounds.h"
+#include "objects/core/world_bounds.h"
 
 /* Sessions: enough for a team at work; each has a fixed block of static memory (terminal, replay). */
 #define SESSIONS_MAX 32

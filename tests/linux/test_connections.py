@@ -11,7 +11,7 @@ PORT = 7777
 NOT_READ = 400
 PROMISED = 240  # windows of 44 buffers, of which there are 8,192
 WINDOW_BYTES = 44 * 1460
-CLIENTS = 1000  # of the 4,096 that a world has room for (objects/linux/bounds/world_bounds.h)
+CLIENTS = 1000  # of the 4,096 that a world has room for (objects/core/world_bounds.h)
 
 # What Linux says; not each machine that runs this has IPv6.
 IPV6 = """\

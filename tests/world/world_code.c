@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/linux/bounds/world_bounds.h"
+#include "objects/core/world_bounds.h"
 
 #include "objects/core/limits.h"
 #include "tests/world/world_run.h"

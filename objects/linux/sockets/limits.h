@@ -1,5 +1,5 @@
 /* Every bound of sockets, with its reason. Those of the network are in objects/core/limits.h and in
- * objects/linux/bounds/. */
+ * objects/core/world_bounds.h. */
 #ifndef OBJECTS_LINUX_SOCKETS_LIMITS_H
 #define OBJECTS_LINUX_SOCKETS_LIMITS_H
 

@@ -1,6 +1,6 @@
 /* What the world has room for (objects/core/limits.h): more than servers open. */
-#ifndef WORLD_BOUNDS_H
-#define WORLD_BOUNDS_H
+#ifndef OBJECTS_CORE_WORLD_BOUNDS_H
+#define OBJECTS_CORE_WORLD_BOUNDS_H
 
 #define THREADS_PROGRAM_MAX 1024
 /* 4,096 of one program, 512 for others then, and those of the world's own ports. When there are no
@@ -21,6 +21,6 @@
 #define NETWORK_SEGMENTS_MAX 16384
 #define NETWORK_FIRST_WAIT_MS 1000 /* until a new connection asks again, as on Linux (RFC 6298) */
 #define VIEWER_GREETING_BYTES_MAX \
-    4096 /* of a first line: it may be a program's (ways/port_plain.c) */
+    4096 /* of a first line: it may be a program's */
 
 #endif
