@@ -19,7 +19,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 
 
 class File:
-    """A text or bytes as folders keep them (objects/cpython/modules/_kept.py)."""
+    """A text or bytes as folders keep them (objects/programs/cpython/modules/_kept.py)."""
 
     def __init__(self, value):
         self.text = isinstance(value, str)
@@ -211,7 +211,7 @@ class Output:
 
 
 class Browser:
-    """The seam of objects/cpython/modules/desktop. `deliver(client, text)` sends a frame."""
+    """The seam of objects/programs/cpython/modules/desktop. `deliver(client, text)` sends a frame."""
 
     def __init__(self, world, deliver):
         self.world, self.deliver = world, deliver

@@ -1,12 +1,12 @@
-#include "objects/cpython/ahead.h"
+#include "objects/programs/cpython/ahead.h"
 
 #include <link.h>
 #include <stdbool.h>
 #include <sys/auxv.h>
 #include <sys/random.h>
 
-#include "objects/cpython/ask.h"
-#include "objects/cpython/hashes.h"
+#include "objects/programs/cpython/ask.h"
+#include "objects/programs/cpython/hashes.h"
 
 #define MANGLE_BITS 17 /* glibc keeps a pointer as (pointer ^ guard), rotated left by so many */
 

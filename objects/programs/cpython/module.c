@@ -1,17 +1,17 @@
 #define PY_SSIZE_T_CLEAN
-#include "objects/cpython/module.h"
+#include "objects/programs/cpython/module.h"
 
 #include <stdbool.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 
-#include "objects/cpython/ahead.h"
-#include "objects/cpython/ask.h"
-#include "objects/cpython/contexts.h"
-#include "objects/cpython/deadlines.h"
-#include "objects/cpython/garbage.h"
-#include "objects/cpython/interrupts.h"
-#include "objects/cpython/lock.h"
+#include "objects/programs/cpython/ahead.h"
+#include "objects/programs/cpython/ask.h"
+#include "objects/programs/cpython/contexts.h"
+#include "objects/programs/cpython/deadlines.h"
+#include "objects/programs/cpython/garbage.h"
+#include "objects/programs/cpython/interrupts.h"
+#include "objects/programs/cpython/lock.h"
 
 #define GATHERED_BYTES_MAX 1024 /* of a line */
 

@@ -1,5 +1,5 @@
 #define Py_BUILD_CORE
-#include "objects/cpython/hashes.h"
+#include "objects/programs/cpython/hashes.h"
 
 #include <Python.h>
 
@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 
-#include "objects/cpython/limits.h"
+#include "objects/programs/cpython/limits.h"
 
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations" /* the hash of bytes */
 

@@ -1,12 +1,12 @@
-#include "objects/cpython/interrupts.h"
+#include "objects/programs/cpython/interrupts.h"
 
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "objects/cpython/ask.h"
-#include "objects/cpython/limits.h"
+#include "objects/programs/cpython/ask.h"
+#include "objects/programs/cpython/limits.h"
 
 #define SIGNAL_SENT PYTHON_SIGNAL_WAKE /* also by `send`, with the number as its value */
 #define AGAIN_NS 10000000              /* between two signals for a mark that was not seen */

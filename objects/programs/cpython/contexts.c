@@ -1,5 +1,5 @@
 #define Py_BUILD_CORE
-#include "objects/cpython/contexts.h"
+#include "objects/programs/cpython/contexts.h"
 
 #include <internal/pycore_interp.h>
 
