@@ -22,7 +22,7 @@
 #include "objects/linux/services/own_text.h"
 #include "objects/linux/services/places.h"
 #include "objects/linux/services/program.h"
-#include "objects/linux/services/systemctl/text_form.h"
+#include "objects/linux/services/text_form.h"
 #include "objects/linux/ways/run_start.h"
 #include "objects/network/network.h"
 

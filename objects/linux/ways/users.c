@@ -6,7 +6,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/services/own_text.h"
-#include "objects/linux/services/systemctl/text_form.h"
+#include "objects/linux/services/text_form.h"
 #include "objects/linux/ways/text_file.h"
 
 #define USUAL_SHELL "/bin/sh"

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "objects/linux/services/systemctl/limits.h"
-#include "objects/linux/services/systemctl/text_form.h"
+#include "objects/linux/services/text_form.h"
 
 static _Alignas(16) char pool[POOL_BYTES];
 static size_t used;

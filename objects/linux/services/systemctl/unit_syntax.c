@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "objects/linux/services/systemctl/limits.h"
-#include "objects/linux/services/systemctl/text_form.h"
+#include "objects/linux/services/text_form.h"
 
 #define BLANKS " \t"
 

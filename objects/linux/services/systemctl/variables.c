@@ -7,8 +7,8 @@
 
 #include "objects/linux/services/places.h"
 #include "objects/linux/services/systemctl/limits.h"
-#include "objects/linux/services/systemctl/text_form.h"
 #include "objects/linux/services/systemctl/words.h"
+#include "objects/linux/services/text_form.h"
 
 #define BLANKS " \t"
 #define LINE_ENDS "\r\n"
