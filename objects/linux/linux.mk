@@ -26,10 +26,10 @@ $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 
 # `systemctl`, an ordinary program that each world gives to its system. That may have no C library, so
 # it brings a small one along.
-systemctl_sources := $(sort $(wildcard objects/linux/services/systemctl/*.c))
-$(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/linux/services/systemctl/*.h) \
+systemctl_sources := $(sort $(wildcard objects/programs/systemctl/*.c))
+$(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/systemctl/*.h) \
 		objects/linux/services/places.h objects/linux/services/text_form.h
-	$(call say,CC,'objects/linux/services/systemctl')
+	$(call say,CC,'objects/programs/systemctl')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections $(systemctl_sources) -o $@
 

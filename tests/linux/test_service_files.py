@@ -1,4 +1,4 @@
-"""Files of environment variables (objects/linux/services/systemctl/variables.h, text_form.h)."""
+"""Files of environment variables (objects/programs/systemctl/variables.h, text_form.h)."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-"""No service runs as root by accident (objects/linux/services/systemctl/user.h, unit.h)."""
+"""No service runs as root by accident (objects/programs/systemctl/user.h, unit.h)."""
 
 import unittest
 

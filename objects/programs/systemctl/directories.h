@@ -1,0 +1,15 @@
+/* RuntimeDirectory=, StateDirectory=, CacheDirectory=, LogsDirectory= and ConfigurationDirectory=
+ * (systemd.exec(5)). */
+#ifndef OBJECTS_PROGRAMS_SYSTEMCTL_DIRECTORIES_H
+#define OBJECTS_PROGRAMS_SYSTEMCTL_DIRECTORIES_H
+
+#include "objects/programs/systemctl/user.h"
+
+/* Create them. All but the last kind become the user's; one that had another owner changes it with
+ * all that is in it. Returns NULL, or a sentence why the service cannot start. */
+const char *directories_make(const struct unit *unit, const struct user *user);
+
+/* Add RUNTIME_DIRECTORY= and its like. */
+void directories_add_variables(const struct unit *unit, struct list *environment);
+
+#endif

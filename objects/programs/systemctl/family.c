@@ -1,0 +1,63 @@
+#include "objects/programs/systemctl/family.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/linux/services/places.h"
+#include "objects/programs/systemctl/limits.h"
+#include "objects/programs/systemctl/pool.h"
+
+static struct {
+    pid_t id, parent;
+} all[FAMILY_MAX];
+
+static size_t read_all(void)
+{
+    size_t count = 0, mark = pool_mark();
+    struct list paths = list_of_paths("/proc/[0-9]*");
+    for (size_t i = 0; i < paths.count && count < FAMILY_MAX; i++) {
+        const char *text = text_of_file(text_of("%s/stat", paths.items[i]));
+        const char *end = text == NULL ? NULL : strrchr(text, ')');
+        char state;
+        if (end != NULL && sscanf(end, ") %c %d", &state, &all[count].parent) == 2 &&
+            state != 'Z' && strstr(text, " (" SERVICES_KEEPER ") ") == NULL)
+            all[count++].id = (pid_t)strtol(text, NULL, 10);
+    }
+    pool_back_to(mark);
+    return count;
+}
+
+const pid_t *family_of(pid_t keeper, size_t *count)
+{
+    static pid_t found[FAMILY_MAX + 1];
+    size_t known = read_all(), filled = 1;
+    found[0] = keeper;
+    for (size_t at = 0; at < filled; at++) {
+        for (size_t i = 0; i < known && filled <= FAMILY_MAX; i++) {
+            if (all[i].parent == found[at])
+                found[filled++] = all[i].id;
+        }
+    }
+    *count = filled - 1;
+    return found + 1;
+}
+
+bool family_has(pid_t keeper, pid_t process)
+{
+    size_t count;
+    const pid_t *family = family_of(keeper, &count);
+    while (count > 0 && family[count - 1] != process)
+        count--;
+    return count > 0;
+}
+
+size_t family_signal(pid_t keeper, int number)
+{
+    size_t count;
+    const pid_t *family = family_of(keeper, &count);
+    for (size_t i = 0; i < count && number != 0; i++)
+        (void)kill(family[i], number);
+    return count;
+}

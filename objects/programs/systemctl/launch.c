@@ -1,0 +1,216 @@
+#include "objects/programs/systemctl/launch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "objects/linux/services/places.h"
+#include "objects/programs/systemctl/directories.h"
+#include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/user.h"
+#include "objects/programs/systemctl/variables.h"
+#include "objects/programs/systemctl/words.h"
+
+#define PREFIXES "-@+!:"
+
+static _Noreturn void give_up(const char *what, const char *which)
+{
+    (void)complain("cannot %s %s: %s", what, which, strerror(errno));
+    _exit(LAUNCH_FAILED);
+}
+
+bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence))
+{
+    struct user user;
+    for (size_t i = 0; i < unit->warnings.count; i++)
+        report(unit->warnings.items[i]);
+    const char *fault = user_of(unit, &user);
+    fault = fault != NULL ? fault : directories_make(unit, &user);
+    if (fault != NULL) {
+        report(fault);
+        return false;
+    }
+    if (user.is_dynamic)
+        report(
+            text_of("runs as user %u; of what DynamicUser= implies, ProtectSystem=, ProtectHome=, "
+                    "PrivateTmp=, RemoveIPC= and RestrictSUIDSGID= are not applied here",
+                    user.id));
+    (void)!fchown(output, user.id, user.group);
+    return true;
+}
+
+/* --- Variables ---------------------------------------------------------------------------------- */
+
+/* Those that a command has before any file or Environment= is read. */
+static struct list first_variables(const struct launch *launch, const struct user *user)
+{
+    const struct unit *unit = launch->unit;
+    struct list environment = {0};
+    char host[256] = "";
+    list_add(&environment, LAUNCH_PATH);
+    list_add(&environment, text_of("HOME=%s", user->home));
+    if (strcmp(unit->name, SERVICES_MAIN) == 0 && gethostname(host, sizeof host - 1) == 0) {
+        list_add(&environment, text_of("HOSTNAME=%s", host)); /* and no more, as in a container */
+    } else if (user->name != NULL) {
+        list_add(&environment, "LANG=C.UTF-8");
+        list_add(&environment, text_of("USER=%s", user->name));
+        list_add(&environment, text_of("LOGNAME=%s", user->name));
+        list_add(&environment, text_of("SHELL=%s", user->shell));
+    }
+    if (launch->main != 0)
+        list_add(&environment, text_of("MAINPID=%d", launch->main));
+    if (text_begins(unit_value(unit, "Type", ""), "notify"))
+        list_add(&environment, text_of("NOTIFY_SOCKET=%s", record_path(unit->name, "notify")));
+    directories_add_variables(unit, &environment);
+    return environment;
+}
+
+/* Returns NULL, or why the command cannot have them. */
+static const char *add_variables(const struct launch *launch, struct list *environment)
+{
+    struct list own = unit_words(launch->unit, "Environment"), warnings = {0};
+    struct list files = unit_values(launch->unit, "EnvironmentFile");
+    const char *fault = variables_add_system(environment);
+    for (size_t i = 0; i < own.count; i++)
+        environment_set(environment, own.items[i]);
+    for (size_t i = 0; i < files.count && fault == NULL; i++)
+        fault = variables_add_files(environment, files.items[i], &warnings);
+    for (size_t i = 0; i < warnings.count; i++)
+        launch->report(warnings.items[i]);
+    return fault;
+}
+
+/* --- The process -------------------------------------------------------------------------------- */
+
+void launch_leave_caller(int first)
+{
+    sigset_t none;
+    for (int number = 1; number < NSIG; number++)
+        (void)signal(number, SIG_DFL);
+    sigemptyset(&none);
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)syscall(SYS_close_range, first, ~0u, 0);
+    (void)setsid();
+}
+
+static void direct(const struct unit *unit, const char *key, int descriptor)
+{
+    const char *where = unit_value(unit, key, ""), *colon = strchr(where, ':');
+    int file = STDOUT_FILENO;
+    int how = text_begins(where, "truncate:") ? O_TRUNC : O_APPEND;
+    if (strcmp(where, "null") == 0)
+        file = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    else if (colon != NULL && colon[1] == '/')
+        file = open(colon + 1, O_WRONLY | O_CREAT | O_CLOEXEC | how, 0644);
+    if (file < 0 || dup2(file, descriptor) < 0)
+        give_up("write to", where);
+}
+
+static void set_limits(const struct unit *unit)
+{
+    struct rlimit limit;
+    const char *files = unit_value(unit, "LimitNOFILE", NULL);
+    if (files != NULL && getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        rlim_t wanted = strtoull(files, NULL, 10); /* 0: `infinity` */
+        limit.rlim_cur = wanted == 0 || wanted > limit.rlim_max ? limit.rlim_max : wanted;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+    }
+    (void)setpriority(PRIO_PROCESS, 0, (int)strtol(unit_value(unit, "Nice", "0"), NULL, 10));
+    umask((mode_t)strtoul(unit_value(unit, "UMask", "022"), NULL, 8));
+}
+
+static bool has_prefix(const char *line, char prefix)
+{
+    return memchr(line, prefix, strspn(line, PREFIXES)) != NULL;
+}
+
+bool launch_may_fail(const char *line)
+{
+    return has_prefix(line, '-');
+}
+
+/* `!!` keeps root only on a system without ambient capabilities, and a world has them. */
+bool launch_stays_root(const char *line)
+{
+    const char *prefixes = text_of("%.*s", (int)strspn(line, PREFIXES), line);
+    return has_prefix(line, '+') ||
+           (has_prefix(line, '!') && strchr(prefixes, '!') == strrchr(prefixes, '!'));
+}
+
+static _Noreturn void run(const struct launch *launch, const struct user *user,
+                          const struct list *environment)
+{
+    const struct unit *unit = launch->unit;
+    const char *line = launch->line;
+    (void)dup2(launch->output, STDERR_FILENO);
+    (void)dup2(launch->output, STDOUT_FILENO);
+    launch_leave_caller(STDERR_FILENO + 1); /* first, as opening a file may wait until a stop */
+    direct(unit, "StandardOutput", STDOUT_FILENO);
+    direct(unit, "StandardError", STDERR_FILENO);
+    struct list words = {0};
+    words_add(&words, line + strspn(line, PREFIXES));
+    if (!has_prefix(line, ':'))
+        words = words_expand(&words, environment);
+    set_limits(unit);
+    bool is_exempt = has_prefix(line, '+') || (unit_says_yes(unit, "PermissionsStartOnly") &&
+                                               strcmp(launch->key, "ExecStart") != 0);
+    const char *folder = unit_value(unit, "WorkingDirectory", "/");
+    bool may_miss = *folder == '-';
+    if (chdir(strcmp(folder + may_miss, "~") == 0 ? user->home : folder + may_miss) != 0 &&
+        !may_miss)
+        give_up("work in", folder);
+    if (!is_exempt && !launch_stays_root(line) && !user_become(unit, user))
+        give_up("become the user", text_of("%u", user->id));
+    if (!is_exempt && (user->is_dynamic || unit_says_yes(unit, "NoNewPrivileges")) &&
+        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
+        give_up("apply", "NoNewPrivileges=");
+    size_t skipped = has_prefix(line, '@');
+    errno = EINVAL;
+    if (words.count <= skipped)
+        give_up("run", line);
+    environ = environment->items;
+    execvp(words.items[0], words.items + skipped);
+    give_up("run", words.items[0]);
+}
+
+/* As fork(2), but the child has left the keeper's name when it returns: under that name it would be
+ * no member of the service's family, and a stop would miss it. */
+static pid_t fork_member(void)
+{
+    int renamed[2];
+    char nothing;
+    if (pipe2(renamed, O_CLOEXEC) != 0)
+        return -1;
+    pid_t process = fork();
+    if (process == 0)
+        (void)prctl(PR_SET_NAME, "(starting)");
+    close(renamed[1]);
+    if (process > 0)
+        (void)!read(renamed[0], &nothing, 1);
+    close(renamed[0]);
+    return process;
+}
+
+pid_t launch_command(const struct launch *launch)
+{
+    size_t mark = pool_mark();
+    struct user user;
+    const char *fault = user_of(launch->unit, &user);
+    struct list environment = first_variables(launch, &user);
+    fault = fault != NULL ? fault : add_variables(launch, &environment);
+    pid_t process = fault == NULL ? fork_member() : -1;
+    if (process == 0)
+        run(launch, &user, &environment);
+    if (process < 0)
+        launch->report(
+            fault != NULL ? fault : "cannot get a process: the world has too many, or no memory");
+    pool_back_to(mark);
+    return process < 0 ? 0 : process;
+}

@@ -1,0 +1,217 @@
+#include "objects/programs/systemctl/record.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "objects/linux/services/places.h"
+#include "objects/programs/systemctl/limits.h"
+
+enum { LOCK_KEEPER, LOCK_START, LOCK_HANDOVER }; /* bytes of the file */
+
+static int own_locks = -1;
+
+const char *record_path(const char *name, const char *ending)
+{
+    return text_of(SERVICES_STATE "/%s.%s", name, ending);
+}
+
+static int lock(int file, int how, short kind, off_t which)
+{
+    struct flock range = {.l_type = kind, .l_whence = SEEK_SET, .l_start = which, .l_len = 1};
+    int result;
+    while ((result = fcntl(file, how, &range)) != 0 && errno == EINTR) {
+    }
+    return result != 0 ? -1 : how == F_GETLK && range.l_type != F_UNLCK ? range.l_pid : 0;
+}
+
+/* A successor holds LOCK_HANDOVER from before its predecessor ends until it has LOCK_KEEPER. */
+static pid_t find_keeper(int locks)
+{
+    pid_t keeper = lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
+    keeper = keeper != 0 ? keeper : lock(locks, F_GETLK, F_RDLCK, LOCK_HANDOVER);
+    return keeper != 0 ? keeper : lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
+}
+
+struct record record_read(const char *name)
+{
+    struct record record = {.phase = PHASE_DEAD};
+    unsigned phase = PHASE_DEAD, failed = 0;
+    long since = 0;
+    /* The keeper first: what one wrote last that has gone is there by then. */
+    int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
+    pid_t keeper = locks < 0 ? 0 : find_keeper(locks);
+    if (locks >= 0)
+        close(locks);
+    const char *text = text_of_file(record_path(name, "state"));
+    if (text != NULL)
+        (void)sscanf(text, "%u %u %d %u %ld", &phase, &failed, &record.main, &record.restarts,
+                     &since);
+    else if (keeper > 0) /* it has just begun */
+        phase = PHASE_STARTS;
+    record.keeper = keeper > 0 ? keeper : 0;
+    record.phase = keeper > 0 && phase <= PHASE_PAUSES ? (enum phase)phase : PHASE_DEAD;
+    record.failed = failed != 0 || record.phase != phase;
+    record.main = keeper > 0 ? record.main : 0;
+    record.since = since;
+    return record;
+}
+
+const char *record_state(const struct record *record)
+{
+    static const char *const names[] = {"inactive", "activating",   "active",
+                                        "active",   "deactivating", "activating"};
+    return record->phase == PHASE_DEAD && record->failed ? "failed" : names[record->phase];
+}
+
+const char *record_substate(const struct record *record)
+{
+    static const char *const names[] = {"dead",   "start", "running",
+                                        "exited", "stop",  "auto-restart"};
+    return record->phase == PHASE_DEAD && record->failed ? "failed" : names[record->phase];
+}
+
+bool record_is_active(const struct record *record)
+{
+    return record->phase == PHASE_RUNS || record->phase == PHASE_EXITED;
+}
+
+struct list record_names(void)
+{
+    struct list paths = list_of_paths(record_path("*", "state")), names = {0};
+    for (size_t i = 0; i < paths.count; i++) {
+        *strrchr(paths.items[i], '.') = 0;
+        list_add(&names, path_name(paths.items[i]));
+    }
+    return names;
+}
+
+void record_await_start(const char *name)
+{
+    int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
+    if (locks < 0)
+        return;
+    /* The lock is free for a moment when a successor takes over. */
+    static const off_t order[] = {LOCK_START, LOCK_HANDOVER, LOCK_START};
+    for (size_t i = 0; i < sizeof order / sizeof *order; i++) {
+        (void)lock(locks, F_SETLKW, F_RDLCK, order[i]);
+        (void)lock(locks, F_SETLK, F_UNLCK, order[i]);
+    }
+    close(locks);
+}
+
+void record_forget(const char *name)
+{
+    if (record_read(name).keeper == 0)
+        (void)unlink(record_path(name, "state"));
+}
+
+bool record_claim(const char *name)
+{
+    path_make_folders(SERVICES_STATE);
+    path_make_folders(SERVICES_LOGS);
+    own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    return own_locks >= 0 && lock(own_locks, F_SETLK, F_WRLCK, LOCK_KEEPER) == 0 &&
+           lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0;
+}
+
+bool record_take_over(const char *name, pid_t keeper)
+{
+    own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CLOEXEC);
+    return own_locks >= 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_HANDOVER) == 0 &&
+           kill(keeper, SIGKILL) == 0 && lock(own_locks, F_SETLKW, F_WRLCK, LOCK_KEEPER) == 0 &&
+           lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0 &&
+           lock(own_locks, F_SETLK, F_UNLCK, LOCK_HANDOVER) == 0;
+}
+
+void record_write(const char *name, struct record *record, enum phase phase)
+{
+    const char *next = record_path(name, "next");
+    record->since = phase == record->phase ? record->since : time(NULL);
+    record->phase = phase;
+    if (phase == PHASE_STARTS)
+        (void)lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START);
+    int file = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (file >= 0) {
+        if (dprintf(file, "%u %d %d %u %ld\n", phase, record->failed, record->main,
+                    record->restarts, (long)record->since) > 0)
+            (void)rename(next, record_path(name, "state"));
+        close(file);
+    }
+    /* Who waits for a start that has failed waits until its processes have gone, and of one that is
+     * over until its keeper has. */
+    if (record_is_active(record) || phase == PHASE_PAUSES)
+        (void)lock(own_locks, F_SETLK, F_UNLCK, LOCK_START);
+}
+
+/* --- The log ---------------------------------------------------------------------------------- */
+
+static const char *log_path(const char *name, const char *ending)
+{
+    return text_of(SERVICES_LOGS "/%.*s.%s", (int)(strrchr(name, '.') - name), name, ending);
+}
+
+static void write_all(int descriptor, const char *text, size_t bytes)
+{
+    for (ssize_t done; bytes > 0 && (done = write(descriptor, text, bytes)) > 0; text += done)
+        bytes -= (size_t)done;
+}
+
+/* The file is opened each time: its owner may remove it. Where memory is full, words are lost. */
+void log_add(const char *name, const char *text, size_t bytes)
+{
+    size_t mark = pool_mark();
+    const char *path = log_path(name, "log");
+    struct stat facts;
+    while (bytes > 0) {
+        int file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+        if (file < 0)
+            break;
+        size_t there = fstat(file, &facts) == 0 ? (size_t)facts.st_size : 0;
+        size_t room = there < LOG_BYTES ? LOG_BYTES - there : 0, part = bytes < room ? bytes : room;
+        write_all(file, text, part);
+        close(file);
+        text += part;
+        bytes -= part;
+        if (bytes > 0 && rename(path, log_path(name, "log.1")) != 0)
+            break;
+    }
+    pool_back_to(mark);
+}
+
+void log_note(const char *name, const char *sentence)
+{
+    char when[32];
+    struct tm parts;
+    time_t now = time(NULL);
+    (void)strftime(when, sizeof when, "%F %T", localtime_r(&now, &parts));
+    const char *line = text_of("-- %s %s: %s\n", when, name, sentence);
+    log_add(name, line, strlen(line));
+}
+
+static size_t read_log(const char *path, char *to)
+{
+    int file = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t got = file < 0 ? 0 : read(file, to, LOG_BYTES);
+    if (file >= 0)
+        close(file);
+    return got > 0 ? (size_t)got : 0;
+}
+
+bool log_print(const char *name, size_t lines, int descriptor)
+{
+    static char text[2 * LOG_BYTES];
+    size_t bytes = read_log(log_path(name, "log.1"), text), from = 0;
+    bytes += read_log(log_path(name, "log"), text + bytes);
+    for (size_t at = bytes; lines > 0 && at > 1; at--) {
+        if (text[at - 2] == '\n' && --lines == 0)
+            from = at - 1;
+    }
+    (void)fflush(stdout);
+    write_all(descriptor, text + from, bytes - from);
+    return bytes > 0;
+}

@@ -1,0 +1,31 @@
+/* Who a service runs as: User=, Group=, SupplementaryGroups= and DynamicUser= (systemd.exec(5)).
+ *
+ * A service is root only if its unit names no user, or names root. Whatever else cannot be resolved
+ * or applied keeps it from running. */
+#ifndef OBJECTS_PROGRAMS_SYSTEMCTL_USER_H
+#define OBJECTS_PROGRAMS_SYSTEMCTL_USER_H
+
+#include <sys/types.h>
+
+#include "objects/programs/systemctl/limits.h"
+#include "objects/programs/systemctl/unit.h"
+
+struct user {
+    const char *name; /* NULL: a number that /etc/passwd does not have */
+    const char *home, *shell;
+    uid_t id;
+    gid_t group, groups[GROUPS_MAX];
+    size_t group_count;
+    bool is_dynamic; /* the unit says DynamicUser=yes */
+};
+
+/* Returns NULL, or a sentence why the unit cannot have its user. May allocate a dynamic id. */
+const char *user_of(const struct unit *unit, struct user *user);
+
+/* Does the unit ask for another user than root? Allocates nothing. */
+bool user_is_asked_for(const struct unit *unit);
+
+/* This process becomes the user. False, with errno: it may still be root, and must not go on. */
+bool user_become(const struct unit *unit, const struct user *user);
+
+#endif

@@ -1,0 +1,31 @@
+/* Words of a unit's lines, as systemd.syntax(7) and systemd.service(5) have them. */
+#ifndef OBJECTS_PROGRAMS_SYSTEMCTL_WORDS_H
+#define OBJECTS_PROGRAMS_SYSTEMCTL_WORDS_H
+
+#include <stdint.h>
+
+#include "objects/programs/systemctl/pool.h"
+
+#define NEVER UINT64_MAX
+
+/* Add the words of `line`: blanks part them, but in quotes; escapes are those of C. */
+void words_add(struct list *words, const char *line);
+
+/* How many bytes at its start can be a variable's name. */
+size_t words_name_bytes(const char *text);
+
+/* `$NAME` as a word becomes the words of its value, `${NAME}` anywhere the value, `$$` a dollar. */
+struct list words_expand(const struct list *words, const struct list *environment);
+
+/* NAME=VALUE, in place of the one of that name. What is none is left out. */
+void environment_set(struct list *environment, const char *variable);
+/* "": there is none. */
+const char *environment_get(const struct list *environment, const char *name);
+
+/* Of a text as `5`, `100ms` or `1min 30s`; `infinity` is NEVER. `otherwise`: it is none. */
+uint64_t words_ms(const char *text, uint64_t otherwise);
+
+/* Of `TERM`, `SIGTERM` or `15`. 0: it is none. */
+int words_signal(const char *text);
+
+#endif
