@@ -57,7 +57,7 @@
 #define THREAD_RUNS_BYTES_MAX 47      /* of the line that a thread runs, for those who ask what it does */
 #define THREAD_FIRST_TURNS_MAX 7      /* in a row of threads that come first, while others can run: those get an eighth at least */
 
-/* Files by sftp and scp (objects/linux/login/server/sftp.c). */
+/* Files by sftp and scp (objects/programs/file_server/sftp.c). */
 #define SFTP_DATA_BYTES_MAX 65536u    /* of one read: what sshfs may be told to ask for, and takes a shorter answer for the file's end */
 #define SFTP_PACKET_BYTES_MAX (256u * 1024u) /* what clients may send at most, as OpenSSH's server takes it */
 

@@ -36,7 +36,7 @@ $(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/syste
 $(build)/linux/objects/linux/services/systemctl_image.S.o: $(build)/linux/systemctl
 
 # The program that serves files to clients, as data of the personality.
-file_server_objects := $(call objects_of,linux,$(sort $(wildcard objects/linux/login/server/*.c)) objects/ssh/wire.c)
+file_server_objects := $(call objects_of,linux,$(sort $(wildcard objects/programs/file_server/*.c)) objects/ssh/wire.c)
 $(build)/linux/file_server: $(file_server_objects) $(build)/world/libc.a
 	$(quiet)$(CC) -nostdlib -static -no-pie -s -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
 		-Wl,--build-id=none $^ -o $@

@@ -4,7 +4,7 @@
  *   terminal NAME COLSxROWS   a raw terminal with line editing
  *   exec NAME BYTES           BYTES of source follow; the answer is output and how it ended
  *                             (port_exec.c, with further forms of it)
- *   exec /files 1             requests for files follow (objects/linux/login/server/files.c)
+ *   exec /files 1             requests for files follow (objects/programs/file_server/files.c)
  *   exec /sessions/... 0      looking after sessions (port_sessions.c)
  *
  * anything else, or nothing for VIEWER_GREETING_MS: `session main`, and a first line that comes

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "objects/linux/login/limits.h"
-#include "objects/linux/login/server/sftp_numbers.h"
-#include "objects/linux/login/server/system.h"
+#include "objects/programs/file_server/sftp_numbers.h"
+#include "objects/programs/file_server/system.h"
 #include "objects/ssh/wire.h"
 #include "tests/fuzz/support/fuzz.h"
 

@@ -1,5 +1,5 @@
 /* The world's files over one connection: the client's side of
- * objects/linux/login/server/files.c, which has the protocol.
+ * objects/programs/file_server/files.c, which has the protocol.
  *
  * Requests are sent without waiting for their answers, which come in the same order. While
  * something is sent, answers are taken in, so neither side waits for the other: at most

@@ -2,8 +2,8 @@
  *
  * It is a Linux program: nothing here is the personality's. Calls return what Linux does: a negative
  * error number if they fail. Its client is at its standard input and output. */
-#ifndef OBJECTS_LINUX_LOGIN_SERVER_SYSTEM_H
-#define OBJECTS_LINUX_LOGIN_SERVER_SYSTEM_H
+#ifndef OBJECTS_PROGRAMS_FILE_SERVER_SYSTEM_H
+#define OBJECTS_PROGRAMS_FILE_SERVER_SYSTEM_H
 
 #include <sys/cdefs.h>
 #undef __unused /* the C library's word is a member of Linux's structures */

@@ -8,8 +8,8 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/login/limits.h"
-#include "objects/linux/login/server/facts.h"
-#include "objects/linux/login/server/sftp_numbers.h"
+#include "objects/programs/file_server/facts.h"
+#include "objects/programs/file_server/sftp_numbers.h"
 
 enum { FIRST_HANDLE = 3 };
 #define ANSWERED INT64_MAX /* what a request returns in place of 0 or an error */

@@ -24,7 +24,7 @@
 
 #include "include/status.h"
 #include "objects/linux/login/limits.h"
-#include "objects/linux/login/server/system.h"
+#include "objects/programs/file_server/system.h"
 
 enum { LINE_BYTES_MAX = 64, COPY_BYTES = 65536, USUAL_RIGHTS = 0644 };
 

@@ -1,8 +1,8 @@
 /* What is known of files, in the forms of sftp: attributes, and lines as `ls -l` has them. */
-#ifndef OBJECTS_LINUX_LOGIN_SERVER_FACTS_H
-#define OBJECTS_LINUX_LOGIN_SERVER_FACTS_H
+#ifndef OBJECTS_PROGRAMS_FILE_SERVER_FACTS_H
+#define OBJECTS_PROGRAMS_FILE_SERVER_FACTS_H
 
-#include "objects/linux/login/server/system.h"
+#include "objects/programs/file_server/system.h"
 #include "objects/ssh/wire.h"
 
 enum { HAS_SIZE = 1, HAS_OWNER = 2, HAS_RIGHTS = 4, HAS_TIMES = 8 };

@@ -1,4 +1,4 @@
-#include "objects/linux/login/server/system.h"
+#include "objects/programs/file_server/system.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* What ties the server to Linux: its beginning, and its calls. The fuzzer stands in for this file. */
 #include <string.h>
 
-#include "objects/linux/login/server/system.h"
+#include "objects/programs/file_server/system.h"
 
 _Noreturn void server_main(const char *const *stack);
 _Noreturn void __stack_chk_fail(void);

@@ -1,4 +1,4 @@
-#include "objects/linux/login/server/facts.h"
+#include "objects/programs/file_server/facts.h"
 
 #include <stdio.h>
 #include <string.h>
