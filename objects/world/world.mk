@@ -1,7 +1,8 @@
 # build/linux.elf: the world, which runs unchanged Linux programs. Its library is objects/' own.
 
 linux_image := $(build)/linux.elf
-linux_sources := $(sort $(wildcard objects/linux/*.c objects/linux/*/*.c)) $(wildcard objects/linux/*.S) objects/linux/entry/entry.S
+linux_sources := $(sort $(wildcard objects/linux/*.[cS] objects/linux/*/*.c objects/world/*.[cS] objects/world/*/*.c)) \
+	objects/linux/entry/entry.S
 
 # Sessions, ssh and the server for browsers.
 linux_session_sources := $(sort $(wildcard $(addsuffix /*.c,objects/session objects/ssh objects/web)))
@@ -50,7 +51,7 @@ places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d)
 state_form := objects/linux/state_form
 state_forms := $(state_form) $(wildcard objects/linux/forms/*)
 renamed := $(if $(filter state-form,$(MAKECMDGOALS)),$(RENAMED))
-$(build)/linux/world.ld: objects/linux/world.ld objects/linux/linux.mk $(state_forms) \
+$(build)/linux/world.ld: objects/world/world.ld objects/world/world.mk $(state_forms) \
 		$(if $(renamed),FORCE)
 	@mkdir -p $(@D)
 	@{ $(call places_of,.rodata.kept,256); } >$(@D)/kept_places
