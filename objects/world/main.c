@@ -18,7 +18,6 @@
 #include "objects/linux/process/turns.h"
 #include "objects/linux/python/desktop.h"
 #include "objects/linux/python/python.h"
-#include "objects/linux/renewal.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
 #include "objects/linux/ways/renew.h"
@@ -29,6 +28,7 @@
 #include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/web/port_web.h"
+#include "objects/world/update/renewal.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */
 

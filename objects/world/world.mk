@@ -1,8 +1,8 @@
 # build/linux.elf: the world, which runs unchanged Linux programs. Its library is objects/' own.
 
 linux_image := $(build)/linux.elf
-linux_sources := $(sort $(wildcard objects/linux/*.[cS] objects/linux/*/*.c objects/world/*.[cS] objects/world/*/*.c)) \
-	objects/linux/entry/entry.S
+linux_sources := $(sort $(wildcard objects/linux/*/*.c objects/world/*.[cS] objects/world/*/*.c)) \
+	objects/linux/entry/entry.S objects/world/update/exchange.S
 
 # Sessions, ssh and the server for browsers.
 linux_session_sources := $(sort $(wildcard $(addsuffix /*.c,objects/session objects/ssh objects/web)))
@@ -48,8 +48,8 @@ $(build)/linux/objects/linux/login/file_server_image.S.o: $(build)/linux/file_se
 # Fixed places of what state may point to (objects/core/gates.h): by number, 16 and 256 bytes each.
 places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d))\n' $$((i * $(2))) $$i; done; \
 	printf '        . = %d;\n' $$((200 * $(2)))
-state_form := objects/linux/state_form
-state_forms := $(state_form) $(wildcard objects/linux/forms/*)
+state_form := objects/world/update/state_form
+state_forms := $(state_form) $(wildcard objects/world/update/forms/*)
 renamed := $(if $(filter state-form,$(MAKECMDGOALS)),$(RENAMED))
 $(build)/linux/world.ld: objects/world/world.ld objects/world/world.mk $(state_forms) \
 		$(if $(renamed),FORCE)
@@ -103,7 +103,7 @@ $(build)/asan/tests/unit/test_state: $(call objects_of,asan,objects/core/state.c
 # The same code with a large new variable and a conversion, as the next form of the state might be.
 linux_next := $(build)/tests/linux_next.elf
 linux_next_object := $(call objects_of,linux,tests/linux/next_form.c)
-flags_tests/linux/next_form.c.o = -DNEXT_FORM=$$(($$(wc -l <objects/linux/forms/digests) + 1))
-$(linux_next_object): objects/linux/forms/digests
+flags_tests/linux/next_form.c.o = -DNEXT_FORM=$$(($$(wc -l <objects/world/update/forms/digests) + 1))
+$(linux_next_object): objects/world/update/forms/digests
 $(linux_next): private link_flags := -Wl,--wrap=calls_tell
 $(eval $(call linux_rule,$(linux_next),$(linux_next_object)))

@@ -13,8 +13,8 @@ from pathlib import Path
 from test_renewal import SAME
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-TOOL = os.path.join(TOP, "objects", "linux", "state_form")
-FORMS = Path(TOP, "objects", "linux", "forms")
+TOOL = os.path.join(TOP, "objects", "world", "update", "state_form")
+FORMS = Path(TOP, "objects", "world", "update", "forms")
 QUEUE = "struct queue 16; first 0 pointer struct thread; last 8 pointer struct thread"
 SWAPPED = "struct queue 16; last 0 pointer struct thread; first 8 pointer struct thread"
 

@@ -127,7 +127,7 @@ struct process {
     char name[16], program[256];
 };
 
-/* How far a call has come that waits. When new code takes over (objects/linux/renewal.h), it is taken back
+/* How far a call has come that waits. When new code takes over (objects/world/update/renewal.h), it is taken back
  * and made again from its beginning by that code: what it finds here, it does not do again. Zeros when a
  * call begins. */
 struct call_record {

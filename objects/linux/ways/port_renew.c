@@ -1,16 +1,16 @@
-/* `renew`: newer code for this world, from the kernel of its host (../renewal.h).
+/* `renew`: newer code for this world, from the kernel of its host (../update/renewal.h).
  *
  * The world says `p 1`, the number of these rules, and at last `x 0`: newer code has taken over, `x 1`: it
  * had this code already, or `r BYTES` with a sentence why the older one goes on.
  *
  * `renew warned`: the owner has read the warning of ../system/random.h. The answer ends with `x 1`. */
 #include "objects/core/gates.h"
-#include "objects/linux/renewal.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
 #include "objects/linux/ways/answer.h"
 #include "objects/linux/ways/renew.h"
 #include "objects/session/port.h"
+#include "objects/world/update/renewal.h"
 
 static struct connection *client; /* who is told; NULL: nobody asks */
 

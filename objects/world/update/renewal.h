@@ -10,8 +10,8 @@
  * It takes state of its own form, and of the earlier ones in forms/ if the build has found that it keeps
  * the recorded layout or converts it (state_form, objects/core/state.h). It refuses any other, and
  * changes nothing before that is decided. */
-#ifndef OBJECTS_LINUX_RENEWAL_H
-#define OBJECTS_LINUX_RENEWAL_H
+#ifndef OBJECTS_WORLD_UPDATE_RENEWAL_H
+#define OBJECTS_WORLD_UPDATE_RENEWAL_H
 
 #include <stdbool.h>
 

@@ -1,4 +1,4 @@
-#include "objects/linux/renewal.h"
+#include "objects/world/update/renewal.h"
 
 #include <stdint.h>
 #include <stdio.h>
