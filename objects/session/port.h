@@ -12,7 +12,7 @@
  * behind PORT_LATE_MARK.
  *
  * Each word is a service of its own: a struct port_service in a file of its own, named in the list
- * of the world's program. objects/linux/ways/ has further ones. What a client sends stays here,
+ * of the world's program. objects/world/port/ has further ones. What a client sends stays here,
  * bounded by its TCP window, until the service takes it.
  *
  * When there are VIEWERS_MAX connections, one whose client has closed its end gives way to a new

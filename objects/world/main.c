@@ -20,14 +20,14 @@
 #include "objects/linux/python/python.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
-#include "objects/linux/ways/renew.h"
-#include "objects/linux/ways/run.h"
 #include "objects/network/network.h"
 #include "objects/session/exec.h"
 #include "objects/session/port.h"
 #include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/web/port_web.h"
+#include "objects/world/port/renew.h"
+#include "objects/world/port/run.h"
 #include "objects/world/update/renewal.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */

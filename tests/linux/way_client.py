@@ -1,4 +1,4 @@
-"""A client of the service `program` of a Linux world's port (objects/linux/ways/port_program.c)."""
+"""A client of the service `program` of a Linux world's port (objects/world/port/port_program.c)."""
 
 import os
 

@@ -1,5 +1,5 @@
 /* Programs of a world's Linux system, run from here as if they were here: input, output, errors, signals
- * and how they end. objects/linux/ways/port_program.c has the protocol. */
+ * and how they end. objects/world/port/port_program.c has the protocol. */
 #ifndef EIDOLON_COMMAND_SHELL_H
 #define EIDOLON_COMMAND_SHELL_H
 

@@ -1,6 +1,6 @@
 /* What `eidolon shell --session` says to the world before it comes as a viewer.
  *
- * The first line is `exec /sessions/begin/NAME BYTES`, and BYTES of a wish (objects/linux/ways/run.h)
+ * The first line is `exec /sessions/begin/NAME BYTES`, and BYTES of a wish (objects/world/port/run.h)
  * follow. With `/sessions/anew/` a session whose program has ended gives way; one of Python that
  * nobody uses, as `main` at first, always does. The world says `sessions 1`, then answers as
  * objects/session/answer.h has it: `begun`, or `found` if there is one already. */
@@ -9,11 +9,11 @@
 
 #include "objects/core/threads.h"
 #include "objects/linux/login/sessions.h"
-#include "objects/linux/ways/limits.h"
-#include "objects/linux/ways/system.h"
 #include "objects/session/answer.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/port/system.h"
 
 struct new_session {
     char *wish; /* NULL: it is answered */

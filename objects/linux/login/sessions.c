@@ -15,11 +15,11 @@
 #include "objects/linux/process/task.h"
 #include "objects/linux/system/proc.h"
 #include "objects/linux/terminals/terminal.h"
-#include "objects/linux/ways/run.h"
-#include "objects/linux/ways/run_start.h"
 #include "objects/session/input.h"
 #include "objects/session/session.h"
 #include "objects/session/viewers.h"
+#include "objects/world/port/run.h"
+#include "objects/world/port/run_start.h"
 
 #define NS_PER_MS 1000000ull
 #define LAST_WORDS_BYTES 64u /* of ours and the library's, behind the program's own */

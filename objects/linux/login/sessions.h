@@ -17,7 +17,7 @@
 
 struct session;
 
-/* A new session of this name, which is valid and nobody's. `wish` (objects/linux/ways/run.h) is taken.
+/* A new session of this name, which is valid and nobody's. `wish` (objects/world/port/run.h) is taken.
  * Returns why not, as a sentence; NULL: it has begun. */
 const char *sessions_begin_program(const char *name, size_t name_bytes, char *wish, size_t bytes);
 

@@ -9,13 +9,13 @@
 #include "objects/linux/login/file_server.h"
 #include "objects/linux/login/ssh_terminal.h"
 #include "objects/linux/python/python.h"
-#include "objects/linux/ways/limits.h"
-#include "objects/linux/ways/run.h"
-#include "objects/linux/ways/system.h"
-#include "objects/linux/ways/users.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
 #include "objects/ssh/port_ssh.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/port/run.h"
+#include "objects/world/port/system.h"
+#include "objects/world/port/users.h"
 
 #define FILES_COMMAND FILE_SERVER_PATH " sftp"
 #define WISH_BYTES_MORE 512u /* besides commands and variables: a user, addresses, a size */

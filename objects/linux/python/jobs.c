@@ -20,12 +20,12 @@
 #include "objects/linux/python/seats.h"
 #include "objects/linux/python/streams.h"
 #include "objects/linux/services/own_text.h"
-#include "objects/linux/ways/run_start.h"
 #include "objects/session/exec.h"
 #include "objects/session/failures.h"
 #include "objects/session/input.h"
 #include "objects/session/places.h"
 #include "objects/session/session.h"
+#include "objects/world/port/run_start.h"
 
 struct job {
     struct thread *thread; /* that posted it; NULL: a free place */

@@ -23,8 +23,8 @@
 #include "objects/linux/services/places.h"
 #include "objects/linux/services/program.h"
 #include "objects/linux/services/text_form.h"
-#include "objects/linux/ways/run_start.h"
 #include "objects/network/network.h"
+#include "objects/world/port/run_start.h"
 
 extern uintptr_t __stack_chk_guard;
 

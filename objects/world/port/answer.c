@@ -1,10 +1,10 @@
-#include "objects/linux/ways/answer.h"
+#include "objects/world/port/answer.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "objects/linux/ways/limits.h"
 #include "objects/session/port.h"
+#include "objects/world/port/limits.h"
 
 void way_refusal(struct connection *connection, const char *sentence)
 {

@@ -1,10 +1,10 @@
-#include "objects/linux/ways/text_file.h"
+#include "objects/world/port/text_file.h"
 
 #include <linux/stat.h>
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/ways/limits.h"
+#include "objects/world/port/limits.h"
 
 struct text_file text_file_open(const char *path)
 {

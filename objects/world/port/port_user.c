@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/ways/answer.h"
-#include "objects/linux/ways/users.h"
 #include "objects/session/port.h"
+#include "objects/world/port/answer.h"
+#include "objects/world/port/users.h"
 
 static bool matches(struct words words)
 {

@@ -1,6 +1,6 @@
 /* What clients of a Linux world's port may ask for. */
-#ifndef OBJECTS_LINUX_WAYS_LIMITS_H
-#define OBJECTS_LINUX_WAYS_LIMITS_H
+#ifndef OBJECTS_WORLD_PORT_LIMITS_H
+#define OBJECTS_WORLD_PORT_LIMITS_H
 
 #include <assert.h>
 

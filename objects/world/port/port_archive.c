@@ -27,10 +27,10 @@
 #include "objects/linux/python/python.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
-#include "objects/linux/ways/answer.h"
-#include "objects/linux/ways/limits.h"
-#include "objects/linux/ways/system.h"
 #include "objects/session/port.h"
+#include "objects/world/port/answer.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/port/system.h"
 
 struct request {
     struct tar_reader *reader; /* NULL: nothing is to come */

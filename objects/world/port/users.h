@@ -2,13 +2,13 @@
  *
  * There is always a user root: in a system that names none it has /root and /bin/sh. Nothing here
  * waits. Bounds: limits.h; a line that exceeds them names nobody. */
-#ifndef OBJECTS_LINUX_WAYS_USERS_H
-#define OBJECTS_LINUX_WAYS_USERS_H
+#ifndef OBJECTS_WORLD_PORT_USERS_H
+#define OBJECTS_WORLD_PORT_USERS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "objects/linux/ways/limits.h"
+#include "objects/world/port/limits.h"
 
 struct identity;
 

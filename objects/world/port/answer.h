@@ -1,6 +1,6 @@
 /* What clients of port 7000 are told by the ways that speak in lines of one letter and a number. */
-#ifndef OBJECTS_LINUX_WAYS_ANSWER_H
-#define OBJECTS_LINUX_WAYS_ANSWER_H
+#ifndef OBJECTS_WORLD_PORT_ANSWER_H
+#define OBJECTS_WORLD_PORT_ANSWER_H
 
 struct connection;
 

@@ -21,10 +21,10 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/ways/limits.h"
-#include "objects/linux/ways/run.h"
-#include "objects/linux/ways/system.h"
 #include "objects/session/port.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/port/run.h"
+#include "objects/world/port/system.h"
 
 #define SIGNALS_END 65
 

@@ -1,8 +1,8 @@
 /* Files of the system that the personality itself reads, line by line: users, groups, keys.
  *
  * Nothing here waits. Bounds: of a file the first WAY_TEXT_FILE_BYTES_MAX are read. */
-#ifndef OBJECTS_LINUX_WAYS_TEXT_FILE_H
-#define OBJECTS_LINUX_WAYS_TEXT_FILE_H
+#ifndef OBJECTS_WORLD_PORT_TEXT_FILE_H
+#define OBJECTS_WORLD_PORT_TEXT_FILE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* Whether the world has a system: the files of one come by port 7000 (port_archive.c). */
-#ifndef OBJECTS_LINUX_WAYS_SYSTEM_H
-#define OBJECTS_LINUX_WAYS_SYSTEM_H
+#ifndef OBJECTS_WORLD_PORT_SYSTEM_H
+#define OBJECTS_WORLD_PORT_SYSTEM_H
 
 #include <stdbool.h>
 

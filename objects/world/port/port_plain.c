@@ -10,11 +10,11 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/login/file_server.h"
-#include "objects/linux/ways/answer.h"
-#include "objects/linux/ways/limits.h"
-#include "objects/linux/ways/run.h"
-#include "objects/linux/ways/system.h"
 #include "objects/session/port.h"
+#include "objects/world/port/answer.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/port/run.h"
+#include "objects/world/port/system.h"
 
 struct request {
     struct run *run; /* NULL: over */

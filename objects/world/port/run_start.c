@@ -1,4 +1,4 @@
-#include "objects/linux/ways/run_start.h"
+#include "objects/world/port/run_start.h"
 
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
@@ -13,9 +13,9 @@
 #include "objects/linux/process/task.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/services/places.h"
-#include "objects/linux/ways/limits.h"
-#include "objects/linux/ways/users.h"
 #include "objects/session/words.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/port/users.h"
 
 enum { NOT_RUN = 126, NOT_FOUND = 127 }; /* exit statuses of shells */
 

@@ -1,4 +1,4 @@
-#include "objects/linux/ways/run.h"
+#include "objects/world/port/run.h"
 
 #include <asm-generic/errno.h>
 #include <asm/signal.h>
@@ -11,8 +11,8 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/terminals/terminal.h"
-#include "objects/linux/ways/limits.h"
-#include "objects/linux/ways/run_start.h"
+#include "objects/world/port/limits.h"
+#include "objects/world/port/run_start.h"
 
 enum { EXITED = 8 }; /* bits, of a status */
 

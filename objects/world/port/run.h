@@ -9,8 +9,8 @@
  *   ignores it goes on, and so does one that was to stay. A way may have it as sshd does instead.
  *
  * Bounds: limits.h. Who is too late finds no process left and is told so. */
-#ifndef OBJECTS_LINUX_WAYS_RUN_H
-#define OBJECTS_LINUX_WAYS_RUN_H
+#ifndef OBJECTS_WORLD_PORT_RUN_H
+#define OBJECTS_WORLD_PORT_RUN_H
 
 #include <stdbool.h>
 #include <stddef.h>

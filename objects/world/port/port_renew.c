@@ -7,9 +7,9 @@
 #include "objects/core/gates.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
-#include "objects/linux/ways/answer.h"
-#include "objects/linux/ways/renew.h"
 #include "objects/session/port.h"
+#include "objects/world/port/answer.h"
+#include "objects/world/port/renew.h"
 #include "objects/world/update/renewal.h"
 
 static struct connection *client; /* who is told; NULL: nobody asks */

@@ -1,4 +1,4 @@
-#include "objects/linux/ways/users.h"
+#include "objects/world/port/users.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "objects/linux/process/identity.h"
 #include "objects/linux/services/own_text.h"
 #include "objects/linux/services/text_form.h"
-#include "objects/linux/ways/text_file.h"
+#include "objects/world/port/text_file.h"
 
 #define USUAL_SHELL "/bin/sh"
 #define SHADOW "/etc/shadow"

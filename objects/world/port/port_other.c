@@ -6,9 +6,9 @@
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/python/python.h"
-#include "objects/linux/ways/limits.h"
 #include "objects/session/answer.h"
 #include "objects/session/port.h"
+#include "objects/world/port/limits.h"
 
 static const char sentence[] = "this world runs Linux programs and has no Python prompt yet; use: "
                                "eidolon shell DIR -- PROGRAM";

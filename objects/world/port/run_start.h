@@ -1,6 +1,6 @@
 /* From what a client wishes to a process that runs it. */
-#ifndef OBJECTS_LINUX_WAYS_RUN_START_H
-#define OBJECTS_LINUX_WAYS_RUN_START_H
+#ifndef OBJECTS_WORLD_PORT_RUN_START_H
+#define OBJECTS_WORLD_PORT_RUN_START_H
 
 #include <stdbool.h>
 #include <stddef.h>
