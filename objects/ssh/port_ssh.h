@@ -2,7 +2,7 @@
  *
  *   ssh NAME@...            a terminal at the session, as `eidolon attach` (way_shell.c)
  *   ssh NAME@... SOURCE     runs a program in its names, as `eidolon exec` (way_command.c)
- *   sftp, scp               the system's files (objects/linux/login/ssh_ways.h)
+ *   sftp, scp               the system's files (objects/world/login/ssh_ways.h)
  *   ssh -L P:localhost:Q    leads to the world's own port Q (way_port.c)
  *
  * Connections are the world's port's (objects/session/port.h) and bounded with them. Of clients that

@@ -6,7 +6,7 @@ linux_sources := $(sort $(wildcard objects/linux/*/*.c objects/world/*.[cS] obje
 
 # Sessions, ssh and the server for browsers.
 linux_session_sources := $(sort $(wildcard $(addsuffix /*.c,objects/session objects/ssh objects/web)))
-$(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/linux/login/ssh_keys.c): \
+$(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/world/login/ssh_keys.c): \
 	| $(sodium_world_include)/sodium/version.h
 linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhttp.a libhashes.a libkem.a libbearssl.a libsodium.a)
 own_flags_linux += -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include \
@@ -42,8 +42,8 @@ $(build)/linux/file_server: $(file_server_objects) $(build)/world/libc.a
 	$(quiet)$(CC) -nostdlib -static -no-pie -s -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
 		-Wl,--build-id=none $^ -o $@
 
-flags_objects/linux/login/file_server_image.S.o = -DFILE_SERVER='"$(build)/linux/file_server"'
-$(build)/linux/objects/linux/login/file_server_image.S.o: $(build)/linux/file_server
+flags_objects/world/login/file_server_image.S.o = -DFILE_SERVER='"$(build)/linux/file_server"'
+$(build)/linux/objects/world/login/file_server_image.S.o: $(build)/linux/file_server
 
 # Fixed places of what state may point to (objects/core/gates.h): by number, 16 and 256 bytes each.
 places_of = for i in $$(seq 0 199); do printf '        . = %d; KEEP(*($(1).%03d))\n' $$((i * $(2))) $$i; done; \
@@ -64,7 +64,7 @@ $(build)/linux/world.ld: objects/world/world.ld objects/world/world.mk $(state_f
 
 # link_linux TARGET,OBJECTS,SYMBOLS: twice, as the form of its state is known only then (state_form).
 linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S \
-	objects/linux/login/file_server_image.S)
+	objects/world/login/file_server_image.S)
 linux_libraries := $(build)/linux/libworld.a $(build)/linux/liblwip.a $(linux_ssh_libraries) $(build)/world/libc.a
 link_linux = $(CC) -nostdlib -static -no-pie -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
 	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map $(3) $(link_flags) -T $(build)/linux/world.ld \

@@ -10,10 +10,10 @@
 #include <setjmp.h>
 #include <string.h>
 
-#include "objects/linux/login/limits.h"
 #include "objects/programs/file_server/sftp_numbers.h"
 #include "objects/programs/file_server/system.h"
 #include "objects/ssh/wire.h"
+#include "objects/world/login/limits.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { FIRST_FILE = 3, FILES_MAX = 8, LARGE_BYTES = 300000, NAME_PLACE = 19, HEAD_BYTES = 9 };

@@ -1,4 +1,4 @@
-"""Files of a Linux world's system by sftp, scp, rsync, git, put and get (objects/linux/login/)."""
+"""Files of a Linux world's system by sftp, scp, rsync, git, put and get (objects/world/login/)."""
 
 import filecmp
 import os

@@ -1,4 +1,4 @@
-"""Users of a Linux world's system come by ssh (objects/linux/login/)."""
+"""Users of a Linux world's system come by ssh (objects/world/login/)."""
 
 import os
 import subprocess

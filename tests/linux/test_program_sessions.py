@@ -1,4 +1,4 @@
-"""A session is any program with its screen (objects/linux/login/sessions.h)."""
+"""A session is any program with its screen (objects/world/login/sessions.h)."""
 
 import unittest
 

@@ -10,7 +10,6 @@
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/login/sessions.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/python/jobs.h"
@@ -26,6 +25,7 @@
 #include "objects/web/provided.h"
 #include "objects/web/socket.h"
 #include "objects/web/state.h"
+#include "objects/world/login/sessions.h"
 
 #define NS_PER_MS 1000000ull
 

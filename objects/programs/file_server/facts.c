@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "objects/linux/login/limits.h"
+#include "objects/world/login/limits.h"
 
 #define HAS_MORE 0x80000000u
 #define DAY_S 86400u

@@ -23,8 +23,8 @@
 #include <string.h>
 
 #include "include/status.h"
-#include "objects/linux/login/limits.h"
 #include "objects/programs/file_server/system.h"
+#include "objects/world/login/limits.h"
 
 enum { LINE_BYTES_MAX = 64, COPY_BYTES = 65536, USUAL_RIGHTS = 0644 };
 

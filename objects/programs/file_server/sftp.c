@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "objects/core/limits.h"
-#include "objects/linux/login/limits.h"
 #include "objects/programs/file_server/facts.h"
 #include "objects/programs/file_server/sftp_numbers.h"
+#include "objects/world/login/limits.h"
 
 enum { FIRST_HANDLE = 3 };
 #define ANSWERED INT64_MAX /* what a request returns in place of 0 or an error */

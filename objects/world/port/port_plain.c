@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/linux/login/file_server.h"
 #include "objects/session/port.h"
+#include "objects/world/login/file_server.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/port/run.h"

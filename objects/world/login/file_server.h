@@ -5,8 +5,8 @@
  *
  *   file-server sftp     server/sftp.c
  *   file-server files    server/files.c */
-#ifndef OBJECTS_LINUX_LOGIN_FILE_SERVER_H
-#define OBJECTS_LINUX_LOGIN_FILE_SERVER_H
+#ifndef OBJECTS_WORLD_LOGIN_FILE_SERVER_H
+#define OBJECTS_WORLD_LOGIN_FILE_SERVER_H
 
 #include <stdbool.h>
 

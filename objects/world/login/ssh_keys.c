@@ -15,11 +15,11 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/login/ssh_ways.h"
 #include "objects/session/session.h"
 #include "objects/ssh/authorized.h"
 #include "objects/ssh/authorized_line.h"
 #include "objects/ssh/owner.h"
+#include "objects/world/login/ssh_ways.h"
 #include "objects/world/port/text_file.h"
 #include "objects/world/port/users.h"
 

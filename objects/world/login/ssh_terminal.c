@@ -1,4 +1,4 @@
-#include "objects/linux/login/ssh_terminal.h"
+#include "objects/world/login/ssh_terminal.h"
 
 #include <asm-generic/termbits.h>
 

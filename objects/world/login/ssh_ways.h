@@ -3,8 +3,8 @@
  *
  * Under the name of a session a shell is a viewer of it (objects/ssh/way_shell.c); commands and files are
  * root's, as the session is. */
-#ifndef OBJECTS_LINUX_LOGIN_SSH_WAYS_H
-#define OBJECTS_LINUX_LOGIN_SSH_WAYS_H
+#ifndef OBJECTS_WORLD_LOGIN_SSH_WAYS_H
+#define OBJECTS_WORLD_LOGIN_SSH_WAYS_H
 
 #include "objects/ssh/ssh.h"
 

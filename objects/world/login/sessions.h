@@ -9,8 +9,8 @@
  *   screen, ends it, or needs its place.
  * - Ending it hangs up: SIGHUP for the program's group and the one in front, and LOGIN_HANG_UP_MS later
  *   SIGKILL for what is left of them. */
-#ifndef OBJECTS_LINUX_LOGIN_SESSIONS_H
-#define OBJECTS_LINUX_LOGIN_SESSIONS_H
+#ifndef OBJECTS_WORLD_LOGIN_SESSIONS_H
+#define OBJECTS_WORLD_LOGIN_SESSIONS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "objects/core/threads.h"
-#include "objects/linux/login/sessions.h"
 #include "objects/session/answer.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
+#include "objects/world/login/sessions.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/port/system.h"
 

@@ -1,6 +1,6 @@
 /* Bounds of logins and of sessions of programs. Their numbers are those of objects/core/limits.h. */
-#ifndef OBJECTS_LINUX_LOGIN_LIMITS_H
-#define OBJECTS_LINUX_LOGIN_LIMITS_H
+#ifndef OBJECTS_WORLD_LOGIN_LIMITS_H
+#define OBJECTS_WORLD_LOGIN_LIMITS_H
 
 #include <assert.h>
 

@@ -1,4 +1,4 @@
-#include "objects/linux/login/file_server.h"
+#include "objects/world/login/file_server.h"
 
 #include <linux/stat.h>
 

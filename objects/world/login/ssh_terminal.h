@@ -1,6 +1,6 @@
 /* The modes of an ssh client's terminal, for its programs' terminal here. */
-#ifndef OBJECTS_LINUX_LOGIN_SSH_TERMINAL_H
-#define OBJECTS_LINUX_LOGIN_SSH_TERMINAL_H
+#ifndef OBJECTS_WORLD_LOGIN_SSH_TERMINAL_H
+#define OBJECTS_WORLD_LOGIN_SSH_TERMINAL_H
 
 struct ssh_channel;
 struct terminal;

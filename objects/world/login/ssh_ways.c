@@ -1,4 +1,4 @@
-#include "objects/linux/login/ssh_ways.h"
+#include "objects/world/login/ssh_ways.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,12 +6,12 @@
 
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
-#include "objects/linux/login/file_server.h"
-#include "objects/linux/login/ssh_terminal.h"
 #include "objects/linux/python/python.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
 #include "objects/ssh/port_ssh.h"
+#include "objects/world/login/file_server.h"
+#include "objects/world/login/ssh_terminal.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/port/run.h"
 #include "objects/world/port/system.h"

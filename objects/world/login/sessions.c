@@ -1,6 +1,6 @@
 /* Output is brought on by runs_poll. The session's thread types the keys and keeps the times; all that it
  * knows stands in the session, so new code begins it again. */
-#include "objects/linux/login/sessions.h"
+#include "objects/world/login/sessions.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,6 @@
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
 #include "objects/core/threads.h"
-#include "objects/linux/login/limits.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/system/proc.h"
@@ -18,6 +17,7 @@
 #include "objects/session/input.h"
 #include "objects/session/session.h"
 #include "objects/session/viewers.h"
+#include "objects/world/login/limits.h"
 #include "objects/world/port/run.h"
 #include "objects/world/port/run_start.h"
 
