@@ -1,4 +1,4 @@
-/* What a language provides to sessions. Python does (objects/linux/python/jobs.c), and so do Linux
+/* What a language provides to sessions. Python does (objects/world/python/jobs.c), and so do Linux
  * programs with their terminals (objects/world/login/sessions.c). Each session has one language.
  *
  * A session has a thread of its own in which its language talks with whoever watches: it reads keys

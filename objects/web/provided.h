@@ -1,4 +1,4 @@
-/* What objects/linux/python/ provides for this room: the page's files, the program that serves
+/* What objects/world/python/ provides for this room: the page's files, the program that serves
  * browsers, and news of what pages may show. */
 #ifndef OBJECTS_WEB_PROVIDED_H
 #define OBJECTS_WEB_PROVIDED_H

@@ -1,4 +1,4 @@
-"""The desktop of a world that has a system (objects/linux/python/desktop.h). tests/world has what
+"""The desktop of a world that has a system (objects/world/python/desktop.h). tests/world has what
 it shares with that of other worlds."""
 
 import io

@@ -21,8 +21,8 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/python/python.h"
 #include "objects/linux/sockets/socket.h"
+#include "objects/world/python/python.h"
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
 

@@ -11,7 +11,7 @@
 #include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
-#include "objects/linux/python/python.h"
+#include "objects/world/python/python.h"
 
 #define LOW_FIRST 0x8000000ull /* for those who want an address of 32 bits */
 #define ALL_RIGHTS (PROT_READ | PROT_WRITE | PROT_EXEC)

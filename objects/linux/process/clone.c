@@ -8,7 +8,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/python/python.h"
+#include "objects/world/python/python.h"
 
 #define NEEDS_MORE (CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS)
 #define FLAGS_MAX 0x3ffffffffull

@@ -9,8 +9,8 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/capabilities.h"
-#include "objects/linux/python/python.h"
-#include "objects/linux/python/requests.h"
+#include "objects/world/python/python.h"
+#include "objects/world/python/requests.h"
 
 #define SLACK_USUAL_NS 50000
 

@@ -16,7 +16,6 @@
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
-#include "objects/linux/python/python.h"
 #include "objects/linux/services/limits.h"
 #include "objects/linux/services/names.h"
 #include "objects/linux/services/own_text.h"
@@ -25,6 +24,7 @@
 #include "objects/linux/services/text_form.h"
 #include "objects/network/network.h"
 #include "objects/world/port/run_start.h"
+#include "objects/world/python/python.h"
 
 extern uintptr_t __stack_chk_guard;
 

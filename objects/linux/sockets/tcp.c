@@ -4,10 +4,10 @@
 #include <stdlib.h>
 
 #include "objects/linux/process/task.h"
-#include "objects/linux/python/desktop.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
+#include "objects/world/python/desktop.h"
 
 /* Those that change what a stream does. */
 static const struct {

@@ -1,4 +1,4 @@
-/* The way to the personality (objects/linux/python/requests.h). */
+/* The way to the personality (objects/world/python/requests.h). */
 #ifndef OBJECTS_PROGRAMS_CPYTHON_ASK_H
 #define OBJECTS_PROGRAMS_CPYTHON_ASK_H
 
@@ -6,7 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "objects/linux/python/requests.h"
+#include "objects/world/python/requests.h"
 
 /* -1 and errno if it fails. */
 static inline long ask(enum python_request request, uint64_t number, const void *buffer,

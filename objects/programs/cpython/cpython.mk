@@ -20,7 +20,7 @@ cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
 	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after
 cpython_modules := $(shell find objects/programs/cpython -name '*.py')
 
-$(build)/cpython/python3: $(cpython_sources) $(wildcard objects/programs/cpython/*.h) objects/linux/python/requests.h \
+$(build)/cpython/python3: $(cpython_sources) $(wildcard objects/programs/cpython/*.h) objects/world/python/requests.h \
 		objects/programs/cpython/cpython.mk $(cpython_stamp) $(linux_include)/stamp
 	$(call say,CC,'objects/programs/cpython')
 	@mkdir -p $(@D)

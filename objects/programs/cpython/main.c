@@ -12,12 +12,12 @@
 #include <stdbool.h>
 #include <sys/prctl.h>
 
-#include "objects/linux/python/requests.h"
 #include "objects/programs/cpython/ahead.h"
 #include "objects/programs/cpython/contexts.h"
 #include "objects/programs/cpython/interrupts.h"
 #include "objects/programs/cpython/lock.h"
 #include "objects/programs/cpython/module.h"
+#include "objects/world/python/requests.h"
 
 #define HEAP_STEP_BYTES (64 << 10)  /* by which malloc grows: little, when memory is short */
 #define OWN_PAGES_BYTES (256 << 10) /* from which a block has pages of its own, to give back */

@@ -6,7 +6,6 @@
 
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
-#include "objects/linux/python/python.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
 #include "objects/ssh/port_ssh.h"
@@ -16,6 +15,7 @@
 #include "objects/world/port/run.h"
 #include "objects/world/port/system.h"
 #include "objects/world/port/users.h"
+#include "objects/world/python/python.h"
 
 #define FILES_COMMAND FILE_SERVER_PATH " sftp"
 #define WISH_BYTES_MORE 512u /* besides commands and variables: a user, addresses, a size */

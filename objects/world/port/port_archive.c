@@ -23,14 +23,14 @@
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
-#include "objects/linux/python/desktop.h"
-#include "objects/linux/python/python.h"
 #include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/port/system.h"
+#include "objects/world/python/desktop.h"
+#include "objects/world/python/python.h"
 
 struct request {
     struct tar_reader *reader; /* NULL: nothing is to come */

@@ -5,10 +5,10 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
-#include "objects/linux/python/python.h"
 #include "objects/session/answer.h"
 #include "objects/session/port.h"
 #include "objects/world/port/limits.h"
+#include "objects/world/python/python.h"
 
 static const char sentence[] = "this world runs Linux programs and has no Python prompt yet; use: "
                                "eidolon shell DIR -- PROGRAM";

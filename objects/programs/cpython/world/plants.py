@@ -1,7 +1,7 @@
 """A session parts from the shared interpreter, and arrives in one of its own, with its names.
 
 That one is a new process: it has no sockets, threads or garbage of others. A session that has what
-cannot go by value stays where it is, whole. objects/linux/python/plants.h has the steps."""
+cannot go by value stays where it is, whole. objects/world/python/plants.h has the steps."""
 
 from __future__ import annotations
 

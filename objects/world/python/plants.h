@@ -11,13 +11,13 @@
  * Promises:
  * - Before SERVES the session loses nothing: after STAY the shared interpreter has it as before.
  * - A plant's process outlives the shared interpreter, and the other way round. */
-#ifndef OBJECTS_LINUX_PYTHON_PLANTS_H
-#define OBJECTS_LINUX_PYTHON_PLANTS_H
+#ifndef OBJECTS_WORLD_PYTHON_PLANTS_H
+#define OBJECTS_WORLD_PYTHON_PLANTS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "objects/linux/python/requests.h"
+#include "objects/world/python/requests.h"
 
 struct session;
 

@@ -5,13 +5,13 @@
  *   no link is given until it lets go.
  * - IDLE: the desktop's program is woken by what sessions and their programs do, and by files that it
  *   watches. Other programs wake it only while it asks for that. */
-#ifndef OBJECTS_LINUX_PYTHON_DESKTOP_H
-#define OBJECTS_LINUX_PYTHON_DESKTOP_H
+#ifndef OBJECTS_WORLD_PYTHON_DESKTOP_H
+#define OBJECTS_WORLD_PYTHON_DESKTOP_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "objects/linux/python/requests.h"
+#include "objects/world/python/requests.h"
 
 #define DESKTOP_PAGE PYTHON_PLACE "/page/"
 

@@ -8,8 +8,8 @@
  * A thread has a *seat* when it works for a session: it has joined a job, or one that has a seat made
  * it. Its files 0, 1 and 2 lead to that session or to the job's client, and in the interpreter it has
  * the session's working folder. What is about "its session" fails with ENXIO without a seat. */
-#ifndef OBJECTS_LINUX_PYTHON_REQUESTS_H
-#define OBJECTS_LINUX_PYTHON_REQUESTS_H
+#ifndef OBJECTS_WORLD_PYTHON_REQUESTS_H
+#define OBJECTS_WORLD_PYTHON_REQUESTS_H
 
 #include <stdint.h>
 

@@ -1,8 +1,8 @@
 /* Within this room: what a task with a seat says and reads. It goes to the client of its job while
  * there is one, else to its session. Without a seat output goes to the node's log, and input is at
  * its end. */
-#ifndef OBJECTS_LINUX_PYTHON_STREAMS_H
-#define OBJECTS_LINUX_PYTHON_STREAMS_H
+#ifndef OBJECTS_WORLD_PYTHON_STREAMS_H
+#define OBJECTS_WORLD_PYTHON_STREAMS_H
 
 #include <stdbool.h>
 #include <stdint.h>

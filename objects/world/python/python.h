@@ -15,8 +15,8 @@
  * - The interpreter is promised no memory that is not there, and is never ended for want of it.
  *
  * Bounds: limits.h. */
-#ifndef OBJECTS_LINUX_PYTHON_PYTHON_H
-#define OBJECTS_LINUX_PYTHON_PYTHON_H
+#ifndef OBJECTS_WORLD_PYTHON_PYTHON_H
+#define OBJECTS_WORLD_PYTHON_PYTHON_H
 
 #include <stdbool.h>
 #include <stdint.h>

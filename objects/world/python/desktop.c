@@ -1,4 +1,4 @@
-#include "objects/linux/python/desktop.h"
+#include "objects/world/python/desktop.h"
 
 #include <asm-generic/errno.h>
 #include <linux/poll.h>
@@ -12,9 +12,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/python/jobs.h"
-#include "objects/linux/python/limits.h"
-#include "objects/linux/python/python.h"
 #include "objects/linux/services/own_text.h"
 #include "objects/linux/system/text.h"
 #include "objects/session/exec.h"
@@ -26,6 +23,9 @@
 #include "objects/web/socket.h"
 #include "objects/web/state.h"
 #include "objects/world/login/sessions.h"
+#include "objects/world/python/jobs.h"
+#include "objects/world/python/limits.h"
+#include "objects/world/python/python.h"
 
 #define NS_PER_MS 1000000ull
 

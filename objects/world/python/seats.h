@@ -2,12 +2,12 @@
  *
  * A task's *face* is the thread by which the library knows what it does: that which posted its job;
  * its own, if a program started it in the interpreter; that of its maker, in other processes. */
-#ifndef OBJECTS_LINUX_PYTHON_SEATS_H
-#define OBJECTS_LINUX_PYTHON_SEATS_H
+#ifndef OBJECTS_WORLD_PYTHON_SEATS_H
+#define OBJECTS_WORLD_PYTHON_SEATS_H
 
 #include <stdint.h>
 
-#include "objects/linux/python/requests.h"
+#include "objects/world/python/requests.h"
 
 struct session;
 struct task;

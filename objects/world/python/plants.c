@@ -1,4 +1,4 @@
-#include "objects/linux/python/plants.h"
+#include "objects/world/python/plants.h"
 
 #include <asm-generic/errno.h>
 #include <stdlib.h>
@@ -7,10 +7,10 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/python/jobs.h"
-#include "objects/linux/python/limits.h"
-#include "objects/linux/python/seats.h"
 #include "objects/session/session.h"
+#include "objects/world/python/jobs.h"
+#include "objects/world/python/limits.h"
+#include "objects/world/python/seats.h"
 
 #define NS_PER_MS 1000000ull
 

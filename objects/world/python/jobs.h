@@ -1,6 +1,6 @@
 /* Within this room: jobs, and what is kept for a session that speaks Python. */
-#ifndef OBJECTS_LINUX_PYTHON_JOBS_H
-#define OBJECTS_LINUX_PYTHON_JOBS_H
+#ifndef OBJECTS_WORLD_PYTHON_JOBS_H
+#define OBJECTS_WORLD_PYTHON_JOBS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,8 +4,8 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/python/jobs.h"
-#include "objects/linux/python/python.h"
+#include "objects/world/python/jobs.h"
+#include "objects/world/python/python.h"
 
 static enum { AHEAD_NOT, AHEAD_TO_START, AHEAD_STARTS, AHEAD_WAITS } ahead;
 

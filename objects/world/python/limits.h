@@ -1,6 +1,6 @@
 /* Bounds of the world's Python, with their reasons. */
-#ifndef OBJECTS_LINUX_PYTHON_LIMITS_H
-#define OBJECTS_LINUX_PYTHON_LIMITS_H
+#ifndef OBJECTS_WORLD_PYTHON_LIMITS_H
+#define OBJECTS_WORLD_PYTHON_LIMITS_H
 
 #include "objects/core/limits.h"
 

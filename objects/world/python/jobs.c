@@ -1,6 +1,6 @@
 /* A job is posted, then taken by the interpreter, joined by one of its threads, and done. All that the
  * thread knows that posted it stands in the job, so new code begins that thread again. */
-#include "objects/linux/python/jobs.h"
+#include "objects/world/python/jobs.h"
 
 #include <asm-generic/errno.h>
 #include <stdio.h>
@@ -14,11 +14,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/python/limits.h"
-#include "objects/linux/python/plants.h"
-#include "objects/linux/python/python.h"
-#include "objects/linux/python/seats.h"
-#include "objects/linux/python/streams.h"
 #include "objects/linux/services/own_text.h"
 #include "objects/session/exec.h"
 #include "objects/session/failures.h"
@@ -26,6 +21,11 @@
 #include "objects/session/places.h"
 #include "objects/session/session.h"
 #include "objects/world/port/run_start.h"
+#include "objects/world/python/limits.h"
+#include "objects/world/python/plants.h"
+#include "objects/world/python/python.h"
+#include "objects/world/python/seats.h"
+#include "objects/world/python/streams.h"
 
 struct job {
     struct thread *thread; /* that posted it; NULL: a free place */

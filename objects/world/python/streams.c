@@ -1,4 +1,4 @@
-#include "objects/linux/python/streams.h"
+#include "objects/world/python/streams.h"
 
 #include <asm-generic/errno.h>
 #include <asm/fcntl.h>
@@ -9,13 +9,13 @@
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/python/jobs.h"
-#include "objects/linux/python/limits.h"
-#include "objects/linux/python/seats.h"
 #include "objects/session/exec.h"
 #include "objects/session/input.h"
 #include "objects/session/session.h"
 #include "objects/session/viewers.h"
+#include "objects/world/python/jobs.h"
+#include "objects/world/python/limits.h"
+#include "objects/world/python/seats.h"
 
 #define NS_PER_MS 1000000ull
 

@@ -1,4 +1,4 @@
-#include "objects/linux/python/seats.h"
+#include "objects/world/python/seats.h"
 
 #include <linux/stat.h>
 
@@ -6,11 +6,11 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/python/jobs.h"
-#include "objects/linux/python/limits.h"
-#include "objects/linux/python/python.h"
 #include "objects/session/exec.h"
 #include "objects/session/session.h"
+#include "objects/world/python/jobs.h"
+#include "objects/world/python/limits.h"
+#include "objects/world/python/python.h"
 
 struct thread *seats_find_face(uint64_t number)
 {
