@@ -16,7 +16,6 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/turns.h"
-#include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
 #include "objects/network/network.h"
 #include "objects/session/exec.h"
@@ -28,6 +27,7 @@
 #include "objects/world/port/run.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
+#include "objects/world/services/arrival.h"
 #include "objects/world/update/renewal.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */

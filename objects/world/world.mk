@@ -29,12 +29,12 @@ $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 # it brings a small one along.
 systemctl_sources := $(sort $(wildcard objects/programs/systemctl/*.c))
 $(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/systemctl/*.h) \
-		objects/linux/services/places.h objects/linux/services/text_form.h
+		objects/world/services/places.h objects/world/services/text_form.h
 	$(call say,CC,'objects/programs/systemctl')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections $(systemctl_sources) -o $@
 
-$(build)/linux/objects/linux/services/systemctl_image.S.o: $(build)/linux/systemctl
+$(build)/linux/objects/world/services/systemctl_image.S.o: $(build)/linux/systemctl
 
 # The program that serves files to clients, as data of the personality.
 file_server_objects := $(call objects_of,linux,$(sort $(wildcard objects/programs/file_server/*.c)) objects/ssh/wire.c)
@@ -63,7 +63,7 @@ $(build)/linux/world.ld: objects/world/world.ld objects/world/world.mk $(state_f
 		-e '/^ *$(kind)_places$$/I{r $(@D)/$(kind)_places' -e 'd}') $< >$@
 
 # link_linux TARGET,OBJECTS,SYMBOLS: twice, as the form of its state is known only then (state_form).
-linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/linux/services/systemctl_image.S \
+linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S objects/linux/memory/vdso_image.S objects/world/services/systemctl_image.S \
 	objects/world/login/file_server_image.S)
 linux_libraries := $(build)/linux/libworld.a $(build)/linux/liblwip.a $(linux_ssh_libraries) $(build)/world/libc.a
 link_linux = $(CC) -nostdlib -static -no-pie -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \

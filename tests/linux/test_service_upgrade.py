@@ -1,4 +1,4 @@
-"""`upgrade` replaces `systemctl` under running services (objects/linux/services/program.h)."""
+"""`upgrade` replaces `systemctl` under running services (objects/world/services/program.h)."""
 
 import os
 import struct

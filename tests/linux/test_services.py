@@ -1,4 +1,4 @@
-"""Services of a world's system, and the names that it gets (objects/linux/services)."""
+"""Services of a world's system, and the names that it gets (objects/world/services)."""
 
 import os
 import tarfile

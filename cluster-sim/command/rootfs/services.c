@@ -13,7 +13,7 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "include/boot_config.h"
-#include "objects/linux/services/places.h"
+#include "objects/world/services/places.h"
 
 static enum outcome rename_clone(const struct cluster *cluster)
 {

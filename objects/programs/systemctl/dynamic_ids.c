@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/accounts.h"
 #include "objects/programs/systemctl/limits.h"
+#include "objects/world/services/places.h"
 
 #define IDS SERVICES_STATE "/users"
 

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/pool.h"
+#include "objects/world/services/places.h"
 
 static struct {
     pid_t id, parent;

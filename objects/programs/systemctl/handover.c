@@ -4,8 +4,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/launch.h"
+#include "objects/world/services/places.h"
 
 static const char *path_of(const char *name, const char *file)
 {

@@ -6,12 +6,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/family.h"
 #include "objects/programs/systemctl/keeper.h"
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/record.h"
+#include "objects/world/services/places.h"
 
 /* Units that start together. Recursion ends as each is entered once. */
 struct plan {

@@ -16,13 +16,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/family.h"
 #include "objects/programs/systemctl/handover.h"
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/words.h"
+#include "objects/world/services/places.h"
 
 enum { CLAIMED = 3 }; /* the descriptor that a keeper closes when the service has one */
 

@@ -11,12 +11,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/directories.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/user.h"
 #include "objects/programs/systemctl/variables.h"
 #include "objects/programs/systemctl/words.h"
+#include "objects/world/services/places.h"
 
 #define PREFIXES "-@+!:"
 

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
+#include "objects/world/services/places.h"
 
 static void add_paths(struct list *paths, const struct unit *unit, const char *key,
                       const char *ending)

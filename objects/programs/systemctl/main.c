@@ -5,13 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/jobs.h"
 #include "objects/programs/systemctl/keeper.h"
 #include "objects/programs/systemctl/links.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/tell.h"
 #include "objects/programs/systemctl/words.h"
+#include "objects/world/services/places.h"
 
 static const char help[] =
     "systemctl start|stop|restart|try-restart|reload|reload-or-restart|kill UNIT...\n"

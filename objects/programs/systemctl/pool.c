@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/linux/services/text_form.h"
 #include "objects/programs/systemctl/limits.h"
+#include "objects/world/services/text_form.h"
 
 static _Alignas(16) char pool[POOL_BYTES];
 static size_t used;

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/limits.h"
+#include "objects/world/services/places.h"
 
 enum { LOCK_KEEPER, LOCK_START, LOCK_HANDOVER }; /* bytes of the file */
 

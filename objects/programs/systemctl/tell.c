@@ -5,7 +5,6 @@
 #include <sys/inotify.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/family.h"
 #include "objects/programs/systemctl/handover.h"
 #include "objects/programs/systemctl/launch.h"
@@ -13,6 +12,7 @@
 #include "objects/programs/systemctl/links.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/user.h"
+#include "objects/world/services/places.h"
 
 enum { NOT_ACTIVE = 3, NOT_KNOWN = 4 };
 

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/unit_syntax.h"
 #include "objects/programs/systemctl/words.h"
+#include "objects/world/services/places.h"
 
 #define SCRIPTS "/etc/init.d/"
 #define YES "1 yes y true t on" /* in any case */

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "objects/linux/services/text_form.h"
 #include "objects/programs/systemctl/limits.h"
+#include "objects/world/services/text_form.h"
 
 #define BLANKS " \t"
 

@@ -7,9 +7,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
 #include "objects/programs/systemctl/accounts.h"
 #include "objects/programs/systemctl/dynamic_ids.h"
+#include "objects/world/services/places.h"
 
 #define NO_GROUP 65534 /* nogroup */
 

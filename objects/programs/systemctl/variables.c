@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "objects/linux/services/places.h"
-#include "objects/linux/services/text_form.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/words.h"
+#include "objects/world/services/places.h"
+#include "objects/world/services/text_form.h"
 
 #define BLANKS " \t"
 #define LINE_ENDS "\r\n"

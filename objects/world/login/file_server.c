@@ -3,7 +3,7 @@
 #include <linux/stat.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/services/own_text.h"
+#include "objects/world/services/own_text.h"
 
 #define MODE (S_IFREG | 0555)
 

@@ -23,7 +23,6 @@
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
-#include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
@@ -31,6 +30,7 @@
 #include "objects/world/port/system.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
+#include "objects/world/services/arrival.h"
 
 struct request {
     struct tar_reader *reader; /* NULL: nothing is to come */

@@ -5,11 +5,11 @@
  *
  * `renew warned`: the owner has read the warning of ../system/random.h. The answer ends with `x 1`. */
 #include "objects/core/gates.h"
-#include "objects/linux/services/arrival.h"
 #include "objects/linux/system/random.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/renew.h"
+#include "objects/world/services/arrival.h"
 #include "objects/world/update/renewal.h"
 
 static struct connection *client; /* who is told; NULL: nobody asks */

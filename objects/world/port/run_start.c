@@ -11,11 +11,11 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/services/arrival.h"
-#include "objects/linux/services/places.h"
 #include "objects/session/words.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/port/users.h"
+#include "objects/world/services/arrival.h"
+#include "objects/world/services/places.h"
 
 enum { NOT_RUN = 126, NOT_FOUND = 127 }; /* exit statuses of shells */
 

@@ -5,9 +5,9 @@
 
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/services/own_text.h"
-#include "objects/linux/services/text_form.h"
 #include "objects/world/port/text_file.h"
+#include "objects/world/services/own_text.h"
+#include "objects/world/services/text_form.h"
 
 #define USUAL_SHELL "/bin/sh"
 #define SHADOW "/etc/shadow"

@@ -6,7 +6,6 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/services/arrival.h"
 #include "objects/linux/system/text.h"
 #include "objects/session/failures.h"
 #include "objects/session/input.h"
@@ -18,6 +17,7 @@
 #include "objects/world/python/python.h"
 #include "objects/world/python/seats.h"
 #include "objects/world/python/streams.h"
+#include "objects/world/services/arrival.h"
 
 #define NS_PER_MS 1000000ull
 

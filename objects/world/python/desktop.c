@@ -12,7 +12,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/services/own_text.h"
 #include "objects/linux/system/text.h"
 #include "objects/session/exec.h"
 #include "objects/session/failures.h"
@@ -26,6 +25,7 @@
 #include "objects/world/python/jobs.h"
 #include "objects/world/python/limits.h"
 #include "objects/world/python/python.h"
+#include "objects/world/services/own_text.h"
 
 #define NS_PER_MS 1000000ull
 

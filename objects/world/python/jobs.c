@@ -14,7 +14,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/services/own_text.h"
 #include "objects/session/exec.h"
 #include "objects/session/failures.h"
 #include "objects/session/input.h"
@@ -26,6 +25,7 @@
 #include "objects/world/python/python.h"
 #include "objects/world/python/seats.h"
 #include "objects/world/python/streams.h"
+#include "objects/world/services/own_text.h"
 
 struct job {
     struct thread *thread; /* that posted it; NULL: a free place */

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/services/own_text.h"
 #include "objects/web/provided.h"
 #include "objects/world/python/desktop.h"
+#include "objects/world/services/own_text.h"
 
 /* `*rest` begins behind it then. Empty: there is none. */
 static struct http_text take_word(const char **rest)

@@ -2,8 +2,8 @@
  *
  * All that follows from the settings that come with it (include/system_settings.h). A system that
  * comes without any is left as it is, and nothing of it starts. */
-#ifndef OBJECTS_LINUX_SERVICES_ARRIVAL_H
-#define OBJECTS_LINUX_SERVICES_ARRIVAL_H
+#ifndef OBJECTS_WORLD_SERVICES_ARRIVAL_H
+#define OBJECTS_WORLD_SERVICES_ARRIVAL_H
 
 #include <stdbool.h>
 #include <stddef.h>

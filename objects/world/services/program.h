@@ -2,8 +2,8 @@
  *
  * Nothing here waits, so programs see the old file or the new one, never a part. Processes of the
  * old one continue. arrival.c calls it. */
-#ifndef OBJECTS_LINUX_SERVICES_PROGRAM_H
-#define OBJECTS_LINUX_SERVICES_PROGRAM_H
+#ifndef OBJECTS_WORLD_SERVICES_PROGRAM_H
+#define OBJECTS_WORLD_SERVICES_PROGRAM_H
 
 #include <stdbool.h>
 

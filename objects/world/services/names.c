@@ -1,4 +1,4 @@
-#include "objects/linux/services/names.h"
+#include "objects/world/services/names.h"
 
 #include <stdint.h>
 #include <stdio.h>
@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/services/own_text.h"
 #include "objects/linux/system/uname.h"
+#include "objects/world/services/own_text.h"
 
 #define OWN_LINE_END " # this world\n"
 #define UTC_END "\nUTC0\n" /* of a zone's file */

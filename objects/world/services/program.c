@@ -1,4 +1,4 @@
-#include "objects/linux/services/program.h"
+#include "objects/world/services/program.h"
 
 #include <linux/stat.h>
 #include <stdio.h>
@@ -6,9 +6,9 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/services/limits.h"
-#include "objects/linux/services/own_text.h"
-#include "objects/linux/services/places.h"
+#include "objects/world/services/limits.h"
+#include "objects/world/services/own_text.h"
+#include "objects/world/services/places.h"
 
 #define NEXT SERVICES_PROGRAM ".next"
 #define SAVED SERVICES_PROGRAM ".saved"

@@ -1,6 +1,6 @@
 /* Where the files of services stand in a world: the personality and `systemctl` agree on it. */
-#ifndef OBJECTS_LINUX_SERVICES_PLACES_H
-#define OBJECTS_LINUX_SERVICES_PLACES_H
+#ifndef OBJECTS_WORLD_SERVICES_PLACES_H
+#define OBJECTS_WORLD_SERVICES_PLACES_H
 
 #define SERVICES_PROGRAM "/usr/lib/eidolon/systemctl"
 #define SERVICES_ENVIRONMENT "/etc/eidolon/environment" /* NAME=VALUE a line, without quoting */

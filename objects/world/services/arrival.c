@@ -1,4 +1,4 @@
-#include "objects/linux/services/arrival.h"
+#include "objects/world/services/arrival.h"
 
 #include <asm/fcntl.h>
 #include <assert.h>
@@ -16,15 +16,15 @@
 #include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
-#include "objects/linux/services/limits.h"
-#include "objects/linux/services/names.h"
-#include "objects/linux/services/own_text.h"
-#include "objects/linux/services/places.h"
-#include "objects/linux/services/program.h"
-#include "objects/linux/services/text_form.h"
 #include "objects/network/network.h"
 #include "objects/world/port/run_start.h"
 #include "objects/world/python/python.h"
+#include "objects/world/services/limits.h"
+#include "objects/world/services/names.h"
+#include "objects/world/services/own_text.h"
+#include "objects/world/services/places.h"
+#include "objects/world/services/program.h"
+#include "objects/world/services/text_form.h"
 
 extern uintptr_t __stack_chk_guard;
 

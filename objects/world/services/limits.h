@@ -1,6 +1,6 @@
 /* Bounds of what the personality does for a system's names and services, each with its reason. */
-#ifndef OBJECTS_LINUX_SERVICES_LIMITS_H
-#define OBJECTS_LINUX_SERVICES_LIMITS_H
+#ifndef OBJECTS_WORLD_SERVICES_LIMITS_H
+#define OBJECTS_WORLD_SERVICES_LIMITS_H
 
 #define OWN_TEXT_BYTES_MAX (1u << 20) /* of a file that is read whole: a longer one is left alone */
 #define ARRIVAL_PORTS_BYTES_MAX 256   /* of their list: 32, as the command takes them, and more */

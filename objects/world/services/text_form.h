@@ -1,7 +1,7 @@
 /* What counts as a configuration file's text, and the lines of SERVICES_ENVIRONMENT. `systemctl`
  * and the world's own code share this, so that services and shells read a file alike. */
-#ifndef OBJECTS_LINUX_SERVICES_TEXT_FORM_H
-#define OBJECTS_LINUX_SERVICES_TEXT_FORM_H
+#ifndef OBJECTS_WORLD_SERVICES_TEXT_FORM_H
+#define OBJECTS_WORLD_SERVICES_TEXT_FORM_H
 
 #include <stddef.h>
 #include <string.h>

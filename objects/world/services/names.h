@@ -1,7 +1,7 @@
 /* What tells one machine from another, in the files where programs look for it: its name, its
  * address, its resolver, its id, its time zone. What users wrote into those files stays. */
-#ifndef OBJECTS_LINUX_SERVICES_NAMES_H
-#define OBJECTS_LINUX_SERVICES_NAMES_H
+#ifndef OBJECTS_WORLD_SERVICES_NAMES_H
+#define OBJECTS_WORLD_SERVICES_NAMES_H
 
 #include <stddef.h>
 

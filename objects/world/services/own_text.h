@@ -1,6 +1,6 @@
 /* Small files of the system, as the personality reads and writes them for itself. Nothing waits. */
-#ifndef OBJECTS_LINUX_SERVICES_OWN_TEXT_H
-#define OBJECTS_LINUX_SERVICES_OWN_TEXT_H
+#ifndef OBJECTS_WORLD_SERVICES_OWN_TEXT_H
+#define OBJECTS_WORLD_SERVICES_OWN_TEXT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "objects/linux/services/own_text.h"
+#include "objects/world/services/own_text.h"
 
 #include <linux/stat.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/services/limits.h"
+#include "objects/world/services/limits.h"
 
 struct node *own_node(const char *path, bool follow)
 {
