@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
+#include "objects/world/tar/tar_reader.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/small_tree.h"
 

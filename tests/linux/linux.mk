@@ -7,7 +7,8 @@ $(build)/fuzz/tests/fuzz/fuzz_sftp: $(sftp_fuzzed) $(call objects_of,fuzz,object
 
 # --- Tests of parts: the file tree without a world -------------------------------------------------
 
-tree_sources := $(addprefix objects/linux/files/,acl.c xattr.c directory.c node.c pages.c tar_format.c tar_members.c tar_reader.c tree.c) \
+tree_sources := $(addprefix objects/linux/files/,acl.c xattr.c directory.c node.c pages.c tree.c) \
+	$(addprefix objects/world/tar/,tar_format.c tar_members.c tar_reader.c) \
 	objects/linux/mounts/mount.c objects/linux/mounts/volume.c
 # The host's C library has the modes of files in a header of its own.
 $(foreach kind,asan fuzz,$(call objects_of,$(kind),$(tree_sources) tests/unit/support/small_tree.c)): \

@@ -20,7 +20,6 @@
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/system/random.h"
@@ -31,6 +30,7 @@
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
 #include "objects/world/services/arrival.h"
+#include "objects/world/tar/tar_reader.h"
 
 struct request {
     struct tar_reader *reader; /* NULL: nothing is to come */

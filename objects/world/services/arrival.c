@@ -13,7 +13,6 @@
 #include "objects/core/gates.h"
 #include "objects/core/threads.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/network/network.h"
@@ -25,6 +24,7 @@
 #include "objects/world/services/places.h"
 #include "objects/world/services/program.h"
 #include "objects/world/services/text_form.h"
+#include "objects/world/tar/tar_reader.h"
 
 extern uintptr_t __stack_chk_guard;
 

@@ -1,4 +1,4 @@
-/* objects/linux/files/tar_reader.h: archives that are whole, cut off, damaged or too large. Those of
+/* objects/world/tar/tar_reader.h: archives that are whole, cut off, damaged or too large. Those of
  * real tools are in tests/linux/test_archives.py. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "objects/linux/files/tar_reader.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
+#include "objects/world/tar/tar_reader.h"
 #include "tests/unit/support/small_tree.h"
 
 #define BLOCK_BYTES 512u

@@ -11,17 +11,17 @@
  * | OVER    | what fills up the last record | -                                                |
  * | WRONG   | nothing                       | -                                                |
  */
-#include "objects/linux/files/tar_reader.h"
+#include "objects/world/tar/tar_reader.h"
 
 #include <linux/stat.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/files/tar_format.h"
-#include "objects/linux/files/tar_members.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
+#include "objects/world/tar/tar_format.h"
+#include "objects/world/tar/tar_members.h"
 
 enum state { HEAD, TEXT, MAP, LIST, DATA, OVER, WRONG };
 

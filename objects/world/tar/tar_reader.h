@@ -9,8 +9,8 @@
  *
  * Nothing here waits, and all that is known stands in the reader: so who feeds it may wait between
  * two pieces, and be another one then. */
-#ifndef OBJECTS_LINUX_FILES_TAR_READER_H
-#define OBJECTS_LINUX_FILES_TAR_READER_H
+#ifndef OBJECTS_WORLD_TAR_TAR_READER_H
+#define OBJECTS_WORLD_TAR_TAR_READER_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "objects/linux/files/tar_members.h"
+#include "objects/world/tar/tar_members.h"
 
 #include <asm-generic/errno.h>
 #include <linux/stat.h>

@@ -1,11 +1,11 @@
 /* From an archive's member to a file in the tree. */
-#ifndef OBJECTS_LINUX_FILES_TAR_MEMBERS_H
-#define OBJECTS_LINUX_FILES_TAR_MEMBERS_H
+#ifndef OBJECTS_WORLD_TAR_TAR_MEMBERS_H
+#define OBJECTS_WORLD_TAR_TAR_MEMBERS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "objects/linux/files/tar_format.h"
+#include "objects/world/tar/tar_format.h"
 
 struct node;
 

@@ -1,4 +1,4 @@
-#include "objects/linux/files/tar_format.h"
+#include "objects/world/tar/tar_format.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * A member is a head of 512 bytes, then its bytes, filled up to whole blocks. Two things may stand
  * before it as members of their own: a long name (GNU), and records with anything that has no room
  * in a head (POSIX: pax). Known of them is what a file here has. */
-#ifndef OBJECTS_LINUX_FILES_TAR_FORMAT_H
-#define OBJECTS_LINUX_FILES_TAR_FORMAT_H
+#ifndef OBJECTS_WORLD_TAR_TAR_FORMAT_H
+#define OBJECTS_WORLD_TAR_TAR_FORMAT_H
 
 #include <stdbool.h>
 #include <stddef.h>
