@@ -3,8 +3,8 @@
 #include <linux/fcntl.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 

@@ -12,10 +12,10 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
-#include "objects/linux/files/epoll.h"
-#include "objects/linux/files/fasync.h"
+#include "objects/linux/events/epoll.h"
+#include "objects/linux/events/fasync.h"
+#include "objects/linux/events/inotify.h"
 #include "objects/linux/files/fdtable.h"
-#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/pipes.h"

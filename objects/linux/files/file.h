@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "objects/linux/files/observers.h"
+#include "objects/linux/events/observers.h"
 #include "objects/linux/process/task.h"
 
 struct file;

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/system/proc.h"

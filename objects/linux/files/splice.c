@@ -6,8 +6,8 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"

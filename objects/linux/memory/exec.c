@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/inotify.h"
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/image.h"

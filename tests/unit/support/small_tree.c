@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "objects/core/console.h"
+#include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/inotify.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"

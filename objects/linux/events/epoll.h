@@ -1,6 +1,6 @@
 /* What observers.c and file.c need of epolls. */
-#ifndef OBJECTS_LINUX_FILES_EPOLL_H
-#define OBJECTS_LINUX_FILES_EPOLL_H
+#ifndef OBJECTS_LINUX_EVENTS_EPOLL_H
+#define OBJECTS_LINUX_EVENTS_EPOLL_H
 
 struct file;
 struct observer;

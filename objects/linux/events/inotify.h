@@ -1,6 +1,6 @@
 /* Who wants to know what happens to files: inotify. */
-#ifndef OBJECTS_LINUX_FILES_INOTIFY_H
-#define OBJECTS_LINUX_FILES_INOTIFY_H
+#ifndef OBJECTS_LINUX_EVENTS_INOTIFY_H
+#define OBJECTS_LINUX_EVENTS_INOTIFY_H
 
 #include <linux/inotify.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* A watch stands in two lists: its node's, where what happens finds it, and its watcher's. */
-#include "objects/linux/files/inotify.h"
+#include "objects/linux/events/inotify.h"
 
 #include <asm-generic/errno.h>
 #include <asm/ioctls.h>

@@ -2,8 +2,8 @@
  *
  * What changes has an address (task_event). An observed file is found by the addresses that it
  * awaits, so an event costs only what it concerns, however many files are watched. */
-#ifndef OBJECTS_LINUX_FILES_OBSERVERS_H
-#define OBJECTS_LINUX_FILES_OBSERVERS_H
+#ifndef OBJECTS_LINUX_EVENTS_OBSERVERS_H
+#define OBJECTS_LINUX_EVENTS_OBSERVERS_H
 
 struct file;
 struct task;

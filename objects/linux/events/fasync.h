@@ -1,6 +1,6 @@
 /* Who gets a signal when a file changes: O_ASYNC, F_SETOWN and their like. */
-#ifndef OBJECTS_LINUX_FILES_FASYNC_H
-#define OBJECTS_LINUX_FILES_FASYNC_H
+#ifndef OBJECTS_LINUX_EVENTS_FASYNC_H
+#define OBJECTS_LINUX_EVENTS_FASYNC_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "objects/linux/files/fasync.h"
+#include "objects/linux/events/fasync.h"
 
 #include <asm-generic/errno.h>
 #include <asm/siginfo.h>

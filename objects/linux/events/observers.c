@@ -1,10 +1,10 @@
-#include "objects/linux/files/observers.h"
+#include "objects/linux/events/observers.h"
 
 #include <stddef.h>
 #include <stdint.h>
 
-#include "objects/linux/files/epoll.h"
-#include "objects/linux/files/fasync.h"
+#include "objects/linux/events/epoll.h"
+#include "objects/linux/events/fasync.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/process/task.h"
 

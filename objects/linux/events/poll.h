@@ -1,6 +1,6 @@
 /* What all calls that wait for files have in common. */
-#ifndef OBJECTS_LINUX_FILES_POLL_H
-#define OBJECTS_LINUX_FILES_POLL_H
+#ifndef OBJECTS_LINUX_EVENTS_POLL_H
+#define OBJECTS_LINUX_EVENTS_POLL_H
 
 #include <stddef.h>
 #include <stdint.h>

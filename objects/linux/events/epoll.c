@@ -3,7 +3,7 @@
  * What may be ready stands in a queue, in the order of the events, as on Linux: a client that said
  * something first is served first. A file leaves the queue when it is found not to be ready, and at
  * once when it is told of changes only (EPOLLET). */
-#include "objects/linux/files/epoll.h"
+#include "objects/linux/events/epoll.h"
 
 #include <asm-generic/errno.h>
 #include <linux/eventpoll.h>
@@ -14,9 +14,9 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/poll.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"
-#include "objects/linux/files/poll.h"
 #include "objects/linux/memory/program_memory.h"
 
 struct watched {

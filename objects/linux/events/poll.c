@@ -1,5 +1,5 @@
 /* Waiting for files by a list that comes with each call: poll and select. */
-#include "objects/linux/files/poll.h"
+#include "objects/linux/events/poll.h"
 
 #include <asm-generic/errno.h>
 #include <linux/poll.h>
