@@ -20,7 +20,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 #define NO_WRITING (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)
 

@@ -8,7 +8,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 /* One entry, as getdents64 has it and as getdents has it: there the kind stands in the last byte. */
 struct listed {

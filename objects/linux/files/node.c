@@ -12,7 +12,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 struct node *node_new(uint32_t mode)
 {

@@ -16,7 +16,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 #define KEPT_FLAGS \
     (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY)

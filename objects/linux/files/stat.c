@@ -17,7 +17,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 #define NS_PER_S 1000000000ull
 #define US_PER_S 1000000

@@ -10,7 +10,7 @@
 #include "objects/linux/files/acl.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 static struct node root;
 

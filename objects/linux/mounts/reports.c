@@ -14,7 +14,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/options.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 #include "objects/linux/system/text.h"
 
 #define FILES_TOLD 1000000 /* where there is no bound but memory */

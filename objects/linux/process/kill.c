@@ -5,7 +5,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 static struct signal_info from_here(int number, int code)
 {

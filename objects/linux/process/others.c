@@ -7,7 +7,7 @@
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 bool process_may_access(const struct process *process, unsigned by)
 {

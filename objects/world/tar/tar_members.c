@@ -11,7 +11,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/mounts/volume.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 enum outcome { MADE, NO_MEMORY, ABOVE_ROOT, NO_PLACE, OWN, FULL_FOLDER, NO_TARGET, UNKNOWN };
 

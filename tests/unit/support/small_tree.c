@@ -12,7 +12,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 static _Alignas(4096) uint8_t memory[SMALL_TREE_PAGES][PAGE_BYTES];
 static bool taken[SMALL_TREE_PAGES];

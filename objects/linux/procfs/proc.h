@@ -3,8 +3,8 @@
  * What a node of /proc is stands in a table, and the node has its number there: so a newer release
  * finds its own functions for it. Each file below has tables for a part. Lines are added at their
  * ends and never move. */
-#ifndef OBJECTS_LINUX_SYSTEM_PROC_H
-#define OBJECTS_LINUX_SYSTEM_PROC_H
+#ifndef OBJECTS_LINUX_PROCFS_PROC_H
+#define OBJECTS_LINUX_PROCFS_PROC_H
 
 #include <stdbool.h>
 #include <stddef.h>

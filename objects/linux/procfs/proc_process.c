@@ -9,7 +9,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 #include "objects/linux/system/text.h"
 #include "objects/linux/terminals/terminal.h"
 

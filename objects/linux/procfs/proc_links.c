@@ -6,7 +6,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 #include "objects/linux/system/text.h"
 
 /* NULL: it is closed, or the process has gone. */

@@ -1,4 +1,4 @@
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 
 #include <asm-generic/errno.h>
 #include <linux/poll.h>

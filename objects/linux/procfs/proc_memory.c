@@ -12,7 +12,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/system/proc.h"
+#include "objects/linux/procfs/proc.h"
 #include "objects/linux/system/text.h"
 
 #define NAME_COLUMN 73
