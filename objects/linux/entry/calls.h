@@ -11,9 +11,9 @@
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/calls.h"
 #include "objects/linux/sockets/calls.h"
-#include "objects/linux/system/calls.h"
 #include "objects/linux/system/random.h"
 #include "objects/linux/system/uname.h"
+#include "objects/linux/time/calls.h"
 
 #define CALLS 512 /* numbers from here on are none of Linux's */
 

@@ -12,7 +12,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/system/due.h"
+#include "objects/linux/time/due.h"
 
 struct timer {
     struct due due; /* on until those who wait were told */

@@ -18,7 +18,7 @@
 #include "objects/linux/mounts/mount.h"
 #include "objects/linux/process/identity.h"
 #include "objects/linux/process/limits.h"
-#include "objects/linux/system/due.h"
+#include "objects/linux/time/due.h"
 
 #define SIGNALS 65
 

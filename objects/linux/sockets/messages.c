@@ -9,7 +9,7 @@
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/socket.h"
-#include "objects/linux/system/calls.h"
+#include "objects/linux/time/calls.h"
 
 enum { SCM_RIGHTS = 1, SCM_CREDENTIALS = 2 };
 

@@ -1,4 +1,4 @@
-#include "objects/linux/system/due.h"
+#include "objects/linux/time/due.h"
 
 #include <stddef.h>
 

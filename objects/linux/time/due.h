@@ -1,8 +1,8 @@
 /* What happens by itself at a certain time: timers that programs read, and those that send signals.
  *
  * The next one stands first, so nothing is asked before its time, however many there are. */
-#ifndef OBJECTS_LINUX_SYSTEM_DUE_H
-#define OBJECTS_LINUX_SYSTEM_DUE_H
+#ifndef OBJECTS_LINUX_TIME_DUE_H
+#define OBJECTS_LINUX_TIME_DUE_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* The calls of Linux that this room answers, in the order of the files that have them. Each returns
  * as the call does: a result, or a negative error number. */
-#ifndef OBJECTS_LINUX_SYSTEM_CALLS_H
-#define OBJECTS_LINUX_SYSTEM_CALLS_H
+#ifndef OBJECTS_LINUX_TIME_CALLS_H
+#define OBJECTS_LINUX_TIME_CALLS_H
 
 #include <linux/time.h>
 
