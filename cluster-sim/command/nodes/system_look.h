@@ -11,7 +11,7 @@ struct cluster;
 enum system_state { SYSTEM_UNKNOWN, SYSTEM_MISSING, SYSTEM_THERE };
 /* UNTOLD: the world's code is older than Python's coming; RIVALLED: its system has another version. */
 enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLED };
-/* /dev/urandom (objects/linux/system/random.h). BROKEN: the world's code is older than 0.3.0;
+/* /dev/urandom (objects/linux/misc/random.h). BROKEN: the world's code is older than 0.3.0;
  * WAS_BROKEN: it was, and `upgrade` has not warned the owner yet. */
 enum system_random { RANDOM_BROKEN, RANDOM_WAS_BROKEN, RANDOM_GOOD };
 enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16, SYSTEM_PORTS_BYTES = 256 };

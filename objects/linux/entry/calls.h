@@ -8,11 +8,11 @@
 #include "objects/linux/files/calls.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/misc/random.h"
+#include "objects/linux/misc/uname.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/calls.h"
 #include "objects/linux/sockets/calls.h"
-#include "objects/linux/system/random.h"
-#include "objects/linux/system/uname.h"
 #include "objects/linux/time/calls.h"
 
 #define CALLS 512 /* numbers from here on are none of Linux's */

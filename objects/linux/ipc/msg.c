@@ -8,8 +8,8 @@
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/ipc/letters.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/system/text.h"
 
 struct keyed_queue {
     struct keyed keyed;

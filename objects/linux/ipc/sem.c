@@ -8,7 +8,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/system/text.h"
+#include "objects/linux/misc/text.h"
 
 struct semaphore {
     uint16_t value;

@@ -16,7 +16,7 @@
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/system/text.h"
+#include "objects/linux/misc/text.h"
 
 /* As linux/shm.h has them, which wants more of a C library than there is. */
 enum { SHM_RDONLY = 010000, SHM_RND = 020000, SHM_REMAP = 040000, SHM_EXEC = 0100000 };

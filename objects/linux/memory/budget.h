@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "objects/linux/system/text.h"
+#include "objects/linux/misc/text.h"
 
 struct threads_hooks;
 

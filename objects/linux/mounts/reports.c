@@ -12,10 +12,10 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/options.h"
 #include "objects/linux/procfs/proc.h"
-#include "objects/linux/system/text.h"
 
 #define FILES_TOLD 1000000 /* where there is no bound but memory */
 #define ST_VALID 0x20

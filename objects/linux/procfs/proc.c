@@ -10,8 +10,8 @@
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/system/text.h"
 
 static void list_process(struct node *folder);
 static void list_processes(struct node *folder);

@@ -5,9 +5,9 @@
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
-#include "objects/linux/system/text.h"
 
 /* NULL: it is closed, or the process has gone. */
 static struct file *file_at(const struct node *node)

@@ -10,10 +10,10 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
-#include "objects/linux/system/text.h"
 
 #define NAME_COLUMN 73
 

@@ -6,10 +6,10 @@
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"
-#include "objects/linux/system/text.h"
 
 static unsigned long inode_of(const struct socket *socket)
 {

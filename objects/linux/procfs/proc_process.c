@@ -7,10 +7,10 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
-#include "objects/linux/system/text.h"
 #include "objects/linux/terminals/terminal.h"
 
 #define NS_A_TICK 10000000ull

@@ -7,8 +7,8 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/procfs/proc.h"
-#include "objects/linux/system/text.h"
 
 #define NS_PER_S 1000000000ul
 #define NS_A_TICK 10000000ul

@@ -22,7 +22,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
-#include "objects/linux/system/random.h"
+#include "objects/linux/misc/random.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"

@@ -5,7 +5,7 @@
  *
  * `renew warned`: the owner has read the warning of ../system/random.h. The answer ends with `x 1`. */
 #include "objects/core/gates.h"
-#include "objects/linux/system/random.h"
+#include "objects/linux/misc/random.h"
 #include "objects/session/port.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/port/renew.h"

@@ -1,6 +1,6 @@
 /* A text that grows as it is written, in the personality's memory. */
-#ifndef OBJECTS_LINUX_SYSTEM_TEXT_H
-#define OBJECTS_LINUX_SYSTEM_TEXT_H
+#ifndef OBJECTS_LINUX_MISC_TEXT_H
+#define OBJECTS_LINUX_MISC_TEXT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* What a program is told of the machine that it runs on. */
-#ifndef OBJECTS_LINUX_SYSTEM_UNAME_H
-#define OBJECTS_LINUX_SYSTEM_UNAME_H
+#ifndef OBJECTS_LINUX_MISC_UNAME_H
+#define OBJECTS_LINUX_MISC_UNAME_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "objects/linux/system/random.h"
+#include "objects/linux/misc/random.h"
 
 #include <asm-generic/errno.h>
 #include <linux/random.h>

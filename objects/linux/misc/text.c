@@ -1,11 +1,11 @@
-#include "objects/linux/system/text.h"
+#include "objects/linux/misc/text.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/linux/system/limits.h"
+#include "objects/linux/misc/limits.h"
 
 #define TEXT_BYTES_FIRST 1024
 

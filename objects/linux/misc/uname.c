@@ -1,4 +1,4 @@
-#include "objects/linux/system/uname.h"
+#include "objects/linux/misc/uname.h"
 
 #include <asm-generic/errno.h>
 #include <linux/sysinfo.h>

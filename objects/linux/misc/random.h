@@ -3,8 +3,8 @@
  * Before release 0.3.0, a read of /dev/random or /dev/urandom left its buffer unchanged. A world
  * that has run such code may hold predictable secrets, and `upgrade` warns its owner once. The
  * world remembers that, so the warning follows it into backups and restore points. */
-#ifndef OBJECTS_LINUX_SYSTEM_RANDOM_H
-#define OBJECTS_LINUX_SYSTEM_RANDOM_H
+#ifndef OBJECTS_LINUX_MISC_RANDOM_H
+#define OBJECTS_LINUX_MISC_RANDOM_H
 
 #include <stdbool.h>
 #include <stddef.h>
