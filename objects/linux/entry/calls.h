@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "objects/linux/events/calls.h"
 #include "objects/linux/files/calls.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/memory/calls.h"

@@ -14,6 +14,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/limits.h"
 #include "objects/linux/events/poll.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"

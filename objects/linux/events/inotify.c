@@ -12,6 +12,7 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/limits.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"

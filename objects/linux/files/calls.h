@@ -24,12 +24,6 @@ int64_t linux_io_pgetevents(uint64_t context, int64_t least, int64_t most, uint6
 /* locks.c */
 int64_t linux_flock(int number, int operation);
 
-/* inotify.c */
-int64_t linux_inotify_init(void);
-int64_t linux_inotify_init1(uint32_t flags);
-int64_t linux_inotify_add_watch(int number, uint64_t path, uint32_t mask);
-int64_t linux_inotify_rm_watch(int number, int watch);
-
 /* file.c */
 int64_t linux_read(int number, uint64_t to, size_t bytes);
 int64_t linux_write(int number, uint64_t from, size_t bytes);
@@ -141,31 +135,5 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
 /* pipes.c */
 int64_t linux_pipe(uint64_t numbers);
 int64_t linux_pipe2(uint64_t numbers, uint32_t flags);
-
-/* eventfd.c */
-int64_t linux_eventfd(unsigned value);
-int64_t linux_eventfd2(unsigned value, int flags);
-int64_t linux_timerfd_create(int clock, uint32_t flags);
-int64_t linux_timerfd_gettime(int number, uint64_t told);
-int64_t linux_timerfd_settime(int number, int flags, uint64_t new, uint64_t old);
-
-/* poll.c */
-int64_t linux_poll(uint64_t polled, uint64_t count, int timeout_ms);
-int64_t linux_ppoll(uint64_t polled, uint64_t count, uint64_t timeout, uint64_t mask,
-                    size_t mask_bytes);
-int64_t linux_select(int count, uint64_t readable, uint64_t writable, uint64_t odd,
-                     uint64_t timeout);
-int64_t linux_pselect6(int count, uint64_t readable, uint64_t writable, uint64_t odd,
-                       uint64_t timeout, uint64_t mask_and_bytes);
-
-/* epoll.c */
-int64_t linux_epoll_create(int size);
-int64_t linux_epoll_create1(uint32_t flags);
-int64_t linux_epoll_ctl(int number, int operation, int watched_number, uint64_t event);
-int64_t linux_epoll_wait(int number, uint64_t events, int count, int timeout_ms);
-int64_t linux_epoll_pwait(int number, uint64_t events, int count, int timeout_ms, uint64_t mask,
-                          size_t mask_bytes);
-int64_t linux_epoll_pwait2(int number, uint64_t events, int count, uint64_t timeout, uint64_t mask,
-                           size_t mask_bytes);
 
 #endif

@@ -9,9 +9,6 @@
 #define NAMES_OF_FILE_MAX 65000      /* hard links; ext4 has as many */
 #define ATTRIBUTE_BYTES_MAX 65536u   /* of an extended one's value, as on Linux, */
 #define ATTRIBUTES_BYTES_MAX 131072u /* ... and of all of a file, with their names */
-#define WATCHERS_MAX 128             /* as Linux has it for a user */
-#define WATCHES_MAX 524288           /* editors ask for as many */
-#define WATCH_EVENTS_MAX 16384       /* that wait for a watcher, as on Linux */
 #define LOCKS_MAX 65536              /* of all files: a server's with many clients */
 #define CIRCLE_MAX 10 /* processes that wait for each other's locks; Linux looks as far */
 
@@ -22,12 +19,6 @@
 #define PIPE_BYTES 65536u           /* as Linux has it, */
 #define PIPE_BYTES_MAX 1048576u     /* ... and so much for who has no special right */
 #define PIPE_WHOLE_BYTES 4096u      /* what others write never stands within so much */
-#define EPOLLS_NESTED_MAX 4         /* below an epoll, one in another, as on Linux */
 #define AIO_RESULTS_MAX 65536u      /* that all contexts of io_setup have room for, likewise */
-
-/* Of a system's archive. */
-#define TAR_TEXT_BYTES_MAX (1u << 20) /* records of one member; a file's map may stand there, too */
-#define TAR_PIECES_MAX 65536u         /* of a file with holes: a gigabyte with one in each 16 KB */
-#define TAR_LINES_MAX 20              /* in the log, of what was left out; then it is but counted */
 
 #endif

@@ -8,9 +8,9 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/misc/limits.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/time/due.h"
+#include "objects/linux/time/limits.h"
 
 #define US_PER_S 1000000
 #define NS_PER_S 1000000000ull

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/files/xattr.h"
+#include "objects/world/tar/limits.h"
 
 #define NS_PER_S 1000000000ull
 #define ATTRIBUTE_KEY "SCHILY.xattr."

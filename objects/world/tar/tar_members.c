@@ -12,6 +12,7 @@
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/procfs/proc.h"
+#include "objects/world/tar/limits.h"
 
 enum outcome { MADE, NO_MEMORY, ABOVE_ROOT, NO_PLACE, OWN, FULL_FOLDER, NO_TARGET, UNKNOWN };
 

@@ -20,6 +20,7 @@
 
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
+#include "objects/world/tar/limits.h"
 #include "objects/world/tar/tar_format.h"
 #include "objects/world/tar/tar_members.h"
 

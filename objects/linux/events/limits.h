@@ -1,0 +1,10 @@
+/* Bounds of inotify and epoll, each with its reason. */
+#ifndef OBJECTS_LINUX_EVENTS_LIMITS_H
+#define OBJECTS_LINUX_EVENTS_LIMITS_H
+
+#define WATCHERS_MAX 128       /* as Linux has it for a user */
+#define WATCHES_MAX 524288     /* editors ask for as many */
+#define WATCH_EVENTS_MAX 16384 /* that wait for a watcher, as on Linux */
+#define EPOLLS_NESTED_MAX 4    /* below an epoll, one in another, as on Linux */
+
+#endif
