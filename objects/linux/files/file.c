@@ -12,6 +12,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/events/epoll.h"
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/events/inotify.h"
@@ -22,7 +23,6 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/sockets/socket.h"
-#include "objects/world/python/python.h"
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
 
@@ -123,8 +123,8 @@ int64_t linux_close(int number)
 {
     if (file_or_path_of(number) == NULL)
         return -EBADF;
-    if (process_current()->is_interpreter)
-        seats_note_close(file_or_path_of(number));
+    if (process_current()->is_builtin)
+        syscall_hooks.close(file_or_path_of(number));
     close_number(process_current(), number);
     return 0;
 }

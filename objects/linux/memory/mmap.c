@@ -6,12 +6,12 @@
 
 #include "include/abi.h"
 #include "objects/linux/entry/common.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
-#include "objects/world/python/python.h"
 
 #define LOW_FIRST 0x8000000ull /* for those who want an address of 32 bits */
 #define ALL_RIGHTS (PROT_READ | PROT_WRITE | PROT_EXEC)
@@ -56,10 +56,10 @@ static bool has_room(const struct process *process, uint64_t bytes)
            space_bytes(process->space) + PAGE_UP(bytes) <= process_limit(process, RLIMIT_AS);
 }
 
-/* The interpreter gets no memory that is not there: its objects would be lost when it touches that. */
+/* No overcommit for a built-in process: a page fault without memory would lose its data. */
 static bool is_promised(const struct region *what)
 {
-    return process_current()->is_interpreter && what->node == NULL && !what->shared &&
+    return process_current()->is_builtin && what->node == NULL && !what->shared &&
            (what->rights & PROT_WRITE) != 0;
 }
 
@@ -69,13 +69,12 @@ static void bring_all(uint64_t at, uint64_t bytes, bool writes)
         i += PAGE_BYTES;
 }
 
-/* Its session is charged less for what it gives back. */
 static int64_t unmap(uint64_t at, uint64_t bytes)
 {
     uint64_t before = frames_free();
     int64_t error = space_unmap(process_current()->space, at, bytes);
-    if (process_current()->is_interpreter && frames_free() > before)
-        seats_give_back((frames_free() - before) * PAGE_BYTES);
+    if (process_current()->is_builtin && frames_free() > before)
+        syscall_hooks.unmapped((frames_free() - before) * PAGE_BYTES);
     return error;
 }
 
@@ -133,7 +132,7 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     if (error == 0)
         error = choose_node(&what, file, bytes);
     bool promised = is_promised(&what) && (flags & (MAP_NORESERVE | MAP_STACK)) == 0;
-    if (error == 0 && promised && !seats_may_take(PAGE_UP(bytes)))
+    if (error == 0 && promised && !syscall_hooks.may_map(PAGE_UP(bytes)))
         error = -ENOMEM;
     if (error != 0)
         return error;
@@ -240,7 +239,8 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     if (change.bytes > region->end - at)
         return -EFAULT;
     uint64_t more = change.wanted > change.bytes ? change.wanted - change.bytes : 0;
-    if (more > 0 && (!has_room(process, more) || (is_promised(&what) && !seats_may_take(more))))
+    if (more > 0 &&
+        (!has_room(process, more) || (is_promised(&what) && !syscall_hooks.may_map(more))))
         return -ENOMEM;
     int64_t result = -ENOMEM;
     if (stays && change.bytes > 0 && space_is_free(space, at + change.bytes, more)) {
@@ -264,7 +264,7 @@ int64_t linux_brk(uint64_t end)
         return (int64_t)process->break_end;
     if (after > before && (!has_room(process, after - before) ||
                            !space_is_free(process->space, before, after - before) ||
-                           (is_promised(&what) && !seats_may_take(after - before)) ||
+                           (is_promised(&what) && !syscall_hooks.may_map(after - before)) ||
                            space_map(process->space, before, after - before, true, &what) < 0))
         return (int64_t)process->break_end;
     if (after > before && is_promised(&what))

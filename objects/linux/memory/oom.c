@@ -11,7 +11,7 @@
 static bool can_end(const struct process *process)
 {
     return process->space != NULL && space_pages(process->space) > 0 &&
-           process->oom_score_adj > OOM_SCORE_ADJ_MIN && !process->is_interpreter;
+           process->oom_score_adj > OOM_SCORE_ADJ_MIN && !process->is_builtin;
 }
 
 static int64_t all_frames(void)

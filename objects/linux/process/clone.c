@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
-#include "objects/world/python/python.h"
 
 #define NEEDS_MORE (CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS)
 #define FLAGS_MAX 0x3ffffffffull
@@ -109,7 +109,7 @@ static struct task *make_task(struct process *process, const struct birth *birth
     memcpy(child->name, task->name, sizeof child->name);
     if ((birth->flags & CLONE_CHILD_CLEARTID) != 0)
         child->cleared_at_end = birth->child_id;
-    seats_hand_on(child);
+    syscall_hooks.clone(child);
     return child;
 }
 

@@ -35,10 +35,10 @@ int64_t linux_kill(int id, int number)
     int group = id == 0 ? process_current()->group : -id, found = 0, sent = 0;
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        bool meant = id > 0     ? process == only
-                     : id == -1 ? process != process_current() && process->id != 1 &&
-                                      !process->is_interpreter
-                                : process->group == group;
+        bool meant = id > 0 ? process == only
+                     : id == -1
+                         ? process != process_current() && process->id != 1 && !process->is_builtin
+                         : process->group == group;
         if (!meant)
             continue;
         found++;

@@ -9,8 +9,7 @@
 
 #define PROCESSES_MAX 512 /* a database with some hundred clients; each has a thread at least */
 #define PLACES_KEPT 8     /* of both: programs leave them to who comes from outside to help */
-#define PLACES_KEPT_BY_SESSIONS \
-    24 /* of threads: what Python's sessions start leaves some to new ones */
+#define PLACES_KEPT_BY_SESSIONS 24 /* of threads: what sessions start leaves some to new ones */
 /* A session that has so many threads leaves more, for the threads of others. */
 #define PLACES_OF_SESSION 48
 #define PLACES_KEPT_BY_LARGE_SESSIONS 40

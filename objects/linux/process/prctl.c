@@ -6,11 +6,10 @@
 #include <string.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/capabilities.h"
-#include "objects/world/python/python.h"
-#include "objects/world/python/requests.h"
 
 #define SLACK_USUAL_NS 50000
 
@@ -72,9 +71,11 @@ static int64_t control_identity(struct identity *identity, int what, uint64_t va
 
 int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, uint64_t fourth)
 {
-    if (what == PYTHON_CONTROL)
-        return python_answer(value, second, third, fourth);
-    int64_t result = capabilities_control(what, (const uint64_t[]){value, second, third, fourth});
+    const uint64_t arguments[] = {value, second, third, fourth};
+    int64_t result;
+    if (syscall_hooks.prctl(what, arguments, &result))
+        return result;
+    result = capabilities_control(what, arguments);
     if (result != -ENOSYS)
         return result;
     bool takes_one =

@@ -162,7 +162,7 @@ static bool inherit(struct process *process, const struct process *from)
     process->most_pages = process->children_most_pages = 0;
     process->stop_status = process->tracer = process->orphan_signal = 0;
     process->borrows = process->stopped = process->has_begun = process->adopts = false;
-    process->watched = process->is_interpreter = false;
+    process->watched = process->is_builtin = false;
     process->traced = NULL;
     process->folder = *process_folder(process_current());
     spot_hold(process->folder);

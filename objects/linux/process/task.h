@@ -116,8 +116,9 @@ struct process {
     bool wants_small_pages;                   /* ... which all are; */
     uint32_t personality;                     /* ... and so on: they are but told again */
     bool uses_barriers[2];                    /* as it has said to membarrier */
-    bool is_interpreter;                      /* the world's own Python (python/python.h) */
-    bool tracer_is_privileged;                /* it had CAP_SYS_PTRACE when tracing began */
+    /* Part of the world itself: kill(-1) and the OOM killer spare it. See also entry/hooks.h. */
+    bool is_builtin;
+    bool tracer_is_privileged; /* it had CAP_SYS_PTRACE when tracing began */
     uint64_t reserved[8];
     struct identity identity;         /* of its first task */
     uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
@@ -127,7 +128,7 @@ struct process {
     char name[16], program[256];
 };
 
-/* How far a call has come that waits. When new code takes over (objects/world/update/renewal.h), it is taken back
+/* How far a call has come that waits. In a live update it is taken back
  * and made again from its beginning by that code: what it finds here, it does not do again. Zeros when a
  * call begins. */
 struct call_record {
@@ -140,7 +141,7 @@ struct call_record {
     uint64_t reserved[8];
 };
 
-/* For which session of Python a task works (python/seats.h). Zeros: for none. */
+/* The session (objects/session) for which a task works; the layer above sets it. Zeros: none. */
 struct seat {
     struct session *session;
     struct thread *face;

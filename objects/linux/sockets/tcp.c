@@ -3,11 +3,11 @@
 #include <linux/poll.h>
 #include <stdlib.h>
 
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
-#include "objects/world/python/desktop.h"
 
 /* Those that change what a stream does. */
 static const struct {
@@ -47,12 +47,6 @@ static int64_t tcp_listen(struct socket *socket, int backlog)
     return error_of(status);
 }
 
-/* The desktop's wants a key besides; but who comes there takes places from the owner. */
-static bool is_owners_port(unsigned port)
-{
-    return port == WORLD_PORT || (port == WEB_PORT && desktop_listens());
-}
-
 static void limit_connect(struct socket *socket)
 {
     stream_limit_connect(ip_of(socket)->stream,
@@ -69,9 +63,9 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return error;
     if (socket->listens)
         return -EISCONN;
-    if (is_owners_port(remote.port) && routes_is_own(&remote) &&
+    if (syscall_hooks.is_admin_port(remote.port) && routes_is_own(&remote) &&
         !identity_can(identity_current(), CAP_SYS_ADMIN))
-        return -EACCES; /* whoever comes there is root */
+        return -EACCES;
     enum network_status status;
     if (ip->connecting) {
         status = stream_connected(ip->stream);

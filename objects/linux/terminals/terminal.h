@@ -1,5 +1,5 @@
-/* Terminals within the world: `/dev/ptmx`, what stands at the other end of it, and those of clients
- * (ways/).
+/* Terminals within the world: `/dev/ptmx`, what stands at the other end of it, and those of
+ * the world's clients.
  *
  * One end is the user's, who types and reads a screen; the other one is the programs'. Between them
  * are line editing (line.c), echo, and the keys that send signals, as programs have set them. */

@@ -45,7 +45,7 @@ void python_end_ahead(void)
 
 int64_t ahead_answer(bool waits)
 {
-    if (!process_current()->is_interpreter)
+    if (!process_current()->is_builtin)
         return -EINVAL;
     while (waits && ahead != AHEAD_NOT) {
         ahead = AHEAD_WAITS;

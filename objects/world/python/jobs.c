@@ -110,7 +110,7 @@ struct process *jobs_start_interpreter(char *reason)
     else if (files[0] != NULL || files[2] != NULL)
         file_release(files[0] != NULL ? files[0] : files[2]);
     if (process != NULL)
-        process->is_interpreter = true;
+        process->is_builtin = true;
     return process;
 }
 
@@ -285,7 +285,7 @@ int64_t jobs_take(uint64_t to, uint64_t bytes)
 {
     struct python_job news = {0};
     bool is_shared = jobs_is_shared(process_current());
-    if (!process_current()->is_interpreter || bytes != sizeof news)
+    if (!process_current()->is_builtin || bytes != sizeof news)
         return -EINVAL;
     if (!program_give(to, &news, sizeof news)) /* before anything is taken */
         return -EFAULT;
@@ -300,7 +300,7 @@ int64_t jobs_take(uint64_t to, uint64_t bytes)
 int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes)
 {
     struct thread *thread = seats_find_face(number);
-    struct job *job = thread == NULL || !process_current()->is_interpreter ? NULL : job_of(thread);
+    struct job *job = thread == NULL || !process_current()->is_builtin ? NULL : job_of(thread);
     if (job == NULL || job->stage != JOB_TAKEN || !is_own(job))
         return -ESRCH;
     if (!program_give(to, job->source, bytes < job->source_bytes ? bytes : job->source_bytes))
@@ -314,7 +314,7 @@ int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes)
 
 int64_t jobs_done(int status, bool ends_session)
 {
-    struct thread *thread = process_current()->is_interpreter ? seats_face() : NULL;
+    struct thread *thread = process_current()->is_builtin ? seats_face() : NULL;
     struct job *job = thread == NULL ? NULL : job_of(thread);
     if (thread == thread_current()) { /* one that a program started */
         seats_leave(task_current());

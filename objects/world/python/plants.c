@@ -109,7 +109,7 @@ static struct plant *coming_plant(void)
 {
     struct plant *plant = plant_of(seats_session());
     bool is_coming = plant != NULL && plant->stage != PLANT_SERVES;
-    return is_coming && process_current()->is_interpreter && own_plant() == NULL ? plant : NULL;
+    return is_coming && process_current()->is_builtin && own_plant() == NULL ? plant : NULL;
 }
 
 /* Until it asks for a job, its first task works for the session: it imports what that has. */

@@ -14,6 +14,7 @@
  * - Clients never wait for the interpreter's lock to be let in, be shown a screen, or interrupt.
  * - The interpreter is promised no memory that is not there, and is never ended for want of it.
  *
+ * Interpreters are the processes that have `is_builtin` set (objects/linux/entry/hooks.h).
  * Bounds: limits.h. */
 #ifndef OBJECTS_WORLD_PYTHON_PYTHON_H
 #define OBJECTS_WORLD_PYTHON_PYTHON_H

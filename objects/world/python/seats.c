@@ -67,7 +67,7 @@ void seats_hand_on(struct task *child)
         return;
     child->seat = task->seat;
     thread->at_prompt = true;
-    if (!child->process->is_interpreter) {
+    if (!child->process->is_builtin) {
         child->seat.folder = NULL;
         thread->exec = task->thread->exec;
         thread->sent = task->thread->sent;
@@ -101,8 +101,8 @@ void seats_clear(const struct session *session)
 static bool is_in_front(const struct task *task)
 {
     const struct process *leader = process_of(task->process->group);
-    return task == task->process->first && !task->process->is_interpreter && leader != NULL &&
-           leader->is_interpreter;
+    return task == task->process->first && !task->process->is_builtin && leader != NULL &&
+           leader->is_builtin;
 }
 
 void seats_interrupt(struct thread *face)
@@ -110,7 +110,7 @@ void seats_interrupt(struct thread *face)
     for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
         if (task->seat.face != face || task->seat.face_number != face->number)
             continue;
-        if (task->process->is_interpreter)
+        if (task->process->is_builtin)
             signal_send(task->process, task,
                         face->ending ? PYTHON_SIGNAL_END : PYTHON_SIGNAL_INTERRUPT);
         else if (is_in_front(task))
@@ -139,8 +139,7 @@ void seats_stand_still(void)
 {
     for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
         const struct process *process = task->process;
-        if (!process->is_interpreter ||
-            process->actions[PYTHON_SIGNAL_STAND].handler <= HANDLER_IGNORE)
+        if (!process->is_builtin || process->actions[PYTHON_SIGNAL_STAND].handler <= HANDLER_IGNORE)
             continue;
         task->thread->running = false;
         if (task->seat.session != NULL)

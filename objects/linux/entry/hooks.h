@@ -1,0 +1,35 @@
+/* Where system calls let the layer above take part.
+ *
+ * That layer defines `syscall_hooks`, with every member set. It is a constant and not registered at
+ * run time, because state that outlives a live update must hold no pointer to code. Each hook runs
+ * in the task that makes the system call. */
+#ifndef OBJECTS_LINUX_ENTRY_HOOKS_H
+#define OBJECTS_LINUX_ENTRY_HOOKS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct file;
+struct task;
+
+struct syscall_hooks {
+    /* clone(2) has made `child`, which has not run yet. */
+    void (*clone)(struct task *child);
+    /* True if the layer above implements this option of prctl(2); `result` is then the call's. */
+    bool (*prctl)(int option, const uint64_t arguments[4], int64_t *result);
+    /* True if connect(2) to this TCP port of a local address needs CAP_SYS_ADMIN. */
+    bool (*is_admin_port)(unsigned port);
+
+    /* The rest is called only in processes that have `is_builtin` set. */
+
+    /* close(2) is about to close a descriptor of `file`. */
+    void (*close)(const struct file *file);
+    /* The process asks for private, writable, anonymous memory. False: the call gets none. */
+    bool (*may_map)(uint64_t bytes);
+    /* Unmapping has freed so much memory. */
+    void (*unmapped)(uint64_t bytes);
+};
+
+extern const struct syscall_hooks syscall_hooks;
+
+#endif

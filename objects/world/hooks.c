@@ -1,0 +1,29 @@
+/* What Python and the desktop add to system calls. */
+#include "objects/linux/entry/hooks.h"
+
+#include "objects/core/limits.h"
+#include "objects/world/python/desktop.h"
+#include "objects/world/python/python.h"
+#include "objects/world/python/requests.h"
+
+static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *result)
+{
+    if (option != PYTHON_CONTROL)
+        return false;
+    *result = python_answer(arguments[0], arguments[1], arguments[2], arguments[3]);
+    return true;
+}
+
+/* A client of WORLD_PORT is root. The desktop asks for a key, but its clients use up connections
+ * that the owner needs. */
+static bool is_admin_port(unsigned port)
+{
+    return port == WORLD_PORT || (port == WEB_PORT && desktop_listens());
+}
+
+const struct syscall_hooks syscall_hooks = {.clone = seats_hand_on,
+                                            .prctl = answer_prctl,
+                                            .is_admin_port = is_admin_port,
+                                            .close = seats_note_close,
+                                            .may_map = seats_may_take,
+                                            .unmapped = seats_give_back};
