@@ -1,13 +1,13 @@
 /* What a process may learn of others: their memory, and what they share. */
 #include <asm-generic/errno.h>
 #include <linux/kcmp.h>
+#include <string.h>
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/procfs/proc.h"
 
 bool process_may_access(const struct process *process, unsigned by)
 {
@@ -30,6 +30,32 @@ static int64_t find_other(int id, const struct process **process)
 }
 
 /* --- Memory ----------------------------------------------------------------------------------- */
+
+int64_t process_copy(const struct process *process, uint64_t at, void *buffer, size_t bytes,
+                     bool writes)
+{
+    struct space *before = space_entered();
+    static uint8_t piece[PAGE_BYTES];
+    size_t done = 0;
+    while (done < bytes && process->space != NULL) {
+        size_t left = PAGE_BYTES - (at + done) % PAGE_BYTES;
+        size_t count = bytes - done < left ? bytes - done : left;
+        const struct region *region = space_region(process->space, at + done);
+        if (region == NULL || region->first > at + done || region->rights == 0 ||
+            !space_fault(process->space, at + done, writes, false))
+            break;
+        if (writes)
+            memcpy(piece, (char *)buffer + done, count);
+        space_enter(process->space);
+        memcpy(writes ? (void *)(at + done) : piece, writes ? piece : (const void *)(at + done),
+               count);
+        space_enter(before);
+        if (!writes)
+            memcpy((char *)buffer + done, piece, count);
+        done += count;
+    }
+    return done == 0 && bytes > 0 ? -EIO : (int64_t)done;
+}
 
 /* No more than a page of each. False: nothing was copied. */
 static bool copy_part(const struct process *other, uint64_t theirs, uint64_t own, size_t bytes,

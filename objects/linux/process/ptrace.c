@@ -10,7 +10,6 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/procfs/proc.h"
 
 enum { LAST_SIGNAL = 64 };
 

@@ -213,6 +213,9 @@ void task_save_bases(struct task *task);
 /* The access check of ptrace(2), by the current task's ids REAL or FOR_FILES. All tasks of a
  * process share its memory and files, so each one must allow it. */
 bool process_may_access(const struct process *process, unsigned by);
+/* From or to the memory of any process; returns bytes, or -EIO where nothing can stand. */
+int64_t process_copy(const struct process *process, uint64_t at, void *buffer, size_t bytes,
+                     bool writes);
 /* What is told of ends, stops and the like. */
 const void *processes_events(void);
 /* All tasks of the process end at their next step. */

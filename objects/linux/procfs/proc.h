@@ -91,9 +91,6 @@ int64_t proc_fill_sizes(struct text *text, const struct node *node);
 int64_t proc_fill_oom_score(struct text *text, const struct node *node);
 int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node);
 int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size_t bytes);
-/* From or to the memory of any process; returns bytes, or -EIO where nothing can stand. */
-int64_t process_copy(const struct process *process, uint64_t at, void *buffer, size_t bytes,
-                     bool writes);
 
 /* proc_system.c, proc_network.c */
 void proc_add_system(struct node *folder);

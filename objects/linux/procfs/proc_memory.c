@@ -17,32 +17,6 @@
 
 #define NAME_COLUMN 73
 
-int64_t process_copy(const struct process *process, uint64_t at, void *buffer, size_t bytes,
-                     bool writes)
-{
-    struct space *before = space_entered();
-    static uint8_t piece[PAGE_BYTES];
-    size_t done = 0;
-    while (done < bytes && process->space != NULL) {
-        size_t left = PAGE_BYTES - (at + done) % PAGE_BYTES;
-        size_t count = bytes - done < left ? bytes - done : left;
-        const struct region *region = space_region(process->space, at + done);
-        if (region == NULL || region->first > at + done || region->rights == 0 ||
-            !space_fault(process->space, at + done, writes, false))
-            break;
-        if (writes)
-            memcpy(piece, (char *)buffer + done, count);
-        space_enter(process->space);
-        memcpy(writes ? (void *)(at + done) : piece, writes ? piece : (const void *)(at + done),
-               count);
-        space_enter(before);
-        if (!writes)
-            memcpy((char *)buffer + done, piece, count);
-        done += count;
-    }
-    return done == 0 && bytes > 0 ? -EIO : (int64_t)done;
-}
-
 /* It is the memory of the program that runs now, not of a later one. */
 static int64_t memory_open(struct file *file)
 {
