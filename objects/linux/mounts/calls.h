@@ -1,12 +1,8 @@
-/* The calls of Linux that this room answers, and what /proc tells of it. Each call returns a result,
- * or a negative error number. */
+/* The system calls of this folder. Each returns a result, or a negative error number. */
 #ifndef OBJECTS_LINUX_MOUNTS_CALLS_H
 #define OBJECTS_LINUX_MOUNTS_CALLS_H
 
 #include <stdint.h>
-
-struct node;
-struct text;
 
 /* mount_calls.c */
 extern uint32_t mounts_changes; /* how many programs have made; an event */
@@ -19,7 +15,5 @@ void mounts_add_usual(void);
 /* reports.c */
 int64_t linux_statfs(uint64_t path, uint64_t to);
 int64_t linux_fstatfs(int number, uint64_t to);
-int64_t proc_fill_mounts(struct text *text, const struct node *node);
-int64_t proc_fill_mountinfo(struct text *text, const struct node *node);
 
 #endif
