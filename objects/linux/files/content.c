@@ -20,7 +20,6 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
-#include "objects/linux/procfs/proc.h"
 
 #define NO_WRITING (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)
 
@@ -267,8 +266,7 @@ int64_t linux_lseek(int number, int64_t offset, int from)
     }
     int64_t end = file->node == NULL ? 0 : (int64_t)file->node->bytes;
     int64_t base = from == SEEK_SET ? 0 : from == SEEK_CUR ? (int64_t)file->position : end;
-    bool has_end = file->kind != &file_memory;
-    if (from < 0 || from > (has_end ? SEEK_END : SEEK_CUR) ||
+    if (from < 0 || from > (file->kind->has_no_end ? SEEK_CUR : SEEK_END) ||
         __builtin_add_overflow(base, offset, &base) || base < 0)
         return -EINVAL;
     file->position = (uint64_t)base;

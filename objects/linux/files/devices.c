@@ -11,6 +11,7 @@
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/terminals/terminal.h"
@@ -136,7 +137,7 @@ void devices_init(void)
         node->device_number = devices[i].number;
     }
     terminals_init();
-    proc_init();
+    generated_nodes_init();
     (void)tree_make("/dev/fd", S_IFLNK | 0777, "/proc/self/fd", 13);
     (void)tree_make("/dev/stdin", S_IFLNK | 0777, "/proc/self/fd/0", 15);
     (void)tree_make("/dev/stdout", S_IFLNK | 0777, "/proc/self/fd/1", 15);

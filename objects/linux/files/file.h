@@ -18,6 +18,7 @@ struct node;
 struct file_kind {
     const char *name; /* as /proc tells it, where there is no node; NULL: as its type */
     bool seeks;       /* it has positions */
+    bool has_no_end;  /* lseek(2) refuses SEEK_END */
     int64_t (*open)(struct file *file); /* of a node with this kind; NULL: nothing is to be done */
     uint32_t mode;                      /* as stat tells it, where there is no node */
     int64_t (*read)(struct file *file, void *buffer, size_t bytes);
@@ -57,7 +58,7 @@ struct piece {
     uint64_t at, bytes;
 };
 
-extern const struct file_kind file_regular, file_folder, file_terminal, file_pipe, file_filled;
+extern const struct file_kind file_regular, file_folder, file_terminal, file_pipe;
 
 /* NULL: there is no memory. `state` is what is awaited, too. */
 struct file *file_new(const struct file_kind *kind, uint32_t flags, void *state);
@@ -110,7 +111,5 @@ int64_t eventfd_add(int number, uint64_t more);
 /* Devices, into the tree. */
 void devices_init(void);
 const struct file_kind *device_of(uint32_t number);
-/* /proc (proc.c). */
-void proc_init(void);
 
 #endif

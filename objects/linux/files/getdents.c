@@ -6,9 +6,9 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/procfs/proc.h"
 
 /* One entry, as getdents64 has it and as getdents has it: there the kind stands in the last byte. */
 struct listed {
@@ -86,8 +86,8 @@ static int64_t list_folder(int number, uint64_t at, unsigned bytes, bool old)
         return -EINVAL;
     if (folder->links == 0 || (folder->owner != 0 && process_of(folder->owner) == NULL))
         return -ENOENT;
-    if (proc_file_of(folder)->list != NULL)
-        proc_file_of(folder)->list(folder);
+    if (node_operations_of(folder)->list != NULL)
+        node_operations_of(folder)->list(folder);
     struct list list = {.at = at, .room = bytes, .old = old};
     put_all(&list, file);
     node_note_access(folder);

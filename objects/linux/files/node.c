@@ -6,13 +6,13 @@
 
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/procfs/proc.h"
 
 struct node *node_new(uint32_t mode)
 {
@@ -164,10 +164,10 @@ bool node_set_text(struct node *link, const char *text, size_t bytes)
 
 int64_t node_refresh(struct node *link)
 {
-    if (proc_file_of(link)->fill == NULL)
+    if (node_operations_of(link)->read_link == NULL)
         return link->text == NULL ? -ENOENT : 0;
     char text[PATH_BYTES_MAX];
-    int64_t bytes = proc_read_link(link, text, sizeof text);
+    int64_t bytes = node_operations_of(link)->read_link(link, text, sizeof text);
     if (bytes < 0)
         return bytes;
     return node_set_text(link, text, (size_t)bytes) ? 0 : -ENOMEM;

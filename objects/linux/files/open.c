@@ -11,12 +11,12 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/procfs/proc.h"
 
 #define KEPT_FLAGS \
     (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY)
@@ -83,12 +83,13 @@ static int64_t check_kind(const struct node *node, const struct place *place, ui
 
 static const struct file_kind *kind_of(const struct node *node)
 {
-    return node->device != NULL               ? node->device
-           : S_ISDIR(node->mode)              ? &file_folder
-           : S_ISFIFO(node->mode)             ? &file_pipe
-           : proc_file_of(node)->fill != NULL ? &file_filled
-           : S_ISREG(node->mode)              ? &file_regular
-                                              : NULL;
+    const struct file_kind *generated = node_operations_of(node)->kind;
+    return node->device != NULL   ? node->device
+           : S_ISDIR(node->mode)  ? &file_folder
+           : S_ISFIFO(node->mode) ? &file_pipe
+           : generated != NULL    ? generated
+           : S_ISREG(node->mode)  ? &file_regular
+                                  : NULL;
 }
 
 /* A pipe without its other end lets wait. */

@@ -16,7 +16,6 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/procfs/proc.h"
 
 /* --- Finding ---------------------------------------------------------------------------------- */
 

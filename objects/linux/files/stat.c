@@ -10,6 +10,7 @@
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
@@ -17,7 +18,6 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/procfs/proc.h"
 
 #define NS_PER_S 1000000000ull
 #define US_PER_S 1000000
@@ -52,8 +52,8 @@ static struct statx_timestamp time_of(uint64_t ns)
 
 static int64_t tell(struct node *node, uint64_t to)
 {
-    if (S_ISDIR(node->mode) && proc_file_of(node)->list != NULL)
-        proc_file_of(node)->list(node);
+    if (S_ISDIR(node->mode) && node_operations_of(node)->list != NULL)
+        node_operations_of(node)->list(node);
     uint32_t volume = volume_of(node)->number;
     const struct statx_timestamp accessed = time_of(node->accessed_ns),
                                  changed = time_of(node->changed_ns),
@@ -116,8 +116,8 @@ int64_t linux_statx(int from, uint64_t path, int flags, unsigned mask, uint64_t 
     if (error != 0)
         return error;
     struct node *node = place.node;
-    if (S_ISDIR(node->mode) && proc_file_of(node)->list != NULL)
-        proc_file_of(node)->list(node);
+    if (S_ISDIR(node->mode) && node_operations_of(node)->list != NULL)
+        node_operations_of(node)->list(node);
     bool is_root = place.mount != NULL && node == place.mount->root;
     const struct statx told = {.stx_mask = STATX_BASIC_STATS | STATX_MNT_ID |
                                            (node->born_ns != 0 ? mask & STATX_BTIME : 0),

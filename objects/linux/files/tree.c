@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "objects/linux/files/acl.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
-#include "objects/linux/procfs/proc.h"
 
 static struct node root;
 
@@ -84,8 +84,8 @@ static int64_t go_up(const struct walk *walk, struct place *place)
 static int64_t go_down(const struct walk *walk, struct place *place)
 {
     struct node *folder = place->folder;
-    if (proc_file_of(folder)->list != NULL)
-        proc_file_of(folder)->list(folder);
+    if (node_operations_of(folder)->list != NULL)
+        node_operations_of(folder)->list(folder);
     const struct entry *entry = folder_entry(folder, place->name);
     place->node = entry == NULL ? NULL : entry->node;
     if (place->node == NULL || place->node->mounts == NULL)
@@ -93,15 +93,16 @@ static int64_t go_down(const struct walk *walk, struct place *place)
     return arrive(walk, spot_top(place_spot(place)), place);
 }
 
-/* By a link of /proc that leads to a node, not to a path. */
+/* By a magic link, which leads to a node, not to a path. */
 static int64_t jump(const struct walk *walk, struct place *place)
 {
     uint32_t bounds = walk->search->bounds;
-    if (!proc_may_look_into(place->node))
-        return -EACCES;
-    struct spot target = proc_file_of(place->node)->target(place->node);
-    if (target.node == NULL || (bounds & RESOLVE_NO_MAGICLINKS) != 0)
-        return target.node == NULL ? -ENOENT : -ELOOP;
+    struct spot target;
+    int64_t error = node_operations_of(place->node)->follow(place->node, &target);
+    if (error != 0)
+        return error;
+    if ((bounds & RESOLVE_NO_MAGICLINKS) != 0)
+        return -ELOOP;
     if ((bounds & (RESOLVE_BENEATH | RESOLVE_IN_ROOT)) != 0)
         return -EXDEV;
     place->folder = NULL;
@@ -115,10 +116,10 @@ static int64_t follow_link(struct walk *walk, struct place *place)
     if (++walk->links > LINKS_FOLLOWED_MAX || (search->bounds & RESOLVE_NO_SYMLINKS) != 0 ||
         mount_has(place->mount, ST_NOSYMFOLLOW))
         return -ELOOP;
-    if (proc_file_of(link)->target != NULL)
+    if (node_operations_of(link)->follow != NULL)
         return jump(walk, place);
     int64_t error = node_refresh(link);
-    if (proc_file_of(link)->fill == NULL)
+    if (node_operations_of(link)->read_link == NULL)
         node_note_access(link);
     if (error == 0 && link->bytes == 0)
         error = -ENOENT;
@@ -277,7 +278,7 @@ int64_t tree_make_folders(const char *path)
         memcpy(folder, path, (size_t)(end - path));
         folder[end - path] = 0;
         int64_t error = tree_find(&root, folder, true, &place);
-        if (error == 0 && place.node == NULL && proc_file_of(place.folder)->list != NULL)
+        if (error == 0 && place.node == NULL && node_operations_of(place.folder)->list != NULL)
             error = -EACCES;
         if (error == 0 && place.node == NULL && tree_add(&place, S_IFDIR | 0755) == NULL)
             error = -ENOSPC;

@@ -45,8 +45,8 @@ struct node {
     uint32_t entries, folders;    /* ... how many there are, and folders among them */
     const struct file_kind *device;
     void *bound;     /* the socket that listens at this name; the pipe behind it; a terminal */
-    uint16_t made;   /* what makes it anew each time (system/proc.h); 0: nothing does */
-    int owner, item; /* of /proc: a process, and which of its tasks or open files */
+    uint16_t made;   /* selects its operations (node_operations.h); 0: a stored node */
+    int owner, item; /* if generated: a process, and one of its tasks or open files */
     struct volume *volume; /* NULL: the first one */
     struct mount *mounts;  /* that stand on it */
     uint64_t born_ns;

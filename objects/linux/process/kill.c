@@ -3,9 +3,9 @@
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
-#include "objects/linux/procfs/proc.h"
 
 static struct signal_info from_here(int number, int code)
 {
@@ -111,10 +111,17 @@ int64_t linux_rt_tgsigqueueinfo(int group, int id, int number, uint64_t told)
     return may_tell(&info, group) ? send_to_task(group, id, &info) : -EPERM;
 }
 
+static int process_of_node(const struct node *node)
+{
+    if (node == NULL || node_operations_of(node)->process_id == NULL)
+        return 0;
+    return node_operations_of(node)->process_id(node);
+}
+
 int64_t linux_pidfd_send_signal(int number, int signal, uint64_t told, uint32_t flags)
 {
     const struct file *file = file_of(number);
-    int by_folder = file == NULL ? 0 : proc_folder_process(file->node);
+    int by_folder = file == NULL ? 0 : process_of_node(file->node);
     int64_t id = by_folder != 0 ? by_folder : pidfd_process(number);
     struct signal_info info;
     if (id < 0 || flags != 0)

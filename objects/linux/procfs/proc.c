@@ -9,6 +9,7 @@
 
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/process/task.h"
@@ -41,11 +42,6 @@ static const struct proc_file *const tables[PROC_TABLES] = {[PROC_NONE] = none,
 const struct proc_file *proc_file_of(const struct node *node)
 {
     return &tables[node->made >> 8][node->made & 255];
-}
-
-int proc_folder_process(const struct node *node)
-{
-    return node != NULL && proc_file_of(node) == &folders[PROC_A_PROCESS] ? node->owner : 0;
 }
 
 struct process *proc_process(const struct node *node)
@@ -147,7 +143,14 @@ const struct file_kind file_changing = {.seeks = true,
                                         .ready = changing_ready,
                                         .close = filled_close};
 
-int64_t proc_read_link(const struct node *link, char *told, size_t bytes_max)
+/* --- Operations of nodes ---------------------------------------------------------------------- */
+
+static void list(struct node *folder)
+{
+    proc_file_of(folder)->list(folder);
+}
+
+static int64_t read_link(const struct node *link, char *told, size_t bytes_max)
 {
     struct text text = {0};
     if (proc_file_of(link)->target != NULL && !proc_may_look_into(link))
@@ -162,6 +165,32 @@ int64_t proc_read_link(const struct node *link, char *told, size_t bytes_max)
     }
     text_free(&text);
     return result;
+}
+
+static int64_t follow(const struct node *link, struct spot *target)
+{
+    if (!proc_may_look_into(link))
+        return -EACCES;
+    *target = proc_file_of(link)->target(link);
+    return target->node == NULL ? -ENOENT : 0;
+}
+
+static int process_id(const struct node *node)
+{
+    return proc_file_of(node) == &folders[PROC_A_PROCESS] ? node->owner : 0;
+}
+
+const struct node_operations *node_operations_of(const struct node *node)
+{
+    static const struct node_operations stored = {0};
+    static const struct node_operations folder = {.list = list, .process_id = process_id};
+    static const struct node_operations text = {.kind = &file_filled, .read_link = read_link};
+    static const struct node_operations magic_link = {
+        .kind = &file_filled, .read_link = read_link, .follow = follow};
+    const struct proc_file *file = proc_file_of(node);
+    if (file->fill != NULL)
+        return file->target != NULL ? &magic_link : &text;
+    return file->list != NULL ? &folder : &stored;
 }
 
 /* --- Folders that are listed anew ------------------------------------------------------------- */
@@ -269,7 +298,7 @@ static int64_t fill_own_task(struct text *text, const struct node *node)
     return 0;
 }
 
-void proc_init(void)
+void generated_nodes_init(void)
 {
     struct node *folder = tree_make("/proc", S_IFDIR | 0555, NULL, 0);
     if (folder == NULL || folder->made != 0)

@@ -2,7 +2,7 @@
  *
  * What a node of /proc is stands in a table, and the node has its number there: so a newer release
  * finds its own functions for it. Each file below has tables for a part. Lines are added at their
- * ends and never move. */
+ * ends and never move. Other folders see only files/node_operations.h. */
 #ifndef OBJECTS_LINUX_PROCFS_PROC_H
 #define OBJECTS_LINUX_PROCFS_PROC_H
 
@@ -35,19 +35,12 @@ struct proc_file {
 /* What makes this node; all zeros for one that stands by itself. Never NULL. */
 const struct proc_file *proc_file_of(const struct node *node);
 
-/* The number of the process whose folder this is. 0: it is no such folder, or NULL. */
-int proc_folder_process(const struct node *node);
-
 /* The current task may look into the process that the node tells of. */
 bool proc_may_look_into(const struct node *node);
 
-/* The text behind a link. Its bytes, or a negative error number. */
-int64_t proc_read_link(const struct node *link, char *text, size_t bytes_max);
-
-/* -- For the files of this folder -- */
-
 enum proc_table { PROC_NONE, PROC_FOLDERS, PROC_PROCESS, PROC_SYSTEM, PROC_NETWORK, PROC_TABLES };
 
+extern const struct file_kind file_filled;   /* of those with `fill` */
 extern const struct file_kind file_changing; /* of those with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
 

@@ -49,6 +49,7 @@ static int64_t memory_write(struct file *file, const void *data, size_t bytes)
 
 KEPT(071)
 const struct file_kind file_memory = {.seeks = true,
+                                      .has_no_end = true,
                                       .mode = S_IFREG | 0600,
                                       .open = memory_open,
                                       .read = memory_read,

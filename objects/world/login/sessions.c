@@ -12,7 +12,6 @@
 #include "objects/core/threads.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/procfs/proc.h"
 #include "objects/linux/terminals/terminal.h"
 #include "objects/session/input.h"
 #include "objects/session/session.h"

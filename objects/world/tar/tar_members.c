@@ -8,10 +8,10 @@
 #include "objects/core/console.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/mounts/volume.h"
-#include "objects/linux/procfs/proc.h"
 #include "objects/world/tar/limits.h"
 
 enum outcome { MADE, NO_MEMORY, ABOVE_ROOT, NO_PLACE, OWN, FULL_FOLDER, NO_TARGET, UNKNOWN };
@@ -95,7 +95,7 @@ static bool is_folder_there(struct tar_member *member, const char *path)
         return false;
     /* Of a mount point it tells what the mount covers: there /dev/shm is for root alone. */
     bool is_mounted = place.node->volume != NULL && place.node == place.node->volume->root;
-    if (proc_file_of(place.node)->list == NULL && !is_mounted)
+    if (node_operations_of(place.node)->list == NULL && !is_mounted)
         set_facts(place.node, member);
     return true;
 }
@@ -164,8 +164,8 @@ static enum outcome put_file(struct tar_member *member, struct node *content, co
         error = tree_find(tree_root(), path, false, &place);
     struct node *there = error == 0 ? place.node : NULL;
     if (error == -EACCES ||
-        (error == 0 && place.folder != NULL && proc_file_of(place.folder)->list != NULL) ||
-        (there != NULL && proc_file_of(there)->fill != NULL))
+        (error == 0 && place.folder != NULL && node_operations_of(place.folder)->list != NULL) ||
+        (there != NULL && node_operations_of(there)->kind != NULL))
         return OWN;
     if (there != NULL && place.folder != NULL && place_is_covered(&place))
         return there->entries > 0 ? FULL_FOLDER : OWN;
@@ -179,7 +179,7 @@ static enum outcome put_file(struct tar_member *member, struct node *content, co
         return MADE;
     }
     if (there != NULL && S_ISDIR(there->mode) &&
-        (there->entries > 0 || proc_file_of(there)->list != NULL))
+        (there->entries > 0 || node_operations_of(there)->list != NULL))
         return FULL_FOLDER;
     struct node *node;
     enum outcome outcome = find_node(member, content, &node);

@@ -9,10 +9,10 @@
 #include "objects/core/console.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/procfs/proc.h"
 
 static _Alignas(4096) uint8_t memory[SMALL_TREE_PAGES][PAGE_BYTES];
 static bool taken[SMALL_TREE_PAGES];
@@ -99,39 +99,9 @@ int64_t identity_may(const struct identity *identity, const struct node *node, u
     return 0;
 }
 
-bool proc_may_look_into(const struct node *node)
+const struct node_operations *node_operations_of(const struct node *node)
 {
+    static const struct node_operations stored;
     (void)node;
-    return true;
-}
-
-const struct proc_file *proc_file_of(const struct node *node)
-{
-    static const struct proc_file none;
-    (void)node;
-    return &none;
-}
-
-int64_t proc_read_link(const struct node *link, char *text, size_t bytes_max)
-{
-    (void)link, (void)text, (void)bytes_max;
-    return -1;
-}
-
-const struct file_kind *device_of(uint32_t number)
-{
-    (void)number;
-    return NULL;
-}
-
-void console_log(const char *line)
-{
-    CHECK(strchr(line, '\n') == NULL);
-    lines++;
-}
-
-void world_check_failed(const char *condition, const char *file, int line)
-{
-    fprintf(stderr, "%s:%d: CHECK(%s) failed\n", file, line, condition);
-    abort();
+    return &stored;
 }
