@@ -7,7 +7,8 @@
  * Constants to which state points, such as tables of functions, have fixed places too: KEPT.
  *
  * Numbers: 0 is for the entry of new code; 1 to 19 objects/core and objects/network, 20 to 39
- * objects/session, 40 to 59 objects/ssh, 170 to 179 objects/web, all others up to 199 objects/linux. */
+ * objects/session, 40 to 59 objects/ssh, 170 to 179 objects/web, all others up to 199
+ * objects/linux and objects/world. */
 #ifndef OBJECTS_GATES_H
 #define OBJECTS_GATES_H
 

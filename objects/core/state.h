@@ -1,7 +1,7 @@
 /* How a world's state grows and changes its layout when new code takes over (a live update).
  *
- * objects/linux/README.md has the rules and the steps. objects/world/update/state_form checks each use of
- * the macros here against the recorded layout. */
+ * objects/world/update/README.md has the rules and the steps. objects/world/update/state_form
+ * checks each use of the macros here against the recorded layout. */
 #ifndef OBJECTS_CORE_STATE_H
 #define OBJECTS_CORE_STATE_H
 

@@ -1,6 +1,6 @@
 /* lwIP's DNS client. Nothing asks it for a name: programs ask the resolver themselves, as on Linux.
- * Its variables and its gate belong to the form of the state (objects/linux/README.md), which keeps
- * them here. */
+ * Its variables and its gate belong to the form of the state (objects/world/update/README.md),
+ * which keeps them here. */
 #ifndef OBJECTS_RESOLVER_H
 #define OBJECTS_RESOLVER_H
 

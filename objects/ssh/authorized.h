@@ -1,6 +1,6 @@
 /* Who may enter by ssh: the cluster's owner, and whose key stands in a list, in OpenSSH's format.
- * objects/world/login/ssh_keys.c has the lists and their rules. Why a line does not count is told to
- * whoever comes with its key. */
+ * objects/world/login/ssh_keys.c has the lists and their rules. Why a line does not count is told
+ * to whoever comes with its key. */
 #ifndef OBJECTS_SSH_AUTHORIZED_H
 #define OBJECTS_SSH_AUTHORIZED_H
 

@@ -1,7 +1,8 @@
-/* A world whose code can be replaced while its state stays (objects/world/update/renewal.h). Constants and
- * code have 1 MiB each, whatever they need; state begins behind them. The build puts the fixed places
- * of KEPT constants and of gates (objects/core/gates.h) where KEPT_PLACES and GATE_PLACES stand. All
- * other PLACES are of forms/: the digests of all forms, and the addresses of recorded variables. */
+/* A world whose code can be replaced while its state stays (objects/world/update/renewal.h).
+ * Constants and code have 1 MiB each, whatever they need; state begins behind them. The build puts
+ * the fixed places of KEPT constants and of gates (objects/core/gates.h) where KEPT_PLACES and
+ * GATE_PLACES stand. All other PLACES are of forms/: the digests of all forms, and the addresses of
+ * recorded variables. */
 ENTRY(world_start)
 
 PHDRS
@@ -54,7 +55,7 @@ SECTIONS
         recorded_data_end = .;
         *(.data .data.*)
         ASSERT(. == recorded_data_end,
-            "a variable with an initial value is new or was renamed: see objects/linux/README.md");
+            "a variable with an initial value is new or renamed: objects/world/update/README.md");
     } :data
     /* Each page that an epoch writes to costs a fault and a comparison: so the arrays, which are
      * aligned more, stand first, and all small variables, many of which change with each call,

@@ -1,4 +1,4 @@
-"""`/` is `root` (objects/programs/cpython/world/tree.py): what Python and a shell see of each other."""
+"""`/` is `root` (CPython's world/tree.py): what Python and a shell see of each other."""
 
 import os
 import random

@@ -4,7 +4,8 @@
     tests/web/server.py [PORT]        then open the address that it prints
 
 Serves objects/web/page as it stands, so a reload shows what you changed, with the very logic that
-the world runs (objects/programs/cpython/modules/desktop) on a `root` of plain objects (stand_in.py).
+the world runs (objects/programs/cpython/modules/desktop) on a `root` of plain objects
+(stand_in.py).
 
 Control is by /development/WORD: `kill` (the host dies), `mend` (all nodes are back), `cut` (all
 connections end), `leave` (the cookie is void). Libraries come from build/page: `make page` first.

@@ -211,7 +211,8 @@ class Output:
 
 
 class Browser:
-    """The seam of objects/programs/cpython/modules/desktop. `deliver(client, text)` sends a frame."""
+    """The seam of objects/programs/cpython/modules/desktop. `deliver(client, text)` sends a
+    frame."""
 
     def __init__(self, world, deliver):
         self.world, self.deliver = world, deliver

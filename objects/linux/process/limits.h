@@ -1,5 +1,6 @@
 /* Bounds of processes and of what they share, each with its reason. Threads have theirs in
- * objects/core/world_bounds.h: the library needs to know it, too. `ulimit` shows those that Linux has. */
+ * objects/core/world_bounds.h: the library needs to know it, too. `ulimit` shows those that Linux
+ * has. */
 #ifndef OBJECTS_LINUX_PROCESS_LIMITS_H
 #define OBJECTS_LINUX_PROCESS_LIMITS_H
 

@@ -1,10 +1,11 @@
 /* The world's own server of files, for sftp, scp, `eidolon put` and `get` in any system.
  *
- * It is a Linux program (server/), which the personality has among its constants. So it has the rights
- * of its user and no more, sees all that programs see, and goes on when new code takes over.
+ * It is a Linux program (objects/programs/file_server), which the personality has among its
+ * constants. So it has the rights of its user and no more, sees all that programs see, and goes on
+ * when new code takes over.
  *
- *   file-server sftp     server/sftp.c
- *   file-server files    server/files.c */
+ *   file-server sftp     sftp.c
+ *   file-server files    files.c */
 #ifndef OBJECTS_WORLD_LOGIN_FILE_SERVER_H
 #define OBJECTS_WORLD_LOGIN_FILE_SERVER_H
 

@@ -1,4 +1,4 @@
-/* The program of server/, as data. */
+/* The program of objects/programs/file_server, as data. */
     .section .rodata.file_server_image, "a"
     .balign 16
     .globl file_server_image, file_server_image_end

@@ -1,9 +1,10 @@
 /* What `eidolon shell --session` says to the world before it comes as a viewer.
  *
- * The first line is `exec /sessions/begin/NAME BYTES`, and BYTES of a wish (objects/world/port/run.h)
- * follow. With `/sessions/anew/` a session whose program has ended gives way; one of Python that
- * nobody uses, as `main` at first, always does. The world says `sessions 1`, then answers as
- * objects/session/answer.h has it: `begun`, or `found` if there is one already. */
+ * The first line is `exec /sessions/begin/NAME BYTES`, and BYTES of a wish
+ * (objects/world/port/run.h) follow. With `/sessions/anew/` a session whose program has ended gives
+ * way; one of Python that nobody uses, as `main` at first, always does. The world says `sessions
+ * 1`, then answers as objects/session/answer.h has it: `begun`, or `found` if there is one
+ * already. */
 #include <stdlib.h>
 #include <string.h>
 

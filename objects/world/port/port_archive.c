@@ -10,7 +10,7 @@
  * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h), and then
  * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
  * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
- * Directly behind `h` it hears `z 1` if the warning of ../system/random.h is due, else `z 0`.
+ * Directly behind `h` it hears `z 1` if the warning of misc/random.h is due, else `z 0`.
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */

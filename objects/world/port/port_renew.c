@@ -3,7 +3,7 @@
  * The world says `p 1`, the number of these rules, and at last `x 0`: newer code has taken over, `x 1`: it
  * had this code already, or `r BYTES` with a sentence why the older one goes on.
  *
- * `renew warned`: the owner has read the warning of ../system/random.h. The answer ends with `x 1`. */
+ * `renew warned`: the owner has read the warning of misc/random.h. The answer ends with `x 1`. */
 #include "objects/core/gates.h"
 #include "objects/linux/misc/random.h"
 #include "objects/session/port.h"

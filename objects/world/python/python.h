@@ -31,7 +31,8 @@ bool python_is_there(void);
 /* Has the system a `python3` of another version, whose packages ours does not see? */
 bool python_has_rival(void);
 
-/* The interpreter starts now, and waits before it takes a job (objects/programs/cpython/ahead.h). */
+/* The interpreter starts now, and waits before it takes a job
+ * (objects/programs/cpython/ahead.h). */
 void python_start_ahead(void);
 bool python_is_ahead(void);
 /* Has it neither come so far nor ended? */

@@ -1,4 +1,4 @@
-/* The program of systemctl/, as data. */
+/* The program of objects/programs/systemctl, as data. */
     .section .rodata.systemctl_image, "a"
     .globl systemctl_image, systemctl_image_end
 systemctl_image:

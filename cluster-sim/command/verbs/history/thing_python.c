@@ -1,5 +1,5 @@
-/* A thing of a world with CPython, from then to now. objects/programs/cpython/world/past.py does the work in
- * both, and has the lines that it prints. They pass through a file without a name. */
+/* A thing of a world with CPython, from then to now. objects/programs/cpython/world/past.py does
+ * the work in both, and has the lines that it prints. They pass through a file without a name. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
