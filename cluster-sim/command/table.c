@@ -23,6 +23,7 @@
 #include "cluster-sim/command/rootfs/bring.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/time_server.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/backup/recover.h"
@@ -36,6 +37,8 @@
 #include "cluster-sim/command/verbs/history/rewind.h"
 #include "cluster-sim/command/verbs/history/thing.h"
 #include "cluster-sim/command/verbs/image.h"
+#include "cluster-sim/command/verbs/monitor_key.h"
+#include "cluster-sim/command/verbs/ntp.h"
 #include "cluster-sim/command/verbs/resize.h"
 #include "cluster-sim/command/verbs/upgrade.h"
 #include "include/boot_config.h"
@@ -297,7 +300,7 @@ static enum outcome renew_in_place(struct cluster *cluster, unsigned world_mib)
     static struct cluster larger;
     larger = *cluster;
     bool grows = world_mib > cluster->world_memory_mib;
-    enum outcome outcome = grows ? create_fit_world(&larger, world_mib) : OUTCOME_OK;
+    enum outcome outcome = grows ? sizes_fit_world(&larger, world_mib) : OUTCOME_OK;
     if (outcome == OUTCOME_OK && world_mib != 0 && world_mib < cluster->world_memory_mib) {
         progress("the world keeps its %u MiB of memory: it never gets less",
                  cluster->world_memory_mib);

@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/resize.h"
 #include "include/agent.h"
 #include "include/boot_config.h"
@@ -133,7 +134,7 @@ static const char *resize(struct agent *agent, const char *text)
         return "error BUSY the node runs; it is resized only while it is down\n";
     }
     if (!parse_number(text, larger.world_memory_mib, UINT32_MAX, &mib) ||
-        create_fit_world(&larger, (unsigned)mib) != OUTCOME_OK) {
+        sizes_fit_world(&larger, (unsigned)mib) != OUTCOME_OK) {
         return "error INVALID no world has that size, or this one has more\n";
     }
     if (cluster_write(&larger, "cluster") != 0) {

@@ -14,8 +14,9 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/node_identity.h"
 
-enum { CHECKSUM_DIGITS = 2 * BUNDLE_CHECKSUM_BYTES };
+static_assert((int)BUNDLE_CHECKSUM_BYTES == (int)NODE_IDENTITY_CHECKSUM_BYTES, "one checksum");
 
 /* --- Where it stands --- */
 
@@ -64,25 +65,6 @@ static int make_parents(const char *path)
 
 /* --- Its files --- */
 
-static int write_identity(const struct bundle *bundle)
-{
-    char text[64];
-    char digits[CHECKSUM_DIGITS + 1];
-    format_hex(bundle->cluster_checksum, sizeof bundle->cluster_checksum, digits);
-    int length = snprintf(text, sizeof text, "node %u cluster %s\n", bundle->node, digits);
-    return file_write("node", text, (size_t)length);
-}
-
-/* `checksum`: of what the bundle said of the cluster. Our own file `cluster` also has what was
- * found here. */
-static bool read_identity(unsigned *node, uint8_t checksum[BUNDLE_CHECKSUM_BYTES])
-{
-    char text[64], digits[CHECKSUM_DIGITS + 1];
-    return file_read("node", text, sizeof text, NULL) == 0 &&
-           sscanf(text, "node %u cluster %32s", node, digits) == 2 && *node >= 1 &&
-           *node <= COMMAND_NODES_MAX && parse_hex(digits, checksum, BUNDLE_CHECKSUM_BYTES);
-}
-
 /* All files but the disk. `cluster` goes before `node`: what was not finished is done again. */
 static int write_files(const struct bundle *bundle)
 {
@@ -104,7 +86,7 @@ static int write_files(const struct bundle *bundle)
         accel_explain(cluster.accel);
         error = cluster_write(&cluster, "cluster");
     }
-    return error == 0 ? write_identity(bundle) : error;
+    return error == 0 ? node_identity_write(bundle->node, bundle->cluster_checksum) : error;
 }
 
 static void remove_files(unsigned node, bool all)
@@ -206,7 +188,7 @@ static enum outcome update(struct cluster *cluster, const struct bundle *bundle,
 {
     unsigned node;
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
-    if (!read_identity(&node, checksum) || node != bundle->node ||
+    if (!node_identity_read(&node, checksum) || node != bundle->node ||
         memcmp(cluster->id, bundle->cluster.id, sizeof cluster->id) != 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s holds another node already; name another directory with --folder",
@@ -253,20 +235,13 @@ static enum outcome enter_folder(struct cluster *cluster, unsigned *node, const 
 {
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
     enum outcome outcome = cluster_enter(cluster, path);
-    if (outcome == OUTCOME_OK && !read_identity(node, checksum)) {
+    if (outcome == OUTCOME_OK && !node_identity_read(node, checksum)) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s is not a node's directory; name a bundle, as `eidolon create DIR "
                             "--hosts ...` makes them: DIR/HOST.node",
                             path);
     }
     return outcome;
-}
-
-unsigned node_folder_here(void)
-{
-    unsigned node;
-    uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
-    return read_identity(&node, checksum) ? node : 0;
 }
 
 bool node_folder_is(const char *path)

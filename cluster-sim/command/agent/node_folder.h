@@ -27,9 +27,6 @@
 MUST_CHECK enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const char *path,
                                           const char *place, bool *changed);
 
-/* Which node has the folder in which we work on this host? 0: it is a cluster's, or none. */
-unsigned node_folder_here(void);
-
 /* Is `path` a folder, and so no bundle? */
 MUST_CHECK bool node_folder_is(const char *path);
 

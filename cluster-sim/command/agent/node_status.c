@@ -149,11 +149,3 @@ enum outcome node_status_print(const struct cluster *cluster, unsigned node, boo
     }
     return status_outcome(&status);
 }
-
-enum outcome node_status_refuse(const struct cluster *cluster, unsigned node)
-{
-    return outcome_fail(OUTCOME_FAILED,
-                        "%s has node %u alone, on its host; all else of the cluster is done on the "
-                        "machine that made it; here: %s status %s",
-                        cluster->shown, node, command_name(), cluster->shown);
-}

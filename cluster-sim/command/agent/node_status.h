@@ -15,8 +15,4 @@
  * without it. NO_QUORUM: no world answers. */
 MUST_CHECK enum outcome node_status_print(const struct cluster *cluster, unsigned node, bool json);
 
-/* A command that needs the cluster's keys was called in the folder of `node`. Says so, with what to do;
- * returns FAILED. */
-MUST_CHECK enum outcome node_status_refuse(const struct cluster *cluster, unsigned node);
-
 #endif

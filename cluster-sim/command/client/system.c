@@ -10,12 +10,10 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/rootfs/bring.h"
 #include "cluster-sim/command/rootfs/limits.h"
-#include "cluster-sim/command/rootfs/settings.h"
-#include "cluster-sim/command/rootfs/system_file.h"
+#include "cluster-sim/command/state/files.h"
 
 enum {
     PIECE_BYTES = 65536,

@@ -10,7 +10,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/store_file.h"
-#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 
 #define HEADING "eidolon-node"
 enum { VERSION = 1, HEAD_BYTES_MAX = 512 };
@@ -25,14 +25,6 @@ static const struct {
     [BUNDLE_FIRST_WORLD] = {FIRST_WORLD_FILE, (size_t)COMMAND_FIRST_WORLD_MIB_MAX << 20},
     [BUNDLE_KERNEL] = {"kernel.elf", COMMAND_KERNEL_BYTES_MAX},
 };
-
-const char *bundle_name(const struct cluster *cluster, unsigned node,
-                        char name[COMMAND_HOST_NAME_BYTES_MAX + 8])
-{
-    (void)snprintf(name, COMMAND_HOST_NAME_BYTES_MAX + 8, "%s.node",
-                   hosts_address_of(cluster->hosts.names[node - 1]));
-    return name;
-}
 
 /* --- Writing --- */
 

@@ -49,10 +49,6 @@ struct bundle {
     size_t memory_bytes;
 };
 
-/* The name of a node's bundle in the cluster's folder: HOST.node. Returns `name`. */
-const char *bundle_name(const struct cluster *cluster, unsigned node,
-                        char name[COMMAND_HOST_NAME_BYTES_MAX + 8]);
-
 /* Write the bundle of `node` from what the folder holds, in which we work; `kernel` is a path.
  * Returns 0 or an errno value; an older bundle stands then. */
 MUST_CHECK int bundle_write(const struct cluster *cluster, unsigned node, const char *kernel);

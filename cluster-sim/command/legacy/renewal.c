@@ -10,6 +10,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/legacy/carry/carry.h"
 #include "cluster-sim/command/legacy/carry/new_world.h"
+#include "cluster-sim/command/legacy/renewal_cluster.h"
 #include "cluster-sim/command/legacy/renewal_hosts.h"
 #include "cluster-sim/command/legacy/renewal_objects.h"
 #include "cluster-sim/command/legacy/renewal_words.h"
@@ -17,7 +18,9 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
+#include "cluster-sim/command/state/sizes.h"
+#include "cluster-sim/command/state/swap.h"
 #include "include/boot_config.h"
 
 struct wish {
@@ -88,7 +91,7 @@ static enum outcome with_world(const struct cluster *cluster, const char *folder
                                struct renewal_objects *objects)
 {
     static struct cluster inner;
-    enum outcome outcome = renewal_run(cluster, "start", folder);
+    enum outcome outcome = inner_cluster_run(cluster, "start", folder);
     if (outcome == OUTCOME_OK) {
         outcome = check_interrupt();
     }
@@ -127,7 +130,7 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
         outcome = with_world(cluster, RENEWAL_OLD, read_old, &objects);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = renewal_remove(cluster, RENEWAL_OLD);
+        outcome = inner_cluster_remove(cluster, RENEWAL_OLD);
     }
     if (outcome == OUTCOME_OK) {
         progress("a new world takes over %u objects", objects.count - objects.left_out);
@@ -140,7 +143,7 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
     }
     renewal_objects_free(&objects);
     if (outcome == OUTCOME_OK) {
-        outcome = renewal_run(cluster, "stop", RENEWAL_NEW);
+        outcome = inner_cluster_run(cluster, "stop", RENEWAL_NEW);
     }
     return outcome == OUTCOME_OK ? check_interrupt() : outcome;
 }
@@ -159,7 +162,7 @@ static enum outcome try_new_world(const struct cluster *cluster, const struct wi
                                   struct renewal_objects *objects)
 {
     int lock;
-    enum outcome outcome = renewal_lock(cluster, &lock);
+    enum outcome outcome = swap_lock(cluster, &lock);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -171,7 +174,7 @@ static enum outcome try_new_world(const struct cluster *cluster, const struct wi
     if (outcome == OUTCOME_OK) {
         outcome = with_world(cluster, RENEWAL_NEW, write_new, objects);
     }
-    enum outcome removed = renewal_remove(cluster, RENEWAL_NEW);
+    enum outcome removed = inner_cluster_remove(cluster, RENEWAL_NEW);
     catch_interrupts(SIG_DFL);
     close(lock);
     return outcome != OUTCOME_OK ? outcome : removed != OUTCOME_OK ? removed : check_interrupt();
@@ -215,7 +218,7 @@ static enum outcome renew_here(const struct cluster *cluster, const struct wish 
         wish->is_fresh ? new_world_make(cluster, wish->system,
                                         carry_world_mib(cluster->world_memory_mib, 0, &none))
                        : carry(cluster, wish);
-    return outcome == OUTCOME_OK ? renewal_switch(cluster) : outcome;
+    return outcome == OUTCOME_OK ? swap_to_new(cluster) : outcome;
 }
 
 static enum outcome put_aside(const struct cluster *cluster, const char *folder)
@@ -295,7 +298,7 @@ static enum outcome check(const struct cluster *cluster, const struct wish *wish
     }
     /* It gets what it needs, if that is more. */
     bool is_free = wish->world_mib < COMMAND_WORLD_MEMORY_MIB_MIN;
-    enum outcome outcome = is_free ? OUTCOME_OK : create_fit_world(&new, wish->world_mib);
+    enum outcome outcome = is_free ? OUTCOME_OK : sizes_fit_world(&new, wish->world_mib);
     return outcome == OUTCOME_OK ? check_hosts(cluster) : outcome;
 }
 
@@ -315,7 +318,7 @@ enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool p
     struct create_options system;
     const struct wish wish = {.world_mib = world_mib, .system = &system};
     int lock = -1;
-    enum outcome outcome = renewal_tidy(cluster, false);
+    enum outcome outcome = inner_cluster_tidy(cluster, false);
     if (outcome == OUTCOME_OK) {
         outcome = check(cluster, &wish);
     }
@@ -329,7 +332,7 @@ enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool p
         outcome = ask_user(cluster, &wish);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = renewal_lock(cluster, &lock);
+        outcome = swap_lock(cluster, &lock);
     }
     if (outcome != OUTCOME_OK) {
         return outcome;
@@ -362,7 +365,7 @@ enum outcome renewal_afresh(struct cluster *cluster)
     status_collect(cluster, &status);
     enum outcome outcome = check(cluster, &wish);
     outcome = outcome == OUTCOME_OK ? new_world_prepare(cluster, true, &system) : outcome;
-    outcome = outcome == OUTCOME_OK ? renewal_lock(cluster, &lock) : outcome;
+    outcome = outcome == OUTCOME_OK ? swap_lock(cluster, &lock) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -395,23 +398,22 @@ enum outcome renewal_back(struct cluster *cluster)
                             cluster->shown, cluster->shown);
     }
     int lock;
-    enum outcome outcome = renewal_tidy(cluster, false);
+    enum outcome outcome = inner_cluster_tidy(cluster, false);
     if (outcome == OUTCOME_OK) {
         outcome = check_hosts(cluster);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = renewal_lock(cluster, &lock);
+        outcome = swap_lock(cluster, &lock);
     }
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    outcome = renewal_run(cluster, "stop", RENEWAL_KEPT);
+    outcome = inner_cluster_run(cluster, "stop", RENEWAL_KEPT);
     if (outcome == OUTCOME_OK) {
         outcome = lifecycle_halt(cluster, "stopped by `eidolon world renew`");
     }
     if (outcome == OUTCOME_OK) {
-        outcome =
-            cluster_on_hosts(cluster) ? go_back_on_hosts(cluster) : renewal_switch_back(cluster);
+        outcome = cluster_on_hosts(cluster) ? go_back_on_hosts(cluster) : swap_back(cluster);
     }
     close(lock);
     enum outcome started = start_again(cluster);

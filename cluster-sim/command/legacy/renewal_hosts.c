@@ -9,14 +9,15 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
+#include "cluster-sim/command/legacy/renewal_cluster.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/world_source.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
-#include "cluster-sim/command/rootfs/settings.h"
-#include "cluster-sim/command/rootfs/system_file.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/state/swap.h"
 
 /* --- A world between two clusters --- */
 
@@ -227,5 +228,5 @@ enum outcome renewal_deliver(const struct cluster *cluster, const char *folder, 
     if (outcome == OUTCOME_OK) {
         outcome = agents_give_bundles(cluster, RENEWAL_NEXT, NULL);
     }
-    return outcome == OUTCOME_OK ? renewal_switch_hosts(cluster) : outcome;
+    return outcome == OUTCOME_OK ? swap_on_hosts(cluster) : outcome;
 }

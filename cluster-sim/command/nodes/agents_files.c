@@ -10,6 +10,7 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/state/files.h"
 
 enum {
     PIECE_BYTES = 5760,

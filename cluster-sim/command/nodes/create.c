@@ -1,6 +1,5 @@
 #include "cluster-sim/command/nodes/create.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -13,164 +12,23 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/kernel.h"
-#include "cluster-sim/command/rootfs/settings.h"
-#include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
-#include "include/disk_format.h"
-#include "include/q35.h"
-
-/* --- Removal: only files that a cluster's folder is known to hold --- */
-
-static const char *const cluster_files[] = {
-    "cluster", "cluster.new", "lock", "network", "network.new", "switch.pid", "switch.pid.new", "switch.log", "control.sock", "port.sock",
-    "kernel.before", "kernel.before.new", "kernel.next", "kernel.next.new", "upgrade.lock",
-    "first-world", SYSTEM_FILE, SETTINGS_FILE, SETTINGS_RENAME_FILE, "isolated", "moment-copy.lock", "renewal.lock", "renewal.log", "renewal.objects", "renewal.switch", "renewal.switch.new",
-};
-static const char *const node_files[] = {
-    "boot.conf", "boot.conf.new", "disk.img", "disk.img.new", "qemu.pid", "qemu.pid.new", "qemu.log", "qemu.log.1", "node.log", "node.log.1",
-    "events", "events.1", "backup", "note", "note.new", "net.sock", "mgmt.sock", "kernel.elf", "kernel.elf.new", "first-disk", "first-disk.new",
-};
-enum { CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0], NODE_FILES = sizeof node_files / sizeof node_files[0] };
-
-/* They have the names of the hosts, which the file `cluster` tells. */
-static void remove_bundles(int folder)
-{
-    char path[64], text[COMMAND_SMALL_FILE_BYTES_MAX], name[COMMAND_HOST_NAME_BYTES_MAX + 8];
-    struct cluster cluster = {.lock = -1};
-    snprintf(path, sizeof path, "/proc/self/fd/%d/cluster", folder);
-    if (file_read(path, text, sizeof text, NULL) == 0 && cluster_parse(&cluster, text)) {
-        for (unsigned node = 1; node <= cluster.hosts.count; node++) {
-            unlinkat(folder, bundle_name(&cluster, node, name), 0);
-        }
-    }
-}
-
-/* Empty the folder of the descriptor. The file `cluster` goes last: until then the rest can be found and removed again. */
-static void remove_ours(int folder)
-{
-    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
-        char path[NODE_PATH_BYTES];
-        for (unsigned at = 0; at < NODE_FILES; at++) {
-            unlinkat(folder, node_path(path, node, node_files[at]), 0);
-        }
-        snprintf(path, sizeof path, "node%u", node);
-        unlinkat(folder, path, AT_REMOVEDIR);
-    }
-    remove_bundles(folder);
-    for (unsigned at = 0; ssh_keys_files[at] != NULL; at++) {
-        unlinkat(folder, ssh_keys_files[at], 0);
-    }
-    unlinkat(folder, "ssh", AT_REMOVEDIR);
-    for (unsigned at = CLUSTER_FILES; at > 0; at--) {
-        unlinkat(folder, cluster_files[at - 1], 0);
-    }
-}
-
-static void remove_folder(const char *path)
-{
-    int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder >= 0) {
-        remove_ours(folder);
-        close(folder);
-    }
-    rmdir(path);
-}
-
-void destroy_leftovers(const char *path)
-{
-    remove_folder(path);
-}
-
-enum outcome destroy_files(const struct cluster *cluster)
-{
-    if (chdir("/") != 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot leave %s: %s", cluster->shown, strerror(errno));
-    }
-    remove_folder(cluster->directory);
-    struct stat about;
-    if (stat(cluster->directory, &about) == 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the cluster in %s is destroyed, but the directory holds other files "
-                            "or cannot be removed; look into it and remove it yourself",
-                            cluster->shown);
-    }
-    return OUTCOME_OK;
-}
-
-/* --- Creation --- */
-
-static unsigned disk_mib_least(unsigned world_mib)
-{
-    return (unsigned)((disk_bytes_min((uint64_t)world_mib << 20) + (1u << 20) - 1) >> 20);
-}
-
-static unsigned memory_mib_least(unsigned world_mib, unsigned disk_mib)
-{
-    return world_mib + world_mib / COMMAND_NODE_MEMORY_WORLD_SHARE +
-           disk_mib / COMMAND_NODE_MEMORY_DISK_SHARE + COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD;
-}
-
-/* Has the node its memory in two parts, of which neither holds the world? */
-static bool splits_world(unsigned memory_mib, unsigned world_mib)
-{
-    return memory_mib >= Q35_MEMORY_MIB_SPLIT && memory_mib < Q35_MEMORY_MIB_LOWER + world_mib &&
-           world_mib > Q35_MEMORY_MIB_LOWER - COMMAND_NODE_MEMORY_MIB_LOWER_TAKEN;
-}
-
-/* The node's least memory of at least `memory_mib` that has the world in one piece. */
-static unsigned whole_memory_mib(unsigned memory_mib, unsigned world_mib)
-{
-    return splits_world(memory_mib, world_mib) ? Q35_MEMORY_MIB_LOWER + world_mib : memory_mib;
-}
-
-static unsigned world_mib_most(unsigned world_program)
-{
-    return (unsigned)(boot_config_world_bytes_max(world_program) >> 20);
-}
-
-enum outcome create_fit_world(struct cluster *cluster, unsigned world_mib)
-{
-    unsigned most = world_mib_most(cluster->world_program);
-    if (world_mib < COMMAND_WORLD_MEMORY_MIB_MIN || world_mib > most) {
-        return outcome_fail(OUTCOME_USAGE, "a world of %u MiB is not possible: it has %d to %u",
-                            world_mib, COMMAND_WORLD_MEMORY_MIB_MIN, most);
-    }
-    unsigned disk = disk_mib_least(world_mib);
-    cluster->world_memory_mib = world_mib;
-    cluster->disk_mib = cluster->disk_mib > disk ? cluster->disk_mib : disk;
-    unsigned memory = memory_mib_least(world_mib, cluster->disk_mib);
-    cluster->memory_mib = whole_memory_mib(cluster->memory_mib > memory ? cluster->memory_mib : memory, world_mib);
-    return OUTCOME_OK;
-}
 
 static enum outcome check_options(const struct create_options *options)
 {
-    unsigned world_most = world_mib_most(options->world_program);
     if (options->nodes != 1 && options->nodes != 3 && options->nodes != 5) {
         return outcome_fail(OUTCOME_USAGE, "a cluster has 1, 3 or 5 nodes, not %u", options->nodes);
     }
-    if (options->world_memory_mib < COMMAND_WORLD_MEMORY_MIB_MIN || options->world_memory_mib > world_most) {
-        return outcome_fail(OUTCOME_USAGE, "a world of %u MiB is not possible: --world-memory takes %d to %u", options->world_memory_mib,
-                            COMMAND_WORLD_MEMORY_MIB_MIN, world_most);
-    }
-    unsigned disk_least = disk_mib_least(options->world_memory_mib);
-    if (options->disk_mib < disk_least || options->disk_mib > COMMAND_DISK_MIB_MAX) {
-        return outcome_fail(OUTCOME_USAGE, "a disk of %u MiB is too small or too large for a world of %u MiB: --disk takes %u to %d here",
-                            options->disk_mib, options->world_memory_mib, disk_least, COMMAND_DISK_MIB_MAX);
-    }
-    unsigned memory_least = whole_memory_mib(memory_mib_least(options->world_memory_mib, options->disk_mib), options->world_memory_mib);
-    if (options->memory_mib < memory_least || options->memory_mib > COMMAND_NODE_MEMORY_MIB_MAX) {
-        return outcome_fail(OUTCOME_USAGE, "a node of %u MiB is too small or too large for a world of %u MiB and a disk of %u MiB: --memory takes %u "
-                            "to %d here", options->memory_mib, options->world_memory_mib, options->disk_mib, memory_least,
-                            COMMAND_NODE_MEMORY_MIB_MAX);
-    }
-    unsigned split_memory_least = Q35_MEMORY_MIB_LOWER + options->world_memory_mib;
-    if (splits_world(options->memory_mib, options->world_memory_mib)) {
-        return outcome_fail(OUTCOME_USAGE, "a node of %u MiB has its memory in two parts, %d MiB and %u MiB, and neither holds a world of %u MiB, which is "
-                            "one piece: --memory takes %u to %d here, or %u to %d", options->memory_mib, Q35_MEMORY_MIB_LOWER,
-                            options->memory_mib - Q35_MEMORY_MIB_LOWER, options->world_memory_mib, memory_least,
-                            Q35_MEMORY_MIB_SPLIT - 1, split_memory_least, COMMAND_NODE_MEMORY_MIB_MAX);
+    const struct cluster sizes = {.memory_mib = options->memory_mib,
+                                  .world_memory_mib = options->world_memory_mib,
+                                  .disk_mib = options->disk_mib,
+                                  .world_program = options->world_program};
+    enum outcome outcome = sizes_check(&sizes);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
     }
     if (options->heartbeat_ms < 10 || options->heartbeat_ms > 1000 || options->election_timeout_ms < 3 * options->heartbeat_ms ||
         options->election_timeout_ms > 10000) {
@@ -347,11 +205,11 @@ static enum outcome build_folder(const struct create_options *options, const cha
         error = fill_folder(&cluster, &secrets, options, building);
         error = error == 0 ? move_into_place(building, target) : error;
         if (error != 0) {
-            remove_folder(building);
+            destroy_leftovers(building);
         } else {
             error = keep_names(target, there);
             if (error != 0) {
-                remove_folder(target);
+                destroy_leftovers(target);
             }
         }
     }

@@ -1,4 +1,4 @@
-/* Making a cluster's folder, blanking a disk in it, and removing it. */
+/* Creates a cluster's directory, and erases a disk in it. */
 #ifndef EIDOLON_COMMAND_CREATE_H
 #define EIDOLON_COMMAND_CREATE_H
 
@@ -55,15 +55,5 @@ MUST_CHECK int create_bundles(const struct cluster *cluster);
 
 /* Make the disk of `node` blank. Its QEMU must be down (checked by the caller). FAILED: said; the old disk is still whole then. */
 MUST_CHECK enum outcome create_blank_disk(const struct cluster *cluster, unsigned node);
-
-/* Remove everything in the folder that is ours, and the folder if nothing else is in it. Its processes are gone (the caller's). */
-MUST_CHECK enum outcome destroy_files(const struct cluster *cluster);
-
-/* The same for a folder that is no whole cluster and has no processes. */
-void destroy_leftovers(const char *path);
-
-/* Let the world of `cluster` have `world_mib`. Its nodes and disks grow by what they need for that.
- * USAGE: no world can have it; said. */
-MUST_CHECK enum outcome create_fit_world(struct cluster *cluster, unsigned world_mib);
 
 #endif

@@ -19,8 +19,9 @@
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/services.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "include/boot_config.h"
 #include "include/release.h"
@@ -354,7 +355,7 @@ static enum outcome start_processes(struct cluster *cluster, unsigned *host_port
 
 enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s)
 {
-    enum outcome outcome = renewal_tidy(cluster, false);
+    enum outcome outcome = inner_cluster_tidy(cluster, false);
     if (outcome == OUTCOME_OK) {
         outcome = cluster_lock(cluster);
     }
@@ -473,7 +474,7 @@ enum outcome lifecycle_stop(struct cluster *cluster)
 
 enum outcome lifecycle_destroy(struct cluster *cluster)
 {
-    enum outcome outcome = renewal_tidy(cluster, true);
+    enum outcome outcome = inner_cluster_tidy(cluster, true);
     if (outcome == OUTCOME_OK) {
         outcome = cluster_lock(cluster);
     }

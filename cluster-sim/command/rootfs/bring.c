@@ -14,6 +14,7 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/rootfs/system_file.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "include/boot_config.h"
 #include "include/check.h"
 
@@ -131,9 +132,8 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
     bool has_memory = arguments_has(arguments, "--memory");
     needed.disk_mib = options->disk_mib;
     needed.memory_mib = has_memory ? 0 : options->memory_mib;
-    enum outcome outcome = create_fit_world(&least, COMMAND_WORLD_MEMORY_MIB_MIN);
-    outcome =
-        outcome == OUTCOME_OK ? create_fit_world(&needed, options->world_memory_mib) : outcome;
+    enum outcome outcome = sizes_fit_world(&least, COMMAND_WORLD_MEMORY_MIB_MIN);
+    outcome = outcome == OUTCOME_OK ? sizes_fit_world(&needed, options->world_memory_mib) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }

@@ -6,12 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/rootfs/limits.h"
-#include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/state/files.h"
 #include "include/boot_config.h"
 #include "objects/world/services/places.h"
 

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/files.h"
 #include "include/check.h"
 #include "include/system_settings.h"
 

@@ -6,9 +6,6 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#define SETTINGS_FILE "system.settings"      /* in the cluster's folder */
-#define SETTINGS_RENAME_FILE "system.rename" /* a whole tar: the name of a clone, until it has it */
-
 struct json_t;
 
 /* `name`: one of include/system_settings.h. */

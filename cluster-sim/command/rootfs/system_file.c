@@ -1,7 +1,6 @@
 #include "cluster-sim/command/rootfs/system_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -96,43 +95,4 @@ const char *system_file_join(struct stretch *tar, struct stretch more)
     wrong = wrong == NULL ? add_beginning(&joined, more.file, more.bytes) : wrong;
     *tar = joined;
     return wrong;
-}
-
-static int copy(int from)
-{
-    ssize_t done;
-    int kept = open(SYSTEM_FILE, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (kept < 0) {
-        return errno;
-    }
-    while ((done = sendfile(kept, from, NULL, 1 << 30)) > 0) {
-    }
-    int error = done < 0 ? errno : 0;
-    close(kept);
-    return error;
-}
-
-/* One that has no name is ours, and only gets one. */
-int system_file_keep(const char *path)
-{
-    struct stat facts;
-    int from = open(path, O_RDONLY | O_CLOEXEC);
-    if (from < 0) {
-        return errno;
-    }
-    bool named = fstat(from, &facts) == 0 && facts.st_nlink == 0 &&
-                 linkat(AT_FDCWD, path, AT_FDCWD, SYSTEM_FILE, AT_SYMLINK_FOLLOW) == 0;
-    int error = named ? 0 : copy(from);
-    close(from);
-    return error;
-}
-
-int system_file_sync(void)
-{
-    int kept = open(SYSTEM_FILE, O_RDONLY | O_CLOEXEC);
-    int error = kept < 0 || fsync(kept) != 0 ? errno : 0;
-    if (kept >= 0) {
-        close(kept);
-    }
-    return error;
 }

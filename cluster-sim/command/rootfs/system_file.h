@@ -8,8 +8,6 @@
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "include/status.h"
 
-#define SYSTEM_FILE "system.tar"
-
 /* Each system's root has one of them at least; NULL stands behind them. */
 extern const char *const system_root_folders[];
 /* Is a member's name one of these, or in one? */
@@ -22,10 +20,5 @@ const char *system_file_check(struct stretch tar, uint64_t *bytes);
 /* `tar`, which was checked, is closed, and is one with the members of `more` behind its own from now
  * on. Returns a text of scratch.h. */
 const char *system_file_join(struct stretch *tar, struct stretch more);
-
-/* Let the file `path` be SYSTEM_FILE in the working directory, too. Returns 0 or an errno value. */
-MUST_CHECK int system_file_keep(const char *path);
-/* Make that durable. Returns 0 or an errno value. */
-MUST_CHECK int system_file_sync(void);
 
 #endif

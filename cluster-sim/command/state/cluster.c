@@ -8,10 +8,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/agent/node_folder.h"
-#include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/state/node_identity.h"
+#include "cluster-sim/command/state/swap.h"
 
 #define CLUSTER_HEADING "eidolon-cluster"
 enum { CLUSTER_VERSION = 1 };
@@ -187,7 +186,7 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
         return outcome_fail(OUTCOME_FAILED, "cannot enter %s: %s", directory, strerror(errno));
     }
     char text[COMMAND_SMALL_FILE_BYTES_MAX];
-    int error = renewal_finish_switch();
+    int error = swap_finish();
     error = error != 0 ? error : file_read("cluster", text, sizeof text, NULL);
     if (error == ENOENT) {
         return outcome_fail(OUTCOME_NOT_FOUND,
@@ -210,9 +209,9 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
 
 enum outcome cluster_lock(struct cluster *cluster)
 {
-    unsigned here = node_folder_here();
+    unsigned here = node_identity_here();
     if (here != 0) {
-        return node_status_refuse(cluster, here);
+        return node_identity_refuse(cluster, here);
     }
     int descriptor = open("lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (descriptor < 0) {

@@ -7,9 +7,6 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/lifecycle.h"
-#include "cluster-sim/command/state/disk.h"
 
 enum { HEX_BYTES = 2 * IDENTITY_PUBLIC_BYTES + 1, TEXT_BYTES = 1024 };
 #define HEADING "eidolon-monitor 1"
@@ -53,7 +50,7 @@ int monitor_read(const char *path, unsigned nodes, struct monitor_key *key)
     return good ? 0 : EINVAL;
 }
 
-static int write_key(const char *path, unsigned nodes, const struct monitor_key *key)
+int monitor_write(const char *path, unsigned nodes, const struct monitor_key *key)
 {
     char text[TEXT_BYTES], digits[HEX_BYTES];
     format_hex(key->seed, sizeof key->seed, digits);
@@ -65,89 +62,4 @@ static int write_key(const char *path, unsigned nodes, const struct monitor_key 
     int error = file_write(path, text, (size_t)bytes);
     explicit_bzero(text, sizeof text);
     return error;
-}
-
-/* --- Making it --- */
-
-/* The key that the owner keeps, or another one; with the nodes as they are known today. */
-static enum outcome take_key(const struct cluster *cluster, bool anew, struct monitor_key *key)
-{
-    struct boot_config boot;
-    char path[NODE_PATH_BYTES];
-    int error = secrets_prepare();
-    if (error == 0) {
-        error = disk_read_boot_configuration(node_path(path, 1, "boot.conf"), &boot);
-    }
-    if (error == 0 && (anew || monitor_read(MONITOR_KEPT_FILE, cluster->nodes, key) != 0)) {
-        error = secrets_draw_bytes(key->seed, sizeof key->seed);
-    }
-    if (error == 0) {
-        memcpy(key->identities, boot.identities, sizeof key->identities);
-        error = write_key(MONITOR_KEPT_FILE, cluster->nodes, key);
-    }
-    explicit_bzero(&boot, sizeof boot);
-    return error == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED, "cannot make a key in %s: %s", cluster->shown,
-                                     strerror(error));
-}
-
-/* The folder is there as a whole, or not at all. */
-static enum outcome make_folder(const struct cluster *cluster, const char *name,
-                                const struct monitor_key *key)
-{
-    char folder[PATH_MAX], file[PATH_MAX + 16];
-    if (!cluster_resolve(cluster, name, folder)) {
-        return outcome_fail(OUTCOME_USAGE, "the name of the directory is too long");
-    }
-    int error = mkdir(folder, 0700) == 0 ? 0 : errno;
-    if (error == EEXIST) {
-        return outcome_fail(OUTCOME_FAILED, "%s exists already; name another directory", name);
-    }
-    if (error == 0) {
-        (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, folder);
-        error = write_key(file, cluster->nodes, key);
-        (void)snprintf(file, sizeof file, "%s/cluster", folder);
-        error = error != 0 ? error : cluster_write(cluster, file);
-        if (error != 0) {
-            (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, folder);
-            (void)unlink(file);
-            (void)rmdir(folder);
-        }
-    }
-    return error == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED, "cannot make the directory %s: %s", name,
-                                     strerror(error));
-}
-
-enum outcome monitor_command(struct cluster *cluster, const struct arguments *arguments)
-{
-    const char *folder = arguments_word(arguments, 1);
-    struct monitor_key key;
-    struct identity identity;
-    if (!cluster_on_hosts(cluster)) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "the nodes of %s run on this machine, where only its owner can query them; let a job "
-            "of the owner write a file for others: %s status %s -o prometheus",
-            cluster->shown, command_name(), cluster->shown);
-    }
-    enum outcome outcome = lifecycle_need_background(cluster);
-    if (outcome == OUTCOME_OK) {
-        outcome = take_key(cluster, arguments_has(arguments, "--new"), &key);
-    }
-    if (outcome == OUTCOME_OK && folder != NULL) {
-        outcome = make_folder(cluster, folder, &key);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    identity_from_seed(&identity, key.seed);
-    outcome = agents_tell_monitor(cluster, identity.public_key);
-    identity_wipe(&identity);
-    explicit_bzero(&key, sizeof key);
-    if (folder != NULL) {
-        progress("%s has read-only access, wherever you copy it: %s status %s", folder,
-                 command_name(), folder);
-    }
-    return outcome;
 }

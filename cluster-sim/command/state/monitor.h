@@ -13,7 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "crypto/identity.h"
@@ -32,10 +31,10 @@ bool monitor_is_here(void);
 /* Read such a file of a cluster of `nodes` nodes. Returns 0 or an errno value. Wipe it. */
 MUST_CHECK int monitor_read(const char *path, unsigned nodes, struct monitor_key *key);
 
+/* Write such a file. Returns 0 or an errno value. */
+MUST_CHECK int monitor_write(const char *path, unsigned nodes, const struct monitor_key *key);
+
 /* What does not go with such a folder was asked for: say so; returns FAILED. */
 MUST_CHECK enum outcome monitor_refuse(const struct cluster *cluster);
-
-/* `monitor-key DIR [FOLDER] [--new]`. DEGRADED: a host did not hear of the key; said. */
-MUST_CHECK enum outcome monitor_command(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -22,7 +22,4 @@ MUST_CHECK enum outcome time_server_parse(const char *text, struct time_server *
 
 void time_server_put(struct boot_config *config, const struct time_server *server);
 
-/* `text` NULL: print it. */
-MUST_CHECK enum outcome command_ntp(const struct cluster *cluster, const char *text);
-
 #endif

@@ -9,7 +9,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/agent/node_folder.h"
 #include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/system.h"
@@ -21,6 +20,7 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/status_world.h"
 #include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/node_identity.h"
 #include "include/boot_config.h"
 
 static struct background_call call;
@@ -29,9 +29,9 @@ static struct cluster_status status;
 enum outcome command_status(const struct cluster *cluster, const char *form)
 {
     bool json = form != NULL && strcmp(form, "json") == 0;
-    unsigned here = node_folder_here();
+    unsigned here = node_identity_here();
     if (here != 0) {
-        return form != NULL && strcmp(form, "prometheus") == 0 ? node_status_refuse(cluster, here) : node_status_print(cluster, here, json);
+        return form != NULL && strcmp(form, "prometheus") == 0 ? node_identity_refuse(cluster, here) : node_status_print(cluster, here, json);
     }
     status_collect(cluster, &status);
     if (status.world_answers && !monitor_is_here() && cluster_is_python_first(cluster)) {
@@ -238,7 +238,7 @@ static enum outcome copy_file(const struct cluster *cluster, const char *path)
 enum outcome command_log(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
-    if (cluster_on_hosts(cluster) && node_folder_here() != node) {
+    if (cluster_on_hosts(cluster) && node_identity_here() != node) {
         enum outcome outcome = lifecycle_need_background(cluster);
         return outcome == OUTCOME_OK ? agents_print_log(cluster, node) : outcome;
     }

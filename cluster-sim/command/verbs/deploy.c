@@ -1,13 +1,13 @@
 #include "cluster-sim/command/verbs/deploy.h"
 
+#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/agent/host_wire.h"
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/files.h"
 
 /* The bundle comes by standard input, so it stands in no command line. The name of the bridge is
  * the only word that is put in, and it has letters only that mean nothing to a shell. */

@@ -2,14 +2,13 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/agent/node_folder.h"
-#include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/node_identity.h"
 
 /* Its words are names that hosts.h makes, so they mean nothing to a shell. A node that was installed
  * with --folder has its service, and stands elsewhere. */
@@ -72,8 +71,8 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
 
 enum outcome destroy_command(struct cluster *cluster, const struct arguments *arguments)
 {
-    unsigned here = node_folder_here();
-    enum outcome outcome = here == 0 ? OUTCOME_OK : node_status_refuse(cluster, here);
+    unsigned here = node_identity_here();
+    enum outcome outcome = here == 0 ? OUTCOME_OK : node_identity_refuse(cluster, here);
     if (outcome == OUTCOME_OK && cluster_on_hosts(cluster)) {
         outcome = clear_hosts(cluster, arguments_has(arguments, "--leave-hosts"));
     }

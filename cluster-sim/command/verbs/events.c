@@ -5,14 +5,13 @@
 #include <string.h>
 #include <time.h>
 
-#include "cluster-sim/command/agent/node_folder.h"
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/when.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/node_identity.h"
 
 /* --- Since when --- */
 
@@ -75,7 +74,7 @@ static void print_json(const struct cluster *cluster, const struct event_list *l
 static enum outcome collect(const struct cluster *cluster, struct event_list *list,
                             uint64_t since_ms, const char *reasons[])
 {
-    unsigned here = node_folder_here();
+    unsigned here = node_identity_here();
     if (here != 0) {
         event_list_load(list, here, since_ms);
         return OUTCOME_OK;

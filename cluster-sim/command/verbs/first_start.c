@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/state/files.h"
 #include "include/disk_format.h"
 
 enum { HEAD_BLOCKS = DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS };

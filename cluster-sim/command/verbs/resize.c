@@ -10,9 +10,9 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "include/disk_format.h"
 
 enum { LOOK_MS = 100 };
@@ -178,7 +178,7 @@ enum outcome resize_cluster(struct cluster *cluster, unsigned world_mib)
                             command_name(), cluster->shown, world_mib);
     }
     larger = *cluster;
-    enum outcome outcome = create_fit_world(&larger, world_mib);
+    enum outcome outcome = sizes_fit_world(&larger, world_mib);
     if (outcome == OUTCOME_OK) {
         outcome = rolling_begin(cluster, &status, "resize", "it grows while it runs");
     }

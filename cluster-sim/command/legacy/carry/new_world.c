@@ -5,13 +5,14 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/legacy/renewal_cluster.h"
 #include "cluster-sim/command/rootfs/boot/birth.h"
 #include "cluster-sim/command/rootfs/bring.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
-#include "cluster-sim/command/rootfs/settings.h"
-#include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/state/swap.h"
 #include "include/boot_config.h"
 
 enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,
@@ -45,7 +46,7 @@ enum outcome new_world_make_trial(const struct cluster *cluster,
 {
     struct cluster sizes = *cluster;
     sizes.world_program = BOOT_WORLD_LINUX;
-    enum outcome outcome = create_fit_world(&sizes, world_mib);
+    enum outcome outcome = sizes_fit_world(&sizes, world_mib);
     struct create_options options = options_of(system, &sizes);
     const struct create_heritage born = birth_heritage(&options);
     options.heritage = birth_is_possible() ? &born : NULL;

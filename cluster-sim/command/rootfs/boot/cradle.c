@@ -10,7 +10,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/rootfs/boot/birth.h"
 #include "cluster-sim/command/rootfs/boot/limits.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "include/system_settings.h"
 
@@ -84,7 +84,7 @@ static int take_step(enum outcome (*step)(struct steps *), struct steps *steps)
 
 static int run(const struct cluster *cluster, const char *verb)
 {
-    return renewal_run(cluster, verb, CRADLE) == OUTCOME_OK ? 0 : ECANCELED;
+    return inner_cluster_run(cluster, verb, CRADLE) == OUTCOME_OK ? 0 : ECANCELED;
 }
 
 int cradle_bear(const struct cluster *cluster, const struct create_options *options,
@@ -122,7 +122,7 @@ int cradle_bear(const struct cluster *cluster, const struct create_options *opti
 
 int cradle_remove(const struct cluster *cluster, int error)
 {
-    bool is_gone = renewal_remove(cluster, CRADLE) == OUTCOME_OK;
-    unlink(RENEWAL_LOG);
+    bool is_gone = inner_cluster_remove(cluster, CRADLE) == OUTCOME_OK;
+    unlink(INNER_CLUSTER_LOG);
     return error == 0 && !is_gone ? ECANCELED : error;
 }

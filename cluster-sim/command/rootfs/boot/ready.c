@@ -13,7 +13,7 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/rootfs/boot/cradle.h"
 #include "cluster-sim/command/rootfs/boot/ready_cache.h"
-#include "cluster-sim/command/rootfs/system_file.h"
+#include "cluster-sim/command/state/files.h"
 #include "include/abi.h"
 #include "include/hash64.h"
 #include "include/system_settings.h"

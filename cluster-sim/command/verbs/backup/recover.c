@@ -13,7 +13,8 @@
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
+#include "cluster-sim/command/state/swap.h"
 #include "cluster-sim/command/verbs/backup/recover_next.h"
 
 #define STOPPED "stopped by `eidolon recover`"
@@ -314,7 +315,7 @@ static enum outcome replace(const struct cluster *cluster)
         outcome = agents_give_bundles(cluster, RENEWAL_NEXT, recovery.absent);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = renewal_switch_recovered(cluster);
+        outcome = swap_recovered(cluster);
     }
     return outcome == OUTCOME_OK && cluster_on_hosts(cluster) ? meet_anew(cluster) : outcome;
 }
@@ -390,7 +391,7 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes)
                             "backup: %s restore FILE DIR",
                             cluster->shown, command_name());
     }
-    enum outcome outcome = renewal_tidy(cluster, false);
+    enum outcome outcome = inner_cluster_tidy(cluster, false);
     if (outcome == OUTCOME_OK) {
         look(cluster);
         outcome = check_alone(cluster);
@@ -399,7 +400,7 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes)
         return start(cluster);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = renewal_lock(cluster, &lock);
+        outcome = swap_lock(cluster, &lock);
     }
     if (outcome != OUTCOME_OK) {
         return outcome;

@@ -9,8 +9,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/create.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/swap.h"
 #include "crypto/identity.h"
 
 /* --- Secrets --- */

@@ -15,7 +15,7 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/world_take.h"
-#include "cluster-sim/command/rootfs/renewal_cluster.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
@@ -199,8 +199,8 @@ static _Noreturn void remove_afterwards(const struct cluster *cluster, int alive
     while (read(alive, &byte, 1) < 0 && errno == EINTR) {
     }
     (void)signal(SIGTERM, SIG_DFL);
-    enum outcome outcome = renewal_remove(cluster, COPY_FOLDER);
-    unlink(RENEWAL_LOG);
+    enum outcome outcome = inner_cluster_remove(cluster, COPY_FOLDER);
+    unlink(INNER_CLUSTER_LOG);
     _exit((int)outcome);
 }
 
@@ -210,7 +210,7 @@ static enum outcome start_remover(struct copy *copy, const struct cluster *clust
     if (lock < 0) {
         return OUTCOME_FAILED;
     }
-    enum outcome outcome = renewal_remove(cluster, COPY_FOLDER); /* left by a loss of power */
+    enum outcome outcome = inner_cluster_remove(cluster, COPY_FOLDER); /* left by a loss of power */
     if (outcome == OUTCOME_OK && pipe2(ends, O_CLOEXEC) == 0) {
         copy->alive = ends[1];
         copy->remover = fork();
@@ -244,7 +244,7 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
     }
     enum outcome outcome = start_remover(copy, cluster);
     outcome = outcome == OUTCOME_OK ? make(cluster, moment, "get", &making) : outcome;
-    outcome = outcome == OUTCOME_OK ? renewal_start_full(cluster, COPY_FOLDER) : outcome;
+    outcome = outcome == OUTCOME_OK ? inner_cluster_start_full(cluster, COPY_FOLDER) : outcome;
     outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_FOLDER) : outcome;
     text_copy(copy->cluster.caller, sizeof copy->cluster.caller, cluster->caller);
     text_copy(copy->cluster.shown, sizeof copy->cluster.shown, cluster->shown);

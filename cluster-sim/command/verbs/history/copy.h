@@ -18,8 +18,6 @@ MUST_CHECK enum outcome copy_clone(struct cluster *cluster, const struct past_mo
  * outside and in which the programs of then stand still (ABI_HISTORY_STILL). A cluster has one at a
  * time; who wants another one waits. A process of its own removes it when the command has ended,
  * however it did. */
-#define COPY_FOLDER "moment-copy"
-
 struct copy {
     struct cluster cluster;
     pid_t remover;

@@ -1,0 +1,95 @@
+#include "cluster-sim/command/rootfs/inner_cluster.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/swap.h"
+
+/* `option` NULL: there is none, nor a `value`. */
+static enum outcome run_with(const struct cluster *cluster, const char *verb, const char *folder,
+                             const char *option, const char *value)
+{
+    char command[PATH_MAX], line[256];
+    enum outcome outcome = own_file_find(OWN_FILE_COMMAND, command);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    unlink(INNER_CLUSTER_LOG);
+    pid_t pid = fork();
+    if (pid == 0) {
+        sigset_t none;
+        sigemptyset(&none);
+        sigprocmask(SIG_SETMASK, &none, NULL); /* a folder that is being made holds them back */
+        int log = open(INNER_CLUSTER_LOG, O_WRONLY | O_CREAT | O_APPEND, 0600);
+        dup2(log, STDOUT_FILENO);
+        dup2(log, STDERR_FILENO);
+        execl(command, command, verb, folder, option, value, (char *)NULL);
+        _exit(OUTCOME_FAILED);
+    }
+    int status = 0;
+    while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (pid > 0 && WIFEXITED(status) && WEXITSTATUS(status) == OUTCOME_OK) {
+        return OUTCOME_OK;
+    }
+    if (interrupt_waits()) { /* it was told, too */
+        return outcome_fail(OUTCOME_FAILED, "interrupted");
+    }
+    file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
+    return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, folder, line);
+}
+
+enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, const char *folder)
+{
+    return run_with(cluster, verb, folder, NULL, NULL);
+}
+
+enum outcome inner_cluster_start_full(const struct cluster *cluster, const char *folder)
+{
+    char seconds[16];
+    snprintf(seconds, sizeof seconds, "%u",
+             COMMAND_START_TIMEOUT_S + cluster->world_memory_mib / COMMAND_FILL_MIB_PER_S_LEAST);
+    return run_with(cluster, "start", folder, "--timeout", seconds);
+}
+
+/* One that is not whole yet, or no longer, has no processes. Those of RENEWAL_NEXT are the hosts'. */
+enum outcome inner_cluster_remove(const struct cluster *cluster, const char *folder)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/cluster", folder);
+    if (strcmp(folder, RENEWAL_NEXT) != 0 && access(path, F_OK) == 0) {
+        return inner_cluster_run(cluster, "destroy", folder);
+    }
+    destroy_leftovers(folder);
+    return OUTCOME_OK;
+}
+
+enum outcome inner_cluster_tidy(const struct cluster *cluster, bool kept)
+{
+    /* The first is what create.c leaves when it is killed. */
+    static const char *const patterns[] = {".creating-*", RENEWAL_NEXT, RENEWAL_OLD,  RENEWAL_NEW,
+                                           RENEWAL_HERE,  RENEWAL_AWAY, RENEWAL_KEPT, COPY_FOLDER};
+    glob_t found = {.gl_pathc = 0};
+    int lock = -1;
+    for (unsigned at = 0; at < (kept ? 8 : 6); at++) {
+        (void)glob(patterns[at], at == 0 ? 0 : GLOB_APPEND, NULL, &found);
+    }
+    enum outcome outcome = found.gl_pathc > 0 ? swap_lock(cluster, &lock) : OUTCOME_OK;
+    for (size_t at = 0; at < found.gl_pathc && outcome == OUTCOME_OK; at++) {
+        outcome = inner_cluster_remove(cluster, found.gl_pathv[at]);
+    }
+    globfree(&found);
+    if (lock >= 0) {
+        close(lock);
+    }
+    return outcome;
+}

@@ -1,0 +1,31 @@
+/* Files of a cluster's directory (cluster.h) that several layers use, and its removal. */
+#ifndef EIDOLON_COMMAND_STATE_FILES_H
+#define EIDOLON_COMMAND_STATE_FILES_H
+
+#include "cluster-sim/command/state/cluster.h"
+
+#define SYSTEM_FILE "system.tar"
+#define SETTINGS_FILE "system.settings"      /* in the cluster's folder */
+#define SETTINGS_RENAME_FILE "system.rename" /* a whole tar: the name of a clone, until it has it */
+
+/* The name of a node's bundle in the cluster's folder: HOST.node. Returns `name`. */
+const char *bundle_name(const struct cluster *cluster, unsigned node,
+                        char name[COMMAND_HOST_NAME_BYTES_MAX + 8]);
+
+/* Let the file `path` be SYSTEM_FILE in the working directory, too. Returns 0 or an errno value. */
+MUST_CHECK int system_file_keep(const char *path);
+
+/* Make that durable. Returns 0 or an errno value. */
+MUST_CHECK int system_file_sync(void);
+
+/* Remove everything in the folder that is ours, and the folder if nothing else is in it. Its processes are gone (the caller's). */
+MUST_CHECK enum outcome destroy_files(const struct cluster *cluster);
+
+/* The same for a folder that is no whole cluster and has no processes. */
+void destroy_leftovers(const char *path);
+
+/* Report that `path` in the directory cannot be written, for the errno value. Returns FAILED. */
+MUST_CHECK enum outcome files_fail_write(const struct cluster *cluster, const char *path,
+                                         int error);
+
+#endif

@@ -1,0 +1,26 @@
+/* The file `node`, which marks a host's directory for one node (agent/node_folder.h). All functions
+ * work in that directory. */
+#ifndef EIDOLON_COMMAND_STATE_NODE_IDENTITY_H
+#define EIDOLON_COMMAND_STATE_NODE_IDENTITY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cluster-sim/command/state/cluster.h"
+
+enum { NODE_IDENTITY_CHECKSUM_BYTES = 16 };
+
+/* `checksum` is that of the bundle's part `cluster`, which lacks the settings that were found on
+ * this host. Writing returns 0 or an errno value; reading returns false without a valid file. */
+MUST_CHECK int node_identity_write(unsigned node,
+                                   const uint8_t checksum[NODE_IDENTITY_CHECKSUM_BYTES]);
+MUST_CHECK bool node_identity_read(unsigned *node, uint8_t checksum[NODE_IDENTITY_CHECKSUM_BYTES]);
+
+/* Which node has the folder in which we work on this host? 0: it is a cluster's, or none. */
+unsigned node_identity_here(void);
+
+/* A command that needs the cluster's keys was called in the folder of `node`. Says so, with what to do;
+ * returns FAILED. */
+MUST_CHECK enum outcome node_identity_refuse(const struct cluster *cluster, unsigned node);
+
+#endif

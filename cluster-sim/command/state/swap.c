@@ -1,0 +1,152 @@
+#include "cluster-sim/command/state/swap.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/files.h"
+
+/* Let `name` of the folder `from` take its place, and what is there go to `kept`, whatever moment of
+ * that an earlier try reached. */
+static int take_place(const char *from, const char *kept, const char *name)
+{
+    char new[PATH_MAX], old[PATH_MAX];
+    snprintf(new, sizeof new, "%s/%s", from, name);
+    snprintf(old, sizeof old, "%s/%s", kept, name);
+    if (access(new, F_OK) != 0) {
+        return 0;
+    }
+    if (access(old, F_OK) != 0 && rename(name, old) != 0 && errno != ENOENT) {
+        return errno;
+    }
+    return rename(new, name) == 0 ? 0 : errno;
+}
+
+/* The file `cluster` goes last: with it the folder is whole. */
+static int take_places(const char *from, const char *kept, unsigned nodes)
+{
+    int error = take_place(from, kept, "ssh");
+    error = error != 0 ? error : take_place(from, kept, SYSTEM_FILE);
+    error = error != 0 ? error : take_place(from, kept, SETTINGS_FILE);
+    for (unsigned node = 1; node <= nodes && error == 0; node++) {
+        char name[16];
+        snprintf(name, sizeof name, "node%u", node);
+        error = take_place(from, kept, name);
+    }
+    error = error != 0 ? error : take_place(from, kept, "cluster");
+    return error != 0 ? error : file_keep_name("cluster");
+}
+
+/* What was put aside is the kept world from now on. */
+static int keep_away(void)
+{
+    destroy_leftovers(RENEWAL_KEPT);
+    return rename(RENEWAL_AWAY, RENEWAL_KEPT) == 0 ? 0 : errno;
+}
+
+/* Each file of RENEWAL_NEXT takes the place of its like. */
+static int take_next(void)
+{
+    glob_t found = {.gl_pathc = 0};
+    struct stat about;
+    int error = glob(RENEWAL_NEXT "/node*/*", 0, NULL, &found) == GLOB_NOSPACE ? ENOMEM : 0;
+    if (error == 0 && glob(RENEWAL_NEXT "/*", GLOB_APPEND, NULL, &found) == GLOB_NOSPACE) {
+        error = ENOMEM;
+    }
+    for (size_t at = 0; at < found.gl_pathc && error == 0; at++) {
+        const char *path = found.gl_pathv[at], *name = path + sizeof RENEWAL_NEXT;
+        if (stat(path, &about) == 0 && S_ISREG(about.st_mode)) {
+            error = rename(path, name) == 0 ? file_keep_name(name) : errno;
+        }
+    }
+    globfree(&found);
+    destroy_leftovers(RENEWAL_NEXT);
+    return error;
+}
+
+/* The other way round the folder of the old world is emptied first, then gets the newer one. */
+static int finish(const char *from)
+{
+    int error = 0;
+    if (strcmp(from, RENEWAL_NEW) == 0) {
+        return take_places(RENEWAL_NEW, RENEWAL_KEPT, COMMAND_NODES_MAX);
+    }
+    if (strcmp(from, RENEWAL_NEXT) == 0) {
+        error = take_next();
+    } else if (access(RENEWAL_AWAY, F_OK) == 0) {
+        error = take_places(RENEWAL_KEPT, RENEWAL_AWAY, COMMAND_NODES_MAX);
+    }
+    /* Without it all was done but for removing RENEWAL_SWITCH. */
+    return error == 0 && access(RENEWAL_AWAY, F_OK) == 0 ? keep_away() : error;
+}
+
+int swap_finish(void)
+{
+    char from[32];
+    int journal = open(RENEWAL_SWITCH, O_RDWR | O_CLOEXEC);
+    if (journal < 0) {
+        return errno == ENOENT ? 0 : errno;
+    }
+    int error = flock(journal, LOCK_EX) == 0 ? 0 : errno;
+    if (error == 0 && access(RENEWAL_SWITCH, F_OK) == 0) {
+        error = file_read(RENEWAL_SWITCH, from, sizeof from, NULL);
+        error = error != 0 ? error : finish(from);
+        error = error != 0 ? error : unlink(RENEWAL_SWITCH) == 0 ? 0 : errno;
+    }
+    close(journal);
+    return error;
+}
+
+static enum outcome begin_swap(const struct cluster *cluster, const char *from, const char *kept)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/isolated", kept);
+    int error = mkdir(kept, 0700) == 0 || errno == EEXIST ? 0 : errno;
+    error = error != 0 ? error : file_write(path, "", 0);
+    error = error != 0 ? error : file_write(RENEWAL_SWITCH, from, strlen(from));
+    error = error != 0 ? error : swap_finish();
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, kept, error);
+}
+
+enum outcome swap_to_new(const struct cluster *cluster)
+{
+    return begin_swap(cluster, RENEWAL_NEW, RENEWAL_KEPT);
+}
+
+enum outcome swap_back(const struct cluster *cluster)
+{
+    return begin_swap(cluster, RENEWAL_KEPT, RENEWAL_AWAY);
+}
+
+enum outcome swap_on_hosts(const struct cluster *cluster)
+{
+    return begin_swap(cluster, RENEWAL_NEXT, RENEWAL_AWAY);
+}
+
+enum outcome swap_recovered(const struct cluster *cluster)
+{
+    int error = file_write(RENEWAL_SWITCH, RENEWAL_NEXT, strlen(RENEWAL_NEXT));
+    error = error != 0 ? error : swap_finish();
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, RENEWAL_NEXT, error);
+}
+
+enum outcome swap_lock(const struct cluster *cluster, int *descriptor)
+{
+    *descriptor = open("renewal.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (*descriptor < 0) {
+        return files_fail_write(cluster, "renewal.lock", errno);
+    }
+    if (flock(*descriptor, LOCK_EX | LOCK_NB) != 0) {
+        close(*descriptor);
+        *descriptor = -1;
+        return outcome_fail(OUTCOME_FAILED, "the world of %s is being renewed; wait for that",
+                            cluster->shown);
+    }
+    return OUTCOME_OK;
+}
