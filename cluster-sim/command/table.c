@@ -14,32 +14,34 @@
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/legacy/renewal.h"
+#include "cluster-sim/command/legacy/thing_object.h"
 #include "cluster-sim/command/network/background.h"
-#include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/guard.h"
-#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
-#include "cluster-sim/command/rootfs/boot/birth.h"
-#include "cluster-sim/command/rootfs/bring.h"
+#include "cluster-sim/command/nodes/move.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "cluster-sim/command/state/time_server.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/backup/recover.h"
-#include "cluster-sim/command/verbs/commands.h"
+#include "cluster-sim/command/verbs/create_command.h"
 #include "cluster-sim/command/verbs/demo.h"
 #include "cluster-sim/command/verbs/deploy.h"
 #include "cluster-sim/command/verbs/destroy.h"
 #include "cluster-sim/command/verbs/events.h"
-#include "cluster-sim/command/verbs/history/copy.h"
 #include "cluster-sim/command/verbs/history/history.h"
 #include "cluster-sim/command/verbs/history/rewind.h"
 #include "cluster-sim/command/verbs/history/thing.h"
 #include "cluster-sim/command/verbs/image.h"
+#include "cluster-sim/command/verbs/log.h"
+#include "cluster-sim/command/verbs/manage.h"
 #include "cluster-sim/command/verbs/monitor_key.h"
+#include "cluster-sim/command/verbs/network.h"
 #include "cluster-sim/command/verbs/ntp.h"
+#include "cluster-sim/command/verbs/reset.h"
 #include "cluster-sim/command/verbs/resize.h"
+#include "cluster-sim/command/verbs/restore_command.h"
+#include "cluster-sim/command/verbs/status.h"
 #include "cluster-sim/command/verbs/upgrade.h"
 #include "include/boot_config.h"
 #include "include/release.h"
@@ -51,153 +53,19 @@
     "[--accel tcg|kvm|auto] [--hosts LIST] [--world-address ADDRESS] [--gateway ADDRESS] " \
     "[--resolver ADDRESS] [--mtu BYTES] [--node-macs-only] [--agent-port PORT]"
 
-static enum outcome take_place(const struct arguments *arguments, struct create_options *options)
-{
-    const struct hosts_options texts = {
-        .hosts = arguments_option(arguments, "--hosts"),
-        .world_address = arguments_option(arguments, "--world-address"),
-        .gateway = arguments_option(arguments, "--gateway"),
-        .resolver = arguments_option(arguments, "--resolver"),
-        .mtu = arguments_option(arguments, "--mtu"),
-        .agent_port = arguments_option(arguments, "--agent-port"),
-        .node_macs_only = arguments_has(arguments, "--node-macs-only"),
-    };
-    const char *accel = arguments_option(arguments, "--accel");
-    options->accel = ACCEL_AUTO;
-    if (accel != NULL && !accel_parse(accel, &options->accel)) {
-        return outcome_fail(OUTCOME_USAGE, "--accel takes tcg, kvm or auto, not `%s`", accel);
-    }
-    return hosts_parse(&texts, &options->hosts);
-}
-
-/* After a cluster was made with the result `outcome`, which is returned. Hosts explain their own
- * choice when their nodes are installed. */
-static enum outcome explain_place(enum outcome outcome, const struct create_options *place)
-{
-    if (outcome == OUTCOME_OK && place->hosts.count == 0) {
-        accel_explain(place->accel);
-    }
-    return outcome;
-}
-
-/* A cluster on hosts has a node on each, and their clocks. */
-static enum outcome check_hosts(const struct arguments *arguments, struct create_options *options)
-{
-    if (options->hosts.count == 0) {
-        return OUTCOME_OK;
-    }
-    if (arguments_has(arguments, "--nodes") && options->nodes != options->hosts.count) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "--nodes %u does not go with %u hosts: each has one node, so leave "
-                            "--nodes out",
-                            options->nodes, options->hosts.count);
-    }
-    if (options->time_server.port != 0) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "--ntp does not go with --hosts: the nodes take the time from their "
-                            "hosts' clocks; let the hosts ask %s",
-                            arguments_option(arguments, "--ntp"));
-    }
-    options->nodes = options->hosts.count;
-    return OUTCOME_OK;
-}
-
-/* Such a kernel bears the only world that it has. */
-static bool names_older_kernel(void)
-{
-    const char *named = getenv("EIDOLON_KERNEL");
-    return named != NULL && named[0] != 0 && !kernel_runs_linux(named);
-}
-
-static enum outcome create(const struct arguments *arguments)
-{
-    struct create_options options = {
-        .directory = arguments_word(arguments, 0),
-        .nodes = arguments_number(arguments, "--nodes", 3),
-        .memory_mib = arguments_number(arguments, "--memory", 256),
-        .world_memory_mib = arguments_number(arguments, "--world-memory", 64),
-        .disk_mib = arguments_number(arguments, "--disk", 512),
-        .heartbeat_ms = arguments_number(arguments, "--heartbeat", BOOT_CONFIG_HEARTBEAT_MS),
-        .election_timeout_ms =
-            arguments_number(arguments, "--election-timeout", BOOT_CONFIG_ELECTION_TIMEOUT_MS),
-        .timers_fixed = arguments_has(arguments, "--heartbeat") ||
-                        arguments_has(arguments, "--election-timeout"),
-    };
-    options.system = arguments_option(arguments, "--system");
-    options.protection_keys = arguments_has(arguments, "--protection-keys");
-    if (options.system == NULL && !names_older_kernel()) {
-        options.system = "small";
-        options.python_first = 1;
-    }
-    if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0)) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "--protection-keys and --env are for Linux programs, and "
-                            "the kernel that EIDOLON_KERNEL names runs none");
-    }
-    const char *ntp = arguments_option(arguments, "--ntp");
-    enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
-    if (outcome == OUTCOME_OK) {
-        outcome = take_place(arguments, &options);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = check_hosts(arguments, &options);
-    }
-    if (outcome == OUTCOME_OK && options.system != NULL) {
-        outcome = bring_system(arguments, &options);
-    }
-    const struct create_heritage born = birth_heritage(&options);
-    if (options.system != NULL && birth_is_possible()) {
-        options.heritage = &born;
-    }
-    return outcome == OUTCOME_OK ? explain_place(create_cluster(&options), &options) : outcome;
-}
-
-/* The first word is a cluster's folder. */
-static enum outcome restore_moment(const struct restore_options *options, const char *at)
-{
-    static struct cluster cluster;
-    struct past_moment moment;
-    if (options->folder_only || options->passphrase_file != NULL) {
-        return outcome_fail(OUTCOME_USAGE, "--at makes a clone of a cluster and opens no backup: "
-                                           "leave --folder-only and --passphrase-file out");
-    }
-    enum outcome outcome = create_check_place(options->directory);
-    outcome = outcome == OUTCOME_OK ? cluster_enter(&cluster, options->file) : outcome;
-    if (outcome == OUTCOME_OK && monitor_is_here()) {
-        return monitor_refuse(&cluster);
-    }
-    outcome = outcome == OUTCOME_OK ? history_find(&cluster, "restore", at, &moment) : outcome;
-    return outcome == OUTCOME_OK ? copy_clone(&cluster, &moment, options) : outcome;
-}
-
-static enum outcome restore(const struct arguments *arguments)
-{
-    struct create_options place = {.nodes = 0};
-    enum outcome outcome = take_place(arguments, &place);
-    const struct restore_options options = {
-        .file = arguments_word(arguments, 0),
-        .directory = arguments_word(arguments, 1),
-        .passphrase_file = arguments_option(arguments, "--passphrase-file"),
-        .clone = arguments_has(arguments, "--clone"),
-        .folder_only = arguments_has(arguments, "--folder-only"),
-        .accel = place.accel,
-        .hosts = place.hosts,
-    };
-    if (outcome == OUTCOME_OK && arguments_has(arguments, "--at")) {
-        return explain_place(restore_moment(&options, arguments_option(arguments, "--at")), &place);
-    }
-    if (options.folder_only && (options.clone || options.hosts.count != 0)) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "--folder-only brings back the directory of a cluster that runs: its "
-                            "hosts and keys are what they were, so leave the other options out");
-    }
-    outcome = outcome == OUTCOME_OK ? restore_cluster(&options) : outcome;
-    return options.folder_only ? outcome : explain_place(outcome, &place);
-}
-
 static enum outcome recover(struct cluster *cluster, const struct arguments *arguments)
 {
-    return recover_cluster(cluster, arguments_has(arguments, "--yes"));
+    return recover_cluster(cluster, arguments_has(arguments, "--yes"), renewal_afresh);
+}
+
+static enum outcome reset(const struct cluster *cluster)
+{
+    return command_world_reset(cluster, renewal_afresh);
+}
+
+static enum outcome get(struct cluster *cluster, const struct arguments *arguments)
+{
+    return thing_get(cluster, arguments, thing_carry_object);
 }
 
 static enum outcome backup(struct cluster *cluster, const struct arguments *arguments)
@@ -213,8 +81,8 @@ static enum outcome backup(struct cluster *cluster, const struct arguments *argu
 
 static enum outcome start(struct cluster *cluster, const struct arguments *arguments)
 {
-    enum outcome outcome =
-        lifecycle_start(cluster, arguments_number(arguments, "--timeout", COMMAND_START_TIMEOUT_S));
+    enum outcome outcome = start_cluster(
+        cluster, arguments_number(arguments, "--timeout", COMMAND_START_TIMEOUT_S), renewal_afresh);
     if (outcome == OUTCOME_OK) {
         history_begin(cluster);
     }
@@ -432,7 +300,7 @@ const struct command commands[] = {
      "DIR [--nodes N] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat MS] "
      "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--env NAME=VALUE] "
      "[--protection-keys] " PLACE_FORM,
-     "create a cluster", .alone = create},
+     "create a cluster", .alone = create_command},
     {"deploy", "DIR [HOST...] [--bridge BRIDGE]", "install the nodes on their hosts, over ssh",
      .with = deploy_command},
     {"start", "DIR [--timeout S]", "boot all nodes, and wait until the world answers",
@@ -462,7 +330,7 @@ const struct command commands[] = {
     {"put", "DIR PATH... [--to OBJECT]", "copy files and directories into the world",
      .with = transfer_put},
     {"get", "DIR OBJECT [PATH] [--at MOMENT] [--to OBJECT]",
-     "copy a file or directory out of the world", .with = thing_get},
+     "copy a file or directory out of the world", .with = get},
     {"history keep", "DIR NAME", "take a named restore point", .with = history_keep},
     {"history drop", "DIR MOMENT", "delete a restore point", .with = history_drop},
     {"history", "DIR [-o table|json]", "list the restore points", .with = history_list},
@@ -473,13 +341,12 @@ const struct command commands[] = {
     {"forward", "DIR [--node N] PORT", "forward a local TCP port to PORT of the world",
      .with = forward},
     {"move", "DIR NODE", "move the world to another node: a planned switchover",
-     .ask_node = command_move},
+     .ask_node = move_world},
     {"ntp", "DIR [ADDRESS|none]", "show or set the nodes' time server", .with = ntp},
     {"upgrade", "DIR [--to KERNEL]", "upgrade a running cluster to this command's release",
      .with = upgrade},
     {"resize", "DIR --world-memory MIB", "give a running world more memory", .with = resize},
-    {"world reset", "DIR", "replace a crashed world with a new one",
-     .ask_cluster = command_world_reset},
+    {"world reset", "DIR", "replace a crashed world with a new one", .ask_cluster = reset},
     {"world renew", "DIR [--system small] [--memory MIB] [--yes] [--back]",
      "migrate a MicroPython world to this release", .with = renew},
     {"node stop", "DIR NODE", "shut a node down gracefully", .on_node = lifecycle_node_stop},
@@ -505,7 +372,7 @@ const struct command commands[] = {
      "write the world and the cluster's keys to an encrypted file", .with = backup},
     {"restore",
      "FILE DIR [--clone] [--at MOMENT] [--folder-only] [--passphrase-file FILE] " PLACE_FORM,
-     "create a cluster in DIR from the backup FILE", .alone = restore},
+     "create a cluster in DIR from the backup FILE", .alone = restore_command},
     {"recover", "DIR [--yes]", "recover a cluster that has lost most of its disks for good",
      .with = recover},
     {"capture", "DIR FILE.pcap|--stop", "capture the cluster's Ethernet frames in a pcap file",

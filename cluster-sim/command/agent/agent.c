@@ -57,7 +57,8 @@ static void start(struct agent *agent)
     agent->started_ms = clock_ms();
     /* One that is slow to open its sockets runs, too: a second one would find its disk taken. */
     if (host_wire_join(&agent->wire, &agent->cluster, agent->node) == OUTCOME_OK &&
-        qemu_start_on_wire(&agent->cluster, agent->node, &agent->wire) != OUTCOME_FAILED) {
+        qemu_start_on_wire(&agent->cluster, agent->node, agent->wire.netdev, agent->wire.mtu) !=
+            OUTCOME_FAILED) {
         watch(agent);
     }
     if (agent->process < 0) {

@@ -12,12 +12,12 @@
 #include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/agent/node_folder.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "cluster-sim/command/verbs/resize.h"
 #include "include/agent.h"
 #include "include/boot_config.h"
 #include "include/release.h"
@@ -141,7 +141,7 @@ static const char *resize(struct agent *agent, const char *text)
         return "error IO_ERROR the host cannot keep it; has its disk room?\n";
     }
     agent->cluster = larger;
-    return resize_node_files(&larger, agent->node) == 0
+    return grow_node_files(&larger, agent->node) == 0
                ? "ok\n"
                : "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
 }

@@ -10,7 +10,6 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/store_file.h"
-#include "cluster-sim/command/nodes/world_source.h"
 
 static_assert(STORE_BLOCK_BYTES == DISK_BLOCK_BYTES, "a page is a block");
 
@@ -217,41 +216,6 @@ int first_world_write(const struct cluster *cluster, const struct cluster_secret
     int error;
     enum status status = first_world_put(cluster, secrets, world, &error);
     return status == STATUS_OK || error != 0 ? error : status == STATUS_NO_MEMORY ? ENOMEM : EIO;
-}
-
-struct copying {
-    struct world_source *source;
-    const struct backup_page *pages;
-};
-
-static enum status read_source(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
-{
-    const struct copying *copying = context;
-    return world_source_page(copying->source, copying->pages[at].page, content);
-}
-
-int first_world_copy(const struct cluster *cluster, const struct cluster_secrets *secrets,
-                     struct world_source *source, uint64_t term, unsigned alone)
-{
-    uint32_t count;
-    struct backup_page *pages = world_source_pages(source, &count);
-    struct copying copying = {.source = source, .pages = pages};
-    const struct first_world world = {
-        .record = &source->record,
-        .digest = source->digest,
-        .pages = pages,
-        .page_count = count,
-        .term = term,
-        .alone = alone,
-        .read = read_source,
-        .context = &copying,
-    };
-    if (pages == NULL) {
-        return ENOMEM;
-    }
-    int error = first_world_write(cluster, secrets, &world);
-    free(pages);
-    return error;
 }
 
 int first_world_unpack(const char *path, const void *data, size_t bytes)

@@ -32,8 +32,6 @@ struct first_world_block {
 
 static_assert(sizeof(struct first_world_block) == 4104, "layout of the file");
 
-struct world_source;
-
 struct first_world {
     const struct world_record *record;
     uint64_t digest;
@@ -63,11 +61,6 @@ MUST_CHECK enum status first_world_put(const struct cluster *cluster,
 MUST_CHECK int first_world_write(const struct cluster *cluster,
                                  const struct cluster_secrets *secrets,
                                  const struct first_world *world);
-
-/* Likewise with all of the world that `source` has. */
-MUST_CHECK int first_world_copy(const struct cluster *cluster,
-                                const struct cluster_secrets *secrets, struct world_source *source,
-                                uint64_t term, unsigned alone);
 
 /* Write the blocks that `data`, the content of such a file, has into the disk image `path`. Durable.
  * Returns 0 or an errno value; EINVAL: they are not what first_world_put writes. */

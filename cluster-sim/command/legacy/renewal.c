@@ -14,6 +14,7 @@
 #include "cluster-sim/command/legacy/renewal_hosts.h"
 #include "cluster-sim/command/legacy/renewal_objects.h"
 #include "cluster-sim/command/legacy/renewal_words.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
@@ -21,6 +22,7 @@
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/swap.h"
+#include "cluster-sim/command/verbs/start.h"
 #include "include/boot_config.h"
 
 struct wish {
@@ -280,7 +282,7 @@ static enum outcome check_hosts(const struct cluster *cluster)
     if (!cluster_on_hosts(cluster)) {
         return OUTCOME_OK;
     }
-    enum outcome outcome = lifecycle_need_background(cluster);
+    enum outcome outcome = background_process_need(cluster);
     return outcome == OUTCOME_OK ? agents_drop_bundles(cluster) : outcome;
 }
 
@@ -309,7 +311,8 @@ static enum outcome start_again(struct cluster *cluster)
     before = *cluster;
     enum outcome outcome = cluster_enter(cluster, before.directory);
     text_copy(cluster->shown, sizeof cluster->shown, before.shown);
-    return outcome == OUTCOME_OK ? lifecycle_start(cluster, COMMAND_START_TIMEOUT_S) : outcome;
+    return outcome == OUTCOME_OK ? start_cluster(cluster, COMMAND_START_TIMEOUT_S, renewal_afresh)
+                                 : outcome;
 }
 
 enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool python_first,

@@ -17,7 +17,7 @@ MUST_CHECK enum outcome renewal_command(struct cluster *cluster, unsigned world_
                                         bool python_first, bool yes);
 
 /* The same for a running cluster of an earlier release that has no world: it was never started, or
- * its world was reset. Returns as lifecycle_start. */
+ * its world was reset. Returns as start_cluster. */
 MUST_CHECK enum outcome renewal_afresh(struct cluster *cluster);
 
 /* Let the old world that is kept take its place again. The newer one is kept then. */

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/legacy/renewal_objects.h"
 #include "cluster-sim/command/legacy/renewal_words.h"
+#include "cluster-sim/command/legacy/thing_object.h"
 #include "cluster-sim/command/verbs/history/copy.h"
 #include "cluster-sim/command/verbs/history/thing.h"
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/network/background_process.h"
 
 static void call_end(struct background_call *call, enum status status, const char *sentence)
 {
@@ -147,7 +147,7 @@ bool background_alive(void)
 enum outcome background_ask(const struct cluster *cluster, struct background_call *call, const char *what, const char *request)
 {
     if (cluster_on_hosts(cluster)) {
-        enum outcome outcome = lifecycle_need_background(cluster);
+        enum outcome outcome = background_process_need(cluster);
         if (outcome != OUTCOME_OK) {
             return outcome;
         }

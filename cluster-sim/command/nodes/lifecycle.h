@@ -2,12 +2,19 @@
 #ifndef EIDOLON_COMMAND_LIFECYCLE_H
 #define EIDOLON_COMMAND_LIFECYCLE_H
 
+#include <signal.h>
+
 #include "cluster-sim/command/state/cluster.h"
 
-/* Start what is not running (background process, nodes) and wait until the world's terminal answers.
- * TIMED_OUT: it did not in `timeout_s`; what runs goes on. NO_QUORUM: no majority of nodes can take part; what runs goes on.
- * FAILED: something cannot be started; said. */
-MUST_CHECK enum outcome lifecycle_start(struct cluster *cluster, unsigned timeout_s);
+/* Start the background process and all nodes that are down, until `*interrupted` is set. The caller
+ * holds the lock. `*host_port`: the forward to the world's terminal.
+ * DEGRADED: a minority cannot be started. FAILED, TIMED_OUT: more cannot. Each is reported. */
+MUST_CHECK enum outcome lifecycle_start(const struct cluster *cluster,
+                                        const volatile sig_atomic_t *interrupted,
+                                        unsigned *host_port);
+
+/* End the background process if no node runs. Takes the lock, as another command may be at work. */
+void lifecycle_end_if_unused(struct cluster *cluster);
 
 /* End all nodes at once, like a power failure, and leave `note` as the reason. The background process goes on, with the connections of clients.
  * DEGRADED: hosts that do not answer may have nodes that run; said. */
@@ -18,10 +25,6 @@ MUST_CHECK enum outcome lifecycle_stop(struct cluster *cluster);
 
 /* Stop, then remove the folder. */
 MUST_CHECK enum outcome lifecycle_destroy(struct cluster *cluster);
-
-/* Start the background process of a cluster on hosts if there is none: its nodes run without, so any command may be the first that needs it.
- * FAILED, TIMED_OUT: said. */
-MUST_CHECK enum outcome lifecycle_need_background(const struct cluster *cluster);
 
 MUST_CHECK enum outcome lifecycle_node_start(struct cluster *cluster, unsigned node);
 MUST_CHECK enum outcome lifecycle_node_stop(struct cluster *cluster, unsigned node);

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/agent/host_wire.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/process.h"
@@ -260,7 +259,8 @@ enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_
     return outcome;
 }
 
-enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, const struct host_wire *wire)
+enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, const char *netdev,
+                                unsigned mtu)
 {
     char kernel[NODE_PATH_BYTES], qemu[PATH_MAX];
     enum outcome outcome = qemu_find(cluster, qemu);
@@ -273,7 +273,7 @@ enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, co
     }
     bool kvm = accel_choose_kvm(cluster, qemu, node_path(kernel, node, "kernel.elf"));
     outcome = explain_launch(node, qemu,
-                             launch(cluster, node, qemu, kvm, kernel, wire->netdev, wire->mtu));
+                             launch(cluster, node, qemu, kvm, kernel, netdev, mtu));
     outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, NULL) : outcome;
     if (!kvm) {
         warn_of_defect(node, qemu);

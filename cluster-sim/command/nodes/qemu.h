@@ -12,9 +12,9 @@
  * every node from starting, not this one. */
 MUST_CHECK enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_all);
 
-/* The same for a node on a host of its own (agent.h): with the kernel that its folder holds, and its card on `wire`. */
-struct host_wire;
-MUST_CHECK enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, const struct host_wire *wire);
+/* The same for a node on a host of its own (agent.h): with the kernel that its folder holds, and its card on `netdev`. */
+MUST_CHECK enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node,
+                                           const char *netdev, unsigned mtu);
 
 /* Nodes run on the QEMU that EIDOLON_QEMU names, else on ours (cluster-sim/qemu/README.md), else on
  * the distribution's. Has this machine one of them? */

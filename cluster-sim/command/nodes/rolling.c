@@ -9,8 +9,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
-#include "cluster-sim/command/verbs/commands.h"
+#include "cluster-sim/command/nodes/move.h"
 
 enum {
     STARTS_MAX =
@@ -183,7 +184,7 @@ unsigned rolling_next(const struct rolling *rolling)
 static enum outcome move_away(struct rolling *rolling, unsigned node)
 {
     unsigned to = node == 1 ? 2 : 1;
-    enum outcome outcome = command_move(rolling->cluster, to);
+    enum outcome outcome = move_world(rolling->cluster, to);
     return outcome == OUTCOME_OK || ++rolling->moves < MOVES_MAX ? OUTCOME_OK : outcome;
 }
 
@@ -235,7 +236,7 @@ static enum outcome be_alone(const struct cluster *cluster)
 enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status *status,
                            const char *verb, const char *stopped)
 {
-    if (cluster_on_hosts(cluster) && lifecycle_need_background(cluster) != OUTCOME_OK) {
+    if (cluster_on_hosts(cluster) && background_process_need(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
     status_collect(cluster, status);

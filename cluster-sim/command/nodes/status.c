@@ -7,9 +7,9 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/management.h"
 #include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status_judge.h"
 #include "cluster-sim/command/nodes/status_world.h"
@@ -325,7 +325,7 @@ void status_collect(const struct cluster *cluster, struct cluster_status *status
 {
     memset(status, 0, sizeof *status);
     bool on_hosts = cluster_on_hosts(cluster);
-    if (on_hosts && lifecycle_need_background(cluster) == OUTCOME_OK) {
+    if (on_hosts && background_process_need(cluster) == OUTCOME_OK) {
         agents_collect(cluster, status);
     } else if (on_hosts) {
         agents_unasked(cluster, status);
@@ -388,7 +388,7 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
 enum outcome status_reach_world(const struct cluster *cluster, struct cluster_status *status,
                                 const char *what, uint64_t deadline_ms)
 {
-    if (cluster_on_hosts(cluster) && lifecycle_need_background(cluster) == OUTCOME_OK) {
+    if (cluster_on_hosts(cluster) && background_process_need(cluster) == OUTCOME_OK) {
         memset(status, 0, sizeof *status);
         ask_through_switch(cluster, status); /* for its ports alone, as no node is known to run yet */
         if (status->background_alive) {

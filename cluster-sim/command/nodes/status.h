@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/types.h>
 
+#include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -136,11 +137,6 @@ const char *cluster_state_name(enum cluster_state state);
 const char *node_state_name(enum node_state state);
 /* The same for people: a node of which nobody tells is `unknown`. */
 const char *node_state_shown(const struct node_status *node);
-
-/* Print to stdout. */
-void status_print_table(const struct cluster *cluster, const struct cluster_status *status);
-void status_print_json(const struct cluster *cluster, const struct cluster_status *status);
-void status_print_prometheus(const struct cluster *cluster, const struct cluster_status *status);
 
 /* Collect until the world is there, at most COMMAND_ELECTION_WAIT_MS, or until clock_ms() is `deadline_ms` (0: none), and only while a majority of nodes runs at
  * all: in the middle of a takeover no node leads. Then as status_require_world. */

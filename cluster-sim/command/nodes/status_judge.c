@@ -250,3 +250,22 @@ enum outcome status_outcome(const struct cluster_status *status)
     };
     return outcomes[status->state];
 }
+
+/* --- Names of states --- */
+
+const char *cluster_state_name(enum cluster_state state)
+{
+    static const char *const names[] = {"ok", "degraded", "no-quorum", "stopped"};
+    return names[state];
+}
+
+const char *node_state_name(enum node_state state)
+{
+    static const char *const names[] = {"down", "joining", "up"};
+    return names[state];
+}
+
+const char *node_state_shown(const struct node_status *node)
+{
+    return node->unknown ? "unknown" : node_state_name(node->state);
+}

@@ -9,7 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/state/cluster.h"
 
 enum { ANSWER_BYTES = 4096 };
 

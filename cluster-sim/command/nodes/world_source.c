@@ -10,7 +10,9 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/disk_knowledge.h"
+#include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/check.h"
 #include "replicate/store/store_moments.h"
@@ -367,4 +369,39 @@ enum status world_source_page(struct world_source *source, uint32_t page,
                ? seal_open_body(store_file_keys(source->file), &context, sealed.nonce,
                                 sealed.cipher, sizeof sealed.cipher, sealed.tag, content)
                : status;
+}
+
+struct copying {
+    struct world_source *source;
+    const struct backup_page *pages;
+};
+
+static enum status read_source(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
+{
+    const struct copying *copying = context;
+    return world_source_page(copying->source, copying->pages[at].page, content);
+}
+
+int world_source_copy(const struct cluster *cluster, const struct cluster_secrets *secrets,
+                      struct world_source *source, uint64_t term, unsigned alone)
+{
+    uint32_t count;
+    struct backup_page *pages = world_source_pages(source, &count);
+    struct copying copying = {.source = source, .pages = pages};
+    const struct first_world world = {
+        .record = &source->record,
+        .digest = source->digest,
+        .pages = pages,
+        .page_count = count,
+        .term = term,
+        .alone = alone,
+        .read = read_source,
+        .context = &copying,
+    };
+    if (pages == NULL) {
+        return ENOMEM;
+    }
+    int error = first_world_write(cluster, secrets, &world);
+    free(pages);
+    return error;
 }

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/system_bring.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/boot_config.h"
 #include "objects/world/services/places.h"

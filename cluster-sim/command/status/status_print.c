@@ -2,32 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_control.h"
+#include "cluster-sim/command/status/status_print.h"
 #include "include/boot_config.h"
 #include "include/release.h"
-
-const char *cluster_state_name(enum cluster_state state)
-{
-    static const char *const names[] = {"ok", "degraded", "no-quorum", "stopped"};
-    return names[state];
-}
-
-const char *node_state_name(enum node_state state)
-{
-    static const char *const names[] = {"down", "joining", "up"};
-    return names[state];
-}
-
-const char *node_state_shown(const struct node_status *node)
-{
-    return node->unknown ? "unknown" : node_state_name(node->state);
-}
 
 /* --- Table --- */
 

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/status/status_print.h"
 
 /* What samples of this cluster bear. */
 static const struct cluster *about;

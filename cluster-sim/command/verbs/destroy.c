@@ -3,10 +3,12 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/node_identity.h"
 
@@ -49,7 +51,7 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
 {
     static struct cluster_status status;
     unsigned left = 0;
-    enum outcome outcome = lifecycle_need_background(cluster);
+    enum outcome outcome = background_process_need(cluster);
     if (outcome != OUTCOME_OK && !leave) {
         return outcome;
     }
@@ -76,5 +78,6 @@ enum outcome destroy_command(struct cluster *cluster, const struct arguments *ar
     if (outcome == OUTCOME_OK && cluster_on_hosts(cluster)) {
         outcome = clear_hosts(cluster, arguments_has(arguments, "--leave-hosts"));
     }
+    outcome = outcome == OUTCOME_OK ? inner_cluster_tidy(cluster, true) : outcome;
     return outcome == OUTCOME_OK ? lifecycle_destroy(cluster) : outcome;
 }

@@ -7,8 +7,8 @@
 
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/when.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/node_identity.h"
@@ -80,7 +80,7 @@ static enum outcome collect(const struct cluster *cluster, struct event_list *li
         return OUTCOME_OK;
     }
     if (cluster_on_hosts(cluster)) {
-        enum outcome outcome = lifecycle_need_background(cluster);
+        enum outcome outcome = background_process_need(cluster);
         if (outcome == OUTCOME_OK) {
             agents_list_events(cluster, list, since_ms, reasons);
         }

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "crypto/identity.h"
@@ -74,7 +74,7 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
             "of the owner write a file for others: %s status %s -o prometheus",
             cluster->shown, command_name(), cluster->shown);
     }
-    enum outcome outcome = lifecycle_need_background(cluster);
+    enum outcome outcome = background_process_need(cluster);
     if (outcome == OUTCOME_OK) {
         outcome = take_key(cluster, arguments_has(arguments, "--new"), &key);
     }

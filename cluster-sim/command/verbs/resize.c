@@ -8,12 +8,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/rolling.h"
-#include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "include/disk_format.h"
 
 enum { LOOK_MS = 100 };
 
@@ -26,42 +25,13 @@ static uint64_t bytes_of(unsigned mib)
 
 /* --- One node --- */
 
-static bool grows_in_place(uint64_t from_bytes, uint64_t to_bytes)
-{
-    return disk_store_offset(from_bytes) == disk_store_offset(to_bytes);
-}
-
-static int write_boot_configuration(const struct cluster *cluster, unsigned node)
-{
-    char path[NODE_PATH_BYTES];
-    uint8_t key[32];
-    node_path(path, node, "boot.conf");
-    int error = disk_copy_boot_configuration(cluster, path, path, 0, key);
-    explicit_bzero(key, sizeof key);
-    return error;
-}
-
-int resize_node_files(const struct cluster *cluster, unsigned node)
-{
-    char path[NODE_PATH_BYTES];
-    struct stat about;
-    uint64_t wanted = bytes_of(cluster->disk_mib);
-    int error = stat(node_path(path, node, "disk.img"), &about) == 0 ? 0 : errno;
-    if (error == 0 && (uint64_t)about.st_size < wanted) {
-        error = !grows_in_place((uint64_t)about.st_size, wanted) ? disk_write_blank(cluster, path)
-                : truncate(path, (off_t)wanted) == 0             ? 0
-                                                                 : errno;
-    }
-    return error != 0 ? error : write_boot_configuration(cluster, node);
-}
-
 /* Its host changes the node; its files here make its next bundle. */
 static enum outcome prepare_on_host(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
     enum outcome outcome = agents_resize_node(cluster, node);
     if (outcome == OUTCOME_OK &&
-        (write_boot_configuration(cluster, node) != 0 ||
+        (grow_boot_configuration(cluster, node) != 0 ||
          bundle_write(cluster, node, node_path(path, node, "kernel.elf")) != 0)) {
         progress("the bundle of node %u keeps the sizes that it had", node);
     }
@@ -75,7 +45,7 @@ static enum outcome prepare(const struct rolling *rolling, unsigned node, bool p
     if (!planned || cluster_on_hosts(cluster)) {
         return planned ? prepare_on_host(cluster, node) : OUTCOME_OK;
     }
-    int error = resize_node_files(cluster, node);
+    int error = grow_node_files(cluster, node);
     return error == 0 ? OUTCOME_OK
                       : outcome_fail(OUTCOME_FAILED, "cannot write the files of node %u in %s: %s",
                                      node, cluster->shown, strerror(error));
@@ -114,7 +84,7 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
                             "memory; make a new cluster with --world-memory, and bring its files");
     }
     if (cluster->nodes == 1 &&
-        !grows_in_place(bytes_of(cluster->disk_mib), bytes_of(larger->disk_mib))) {
+        !grow_keeps_disk(bytes_of(cluster->disk_mib), bytes_of(larger->disk_mib))) {
         return outcome_fail(OUTCOME_FAILED,
                             "a disk of %u MiB cannot grow, and no other node has the world while "
                             "it is replaced; a cluster of one node needs --disk 512 or more for "

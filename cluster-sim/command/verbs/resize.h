@@ -13,8 +13,4 @@
  * node is not well. FAILED: this world or its nodes cannot grow, or it was interrupted. All said. */
 MUST_CHECK enum outcome resize_cluster(struct cluster *cluster, unsigned world_mib);
 
-/* Give the disk and the boot configuration of `node`, which is down, the sizes of `cluster`. Works in
- * the folder that has that disk. Returns 0 or an errno value; the node can start in any case. */
-MUST_CHECK int resize_node_files(const struct cluster *cluster, unsigned node);
-
 #endif

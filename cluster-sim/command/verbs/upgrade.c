@@ -5,7 +5,6 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/guard.h"
@@ -14,6 +13,7 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/verbs/history/releases.h"
+#include "cluster-sim/command/verbs/upgrade_world.h"
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"
@@ -210,7 +210,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
         report_old_background(cluster);
     }
     return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX
-               ? system_renew(cluster)
+               ? upgrade_world(cluster)
                : outcome;
 }
 

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -300,7 +301,7 @@ static enum outcome look_again(const struct cluster *cluster)
 static enum outcome meet_anew(const struct cluster *cluster)
 {
     return process_end("switch.pid", SIGTERM)
-               ? lifecycle_need_background(cluster)
+               ? background_process_need(cluster)
                : outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
                               cluster->shown);
 }
@@ -337,9 +338,9 @@ static void tell_next(const struct cluster *cluster)
     }
 }
 
-static enum outcome start(struct cluster *cluster)
+static enum outcome start(struct cluster *cluster, start_without_world *migrate)
 {
-    enum outcome outcome = lifecycle_start(cluster, COMMAND_START_TIMEOUT_S);
+    enum outcome outcome = start_cluster(cluster, COMMAND_START_TIMEOUT_S, migrate);
     if (outcome != OUTCOME_OK && outcome != OUTCOME_DEGRADED) {
         return outcome;
     }
@@ -380,7 +381,7 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
     return outcome;
 }
 
-enum outcome recover_cluster(struct cluster *cluster, bool yes)
+enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_world *migrate)
 {
     struct sigaction action = {.sa_handler = on_interrupt};
     int lock = -1;
@@ -397,7 +398,7 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes)
         outcome = check_alone(cluster);
     }
     if (outcome == OUTCOME_OK && waits_on_hosts(cluster)) {
-        return start(cluster);
+        return start(cluster, migrate);
     }
     if (outcome == OUTCOME_OK) {
         outcome = swap_lock(cluster, &lock);
@@ -412,7 +413,7 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes)
     cluster_unlock(cluster);
     close(lock);
     if (begun) {
-        return start(cluster);
+        return start(cluster, migrate);
     }
     let_go_on(cluster);
     return outcome;

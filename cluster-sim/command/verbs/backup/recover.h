@@ -26,10 +26,12 @@
 #include <stdbool.h>
 
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/verbs/start.h"
 
 /* `yes`: do not ask. FAILED: a majority is there or may be, nothing is left, or the user does not
  * want it; said, and what ran goes on. Otherwise as lifecycle_start, but OK also without the lost
  * nodes. */
-MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, bool yes);
+MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, bool yes,
+                                        start_without_world *migrate);
 
 #endif

@@ -101,8 +101,8 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
         error = write_node(cluster, secrets, node, node == survivor);
     }
     if (error == 0) {
-        error = first_world_copy(cluster, secrets, &recovery->source,
-                                 recovery->source.term + FIRST_WORLD_TERMS_BETWEEN, survivor);
+        error = world_source_copy(cluster, secrets, &recovery->source,
+                                  recovery->source.term + FIRST_WORLD_TERMS_BETWEEN, survivor);
     }
     return error == 0 && cluster_on_hosts(cluster) ? write_bundles(cluster, survivor) : error;
 }

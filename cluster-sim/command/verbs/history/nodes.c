@@ -5,7 +5,7 @@
 #include <sys/random.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "include/check.h"
@@ -80,7 +80,7 @@ enum outcome nodes_list(const struct cluster *cluster, const char *what, struct 
     if (world_take_is_stopped(cluster)) {
         return list_disks(cluster, what, past);
     }
-    if (cluster_on_hosts(cluster) && lifecycle_need_background(cluster) != OUTCOME_OK) {
+    if (cluster_on_hosts(cluster) && background_process_need(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
     status_collect(cluster, &status);
@@ -102,7 +102,7 @@ enum outcome nodes_list(const struct cluster *cluster, const char *what, struct 
 enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
                                 struct cluster_status *status)
 {
-    if (cluster_on_hosts(cluster) && lifecycle_need_background(cluster) != OUTCOME_OK) {
+    if (cluster_on_hosts(cluster) && background_process_need(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
     status_collect(cluster, status);

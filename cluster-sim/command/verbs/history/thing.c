@@ -41,7 +41,7 @@ static enum outcome check_free(const struct cluster *cluster, const char *to)
                         remote_top(cluster), to);
 }
 
-static enum outcome carry_by_path(const struct thing_way *way)
+static enum outcome carry_by_path(const struct thing_way *way, thing_carrier *carry_object)
 {
     enum status status = STATUS_OK;
     uint64_t things;
@@ -52,18 +52,18 @@ static enum outcome carry_by_path(const struct thing_way *way)
                             remote_top(way->now), way->from, command_name(), way->now->shown);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = remote_is_system(way->now) ? thing_carry_files(way) : thing_carry_object(way);
+        outcome = remote_is_system(way->now) ? thing_carry_files(way) : carry_object(way);
     }
     return outcome;
 }
 
-static enum outcome carry(const struct thing_way *way)
+static enum outcome carry(const struct thing_way *way, thing_carrier *carry_object)
 {
     bool is_left = true;
     enum outcome outcome =
         remote_is_system(way->now) ? thing_carry_python(way, &is_left) : OUTCOME_OK;
     if (outcome == OUTCOME_OK && is_left) {
-        outcome = carry_by_path(way);
+        outcome = carry_by_path(way, carry_object);
     }
     if (outcome == OUTCOME_OK) {
         printf("%s%s of then is %s%s now\n", remote_top(way->now), way->from, remote_top(way->now),
@@ -106,7 +106,8 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
     return outcome;
 }
 
-enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments)
+enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments,
+                       thing_carrier *carry_object)
 {
     static struct copy copy;
     char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];
@@ -136,7 +137,7 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
                                       .from = from,
                                       .to = to,
                                       .is_absolute = arguments_word(arguments, 1)[0] == '/'};
-        outcome = into_world ? carry(&way) : transfer_get(&copy.cluster, arguments);
+        outcome = into_world ? carry(&way, carry_object) : transfer_get(&copy.cluster, arguments);
     }
     copy_close(&copy);
     return outcome;

@@ -14,8 +14,14 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
+struct thing_way;
+
+/* Copies an object of a MicroPython world (legacy/thing_object.h). */
+typedef enum outcome thing_carrier(const struct thing_way *way);
+
 /* The command `get`, with `--at` and without. */
-MUST_CHECK enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments);
+MUST_CHECK enum outcome thing_get(struct cluster *cluster, const struct arguments *arguments,
+                                  thing_carrier *carry_object);
 
 /* A thing on its way. Paths are as transfer_name gives them, and not empty. */
 struct thing_way {
@@ -29,7 +35,4 @@ struct thing_way {
  * *is_left: the world's Python has no part in it, and nothing was done. */
 MUST_CHECK enum outcome thing_carry_python(const struct thing_way *way, bool *is_left);
 MUST_CHECK enum outcome thing_carry_files(const struct thing_way *way);
-/* Of a world without a system. */
-MUST_CHECK enum outcome thing_carry_object(const struct thing_way *way);
-
 #endif

@@ -1,0 +1,10 @@
+/* `get --at --to` for a MicroPython world (verbs/history/thing.h). */
+#ifndef EIDOLON_COMMAND_LEGACY_THING_OBJECT_H
+#define EIDOLON_COMMAND_LEGACY_THING_OBJECT_H
+
+#include "cluster-sim/command/verbs/history/thing.h"
+
+/* Begins in the directory of `way->then`. Every failure is reported. */
+MUST_CHECK enum outcome thing_carry_object(const struct thing_way *way);
+
+#endif

@@ -1,0 +1,118 @@
+#include "cluster-sim/command/network/background_process.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/process.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "include/release.h"
+
+static enum outcome wait_for_switch(const struct cluster *cluster)
+{
+    uint64_t deadline = clock_ms() + COMMAND_SPAWN_DEADLINE_MS;
+    while (!background_alive()) {
+        bool alive = process_alive("switch.pid", NULL);
+        if (!alive || clock_ms() > deadline) {
+            char line[256];
+            file_last_line("switch.log", line, sizeof line);
+            process_signal("switch.pid", SIGKILL);
+            return outcome_fail(
+                alive ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
+                "the background process of %s %s%s%s%s %s/switch.log", cluster->shown,
+                alive ? "does not answer" : "ended at once", line[0] != 0 ? ": " : "", line,
+                line[0] != 0 ? "; its output is in" : " and left nothing in", cluster->shown);
+        }
+        sleep_ms(10);
+    }
+    return OUTCOME_OK;
+}
+
+enum outcome background_process_start(const struct cluster *cluster)
+{
+    if (background_alive()) {
+        return OUTCOME_OK;
+    }
+    pid_t pid;
+    if (process_alive("switch.pid", &pid)) {
+        progress("the background process (%ld) does not answer; it is replaced", (long)pid);
+    }
+    if (!process_end("switch.pid", SIGKILL)) {
+        return outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
+                            cluster->shown);
+    }
+    unlink("switch.log");
+    char self[PATH_MAX];
+    ssize_t length = readlink("/proc/self/exe", self, sizeof self - 1);
+    if (length <= 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot find the path of this command: %s",
+                            strerror(errno));
+    }
+    self[length] = 0;
+    const char *const arguments[] = {self, "switch", cluster->directory, RELEASE_TEXT, NULL};
+    int error = process_start(arguments, "switch.pid", "switch.log");
+    if (error != 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot start the background process of %s: %s",
+                            cluster->shown, strerror(error));
+    }
+    return wait_for_switch(cluster);
+}
+
+enum outcome background_process_need(const struct cluster *cluster)
+{
+    static struct cluster locked;
+    if (cluster->lock >= 0 || background_alive()) {
+        return cluster->lock >= 0 ? background_process_start(cluster) : OUTCOME_OK;
+    }
+    locked = *cluster;
+    enum outcome outcome = cluster_lock(&locked);
+    if (outcome == OUTCOME_OK) {
+        outcome = background_process_start(&locked);
+        cluster_unlock(&locked);
+    }
+    return outcome;
+}
+
+bool background_process_end(void)
+{
+    static struct background_call call;
+    if (background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "quit") == STATUS_OK) {
+        uint64_t deadline = clock_ms() + COMMAND_TERMINATE_DEADLINE_MS;
+        while (process_alive("switch.pid", NULL) && clock_ms() < deadline) {
+            sleep_ms(2);
+        }
+    }
+    bool ended = process_end("switch.pid", SIGTERM);
+    if (ended) {
+        unlink("control.sock");
+        unlink("port.sock");
+    }
+    return ended;
+}
+
+void background_process_keep_ports(void)
+{
+    char text[COMMAND_SMALL_FILE_BYTES_MAX];
+    char kept[128] = "";
+    size_t bytes = 0;
+    if (file_read("network", text, sizeof text, NULL) != 0) {
+        return;
+    }
+    char *rest = text;
+    for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
+        unsigned target, port, host_port;
+        if (sscanf(line, "forward %u %u %u", &target, &port, &host_port) == 3 && target == 0 &&
+            bytes < sizeof kept / 2 &&
+            (port == COMMAND_WORLD_TERMINAL_PORT || port == COMMAND_WORLD_SSH_PORT ||
+             port == COMMAND_WORLD_DESKTOP_PORT)) {
+            bytes += (size_t)snprintf(kept + bytes, sizeof kept - bytes, "forward 0 %u %u\n", port,
+                                      host_port);
+        }
+    }
+    if (file_write("network", kept, bytes) != 0) {
+        unlink("network");
+    }
+}

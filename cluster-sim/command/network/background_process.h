@@ -1,0 +1,22 @@
+/* Starts and ends a cluster's background process (background.h). Works in the cluster's directory. */
+#ifndef EIDOLON_COMMAND_NETWORK_BACKGROUND_PROCESS_H
+#define EIDOLON_COMMAND_NETWORK_BACKGROUND_PROCESS_H
+
+#include <stdbool.h>
+
+#include "cluster-sim/command/state/cluster.h"
+
+/* Start it unless it answers. The caller holds the cluster's lock. FAILED, TIMED_OUT: reported. */
+MUST_CHECK enum outcome background_process_start(const struct cluster *cluster);
+
+/* The same, taking the lock if the caller does not hold it. */
+MUST_CHECK enum outcome background_process_need(const struct cluster *cluster);
+
+/* End it, if there is one. False: it does not end. */
+MUST_CHECK bool background_process_end(void);
+
+/* After a stop: the forwards to the terminal, ssh and the desktop keep their ports. Other forwards
+ * and all cuts are dropped. */
+void background_process_keep_ports(void);
+
+#endif

@@ -1,0 +1,10 @@
+/* Moves the world to another node: `eidolon move`, and a step of rolling.h. */
+#ifndef EIDOLON_COMMAND_NODES_MOVE_H
+#define EIDOLON_COMMAND_NODES_MOVE_H
+
+#include "cluster-sim/command/state/cluster.h"
+
+/* Prints the result. DEGRADED: that node is not up. Every failure is reported. */
+MUST_CHECK enum outcome move_world(const struct cluster *cluster, unsigned node);
+
+#endif

@@ -1,0 +1,107 @@
+#include "cluster-sim/command/verbs/create_command.h"
+
+#include <stdlib.h>
+
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/rootfs/boot/birth.h"
+#include "cluster-sim/command/rootfs/bring.h"
+
+enum outcome create_take_place(const struct arguments *arguments, struct create_options *options)
+{
+    const struct hosts_options texts = {
+        .hosts = arguments_option(arguments, "--hosts"),
+        .world_address = arguments_option(arguments, "--world-address"),
+        .gateway = arguments_option(arguments, "--gateway"),
+        .resolver = arguments_option(arguments, "--resolver"),
+        .mtu = arguments_option(arguments, "--mtu"),
+        .agent_port = arguments_option(arguments, "--agent-port"),
+        .node_macs_only = arguments_has(arguments, "--node-macs-only"),
+    };
+    const char *accel = arguments_option(arguments, "--accel");
+    options->accel = ACCEL_AUTO;
+    if (accel != NULL && !accel_parse(accel, &options->accel)) {
+        return outcome_fail(OUTCOME_USAGE, "--accel takes tcg, kvm or auto, not `%s`", accel);
+    }
+    return hosts_parse(&texts, &options->hosts);
+}
+
+enum outcome create_explain_place(enum outcome outcome, const struct create_options *place)
+{
+    if (outcome == OUTCOME_OK && place->hosts.count == 0) {
+        accel_explain(place->accel);
+    }
+    return outcome;
+}
+
+/* A cluster on hosts has a node on each, and their clocks. */
+static enum outcome check_hosts(const struct arguments *arguments, struct create_options *options)
+{
+    if (options->hosts.count == 0) {
+        return OUTCOME_OK;
+    }
+    if (arguments_has(arguments, "--nodes") && options->nodes != options->hosts.count) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--nodes %u does not go with %u hosts: each has one node, so leave "
+                            "--nodes out",
+                            options->nodes, options->hosts.count);
+    }
+    if (options->time_server.port != 0) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--ntp does not go with --hosts: the nodes take the time from their "
+                            "hosts' clocks; let the hosts ask %s",
+                            arguments_option(arguments, "--ntp"));
+    }
+    options->nodes = options->hosts.count;
+    return OUTCOME_OK;
+}
+
+/* Such a kernel bears the only world that it has. */
+static bool names_older_kernel(void)
+{
+    const char *named = getenv("EIDOLON_KERNEL");
+    return named != NULL && named[0] != 0 && !kernel_runs_linux(named);
+}
+
+enum outcome create_command(const struct arguments *arguments)
+{
+    struct create_options options = {
+        .directory = arguments_word(arguments, 0),
+        .nodes = arguments_number(arguments, "--nodes", 3),
+        .memory_mib = arguments_number(arguments, "--memory", 256),
+        .world_memory_mib = arguments_number(arguments, "--world-memory", 64),
+        .disk_mib = arguments_number(arguments, "--disk", 512),
+        .heartbeat_ms = arguments_number(arguments, "--heartbeat", BOOT_CONFIG_HEARTBEAT_MS),
+        .election_timeout_ms =
+            arguments_number(arguments, "--election-timeout", BOOT_CONFIG_ELECTION_TIMEOUT_MS),
+        .timers_fixed = arguments_has(arguments, "--heartbeat") ||
+                        arguments_has(arguments, "--election-timeout"),
+    };
+    options.system = arguments_option(arguments, "--system");
+    options.protection_keys = arguments_has(arguments, "--protection-keys");
+    if (options.system == NULL && !names_older_kernel()) {
+        options.system = "small";
+        options.python_first = 1;
+    }
+    if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--protection-keys and --env are for Linux programs, and "
+                            "the kernel that EIDOLON_KERNEL names runs none");
+    }
+    const char *ntp = arguments_option(arguments, "--ntp");
+    enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
+    if (outcome == OUTCOME_OK) {
+        outcome = create_take_place(arguments, &options);
+    }
+    if (outcome == OUTCOME_OK) {
+        outcome = check_hosts(arguments, &options);
+    }
+    if (outcome == OUTCOME_OK && options.system != NULL) {
+        outcome = bring_system(arguments, &options);
+    }
+    const struct create_heritage born = birth_heritage(&options);
+    if (options.system != NULL && birth_is_possible()) {
+        options.heritage = &born;
+    }
+    return outcome == OUTCOME_OK ? create_explain_place(create_cluster(&options), &options)
+                                 : outcome;
+}

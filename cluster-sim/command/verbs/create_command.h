@@ -1,0 +1,19 @@
+/* `eidolon create`: its options, some of which `restore` shares. */
+#ifndef EIDOLON_COMMAND_VERBS_CREATE_COMMAND_H
+#define EIDOLON_COMMAND_VERBS_CREATE_COMMAND_H
+
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/nodes/create.h"
+
+MUST_CHECK enum outcome create_command(const struct arguments *arguments);
+
+/* The options that say where the nodes run: `--hosts`, `--accel` and the network's. USAGE: reported. */
+MUST_CHECK enum outcome create_take_place(const struct arguments *arguments,
+                                          struct create_options *options);
+
+/* Explain the choice of KVM or emulation if `outcome`, which is returned, is OK. Hosts explain their
+ * own choice when their nodes are installed. */
+MUST_CHECK enum outcome create_explain_place(enum outcome outcome,
+                                             const struct create_options *place);
+
+#endif

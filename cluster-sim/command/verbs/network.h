@@ -1,0 +1,27 @@
+/* The commands that the background process carries out: `forward`, `fault`, `capture` and `port`. */
+#ifndef EIDOLON_COMMAND_VERBS_NETWORK_H
+#define EIDOLON_COMMAND_VERBS_NETWORK_H
+
+#include <stdbool.h>
+
+#include "cluster-sim/command/state/cluster.h"
+
+/* `target`: 0 is the world. Prints 127.0.0.1:P. */
+MUST_CHECK enum outcome command_forward(const struct cluster *cluster, unsigned target,
+                                        unsigned port);
+
+/* Ends of a cut: node numbers, or 0 for the outside. */
+MUST_CHECK enum outcome command_cut(const struct cluster *cluster, unsigned from, unsigned to,
+                                    bool one_way);
+
+MUST_CHECK enum outcome command_isolate(const struct cluster *cluster, unsigned node);
+
+MUST_CHECK enum outcome command_heal(const struct cluster *cluster);
+
+MUST_CHECK enum outcome command_capture(const struct cluster *cluster, const char *file);
+
+MUST_CHECK enum outcome command_capture_stop(const struct cluster *cluster);
+
+MUST_CHECK enum outcome command_port(const struct cluster *cluster);
+
+#endif

@@ -1,0 +1,212 @@
+#include "cluster-sim/command/verbs/start.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/rootfs/inner_cluster.h"
+#include "cluster-sim/command/rootfs/services.h"
+
+static volatile sig_atomic_t interrupted;
+
+static void on_interrupt(int signal_number)
+{
+    (void)signal_number;
+    interrupted = 1;
+}
+
+/* --- Waiting for the world --- */
+
+/* Does the world's terminal say anything to a new connection that asks `question`? `*descriptor` is the attempt under way, -1 between attempts. */
+static bool terminal_answers(const char *question, unsigned host_port, int *descriptor,
+                             uint64_t *attempt_deadline_ms)
+{
+    uint64_t now_ms = clock_ms();
+    if (*descriptor < 0) {
+        *descriptor = local_connect((uint16_t)host_port);
+        *attempt_deadline_ms = now_ms + 1000;
+        if (*descriptor < 0) {
+            sleep_ms(50);
+            return false;
+        }
+        (void)send(*descriptor, question, strlen(question),
+                   MSG_NOSIGNAL); /* else no answer comes */
+    }
+    if (!descriptor_wait(*descriptor, POLLIN, now_ms + 100)) {
+        if (clock_ms() < *attempt_deadline_ms) {
+            return false;
+        }
+    } else {
+        char byte;
+        if (read(*descriptor, &byte, 1) == 1) {
+            close(*descriptor);
+            *descriptor = -1;
+            return true;
+        }
+        sleep_ms(50);
+    }
+    close(*descriptor);
+    *descriptor = -1;
+    return false;
+}
+
+/* What the user should know when the world does not come. */
+static void tell_nodes(const struct cluster *cluster, const struct cluster_status *status)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status->nodes[node];
+        progress("  node %u: %s%s%s", node, node_state_shown(about),
+                 about->reason[0] != 0 ? ": " : "", about->reason);
+    }
+}
+
+static enum outcome explain_no_world(const struct cluster *cluster, unsigned timeout_s)
+{
+    static struct cluster_status status;
+    status_collect(cluster, &status);
+    tell_nodes(cluster, &status);
+    return outcome_fail(
+        OUTCOME_TIMED_OUT,
+        "the world did not answer in %u s (state: %s; world: %s%s%s); what was started keeps "
+        "running; look again with: %s status %s, or wait longer with: %s start %s --timeout S",
+        timeout_s, cluster_state_name(status.state), status.world_state,
+        status.world_reason[0] != 0 ? ": " : "", status.world_reason, command_name(),
+        cluster->shown, command_name(), cluster->shown);
+}
+
+/* A world that is stopped will never answer, nor one that most nodes cannot serve: each of them is gone, or stands aside for its disk until somebody does
+ * something. Say so instead of waiting. NOT_FOUND, not said: no world of the cluster's kind is born any more. */
+static enum outcome check_world_may_come(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    status_collect(cluster, &status);
+    if (strcmp(status.world_state, "stopped") == 0) {
+        return status_require_world(cluster, &status, "start");
+    }
+    if (status_needs_new_world(cluster, &status)) {
+        return OUTCOME_NOT_FOUND;
+    }
+    unsigned able = 0;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status.nodes[node];
+        able += about->host_silent || (about->pid != 0 && (about->disk_state[0] == 0 ||
+                                                           strcmp(about->disk_state, "ok") == 0));
+    }
+    if (able > cluster->nodes / 2) {
+        return OUTCOME_OK;
+    }
+    tell_nodes(cluster, &status);
+    return outcome_fail(OUTCOME_NO_QUORUM,
+                        "the world cannot start: only %u of %u nodes can take part, which is no "
+                        "quorum; what to do: %s status %s",
+                        able, cluster->nodes, command_name(), cluster->shown);
+}
+
+static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_port,
+                                   unsigned timeout_s)
+{
+    uint64_t deadline_ms = clock_ms() + (uint64_t)timeout_s * 1000;
+    uint64_t next_look_ms = clock_ms() + 2000;
+    int descriptor = -1;
+    uint64_t attempt_deadline_ms = 0;
+    enum outcome outcome = OUTCOME_OK;
+    /* Who says nothing is answered only after a pause. Older worlds would take any line for Python. */
+    const char *question = cluster->world_program == BOOT_WORLD_LINUX ? "system 0\n" : "";
+    while (!terminal_answers(question, host_port, &descriptor, &attempt_deadline_ms)) {
+        if (interrupted) {
+            outcome = outcome_fail(OUTCOME_FAILED,
+                                   "interrupted; what was started keeps running: look with `%s "
+                                   "status %s`, end it with `%s stop %s`",
+                                   command_name(), cluster->shown, command_name(), cluster->shown);
+        } else if (clock_ms() >= deadline_ms) {
+            outcome = explain_no_world(cluster, timeout_s);
+        } else if (clock_ms() >= next_look_ms) {
+            outcome = check_world_may_come(cluster);
+            next_look_ms = clock_ms() + 2000;
+        }
+        if (outcome != OUTCOME_OK) {
+            break;
+        }
+    }
+    if (descriptor >= 0) {
+        close(descriptor);
+    }
+    return outcome;
+}
+
+/* Nodes that started together are through with their images at nearly the same time. Who asks for
+ * the status next shall not find the cluster degraded for that moment. */
+static void wait_for_images(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    uint64_t deadline_ms = clock_ms() + COMMAND_IMAGES_MS;
+    while (!interrupted && clock_ms() < deadline_ms) {
+        bool fills = false;
+        status_collect(cluster, &status);
+        for (unsigned node = 1; node <= cluster->nodes; node++) {
+            fills = fills || strcmp(status.nodes[node].world_state, "filling") == 0;
+        }
+        if (!fills) {
+            return;
+        }
+        sleep_ms(COMMAND_IMAGES_ASK_MS);
+    }
+}
+
+/* --- The command --- */
+
+enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
+                           start_without_world *migrate)
+{
+    enum outcome outcome = inner_cluster_tidy(cluster, false);
+    if (outcome == OUTCOME_OK) {
+        outcome = cluster_lock(cluster);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    struct sigaction action = {
+        .sa_handler = on_interrupt}; /* until here an interrupt simply ends the command */
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    unsigned host_port = 0;
+    enum outcome started = lifecycle_start(cluster, &interrupted, &host_port);
+    cluster_unlock(cluster);
+    if (started != OUTCOME_OK && started != OUTCOME_DEGRADED) {
+        return started;
+    }
+    progress("waiting for the world");
+    uint64_t from_ms = clock_ms();
+    outcome = wait_for_world(cluster, host_port, timeout_s);
+    if (outcome == OUTCOME_NOT_FOUND) {
+        return migrate(cluster);
+    }
+    if (outcome != OUTCOME_OK) {
+        lifecycle_end_if_unused(cluster);
+        return outcome;
+    }
+    unsigned long long taken_ms = clock_ms() - from_ms;
+    if (cluster->world_program == BOOT_WORLD_LINUX) {
+        outcome = services_welcome(cluster);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (!cluster_on_hosts(cluster) && cluster->nodes > 1) {
+        wait_for_images(cluster);
+    }
+    if (!cluster_is_python_first(cluster)) {
+        progress("the world answers after %llu ms", taken_ms);
+        progress("connect with: %s shell %s", command_name(), cluster->shown);
+    } else {
+        progress(
+            "the world answers after %llu ms; connect with: %s attach %s   (or: nc 127.0.0.1 %u)",
+            taken_ms, command_name(), cluster->shown, host_port);
+    }
+    return started;
+}

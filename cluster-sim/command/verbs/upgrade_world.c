@@ -1,0 +1,98 @@
+#include "cluster-sim/command/verbs/upgrade_world.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/nodes/system_look.h"
+#include "cluster-sim/command/rootfs/limits.h"
+
+static enum outcome add_python(const struct cluster *cluster, const struct system_look *look)
+{
+    char path[PATH_MAX];
+    if (look->python != PYTHON_MISSING || look->state != SYSTEM_THERE) {
+        return OUTCOME_OK;
+    }
+    if (look->free_bytes >> 20 < BRING_PYTHON_FREE_MIB) {
+        progress(
+            "the world gets no Python prompt: that needs %d MiB, and %llu are free; `%s resize "
+            "%s --world-memory %u` makes room, then `upgrade` brings it",
+            BRING_PYTHON_FREE_MIB, (unsigned long long)(look->free_bytes >> 20), command_name(),
+            cluster->shown, cluster->world_memory_mib + BRING_PYTHON_WORLD_MIB);
+        return OUTCOME_OK;
+    }
+    enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
+    int tar = outcome == OUTCOME_OK ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (tar < 0) {
+        return outcome == OUTCOME_OK
+                   ? outcome_fail(OUTCOME_FAILED, "the files for the world cannot be read: %s",
+                                  strerror(errno))
+                   : outcome;
+    }
+    progress("bringing Python into the world");
+    outcome = system_add(cluster, "upgrade", tar);
+    close(tar);
+    return outcome;
+}
+
+/* Send a request to the world's service `renew`; the answer is as read_end returns it. */
+static enum outcome ask_renew(const struct cluster *cluster, const char *request,
+                              char line[REMOTE_LINE_BYTES_MAX],
+                              char sentence[SYSTEM_SENTENCE_BYTES])
+{
+    static struct remote remote;
+    enum outcome outcome = remote_greet(&remote, cluster, "upgrade", request, "p 1", "p ", line);
+    if (outcome == OUTCOME_OK) {
+        outcome = system_read_end(&remote, line, sentence);
+    }
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    return outcome;
+}
+
+/* The world records the warning only after it was written, so an interrupted command repeats it. */
+static enum outcome warn_of_secrets(const struct cluster *cluster)
+{
+    char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
+    printf("warning: before this upgrade, /dev/urandom and /dev/random returned no random bytes in "
+           "this world.\nReplace all keys, passwords and other secrets that were generated from "
+           "them: they are predictable.\nSecrets from getrandom(2) are not affected. The manual "
+           "lists both kinds: docs/security.md\n"
+           "A service that was started as root by mistake stays root until it restarts; to list "
+           "them: %s shell %s -- systemctl status\n",
+           command_name(), cluster->shown);
+    if (fflush(stdout) != 0 || ferror(stdout)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a security warning cannot be written to standard output; to read it: "
+                            "%s upgrade %s",
+                            command_name(), cluster->shown);
+    }
+    return ask_renew(cluster, "renew warned\n", line, sentence);
+}
+
+enum outcome upgrade_world(const struct cluster *cluster)
+{
+    char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
+    struct system_look look;
+    enum outcome outcome = ask_renew(cluster, "renew\n", line, sentence);
+    if (outcome == OUTCOME_OK && sentence[0] != 0) {
+        printf("the world keeps its own code, not this release's: %s\n", sentence);
+    } else if (outcome == OUTCOME_OK && strcmp(line, "x 0") == 0) {
+        printf("the world runs this release's code, too; its programs went on\n");
+    }
+    outcome = outcome == OUTCOME_OK ? system_ask(cluster, "upgrade", &look) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    system_look_warn(cluster, &look);
+    if (look.random == RANDOM_WAS_BROKEN) {
+        outcome = warn_of_secrets(cluster);
+    }
+    return outcome == OUTCOME_OK ? add_python(cluster, &look) : outcome;
+}
