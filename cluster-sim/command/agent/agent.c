@@ -9,6 +9,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/state/placement.h"
 
 enum {
     PAUSE_FIRST_MS = 100,

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/status_world.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_print.h"
 
 enum { LOG_TAIL_BYTES = 1 << 18 };

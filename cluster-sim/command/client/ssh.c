@@ -13,8 +13,9 @@
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/terminal.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
 #include "include/boot_config.h"
@@ -31,28 +32,6 @@ struct door {
     char address[INET_ADDRSTRLEN];
     unsigned port;
 };
-
-static enum outcome find_door(struct door *door)
-{
-    static struct background_call call;
-    char request[32];
-    uint8_t world[4];
-    if (cluster_on_hosts(cluster)) {
-        cluster_world_address(cluster, world);
-        (void)inet_ntop(AF_INET, world, door->address, sizeof door->address);
-        door->port = COMMAND_WORLD_SSH_PORT;
-        return OUTCOME_OK;
-    }
-    text_copy(door->address, sizeof door->address, "127.0.0.1");
-    (void)snprintf(request, sizeof request, "forward 0 %d 0", COMMAND_WORLD_SSH_PORT);
-    enum outcome outcome = background_ask(cluster, &call, "ssh", request);
-    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", &door->port) != 1) {
-        outcome = outcome_fail(OUTCOME_FAILED,
-                               "the background process of %s gave an answer that cannot be read",
-                               cluster->shown);
-    }
-    return outcome;
-}
 
 /* ssh's own words for a world that has no such port help nobody: see who answers first. */
 static enum outcome check_world_answers(const struct door *door)
@@ -195,7 +174,7 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
     enum outcome outcome = terminal_check_session(&session);
     if (outcome == OUTCOME_OK && !config) {
         outcome = status_reach_world(cluster, &status, "ssh", 0);
-    } else if (outcome == OUTCOME_OK && !cluster_on_hosts(cluster)) {
+    } else if (outcome == OUTCOME_OK && !placement_of(cluster)->has_world_address) {
         /* The stanza names a forward. On hosts it names the world's address, and needs nobody. */
         status_collect(cluster, &status);
         outcome = status.state == CLUSTER_STOPPED
@@ -209,7 +188,7 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
         outcome = check_keys();
     }
     if (outcome == OUTCOME_OK) {
-        outcome = find_door(&door);
+        outcome = node_ops(cluster)->find_ssh(cluster, door.address, &door.port);
     }
     if (outcome == OUTCOME_OK) {
         outcome = ssh_settings_fill(cluster, session, door.address, door.port, &settings);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 
 #define HEADING "eidolon-node"
 enum { VERSION = 1, HEAD_BYTES_MAX = 512 };
@@ -133,7 +134,7 @@ static int remove_first_disk(const struct cluster *cluster, unsigned node)
 void bundle_node_was_seen(const struct cluster *cluster, unsigned node)
 {
     char kernel[NODE_PATH_BYTES];
-    if (!cluster_on_hosts(cluster) || bundle_node_is_known(node)) {
+    if (bundle_node_is_known(node)) {
         return;
     }
     /* The bundle goes first: it must not outlive the knowledge that it is to change. */
@@ -221,7 +222,7 @@ static const char *parse(struct bundle *bundle)
     static char text[COMMAND_SMALL_FILE_BYTES_MAX];
     memcpy(text, bundle->parts[BUNDLE_CLUSTER].data, sizes[BUNDLE_CLUSTER]);
     text[sizes[BUNDLE_CLUSTER]] = 0;
-    if (!cluster_parse(&bundle->cluster, text) || !cluster_on_hosts(&bundle->cluster) ||
+    if (!cluster_parse(&bundle->cluster, text) || !placement_of(&bundle->cluster)->has_agents ||
         bundle->node > bundle->cluster.nodes) {
         return "it is damaged, or of a later release";
     }

@@ -10,6 +10,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/store_file.h"
+#include "cluster-sim/command/state/placement.h"
 
 static_assert(STORE_BLOCK_BYTES == DISK_BLOCK_BYTES, "a page is a block");
 
@@ -145,33 +146,84 @@ static int pack(const char *image_path)
 
 /* --- For all that begin with it --- */
 
-static int add_other_disks(const struct cluster *cluster, struct store_file *file)
+/* A world is written to the disk of one node, and from there reaches the others. */
+struct writing {
+    const struct cluster *cluster;
+    const struct cluster_secrets *secrets;
+    struct store_file *file;
+    unsigned node;
+    bool alone;                 /* the others begin without the world */
+    char path[NODE_PATH_BYTES]; /* of that disk */
+};
+
+/* On this machine all disks are written at the same time. */
+static int add_other_disks(const struct writing *writing)
 {
     char path[NODE_PATH_BYTES];
     int error = 0;
-    for (unsigned node = 2; node <= cluster->nodes && error == 0; node++) {
-        error = store_file_add_image(file, node_path(path, node, "disk.img"));
+    for (unsigned node = 2; node <= writing->cluster->nodes && !writing->alone && error == 0;
+         node++) {
+        error = store_file_add_image(writing->file, node_path(path, node, "disk.img"));
     }
     return error;
 }
 
-/* `made`: the node whose disk it is on. */
-static int give_to_all(const struct cluster *cluster, const struct cluster_secrets *secrets,
-                       const struct store_file *file, unsigned made, bool alone)
+static int finish_disk(const struct writing *writing, unsigned node)
+{
+    return store_file_finish(writing->file, writing->alone ? 0 : node - 1, node,
+                             writing->secrets->incarnations[node - 1]);
+}
+
+/* For hosts there is one temporary disk, whose blocks go into the bundles. */
+static int create_disk(const struct writing *writing)
+{
+    return disk_write_first(writing->cluster, writing->secrets, writing->node, writing->path);
+}
+
+static int pack_disk(const struct writing *writing)
+{
+    return pack(writing->path);
+}
+
+static int write_head(const struct writing *writing, unsigned node)
 {
     char path[NODE_PATH_BYTES];
     uint8_t head[STORE_FILE_HEAD_BYTES];
-    int error = cluster_on_hosts(cluster) ? pack(node_path(path, made, "disk.img")) : 0;
-    for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
-        uint64_t incarnation = secrets->incarnations[node - 1];
-        if (alone && node != made) {
-            continue;
-        }
-        if (cluster_on_hosts(cluster)) {
-            store_file_head(file, node, incarnation, head);
-            error = file_write(node_path(path, node, "first-disk"), head, sizeof head);
-        } else {
-            error = store_file_finish(file, alone ? 0 : node - 1, node, incarnation);
+    store_file_head(writing->file, node, writing->secrets->incarnations[node - 1], head);
+    return file_write(node_path(path, node, "first-disk"), head, sizeof head);
+}
+
+static int remove_disk(const struct writing *writing)
+{
+    return unlink(writing->path) == 0 ? 0 : errno;
+}
+
+/* In this order. Each returns 0 or an errno value; only `finish_node` is never NULL. */
+static const struct steps {
+    int (*before_open)(const struct writing *writing);
+    int (*before_pages)(const struct writing *writing);
+    int (*after_pages)(const struct writing *writing);
+    int (*finish_node)(const struct writing *writing, unsigned node);
+    int (*clean_up)(const struct writing *writing);
+} steps_by_placement[PLACEMENT_KINDS] = {
+    [PLACEMENT_LOCAL] = {.before_pages = add_other_disks, .finish_node = finish_disk},
+    [PLACEMENT_HOSTS] = {.before_open = create_disk,
+                         .after_pages = pack_disk,
+                         .finish_node = write_head,
+                         .clean_up = remove_disk},
+};
+
+static int take_step(int (*step)(const struct writing *), const struct writing *writing)
+{
+    return step == NULL ? 0 : step(writing);
+}
+
+static int give_to_all(const struct steps *steps, const struct writing *writing)
+{
+    int error = take_step(steps->after_pages, writing);
+    for (unsigned node = 1; node <= writing->cluster->nodes && error == 0; node++) {
+        if (!writing->alone || node == writing->node) {
+            error = steps->finish_node(writing, node);
         }
     }
     return error;
@@ -180,33 +232,33 @@ static int give_to_all(const struct cluster *cluster, const struct cluster_secre
 enum status first_world_put(const struct cluster *cluster, const struct cluster_secrets *secrets,
                             const struct first_world *world, int *error)
 {
-    struct store_file *file;
+    const struct steps *steps = &steps_by_placement[placement_of(cluster)->kind];
+    struct writing writing = {.cluster = cluster,
+                              .secrets = secrets,
+                              .node = world->alone != 0 ? world->alone : 1,
+                              .alone = world->alone != 0};
     struct boot_config boot;
-    char path[NODE_PATH_BYTES];
-    unsigned node = world->alone != 0 ? world->alone : 1;
-    *error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot);
-    node_path(path, node, "disk.img");
-    if (*error == 0 && cluster_on_hosts(cluster)) {
-        *error = disk_write_first(cluster, secrets, node, path);
-    }
+    *error =
+        disk_read_boot_configuration(node_path(writing.path, writing.node, "boot.conf"), &boot);
+    node_path(writing.path, writing.node, "disk.img");
+    *error = *error != 0 ? *error : take_step(steps->before_open, &writing);
     if (*error != 0) {
         return STATUS_IO_ERROR;
     }
-    enum status status = store_file_write(&file, path, &boot);
+    enum status status = store_file_write(&writing.file, writing.path, &boot);
     if (status == STATUS_OK) {
-        bool alone = world->alone != 0;
-        *error = alone || cluster_on_hosts(cluster) ? 0 : add_other_disks(cluster, file);
+        *error = take_step(steps->before_pages, &writing);
         if (*error == 0) {
-            status = install(world, (uint32_t)(boot.world_memory_bytes / STORE_BLOCK_BYTES), file);
-            *error = status == STATUS_OK ? give_to_all(cluster, secrets, file, node, alone)
-                                         : store_file_error(file);
+            status = install(world, (uint32_t)(boot.world_memory_bytes / STORE_BLOCK_BYTES),
+                             writing.file);
+            *error =
+                status == STATUS_OK ? give_to_all(steps, &writing) : store_file_error(writing.file);
         }
-        store_file_free(file);
+        store_file_free(writing.file);
     }
     explicit_bzero(&boot, sizeof boot);
-    if (cluster_on_hosts(cluster)) {
-        unlink(path);
-    }
+    int left = take_step(steps->clean_up, &writing);
+    *error = *error == 0 && status == STATUS_OK ? left : *error;
     return *error == 0 ? status : STATUS_IO_ERROR;
 }
 

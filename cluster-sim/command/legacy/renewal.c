@@ -20,6 +20,7 @@
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/swap.h"
 #include "cluster-sim/command/verbs/start.h"
@@ -273,13 +274,14 @@ static enum outcome renew(struct cluster *cluster, const struct wish *wish)
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    return cluster_on_hosts(cluster) ? renew_on_hosts(cluster, wish) : renew_here(cluster, wish);
+    return placement_of(cluster)->has_local_disks ? renew_here(cluster, wish)
+                                                  : renew_on_hosts(cluster, wish);
 }
 
 /* Each host gets its part of the world that comes, so all have to answer. */
 static enum outcome check_hosts(const struct cluster *cluster)
 {
-    if (!cluster_on_hosts(cluster)) {
+    if (!placement_of(cluster)->has_agents) {
         return OUTCOME_OK;
     }
     enum outcome outcome = background_process_need(cluster);
@@ -416,7 +418,8 @@ enum outcome renewal_back(struct cluster *cluster)
         outcome = lifecycle_halt(cluster, "stopped by `eidolon world renew`");
     }
     if (outcome == OUTCOME_OK) {
-        outcome = cluster_on_hosts(cluster) ? go_back_on_hosts(cluster) : swap_back(cluster);
+        outcome =
+            placement_of(cluster)->has_local_disks ? swap_back(cluster) : go_back_on_hosts(cluster);
     }
     close(lock);
     enum outcome started = start_again(cluster);

@@ -12,6 +12,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/switch_log.h"
+#include "cluster-sim/command/state/placement.h"
 
 static volatile sig_atomic_t terminated;
 
@@ -164,16 +165,9 @@ static enum outcome open_all(struct background *background)
     if (!way_in_init(&background->way_in, frame_from_gateway, background)) {
         return outcome_fail(OUTCOME_FAILED, "%s cannot be read: %s", background->cluster.shown, strerror(errno));
     }
-    if (cluster_on_hosts(&background->cluster)) {
-        enum outcome outcome = background_hosts_init(&background->hosts, &background->cluster, background_server_answer, background);
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
-        background->way_in.tunnel = &background->hosts.tunnel;
-    }
-    background_load_network(background);
-    if (cluster_on_hosts(&background->cluster) && !background->hosts.monitor && !open_terminal(background)) {
-        return outcome_fail(OUTCOME_FAILED, "no port of 127.0.0.1 can be opened for %s: %s", background->cluster.shown, strerror(errno));
+    enum outcome outcome = background->ops->open(background);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
     }
     for (unsigned node = 1; node <= background->cluster.nodes; node++) {
         management_init(&background->links[node - 1], node, background_server_answer, background);
@@ -271,6 +265,81 @@ static void serve_round(struct background *background, struct poll_set *set)
     serve_commands(background, set);
 }
 
+/* --- The two placements --- */
+
+static enum outcome open_local(struct background *background)
+{
+    background_load_network(background);
+    return OUTCOME_OK;
+}
+
+static void serve_local(struct background *background)
+{
+    static struct poll_set set;
+    while (!background->quit && !terminated) {
+        serve_round(background, &set);
+    }
+}
+
+static enum status submit_local(struct background *background, unsigned node, const char *line,
+                                uint64_t deadline_ms, uint64_t ticket)
+{
+    return management_submit(&background->links[node - 1], line, deadline_ms, ticket);
+}
+
+static enum status submit_raw_local(struct background *background, unsigned node,
+                                    const uint8_t *bytes, size_t count, uint64_t deadline_ms,
+                                    uint64_t ticket)
+{
+    return management_submit_raw(&background->links[node - 1], bytes, count, deadline_ms, ticket);
+}
+
+static enum outcome open_hosts(struct background *background)
+{
+    enum outcome outcome = background_hosts_init(&background->hosts, &background->cluster,
+                                                 background_server_answer, background);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    background->way_in.tunnel = &background->hosts.tunnel;
+    background_load_network(background);
+    if (!background->hosts.monitor && !open_terminal(background)) {
+        return outcome_fail(OUTCOME_FAILED, "no port of 127.0.0.1 can be opened for %s: %s",
+                            background->cluster.shown, strerror(errno));
+    }
+    return OUTCOME_OK;
+}
+
+static void serve_hosts(struct background *background)
+{
+    static struct poll_set set;
+    background_save_network(background); /* so that the terminal keeps its port */
+    while (!background->quit && !terminated) {
+        serve_hosts_round(background, &set);
+    }
+    background_hosts_end(&background->hosts);
+}
+
+static enum status submit_hosts(struct background *background, unsigned node, const char *line,
+                                uint64_t deadline_ms, uint64_t ticket)
+{
+    return agent_link_submit(&background->hosts.agents[node - 1], line, deadline_ms, ticket);
+}
+
+static enum status submit_raw_hosts(struct background *background, unsigned node,
+                                    const uint8_t *bytes, size_t count, uint64_t deadline_ms,
+                                    uint64_t ticket)
+{
+    return background_hosts_raw(&background->hosts, node, bytes, count, deadline_ms, ticket);
+}
+
+static const struct background_ops ops_by_placement[PLACEMENT_KINDS] = {
+    [PLACEMENT_LOCAL] = {open_local, serve_local, submit_local, submit_raw_local},
+    [PLACEMENT_HOSTS] = {open_hosts, serve_hosts, submit_hosts, submit_raw_hosts},
+};
+
+/* --- The process --- */
+
 static bool begin_threads(struct background *background)
 {
     background->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -300,11 +369,11 @@ static void ask_for_open_files(void)
 enum outcome background_run(const char *directory)
 {
     static struct background background;
-    static struct poll_set set;
     enum outcome outcome = cluster_enter(&background.cluster, directory);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
+    background.ops = &ops_by_placement[placement_of(&background.cluster)->kind];
     umask(0077);
     handle_signals();
     ask_for_open_files();
@@ -319,20 +388,7 @@ enum outcome background_run(const char *directory)
         return outcome_fail(OUTCOME_FAILED, "the system gives no more threads, memory or descriptors");
     }
     fprintf(stderr, "switch: started, process %ld\n", (long)getpid());
-    bool on_hosts = cluster_on_hosts(&background.cluster);
-    if (on_hosts) {
-        background_save_network(&background);       /* so that the terminal keeps its port */
-    }
-    while (!background.quit && !terminated) {
-        if (on_hosts) {
-            serve_hosts_round(&background, &set);
-        } else {
-            serve_round(&background, &set);
-        }
-    }
-    if (on_hosts) {
-        background_hosts_end(&background.hosts);
-    }
+    background.ops->serve(&background);
     capture_end(&background.capture);
     keeper_end(&background.keeper);
     switch_log_end();

@@ -46,8 +46,24 @@ struct background_client {
     bool ending;                 /* close when the output is written */
 };
 
+struct background;
+
+/* What the process does differently for nodes on this machine and on hosts (placement.h). */
+struct background_ops {
+    /* Take over DIR/network, and open what the placement needs. FAILED: reported. */
+    enum outcome (*open)(struct background *background);
+    /* Serve until the process is to end. */
+    void (*serve)(struct background *background);
+    /* A line, or any bytes, for the management port of `node`: as management_submit. */
+    enum status (*submit)(struct background *background, unsigned node, const char *line,
+                          uint64_t deadline_ms, uint64_t ticket);
+    enum status (*submit_raw)(struct background *background, unsigned node, const uint8_t *bytes,
+                              size_t count, uint64_t deadline_ms, uint64_t ticket);
+};
+
 struct background {
     struct cluster cluster;
+    const struct background_ops *ops;
     struct ethernet_switch ethernet;
     struct gateway gateway;
     struct way_in way_in;

@@ -146,11 +146,9 @@ bool background_alive(void)
 
 enum outcome background_ask(const struct cluster *cluster, struct background_call *call, const char *what, const char *request)
 {
-    if (cluster_on_hosts(cluster)) {
-        enum outcome outcome = background_process_need(cluster);
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
+    enum outcome outcome = background_process_prepare(cluster);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
     }
     enum status status = background_request(call, COMMAND_CONTROL_DEADLINE_MS, "%s", request);
     switch (status) {

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
 
 static enum outcome wait_for_switch(const struct cluster *cluster)
@@ -74,6 +75,11 @@ enum outcome background_process_need(const struct cluster *cluster)
         cluster_unlock(&locked);
     }
     return outcome;
+}
+
+enum outcome background_process_prepare(const struct cluster *cluster)
+{
+    return placement_of(cluster)->has_agents ? background_process_need(cluster) : OUTCOME_OK;
 }
 
 bool background_process_end(void)

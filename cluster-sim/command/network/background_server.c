@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background.h"
+#include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
 
 void background_server_init(struct background *background)
@@ -128,12 +129,17 @@ void background_server_look(struct background *background)
 
 /* --- Requests. `arguments` is what follows the command's name. --- */
 
+static bool has_switch(const struct background *background)
+{
+    return placement_of(&background->cluster)->has_switch;
+}
+
 static void serve_info(struct background *background, struct background_client *client)
 {
     const struct ethernet_switch *ethernet = &background->ethernet;
     answer(client, "switch pid %ld frames %llu\n", (long)getpid(), (unsigned long long)ethernet->frames);
     answer(client, "release " RELEASE_TEXT "\n");
-    for (unsigned node = 1; node <= background->cluster.nodes && !cluster_on_hosts(&background->cluster); node++) {
+    for (unsigned node = 1; node <= background->cluster.nodes && has_switch(background); node++) {
         const struct switch_port *port = &ethernet->ports[node];
         answer(client, "node %u net %d in %llu out %llu dropped %llu\n", node, port->descriptor >= 0, (unsigned long long)port->frames_in,
                (unsigned long long)port->frames_out, (unsigned long long)port->frames_dropped);
@@ -163,7 +169,7 @@ static void serve_forward(struct background *background, struct background_clien
         answer_status(client, STATUS_INVALID, NULL);
         return;
     }
-    if (target != FORWARD_TO_WORLD && cluster_on_hosts(&background->cluster)) {
+    if (target != FORWARD_TO_WORLD && !has_switch(background)) {
         answer_status(client, STATUS_UNSUPPORTED, "nodes on hosts speak with each other alone; ports of the world can be reached");
         return;
     }
@@ -226,20 +232,16 @@ static void serve_manage(struct background *background, struct background_client
         return;
     }
     const char *rest = arguments + used;
-    struct management_link *link = &background->links[node - 1];
-    bool on_host = cluster_on_hosts(&background->cluster);
     uint64_t deadline_ms = clock_ms() + within_ms;
     uint64_t ticket = ++background->last_ticket;
     enum status status = STATUS_INVALID;
     if (!raw) {
-        status = on_host ? agent_link_submit(&background->hosts.agents[node - 1], rest, deadline_ms, ticket)
-                         : management_submit(link, rest, deadline_ms, ticket);
+        status = background->ops->submit(background, node, rest, deadline_ms, ticket);
     } else {
         uint8_t bytes[COMMAND_RAW_BYTES_MAX];
         size_t count = strlen(rest) / 2;
         if (count <= sizeof bytes && parse_hex(rest, bytes, count)) {
-            status = on_host ? background_hosts_raw(&background->hosts, node, bytes, count, deadline_ms, ticket)
-                             : management_submit_raw(link, bytes, count, deadline_ms, ticket);
+            status = background->ops->submit_raw(background, node, bytes, count, deadline_ms, ticket);
         }
     }
     if (status != STATUS_OK) {
@@ -269,7 +271,7 @@ static void serve_line(struct background *background, struct background_client *
     } else {
         arguments = line + strlen(line);
     }
-    if (cluster_on_hosts(&background->cluster) && needs_switch(line)) {
+    if (!has_switch(background) && needs_switch(line)) {
         answer_status(
             client, STATUS_UNSUPPORTED,
             "the nodes of this cluster run on hosts, so their links cannot be cut from here");

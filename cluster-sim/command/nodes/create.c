@@ -12,8 +12,11 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
@@ -130,11 +133,10 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
         }
         error = disk_write_boot_configuration(cluster, secrets, node, node_path(path, node, "boot.conf"));
         if (error == 0) {
-            error = cluster_on_hosts(cluster) ? disk_write_first_block(cluster, secrets, node, node_path(path, node, "first-disk"))
-                                              : disk_write_first(cluster, secrets, node, node_path(path, node, "disk.img"));
+            error = node_ops(cluster)->write_first_disk(cluster, secrets, node);
         }
     }
-    if (error == 0 && !cluster_on_hosts(cluster)) {
+    if (error == 0 && !placement_of(cluster)->has_agents) {
         accel_settle(cluster);
     }
     if (error == 0 && heritage != NULL) {

@@ -13,8 +13,8 @@ MUST_CHECK enum outcome lifecycle_start(const struct cluster *cluster,
                                         const volatile sig_atomic_t *interrupted,
                                         unsigned *host_port);
 
-/* End the background process if no node runs. Takes the lock, as another command may be at work. */
-void lifecycle_end_if_unused(struct cluster *cluster);
+/* End the background process if no node runs. The caller holds the lock. */
+void lifecycle_end_if_unused(const struct cluster *cluster);
 
 /* End all nodes at once, like a power failure, and leave `note` as the reason. The background process goes on, with the connections of clients.
  * DEGRADED: hosts that do not answer may have nodes that run; said. */
@@ -23,7 +23,7 @@ MUST_CHECK enum outcome lifecycle_halt(struct cluster *cluster, const char *note
 /* End all nodes, then the background process. Everything is resumable. */
 MUST_CHECK enum outcome lifecycle_stop(struct cluster *cluster);
 
-/* Stop, then remove the folder. */
+/* Stop, then remove the folder. Nodes on hosts are left to the caller. */
 MUST_CHECK enum outcome lifecycle_destroy(struct cluster *cluster);
 
 MUST_CHECK enum outcome lifecycle_node_start(struct cluster *cluster, unsigned node);

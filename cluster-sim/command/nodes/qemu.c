@@ -14,8 +14,10 @@
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/placement.h"
 
 #define DISTRIBUTION_QEMU "qemu-system-x86_64"
 

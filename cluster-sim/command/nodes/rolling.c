@@ -236,7 +236,7 @@ static enum outcome be_alone(const struct cluster *cluster)
 enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status *status,
                            const char *verb, const char *stopped)
 {
-    if (cluster_on_hosts(cluster) && background_process_need(cluster) != OUTCOME_OK) {
+    if (background_process_prepare(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
     status_collect(cluster, status);

@@ -9,10 +9,11 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/management.h"
-#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status_judge.h"
 #include "cluster-sim/command/nodes/status_world.h"
+#include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
 
 /* --- Parsing --- */
@@ -291,7 +292,7 @@ static void explain_absences(const struct cluster *cluster, struct cluster_statu
         }
         if (node->pid == 0) {
             qemu_explain_absence(number, node->absence, sizeof node->absence);
-        } else if (cluster_on_hosts(cluster)) {
+        } else if (placement_of(cluster)->has_agents) {
             text_copy(node->absence, sizeof node->absence, silent);
         } else {
             file_last_line(node_path(path, number, "node.log"), line, sizeof line);
@@ -324,19 +325,9 @@ static void find_older_joiner(const struct cluster *cluster, struct cluster_stat
 void status_collect(const struct cluster *cluster, struct cluster_status *status)
 {
     memset(status, 0, sizeof *status);
-    bool on_hosts = cluster_on_hosts(cluster);
-    if (on_hosts && background_process_need(cluster) == OUTCOME_OK) {
-        agents_collect(cluster, status);
-    } else if (on_hosts) {
-        agents_unasked(cluster, status);
-    }
-    for (unsigned node = 1; node <= cluster->nodes && !on_hosts; node++) {
-        pid_t pid;
-        status->nodes[node].pid = qemu_running(node, &pid) ? pid : 0;
-    }
-    status->backup_ms = on_hosts ? status->backup_ms : status_past_backup_ms(1);
+    node_ops(cluster)->survey(cluster, status);
     ask_through_switch(cluster, status);
-    if (calls[0].status == STATUS_CLOSED && !on_hosts) {
+    if (calls[0].status == STATUS_CLOSED && !placement_of(cluster)->has_agents) {
         ask_directly(cluster, status);
     }
     explain_absences(cluster, status);
@@ -388,7 +379,8 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
 enum outcome status_reach_world(const struct cluster *cluster, struct cluster_status *status,
                                 const char *what, uint64_t deadline_ms)
 {
-    if (cluster_on_hosts(cluster) && background_process_need(cluster) == OUTCOME_OK) {
+    if (placement_of(cluster)->has_world_address &&
+        background_process_need(cluster) == OUTCOME_OK) {
         memset(status, 0, sizeof *status);
         ask_through_switch(cluster, status); /* for its ports alone, as no node is known to run yet */
         if (status->background_alive) {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/placement.h"
 
 /* NULL: it does, with the first word of its ssh. Otherwise why not. */
 static const char *knock(const uint8_t world[4])

@@ -1,7 +1,6 @@
 #include "cluster-sim/command/nodes/world_source.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,44 +12,12 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/host_disk.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/check.h"
 #include "replicate/store/store_moments.h"
 
 /* --- One disk --- */
-
-/* The context is the descriptor itself, as a source may move. */
-static enum status read_disk(void *context, uint64_t offset, void *buffer, size_t bytes)
-{
-    ssize_t got = pread((int)(intptr_t)context, buffer, bytes, (off_t)offset);
-    return got == (ssize_t)bytes ? STATUS_OK : STATUS_IO_ERROR;
-}
-
-static enum status open_image(struct world_source *source, unsigned node, struct store_source *disk,
-                              char reason[REASON_BYTES_MAX])
-{
-    char path[NODE_PATH_BYTES];
-    struct stat about;
-    source->disk = open(node_path(path, node, "disk.img"), O_RDONLY | O_CLOEXEC);
-    if (source->disk < 0 || fstat(source->disk, &about) != 0) {
-        snprintf(reason, REASON_BYTES_MAX, "%s cannot be read: %s", path, strerror(errno));
-        return STATUS_IO_ERROR;
-    }
-    *disk = (struct store_source){.read = read_disk,
-                                  .context = (void *)(intptr_t)source->disk,
-                                  .disk_bytes = (uint64_t)about.st_size};
-    return STATUS_OK;
-}
-
-static enum status open_host_disk(struct world_source *source, unsigned node,
-                                  struct store_source *disk, char reason[REASON_BYTES_MAX])
-{
-    uint64_t bytes = 0;
-    enum status status = host_disk_open(&source->host_disk, node, &bytes, reason);
-    *disk = (struct store_source){
-        .read = host_disk_read, .context = source->host_disk, .disk_bytes = bytes};
-    return status;
-}
 
 static enum status open_disk(struct world_source *source, const struct cluster *cluster,
                              unsigned node, char reason[REASON_BYTES_MAX])
@@ -63,8 +30,7 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         snprintf(reason, REASON_BYTES_MAX, "%s cannot be read: %s", path, strerror(error));
         return STATUS_IO_ERROR;
     }
-    enum status status = cluster_on_hosts(cluster) ? open_host_disk(source, node, &disk, reason)
-                                                   : open_image(source, node, &disk, reason);
+    enum status status = node_ops(cluster)->open_disk(source, node, &disk, reason);
     return status == STATUS_OK ? store_file_read(&source->file, &disk, &source->boot, reason)
                                : status;
 }

@@ -5,7 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
 
 /* --- One node --- */
@@ -192,21 +192,12 @@ static enum outcome take_moment(const struct cluster *cluster, const struct worl
                            status_sentence(status));
         }
         sleep_ms(COMMAND_BACKUP_ASK_MS);
-    } while (clock_ms() < deadline_ms && !world_take_is_stopped(cluster));
+    } while (clock_ms() < deadline_ms && !node_ops(cluster)->none_runs(cluster));
     return outcome_fail(OUTCOME_FAILED,
                         "%s failed: no disk gives restore point %llu (%s); nothing was left "
                         "behind; see which there are: %s history %s",
                         taker->what, (unsigned long long)taker->moment, reason, command_name(),
                         cluster->shown);
-}
-
-bool world_take_is_stopped(const struct cluster *cluster)
-{
-    bool runs = cluster_on_hosts(cluster); /* what does not is told of when they are asked */
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        runs |= qemu_running(node, NULL);
-    }
-    return !runs;
 }
 
 enum outcome world_take(struct cluster *cluster, const struct world_taker *taker)
@@ -218,7 +209,7 @@ enum outcome world_take(struct cluster *cluster, const struct world_taker *taker
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    bool stopped = world_take_is_stopped(cluster);
+    bool stopped = node_ops(cluster)->none_runs(cluster);
     if (stopped) {
         outcome = take_from_disks(cluster, taker);
     }

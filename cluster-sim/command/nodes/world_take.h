@@ -26,7 +26,4 @@ struct world_taker {
 /* Whatever fails is said. */
 MUST_CHECK enum outcome world_take(struct cluster *cluster, const struct world_taker *taker);
 
-/* Does no node run, on this machine? Nodes on hosts are taken to. */
-bool world_take_is_stopped(const struct cluster *cluster);
-
 #endif

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/swap.h"
 
@@ -30,38 +31,6 @@ void private_node_mac(unsigned node, uint8_t mac[6])
 {
     const uint8_t full[6] = {0x52, 0x54, 0x00, 0xe1, 0x00, (uint8_t)node};
     memcpy(mac, full, sizeof full);
-}
-
-void cluster_node_address(const struct cluster *cluster, unsigned node, uint8_t address[4])
-{
-    if (!cluster_on_hosts(cluster)) {
-        private_node_address(node, address);
-    } else {
-        hosts_node_address(cluster->id, node, address);
-    }
-}
-
-void cluster_node_mac(const struct cluster *cluster, unsigned node, uint8_t mac[6])
-{
-    if (!cluster_on_hosts(cluster)) {
-        private_node_mac(node, mac);
-    } else {
-        hosts_node_mac(cluster->id, node, mac);
-    }
-}
-
-void cluster_world_address(const struct cluster *cluster, uint8_t address[4])
-{
-    memcpy(address, !cluster_on_hosts(cluster) ? private_world_address : cluster->hosts.world_address, 4);
-}
-
-void cluster_world_mac(const struct cluster *cluster, uint8_t mac[6])
-{
-    if (!cluster_on_hosts(cluster)) {
-        memcpy(mac, private_world_mac, sizeof private_world_mac);
-    } else {
-        hosts_world_mac(cluster->id, mac);
-    }
 }
 
 const char *node_path(char path[NODE_PATH_BYTES], unsigned node, const char *file)

@@ -32,7 +32,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/hosts.h"
@@ -60,23 +59,11 @@ struct cluster {
     const char *kernel;          /* for nodes that this command starts; NULL: kernel.h says which */
 };
 
-/* Do its nodes stand on machines of their own? */
-static inline bool cluster_on_hosts(const struct cluster *cluster)
-{
-    return cluster->hosts.count != 0;
-}
-
 /* Do commands take its world for one of Python? So they do where no system was named, in any release. */
 static inline bool cluster_is_python_first(const struct cluster *cluster)
 {
     return cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first != 0;
 }
-
-/* What the nodes and the world of `cluster` have, wherever they stand. */
-void cluster_node_address(const struct cluster *cluster, unsigned node, uint8_t address[4]);
-void cluster_node_mac(const struct cluster *cluster, unsigned node, uint8_t mac[6]);
-void cluster_world_address(const struct cluster *cluster, uint8_t address[4]);
-void cluster_world_mac(const struct cluster *cluster, uint8_t mac[6]);
 
 /* The addresses on the private network of a cluster on one machine, 10.77.0.0/24. */
 #define COMMAND_WORLD_ADDRESS "10.77.0.100"

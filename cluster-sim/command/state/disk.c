@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/placement.h"
 #include "crypto/identity.h"
 #include "crypto/random.h"
 #include "crypto/seal.h"

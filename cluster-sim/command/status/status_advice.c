@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
 
 /* A text of advice has letters in it that stand for what differs:
@@ -70,9 +72,10 @@ static const struct advice waits = {"node @n: @r", NULL, NULL};
 static void write_file(const struct cluster *cluster, unsigned node, FILE *to)
 {
     char folder[HOSTS_NODE_FOLDER_BYTES];
-    if (cluster_on_hosts(cluster)) {
+    const char *host = placement_host(cluster, node);
+    if (host != NULL) {
         fprintf(to, "%s/node%u/disk.img of %s", hosts_node_folder(cluster->id, node, folder), node,
-                hosts_address_of(cluster->hosts.names[node - 1]));
+                host);
     } else {
         fprintf(to, "%s/node%u/disk.img", cluster->shown, node);
     }
@@ -247,7 +250,7 @@ static void advise_world(const struct cluster *cluster, FILE *to)
 {
     const char *name = command_name(), *shown = cluster->shown;
     fprintf(to, "  the world is stopped, and all that it holds is kept\n");
-    if (!cluster_on_hosts(cluster)) {
+    if (placement_of(cluster)->has_local_disks) {
         fprintf(to, "    keep that in a file first: %s stop %s; %s backup %s FILE; %s start %s\n",
                 name, shown, name, shown, name, shown);
     }

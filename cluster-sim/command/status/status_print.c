@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_print.h"
@@ -115,7 +116,7 @@ static void print_ways_in(const struct cluster *cluster, const struct cluster_st
     if (status->attach_port != 0 && status->background_alive) {
         printf("attach: %s attach %s   (or: nc 127.0.0.1 %u)\n", command_name(), cluster->shown, status->attach_port);
     }
-    if (cluster_on_hosts(cluster) && !monitor_is_here()) {
+    if (placement_of(cluster)->has_world_address && !monitor_is_here()) {
         printf("ssh: %s ssh %s   (%s, port %d)\n", command_name(), cluster->shown, world_address(cluster), COMMAND_WORLD_SSH_PORT);
     } else if (status->ssh_port != 0 && status->background_alive) {
         printf("ssh: %s ssh %s   (port %u of 127.0.0.1)\n", command_name(), cluster->shown, status->ssh_port);
@@ -215,12 +216,12 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     char attach[32];
     snprintf(attach, sizeof attach, "127.0.0.1:%u", status->attach_port);
     json_string_field("attach", attach, status->attach_port != 0);
-    if (cluster_on_hosts(cluster)) {
+    if (placement_of(cluster)->has_world_address) {
         snprintf(attach, sizeof attach, "%s:%d", world_address(cluster), COMMAND_WORLD_SSH_PORT);
     } else {
         snprintf(attach, sizeof attach, "127.0.0.1:%u", status->ssh_port);
     }
-    json_string_field("ssh", attach, status->ssh_port != 0 || cluster_on_hosts(cluster));
+    json_string_field("ssh", attach, status->ssh_port != 0 || placement_of(cluster)->has_world_address);
     if (status->host != 0 && host->answered && strcmp(host->release, RELEASE_TEXT_FIRST) != 0) {
         printf(",\"control\":");
         status_print_control_json(host);

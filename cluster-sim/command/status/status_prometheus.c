@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_print.h"
 
 /* What samples of this cluster bear. */
@@ -40,9 +41,10 @@ static void begin(const char *name, unsigned node)
     if (node != 0) {
         printf("\",node=\"%u", node);
     }
-    if (node != 0 && cluster_on_hosts(about)) {
+    const char *host = node != 0 ? placement_host(about, node) : NULL;
+    if (host != NULL) {
         printf("\",host=\"");
-        print_text(hosts_address_of(about->hosts.names[node - 1]));
+        print_text(host);
     }
 }
 

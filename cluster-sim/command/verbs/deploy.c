@@ -8,6 +8,7 @@
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 
 /* The bundle comes by standard input, so it stands in no command line. The name of the bridge is
  * the only word that is put in, and it has letters only that mean nothing to a shell. */
@@ -105,7 +106,7 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    if (!cluster_on_hosts(cluster)) {
+    if (!placement_of(cluster)->has_agents) {
         return outcome_fail(OUTCOME_USAGE,
                             "the nodes of %s run on this machine; hosts are named when a cluster "
                             "is created: %s create DIR --hosts a,b,c ...",

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/node_identity.h"
+#include "cluster-sim/command/state/placement.h"
 
 /* Its words are names that hosts.h makes, so they mean nothing to a shell. A node that was installed
  * with --folder has its service, and stands elsewhere. */
@@ -75,7 +76,7 @@ enum outcome destroy_command(struct cluster *cluster, const struct arguments *ar
 {
     unsigned here = node_identity_here();
     enum outcome outcome = here == 0 ? OUTCOME_OK : node_identity_refuse(cluster, here);
-    if (outcome == OUTCOME_OK && cluster_on_hosts(cluster)) {
+    if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
         outcome = clear_hosts(cluster, arguments_has(arguments, "--leave-hosts"));
     }
     outcome = outcome == OUTCOME_OK ? inner_cluster_tidy(cluster, true) : outcome;

@@ -7,9 +7,7 @@
 
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/when.h"
-#include "cluster-sim/command/network/background_process.h"
-#include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/status_past.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/node_identity.h"
 
@@ -72,24 +70,14 @@ static void print_json(const struct cluster *cluster, const struct event_list *l
 /* --- Collecting --- */
 
 static enum outcome collect(const struct cluster *cluster, struct event_list *list,
-                            uint64_t since_ms, const char *reasons[])
+                            uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX])
 {
     unsigned here = node_identity_here();
     if (here != 0) {
         event_list_load(list, here, since_ms);
         return OUTCOME_OK;
     }
-    if (cluster_on_hosts(cluster)) {
-        enum outcome outcome = background_process_need(cluster);
-        if (outcome == OUTCOME_OK) {
-            agents_list_events(cluster, list, since_ms, reasons);
-        }
-        return outcome;
-    }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        event_list_load(list, node, since_ms);
-    }
-    return OUTCOME_OK;
+    return node_ops(cluster)->list_events(cluster, list, since_ms, reasons);
 }
 
 static enum outcome tell(const struct cluster *cluster, uint64_t since_ms, bool json)
@@ -114,15 +102,6 @@ static enum outcome tell(const struct cluster *cluster, uint64_t since_ms, bool 
     }
     event_list_free(&list);
     return outcome;
-}
-
-void events_note_backup(const struct cluster *cluster)
-{
-    if (cluster_on_hosts(cluster)) {
-        agents_note_backup(cluster);
-    } else {
-        status_past_note_backup(1);
-    }
 }
 
 enum outcome events_command(struct cluster *cluster, const struct arguments *arguments)

@@ -11,7 +11,4 @@
 /* DEGRADED: a host does not answer, so what only it knows is missing; said. */
 MUST_CHECK enum outcome events_command(struct cluster *cluster, const struct arguments *arguments);
 
-/* A backup was made. Those who ask for the cluster's status elsewhere learn it, too. */
-void events_note_backup(const struct cluster *cluster);
-
 #endif

@@ -4,21 +4,9 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/network/background_process.h"
-#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 
 static struct background_call call;
-
-static enum outcome check_runs(const struct cluster *cluster, unsigned node)
-{
-    if (cluster_on_hosts(cluster)) {
-        return background_process_need(cluster); /* the agent says whether it runs */
-    }
-    return qemu_running(node, NULL)
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "node %u is down; start it: %s node start %s %u",
-                              node, command_name(), cluster->shown, node);
-}
 
 static enum outcome judge_management(const struct cluster *cluster, unsigned node,
                                      enum status result)
@@ -38,7 +26,7 @@ static enum outcome judge_management(const struct cluster *cluster, unsigned nod
 
 enum outcome command_manage(const struct cluster *cluster, unsigned node, const char *line)
 {
-    enum outcome outcome = check_runs(cluster, node);
+    enum outcome outcome = node_ops(cluster)->prepare_request(cluster, node);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -51,7 +39,7 @@ enum outcome command_manage(const struct cluster *cluster, unsigned node, const 
 
 enum outcome command_manage_raw(const struct cluster *cluster, unsigned node)
 {
-    enum outcome outcome = check_runs(cluster, node);
+    enum outcome outcome = node_ops(cluster)->prepare_request(cluster, node);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }

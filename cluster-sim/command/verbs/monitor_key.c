@@ -10,6 +10,7 @@
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/state/placement.h"
 #include "crypto/identity.h"
 
 /* The key that the owner keeps, or another one; with the nodes as they are known today. */
@@ -67,7 +68,7 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
     const char *folder = arguments_word(arguments, 1);
     struct monitor_key key;
     struct identity identity;
-    if (!cluster_on_hosts(cluster)) {
+    if (!placement_of(cluster)->has_agents) {
         return outcome_fail(
             OUTCOME_FAILED,
             "the nodes of %s run on this machine, where only its owner can query them; let a job "

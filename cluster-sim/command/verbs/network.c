@@ -5,6 +5,7 @@
 #include <sys/un.h>
 
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/state/placement.h"
 
 static struct background_call call;
 
@@ -76,7 +77,7 @@ enum outcome command_capture_stop(const struct cluster *cluster)
 
 enum outcome command_port(const struct cluster *cluster)
 {
-    if (cluster_on_hosts(cluster)) {
+    if (!placement_of(cluster)->has_switch) {
         return outcome_fail(OUTCOME_FAILED,
                             "port failed: the nodes of %s run on hosts, so there is no switch here",
                             cluster->shown);

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/time_server.h"
 
 enum { TEXT_BYTES = 32 };
@@ -70,7 +71,7 @@ enum outcome command_ntp(const struct cluster *cluster, const char *text)
 {
     struct time_server server = {0};
     char shown[TEXT_BYTES] = "none";
-    if (text != NULL && cluster_on_hosts(cluster)) {
+    if (text != NULL && placement_of(cluster)->has_agents) {
         return outcome_fail(OUTCOME_USAGE,
                             "the nodes of %s take the time from their hosts' clocks; let the hosts "
                             "ask a time server",

@@ -7,10 +7,9 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/sizes.h"
 
@@ -25,30 +24,10 @@ static uint64_t bytes_of(unsigned mib)
 
 /* --- One node --- */
 
-/* Its host changes the node; its files here make its next bundle. */
-static enum outcome prepare_on_host(const struct cluster *cluster, unsigned node)
-{
-    char path[NODE_PATH_BYTES];
-    enum outcome outcome = agents_resize_node(cluster, node);
-    if (outcome == OUTCOME_OK &&
-        (grow_boot_configuration(cluster, node) != 0 ||
-         bundle_write(cluster, node, node_path(path, node, "kernel.elf")) != 0)) {
-        progress("the bundle of node %u keeps the sizes that it had", node);
-    }
-    return outcome;
-}
-
 /* A disk may become blank, so only while all others are well. */
 static enum outcome prepare(const struct rolling *rolling, unsigned node, bool planned)
 {
-    const struct cluster *cluster = rolling->cluster;
-    if (!planned || cluster_on_hosts(cluster)) {
-        return planned ? prepare_on_host(cluster, node) : OUTCOME_OK;
-    }
-    int error = grow_node_files(cluster, node);
-    return error == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED, "cannot write the files of node %u in %s: %s",
-                                     node, cluster->shown, strerror(error));
+    return planned ? node_ops(rolling->cluster)->resize(rolling->cluster, node) : OUTCOME_OK;
 }
 
 static bool has_room(const struct rolling *rolling, unsigned node)

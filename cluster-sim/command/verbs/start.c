@@ -8,9 +8,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/services.h"
+#include "cluster-sim/command/state/placement.h"
 
 static volatile sig_atomic_t interrupted;
 
@@ -160,6 +162,15 @@ static void wait_for_images(const struct cluster *cluster)
 
 /* --- The command --- */
 
+/* Another command may be at work on the cluster by now; then the background process is its own. */
+static void end_if_unused(struct cluster *cluster)
+{
+    if (node_ops(cluster)->none_runs(cluster) && cluster_lock(cluster) == OUTCOME_OK) {
+        lifecycle_end_if_unused(cluster);
+        cluster_unlock(cluster);
+    }
+}
+
 enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
                            start_without_world *migrate)
 {
@@ -187,7 +198,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
         return migrate(cluster);
     }
     if (outcome != OUTCOME_OK) {
-        lifecycle_end_if_unused(cluster);
+        end_if_unused(cluster);
         return outcome;
     }
     unsigned long long taken_ms = clock_ms() - from_ms;
@@ -197,7 +208,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    if (!cluster_on_hosts(cluster) && cluster->nodes > 1) {
+    if (!placement_of(cluster)->has_agents && cluster->nodes > 1) {
         wait_for_images(cluster);
     }
     if (!cluster_is_python_first(cluster)) {

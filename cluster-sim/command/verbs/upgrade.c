@@ -3,15 +3,14 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/history/releases.h"
 #include "cluster-sim/command/verbs/upgrade_world.h"
 
@@ -22,22 +21,10 @@ static struct cluster_status status;
 
 /* --- One node --- */
 
-/* The kernel that a node runs. Of one on a host that is the last that this command gave it: its
- * folder here keeps a copy, made while the node was down. */
-static bool find_kernel(const struct cluster *cluster, unsigned node, char path[PATH_MAX])
-{
-    if (!cluster_on_hosts(cluster)) {
-        return kernel_of_node(node, path);
-    }
-    char kept[NODE_PATH_BYTES];
-    text_copy(path, PATH_MAX, node_path(kept, node, "kernel.elf"));
-    return status.nodes[node].pid != 0 && access(path, R_OK) == 0;
-}
-
 static bool runs(const struct cluster *cluster, unsigned node, const char *kernel)
 {
     char path[PATH_MAX];
-    return find_kernel(cluster, node, path) && kernel_same(path, kernel);
+    return node_ops(cluster)->find_kernel(&status, node, path) && kernel_same(path, kernel);
 }
 
 static bool is_changed(const struct rolling *rolling, unsigned node)
@@ -48,27 +35,15 @@ static bool is_changed(const struct rolling *rolling, unsigned node)
 /* Beside an old background process a node also needs its guard, which it gets when it starts. */
 static bool is_upgraded(const struct rolling *rolling, unsigned node)
 {
-    return is_changed(rolling, node) &&
-           (cluster_on_hosts(rolling->cluster) || guard_is_wired(node) || !guard_is_needed(NULL));
+    return is_changed(rolling, node) && (!placement_of(rolling->cluster)->has_switch ||
+                                         guard_is_wired(node) || !guard_is_needed(NULL));
 }
 
-/* Also to a node that was down anyway. One on this machine takes the cluster's by itself. */
+/* Also to a node that was down anyway. */
 static enum outcome give_kernel(const struct rolling *rolling, unsigned node, bool planned)
 {
-    const struct cluster *cluster = rolling->cluster;
-    char path[NODE_PATH_BYTES];
     (void)planned;
-    if (!cluster_on_hosts(cluster)) {
-        return OUTCOME_OK;
-    }
-    enum outcome outcome = agents_give_kernel(cluster, node, cluster->kernel);
-    if (outcome == OUTCOME_OK) {
-        outcome = kernel_keep(cluster, cluster->kernel, node_path(path, node, "kernel.elf"));
-    }
-    if (outcome == OUTCOME_OK && bundle_write(cluster, node, path) != 0) {
-        progress("the bundle of node %u keeps the kernel that it had", node);
-    }
-    return outcome;
+    return node_ops(rolling->cluster)->give_kernel(rolling->cluster, node);
 }
 
 /* All nodes on their way to `kernel`. */
@@ -94,7 +69,7 @@ static enum outcome keep_way_back(const struct cluster *cluster)
         if (status.nodes[node].pid == 0 || runs(cluster, node, KERNEL_NEXT)) {
             continue;
         }
-        if (find_kernel(cluster, node, path)) {
+        if (node_ops(cluster)->find_kernel(&status, node, path)) {
             return kernel_keep(cluster, path, KERNEL_BEFORE);
         }
         unknown = true;
@@ -165,7 +140,7 @@ static void report_old_background(const struct cluster *cluster)
     }
     progress("the background process is still that of release 0.2.0, as it holds the open "
              "connections");
-    if (cluster_on_hosts(cluster)) {
+    if (!placement_of(cluster)->has_switch) {
         progress("it lets the worlds of clusters on this machine that are not upgraded use this "
                  "cluster's terminal; upgrade those, or replace it, which ends its connections: "
                  "kill %ld; %s start %s",

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/rootfs/bring.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/swap.h"
@@ -24,7 +25,7 @@ enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,
         .python_first = python_first,
         .heartbeat_ms = BOOT_CONFIG_HEARTBEAT_MS,
         .election_timeout_ms = BOOT_CONFIG_ELECTION_TIMEOUT_MS,
-        .accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel,
+        .accel = placement_local_accel(cluster),
     };
     return bring_small_system(system);
 }

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/rootfs/boot/limits.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"
+#include "cluster-sim/command/state/placement.h"
 #include "include/system_settings.h"
 
 #define CRADLE "birth"
@@ -106,8 +107,7 @@ int cradle_bear(const struct cluster *cluster, const struct create_options *opti
     steps.options.directory = CRADLE;
     steps.options.nodes = 1;
     steps.options.hosts = (struct hosts){.count = 0};
-    /* The setting of a cluster on hosts is for those, and the processor is the same. */
-    steps.options.accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel;
+    steps.options.accel = placement_local_accel(cluster);
     steps.options.system_is_ready = false;
     const struct create_heritage born = birth_heritage(&steps.options);
     steps.options.heritage = kind == CRADLE_READY ? &born : NULL;

@@ -13,7 +13,9 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/rootfs/boot/cradle.h"
 #include "cluster-sim/command/rootfs/boot/ready_cache.h"
+#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 #include "include/abi.h"
 #include "include/hash64.h"
 #include "include/system_settings.h"
@@ -50,7 +52,7 @@ static uint64_t key_of(const struct cluster *cluster, const char *kernel)
     const char *processor = accel_processor(cluster);
     const uint64_t parts[] = {
         sum_of_file(kernel), sum_of_file(SYSTEM_FILE), hash64(0, processor, strlen(processor)),
-        !cluster_on_hosts(cluster) && accel_tries_kvm(cluster), cluster->world_memory_mib};
+        !placement_of(cluster)->has_agents && accel_tries_kvm(cluster), cluster->world_memory_mib};
     return parts[0] == 0 || parts[1] == 0 ? 0 : hash64(0, parts, sizeof parts);
 }
 

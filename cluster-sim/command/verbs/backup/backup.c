@@ -12,11 +12,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/sealed_file.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 #include "cluster-sim/command/verbs/backup/passphrase.h"
-#include "cluster-sim/command/verbs/events.h"
 
 /* What is written, and where to. */
 struct target {
@@ -151,7 +151,7 @@ static void tell(const struct cluster *cluster, const struct past_moment *moment
     printf("to restore it, here or on another machine: %s restore %s DIR\n", command_name(),
            target.shown);
     if (moment == NULL) { /* who asks for the age of the last backup means what it holds */
-        events_note_backup(cluster);
+        node_ops(cluster)->note_backup(cluster);
     }
 }
 

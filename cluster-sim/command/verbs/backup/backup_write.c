@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
 
 static void describe(const struct cluster *cluster, const struct world_source *source,
@@ -62,7 +63,7 @@ static int add_folder(const struct cluster *cluster, const struct world_source *
     struct boot_config boot;
     char path[NODE_PATH_BYTES];
     size_t at = facts->owner_bytes + 1, lines = 0;
-    if (!cluster_on_hosts(cluster) || at + sizeof folder >= sizeof files->owner) {
+    if (!placement_of(cluster)->has_agents || at + sizeof folder >= sizeof files->owner) {
         return 0;
     }
     memcpy(folder.sealing_key, source->boot.sealing_key, sizeof folder.sealing_key);

@@ -8,13 +8,12 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
-#include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/network/background_process.h"
-#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/swap.h"
 #include "cluster-sim/command/verbs/backup/recover_next.h"
 
@@ -36,10 +35,10 @@ static void on_interrupt(int signal_number)
 static const char *host_of(const struct cluster *cluster, unsigned node)
 {
     static char text[COMMAND_HOST_NAME_BYTES_MAX + 4];
+    const char *host = placement_host(cluster, node);
     text[0] = 0;
-    if (cluster_on_hosts(cluster)) {
-        (void)snprintf(text, sizeof text, " (%s)",
-                       hosts_address_of(cluster->hosts.names[node - 1]));
+    if (host != NULL) {
+        (void)snprintf(text, sizeof text, " (%s)", host);
     }
     return text;
 }
@@ -126,7 +125,7 @@ static enum outcome check_alone(const struct cluster *cluster)
 static bool waits_on_hosts(const struct cluster *cluster)
 {
     bool waits = false;
-    for (unsigned node = 1; node <= cluster->nodes && cluster_on_hosts(cluster); node++) {
+    for (unsigned node = 1; node <= cluster->nodes && placement_of(cluster)->has_agents; node++) {
         waits |= !status.nodes[node].host_silent && !bundle_node_is_known(node);
     }
     return waits;
@@ -136,20 +135,11 @@ static bool waits_on_hosts(const struct cluster *cluster)
 
 static enum outcome stop(struct cluster *cluster)
 {
-    enum outcome outcome = OUTCOME_OK;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         ran[node] = status.nodes[node].pid != 0;
         recovery.absent[node] = status.nodes[node].host_silent;
     }
-    if (!cluster_on_hosts(cluster)) {
-        return lifecycle_halt(cluster, STOPPED);
-    }
-    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
-        if (!recovery.absent[node]) {
-            outcome = agents_tell_node(cluster, node, "stop");
-        }
-    }
-    return outcome;
+    return node_ops(cluster)->halt_present(cluster, STOPPED, recovery.absent);
 }
 
 static void let_go_on(struct cluster *cluster)
@@ -296,29 +286,14 @@ static enum outcome look_again(const struct cluster *cluster)
 
 /* --- The whole way --- */
 
-/* The background process knows the nodes by their identities. The next one takes its forwards
- * over. */
-static enum outcome meet_anew(const struct cluster *cluster)
-{
-    return process_end("switch.pid", SIGTERM)
-               ? background_process_need(cluster)
-               : outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
-                              cluster->shown);
-}
-
 static enum outcome replace(const struct cluster *cluster)
 {
     enum outcome outcome = recover_make_next(cluster, &recovery);
     if (outcome == OUTCOME_OK && interrupted) {
         outcome = outcome_fail(OUTCOME_FAILED, "interrupted; %s is as it was", cluster->shown);
     }
-    if (outcome == OUTCOME_OK && cluster_on_hosts(cluster)) {
-        outcome = agents_give_bundles(cluster, RENEWAL_NEXT, recovery.absent);
-    }
-    if (outcome == OUTCOME_OK) {
-        outcome = swap_recovered(cluster);
-    }
-    return outcome == OUTCOME_OK && cluster_on_hosts(cluster) ? meet_anew(cluster) : outcome;
+    return outcome == OUTCOME_OK ? node_ops(cluster)->replace_all(cluster, recovery.absent)
+                                 : outcome;
 }
 
 static void tell_next(const struct cluster *cluster)

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/swap.h"
 #include "crypto/identity.h"
 
@@ -51,7 +52,7 @@ static int draw_secrets(const struct cluster *cluster, const struct recovery *re
     int error = ssh == STATUS_IO_ERROR ? EIO : secrets_draw(secrets, cluster->nodes);
     error = error != 0 ? error : secrets_draw_history(&secrets->network);
     for (unsigned node = 1; node <= cluster->nodes && error == 0; node++) {
-        if (cluster_on_hosts(cluster) && !recovery->absent[node]) {
+        if (placement_of(cluster)->has_agents && !recovery->absent[node]) {
             error = keep_identity(secrets, node);
         }
     }
@@ -70,7 +71,7 @@ static int write_node(const struct cluster *cluster, const struct cluster_secret
         error = disk_write_boot_configuration(cluster, secrets, node,
                                               node_path(path, node, "boot.conf"));
     }
-    if (error != 0 || cluster_on_hosts(cluster)) {
+    if (error != 0 || !placement_of(cluster)->has_local_disks) {
         return error;
     }
     node_path(path, node, "disk.img");
@@ -104,7 +105,8 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
         error = world_source_copy(cluster, secrets, &recovery->source,
                                   recovery->source.term + FIRST_WORLD_TERMS_BETWEEN, survivor);
     }
-    return error == 0 && cluster_on_hosts(cluster) ? write_bundles(cluster, survivor) : error;
+    return error == 0 && placement_of(cluster)->has_agents ? write_bundles(cluster, survivor)
+                                                           : error;
 }
 
 enum outcome recover_make_next(const struct cluster *cluster, struct recovery *recovery)

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "crypto/identity.h"
 
@@ -66,7 +67,7 @@ enum outcome restore_folder(const char *file, const char *directory,
     }
     former.content = content;
     text_copy(text, sizeof text, content->lines);
-    if (!cluster_parse(&former.cluster, text) || !cluster_on_hosts(&former.cluster)) {
+    if (!cluster_parse(&former.cluster, text) || !placement_of(&former.cluster)->has_agents) {
         return outcome_fail(OUTCOME_FAILED,
                             "the directory in %s is of a later release; restore it with that one",
                             shown);

@@ -18,6 +18,7 @@
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
 struct making {
@@ -229,16 +230,13 @@ static enum outcome start_remover(struct copy *copy, const struct cluster *clust
 
 enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct past_moment *moment)
 {
-    /* What was found to work here. That of hosts is not known. */
     struct making making = {
-        .options = {.directory = COPY_FOLDER,
-                    .nodes = 1,
-                    .accel = cluster_on_hosts(cluster) ? ACCEL_TCG : cluster->accel},
+        .options = {.directory = COPY_FOLDER, .nodes = 1, .accel = placement_local_accel(cluster)},
         .home = cluster->directory,
         .is_still = true};
     copy->remover = -1;
     copy->alive = -1;
-    if (cluster_on_hosts(cluster) && !qemu_is_there()) {
+    if (!qemu_is_there()) {
         return outcome_fail(OUTCOME_FAILED, "get failed: a restore point is read by a node on this "
                                             "machine, which has no QEMU; install qemu-system-x86");
     }

@@ -6,8 +6,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_source.h"
-#include "cluster-sim/command/nodes/world_take.h"
 #include "include/check.h"
 
 static enum status ask(unsigned node, const char *line, struct background_call *call)
@@ -77,10 +77,10 @@ static enum outcome list_disks(const struct cluster *cluster, const char *what, 
 enum outcome nodes_list(const struct cluster *cluster, const char *what, struct past *past)
 {
     static struct cluster_status status;
-    if (world_take_is_stopped(cluster)) {
+    if (node_ops(cluster)->none_runs(cluster)) {
         return list_disks(cluster, what, past);
     }
-    if (cluster_on_hosts(cluster) && background_process_need(cluster) != OUTCOME_OK) {
+    if (background_process_prepare(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
     status_collect(cluster, &status);
@@ -102,7 +102,7 @@ enum outcome nodes_list(const struct cluster *cluster, const char *what, struct 
 enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
                                 struct cluster_status *status)
 {
-    if (cluster_on_hosts(cluster) && background_process_need(cluster) != OUTCOME_OK) {
+    if (background_process_prepare(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
     status_collect(cluster, status);

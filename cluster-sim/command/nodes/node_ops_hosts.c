@@ -1,0 +1,245 @@
+/* The operations of node_ops.h for nodes on hosts: requests to the hosts' agents (agents.h). */
+#include <arpa/inet.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/process.h"
+#include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/disks/grow.h"
+#include "cluster-sim/command/disks/store_file.h"
+#include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/host_disk.h"
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/swap.h"
+
+/* --- Start and stop --- */
+
+/* The agents start them; who does not answer may have a node that runs. */
+static enum outcome start_all(const struct cluster *cluster,
+                              const volatile sig_atomic_t *interrupted)
+{
+    (void)interrupted; /* all are told at once */
+    unsigned silent;
+    progress("starting the nodes on their hosts");
+    agents_tell_all(cluster, "start", &silent);
+    bool known = silent < cluster->nodes;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        known = known || bundle_node_is_known(node);
+    }
+    if (!known) {
+        progress("no host has its node yet; install them: %s deploy %s   (or boot them from their "
+                 "media)",
+                 command_name(), cluster->shown);
+    }
+    return silent == 0 ? OUTCOME_OK : OUTCOME_DEGRADED;
+}
+
+static enum outcome halt_all(const struct cluster *cluster, const char *note)
+{
+    (void)note; /* agents write their own */
+    unsigned silent = 0;
+    enum outcome outcome = background_process_start(cluster);
+    if (outcome == OUTCOME_OK) {
+        agents_tell_all(cluster, "stop", &silent);
+    }
+    return silent == 0 ? outcome
+                       : outcome_fail(OUTCOME_DEGRADED,
+                                      "%u of %u hosts did not stop their nodes, which may run on; "
+                                      "all others are stopped; once "
+                                      "those hosts answer: %s stop %s",
+                                      silent, cluster->nodes, command_name(), cluster->shown);
+}
+
+static enum outcome halt_present(struct cluster *cluster, const char *note,
+                                 const bool absent[COMMAND_NODES_MAX + 1])
+{
+    enum outcome outcome = OUTCOME_OK;
+    (void)note;
+    for (unsigned node = 1; node <= cluster->nodes && outcome == OUTCOME_OK; node++) {
+        if (!absent[node]) {
+            outcome = agents_tell_node(cluster, node, "stop");
+        }
+    }
+    return outcome;
+}
+
+static enum outcome start(struct cluster *cluster, unsigned node)
+{
+    enum outcome outcome = background_process_need(cluster);
+    return outcome == OUTCOME_OK ? agents_start_node(cluster, node) : outcome;
+}
+
+static enum outcome tell_agent(const struct cluster *cluster, unsigned node, const char *verb)
+{
+    enum outcome outcome = background_process_need(cluster);
+    return outcome == OUTCOME_OK ? agents_tell_node(cluster, node, verb) : outcome;
+}
+
+static enum outcome stop(struct cluster *cluster, unsigned node)
+{
+    return tell_agent(cluster, node, "leave");
+}
+
+static enum outcome kill_node(struct cluster *cluster, unsigned node)
+{
+    return tell_agent(cluster, node, "kill");
+}
+
+static enum outcome lose_disk(struct cluster *cluster, unsigned node)
+{
+    return tell_agent(cluster, node, "lose-disk");
+}
+
+/* --- Ask --- */
+
+static bool none_runs(const struct cluster *cluster)
+{
+    (void)cluster;
+    return false; /* only the agents know */
+}
+
+static void survey(const struct cluster *cluster, struct cluster_status *status)
+{
+    if (background_process_need(cluster) == OUTCOME_OK) {
+        agents_collect(cluster, status);
+    } else {
+        agents_unasked(cluster, status);
+    }
+}
+
+static enum outcome prepare_request(const struct cluster *cluster, unsigned node)
+{
+    (void)node; /* the agent says whether it runs */
+    return background_process_need(cluster);
+}
+
+static enum outcome print_log(const struct cluster *cluster, unsigned node)
+{
+    enum outcome outcome = background_process_need(cluster);
+    return outcome == OUTCOME_OK ? agents_print_log(cluster, node) : outcome;
+}
+
+static enum outcome list_events(const struct cluster *cluster, struct event_list *list,
+                                uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX])
+{
+    enum outcome outcome = background_process_need(cluster);
+    if (outcome == OUTCOME_OK) {
+        agents_list_events(cluster, list, since_ms, reasons);
+    }
+    return outcome;
+}
+
+/* --- Files --- */
+
+static int write_first_disk(const struct cluster *cluster, const struct cluster_secrets *secrets,
+                            unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    return disk_write_first_block(cluster, secrets, node, node_path(path, node, "first-disk"));
+}
+
+static enum status open_disk(struct world_source *source, unsigned node, struct store_source *disk,
+                             char reason[REASON_BYTES_MAX])
+{
+    uint64_t bytes = 0;
+    enum status status = host_disk_open(&source->host_disk, node, &bytes, reason);
+    *disk = (struct store_source){
+        .read = host_disk_read, .context = source->host_disk, .disk_bytes = bytes};
+    return status;
+}
+
+/* Its host changes the node; its files here make its next bundle. */
+static enum outcome resize(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    enum outcome outcome = agents_resize_node(cluster, node);
+    if (outcome == OUTCOME_OK &&
+        (grow_boot_configuration(cluster, node) != 0 ||
+         bundle_write(cluster, node, node_path(path, node, "kernel.elf")) != 0)) {
+        progress("the bundle of node %u keeps the sizes that it had", node);
+    }
+    return outcome;
+}
+
+/* The last kernel that this command gave it: its directory here keeps a copy. */
+static bool find_kernel(const struct cluster_status *status, unsigned node, char path[PATH_MAX])
+{
+    char kept[NODE_PATH_BYTES];
+    text_copy(path, PATH_MAX, node_path(kept, node, "kernel.elf"));
+    return status->nodes[node].pid != 0 && access(path, R_OK) == 0;
+}
+
+static enum outcome give_kernel(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    enum outcome outcome = agents_give_kernel(cluster, node, cluster->kernel);
+    if (outcome == OUTCOME_OK) {
+        outcome = kernel_keep(cluster, cluster->kernel, node_path(path, node, "kernel.elf"));
+    }
+    if (outcome == OUTCOME_OK && bundle_write(cluster, node, path) != 0) {
+        progress("the bundle of node %u keeps the kernel that it had", node);
+    }
+    return outcome;
+}
+
+/* The background process knows the nodes by their identities. The next one takes its forwards
+ * over. */
+static enum outcome reconnect(const struct cluster *cluster)
+{
+    return process_end("switch.pid", SIGTERM)
+               ? background_process_need(cluster)
+               : outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
+                              cluster->shown);
+}
+
+static enum outcome replace_all(const struct cluster *cluster,
+                                const bool absent[COMMAND_NODES_MAX + 1])
+{
+    enum outcome outcome = agents_give_bundles(cluster, RENEWAL_NEXT, absent);
+    outcome = outcome == OUTCOME_OK ? swap_recovered(cluster) : outcome;
+    return outcome == OUTCOME_OK ? reconnect(cluster) : outcome;
+}
+
+/* --- Reach the world --- */
+
+static enum outcome find_ssh(const struct cluster *cluster, char address[INET_ADDRSTRLEN],
+                             unsigned *port)
+{
+    uint8_t world[4];
+    cluster_world_address(cluster, world);
+    (void)inet_ntop(AF_INET, world, address, INET_ADDRSTRLEN);
+    *port = COMMAND_WORLD_SSH_PORT;
+    return OUTCOME_OK;
+}
+
+const struct node_ops node_ops_hosts = {
+    .start_all = start_all,
+    .halt_all = halt_all,
+    .halt_present = halt_present,
+    .start = start,
+    .stop = stop,
+    .kill = kill_node,
+    .lose_disk = lose_disk,
+    .none_runs = none_runs,
+    .survey = survey,
+    .prepare_request = prepare_request,
+    .print_log = print_log,
+    .list_events = list_events,
+    .note_backup = agents_note_backup,
+    .write_first_disk = write_first_disk,
+    .open_disk = open_disk,
+    .resize = resize,
+    .find_kernel = find_kernel,
+    .give_kernel = give_kernel,
+    .replace_all = replace_all,
+    .find_ssh = find_ssh,
+};

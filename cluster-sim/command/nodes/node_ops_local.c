@@ -1,0 +1,364 @@
+/* The operations of node_ops.h for nodes on this machine: QEMU processes, and files in DIR. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/disks/grow.h"
+#include "cluster-sim/command/disks/store_file.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/guard.h"
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/state/swap.h"
+
+/* --- Start and stop --- */
+
+static unsigned count_running(const struct cluster *cluster)
+{
+    unsigned running = 0;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        running += qemu_running(node, NULL);
+    }
+    return running;
+}
+
+static bool none_runs(const struct cluster *cluster)
+{
+    return count_running(cluster) == 0;
+}
+
+/* All nodes tell the world the same keys for ssh, so they get them only while none runs. */
+static void complete_keys(const struct cluster *cluster)
+{
+    if (count_running(cluster) == 0) {
+        ssh_keys_complete(cluster);
+    }
+}
+
+/* Start the node unless it runs, and its guard likewise if it has one. */
+static enum outcome launch(const struct cluster *cluster, unsigned node, bool *for_all)
+{
+    enum outcome outcome = qemu_start(cluster, node, for_all);
+    return outcome == OUTCOME_OK && guard_is_wired(node) ? guard_start(cluster, node) : outcome;
+}
+
+/* Start every node that is down. One that cannot start does not keep the others from it, as long as a majority can run. */
+static enum outcome start_nodes(const struct cluster *cluster,
+                                const volatile sig_atomic_t *interrupted)
+{
+    enum outcome outcome = OUTCOME_OK;
+    unsigned failed = 0;
+    bool for_all = false;
+    for (unsigned node = 1;
+         node <= cluster->nodes && !*interrupted && !for_all && failed <= cluster->nodes / 2;
+         node++) {
+        if (!qemu_running(node, NULL)) {
+            progress("starting node %u", node);
+        }
+        enum outcome one = launch(cluster, node, &for_all);
+        failed = for_all ? cluster->nodes - count_running(cluster) : failed + (one != OUTCOME_OK);
+        outcome = one != OUTCOME_OK ? one : outcome;
+    }
+    return failed > cluster->nodes / 2 || failed == 0 ? outcome : OUTCOME_DEGRADED;
+}
+
+static enum outcome start_all(const struct cluster *cluster,
+                              const volatile sig_atomic_t *interrupted)
+{
+    static struct background_call call;
+    if (background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "forward 0 %d 0",
+                           COMMAND_WORLD_SSH_PORT) != STATUS_OK) {
+        /* `eidolon ssh` asks again. */
+        progress("there is no port forward for ssh yet: %s", call.sentence);
+    }
+    complete_keys(cluster);
+    return start_nodes(cluster, interrupted);
+}
+
+static enum outcome halt_all(const struct cluster *cluster, const char *note)
+{
+    return qemu_end(cluster, 0, SIGTERM, note);
+}
+
+static enum outcome halt_present(struct cluster *cluster, const char *note,
+                                 const bool absent[COMMAND_NODES_MAX + 1])
+{
+    (void)absent; /* none is on this machine */
+    return lifecycle_halt(cluster, note);
+}
+
+static enum outcome start(struct cluster *cluster, unsigned node)
+{
+    if (qemu_running(node, NULL)) {
+        progress("node %u runs already", node);
+        return OUTCOME_OK;
+    }
+    enum outcome outcome = cluster_lock(cluster);
+    if (outcome == OUTCOME_OK) {
+        outcome = background_process_start(cluster);
+    }
+    if (outcome == OUTCOME_OK) {
+        bool for_all;
+        complete_keys(cluster);
+        outcome = launch(cluster, node, &for_all);
+        if (outcome != OUTCOME_OK) {
+            lifecycle_end_if_unused(cluster);
+        }
+    }
+    cluster_unlock(cluster);
+    return outcome;
+}
+
+static enum outcome end_node(struct cluster *cluster, unsigned node, int signal_number,
+                             const char *note)
+{
+    enum outcome outcome = cluster_lock(cluster);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (!qemu_running(node, NULL)) {
+        progress("node %u is down already", node);
+    }
+    outcome = qemu_end(cluster, node, signal_number, note);
+    cluster_unlock(cluster);
+    return outcome;
+}
+
+/* So that clients wait for a move and not for a takeover. A node that says nothing, or is of a release that does not know the question, ends as it is. */
+static void give_world_away(unsigned node)
+{
+    static struct background_call call;
+    uint64_t deadline_ms = clock_ms() + COMMAND_LEAVE_MS;
+    while (qemu_running(node, NULL) && clock_ms() < deadline_ms &&
+           background_request(&call, COMMAND_STATUS_DEADLINE_MS + 500, "manage %u %d leave", node,
+                              COMMAND_STATUS_DEADLINE_MS) == STATUS_OK &&
+           strstr(call.text, "left 0\n") != NULL) {
+        sleep_ms(COMMAND_LEAVE_ASK_MS);
+    }
+}
+
+static enum outcome stop(struct cluster *cluster, unsigned node)
+{
+    give_world_away(node);
+    return end_node(cluster, node, SIGTERM, "stopped by `eidolon node stop`");
+}
+
+static enum outcome kill_node(struct cluster *cluster, unsigned node)
+{
+    return end_node(cluster, node, SIGKILL, "killed by `eidolon node kill`");
+}
+
+static enum outcome lose_disk(struct cluster *cluster, unsigned node)
+{
+    enum outcome outcome = cluster_lock(cluster);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (qemu_running(node, NULL)) {
+        outcome = outcome_fail(
+            OUTCOME_FAILED,
+            "node %u runs; a disk is lost only while its node is down: %s node kill %s %u", node,
+            command_name(), cluster->shown, node);
+    } else {
+        outcome = create_blank_disk(cluster, node);
+        char path[NODE_PATH_BYTES];
+        static const char note[] = "down, and its disk was made blank by `eidolon node lose-disk`";
+        if (outcome == OUTCOME_OK &&
+            file_write(node_path(path, node, "note"), note, sizeof note - 1) != 0) {
+            progress("cannot write %s/%s; status will not know that the disk is blank",
+                     cluster->shown, path);
+        }
+    }
+    cluster_unlock(cluster);
+    return outcome;
+}
+
+/* --- Ask --- */
+
+static void survey(const struct cluster *cluster, struct cluster_status *status)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        pid_t pid;
+        status->nodes[node].pid = qemu_running(node, &pid) ? pid : 0;
+    }
+    status->backup_ms = status_past_backup_ms(1);
+}
+
+static enum outcome prepare_request(const struct cluster *cluster, unsigned node)
+{
+    return qemu_running(node, NULL)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "node %u is down; start it: %s node start %s %u",
+                              node, command_name(), cluster->shown, node);
+}
+
+static enum outcome copy_file(const struct cluster *cluster, const char *path)
+{
+    static char buffer[65536];
+    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+    if (descriptor < 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot read %s/%s: %s", cluster->shown, path,
+                            strerror(errno));
+    }
+    enum outcome outcome = OUTCOME_OK;
+    for (;;) {
+        ssize_t got = read(descriptor, buffer, sizeof buffer);
+        if (got == 0) {
+            break;
+        }
+        int error = got < 0 ? errno : file_write_all(STDOUT_FILENO, buffer, (size_t)got);
+        if (error != 0) {
+            outcome = outcome_fail(OUTCOME_FAILED, "copying %s/%s to standard output failed: %s",
+                                   cluster->shown, path, strerror(error));
+            break;
+        }
+    }
+    close(descriptor);
+    return outcome;
+}
+
+static enum outcome print_log(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    if (access(node_path(path, node, "node.log"), F_OK) != 0) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "node %u has no log: it has never been started; start it with: %s node start %s %u",
+            node, command_name(), cluster->shown, node);
+    }
+    return copy_file(cluster, path);
+}
+
+static enum outcome list_events(const struct cluster *cluster, struct event_list *list,
+                                uint64_t since_ms, const char *reasons[COMMAND_NODES_MAX])
+{
+    (void)reasons;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        event_list_load(list, node, since_ms);
+    }
+    return OUTCOME_OK;
+}
+
+static void note_backup(const struct cluster *cluster)
+{
+    (void)cluster;
+    status_past_note_backup(1);
+}
+
+/* --- Files --- */
+
+static int write_first_disk(const struct cluster *cluster, const struct cluster_secrets *secrets,
+                            unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    return disk_write_first(cluster, secrets, node, node_path(path, node, "disk.img"));
+}
+
+/* The context is the descriptor itself, as a source may move. */
+static enum status read_disk(void *context, uint64_t offset, void *buffer, size_t bytes)
+{
+    ssize_t got = pread((int)(intptr_t)context, buffer, bytes, (off_t)offset);
+    return got == (ssize_t)bytes ? STATUS_OK : STATUS_IO_ERROR;
+}
+
+static enum status open_disk(struct world_source *source, unsigned node, struct store_source *disk,
+                             char reason[REASON_BYTES_MAX])
+{
+    char path[NODE_PATH_BYTES];
+    struct stat about;
+    source->disk = open(node_path(path, node, "disk.img"), O_RDONLY | O_CLOEXEC);
+    if (source->disk < 0 || fstat(source->disk, &about) != 0) {
+        snprintf(reason, REASON_BYTES_MAX, "%s cannot be read: %s", path, strerror(errno));
+        return STATUS_IO_ERROR;
+    }
+    *disk = (struct store_source){.read = read_disk,
+                                  .context = (void *)(intptr_t)source->disk,
+                                  .disk_bytes = (uint64_t)about.st_size};
+    return STATUS_OK;
+}
+
+static enum outcome resize(const struct cluster *cluster, unsigned node)
+{
+    int error = grow_node_files(cluster, node);
+    return error == 0 ? OUTCOME_OK
+                      : outcome_fail(OUTCOME_FAILED, "cannot write the files of node %u in %s: %s",
+                                     node, cluster->shown, strerror(error));
+}
+
+static bool find_kernel(const struct cluster_status *status, unsigned node, char path[PATH_MAX])
+{
+    (void)status;
+    return kernel_of_node(node, path);
+}
+
+/* A node on this machine takes the cluster's kernel when it starts. */
+static enum outcome give_kernel(const struct cluster *cluster, unsigned node)
+{
+    (void)cluster;
+    (void)node;
+    return OUTCOME_OK;
+}
+
+static enum outcome replace_all(const struct cluster *cluster,
+                                const bool absent[COMMAND_NODES_MAX + 1])
+{
+    (void)absent;
+    return swap_recovered(cluster);
+}
+
+/* --- Reach the world --- */
+
+static enum outcome find_ssh(const struct cluster *cluster, char address[INET_ADDRSTRLEN],
+                             unsigned *port)
+{
+    static struct background_call call;
+    char request[32];
+    text_copy(address, INET_ADDRSTRLEN, "127.0.0.1");
+    (void)snprintf(request, sizeof request, "forward 0 %d 0", COMMAND_WORLD_SSH_PORT);
+    enum outcome outcome = background_ask(cluster, &call, "ssh", request);
+    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", port) != 1) {
+        outcome = outcome_fail(OUTCOME_FAILED,
+                               "the background process of %s gave an answer that cannot be read",
+                               cluster->shown);
+    }
+    return outcome;
+}
+
+const struct node_ops node_ops_local = {
+    .start_all = start_all,
+    .halt_all = halt_all,
+    .halt_present = halt_present,
+    .start = start,
+    .stop = stop,
+    .kill = kill_node,
+    .lose_disk = lose_disk,
+    .none_runs = none_runs,
+    .survey = survey,
+    .prepare_request = prepare_request,
+    .print_log = print_log,
+    .list_events = list_events,
+    .note_backup = note_backup,
+    .write_first_disk = write_first_disk,
+    .open_disk = open_disk,
+    .resize = resize,
+    .find_kernel = find_kernel,
+    .give_kernel = give_kernel,
+    .replace_all = replace_all,
+    .find_ssh = find_ssh,
+};
