@@ -7,9 +7,9 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/help_text.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/table.h"
-#include "include/boot_config.h"
 #include "include/check.h"
 
 /* How many of `texts` are the command's name; 0: it is another one. */
@@ -45,7 +45,7 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (outcome == OUTCOME_OK && !command->looks && monitor_is_here()) {
         return monitor_refuse(&cluster);
     }
-    if (outcome == OUTCOME_OK && command->prompt && !cluster_is_python_first(&cluster)) {
+    if (outcome == OUTCOME_OK && command->prompt && !defaults_of(&cluster)->has_prompt) {
         outcome = system_need_python(&cluster, command->name);
     }
     if (outcome == OUTCOME_OK && (command->on_node != NULL || command->ask_node != NULL)) {

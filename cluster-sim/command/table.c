@@ -194,7 +194,7 @@ static enum outcome renew(struct cluster *cluster, const struct arguments *argum
         return renewal_back(cluster);
     }
     unsigned world_mib = arguments_number(arguments, "--memory", 0);
-    if (cluster->python_first) {
+    if (defaults_of(cluster)->has_own_system) {
         return renew_in_place(cluster, world_mib);
     }
     if (cluster->world_program == BOOT_WORLD_LINUX) {
@@ -203,7 +203,8 @@ static enum outcome renew(struct cluster *cluster, const struct arguments *argum
                             "new code while they run, by: %s upgrade %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    return renewal_command(cluster, world_mib, system == NULL, arguments_has(arguments, "--yes"));
+    return renewal_command(cluster, world_mib, profile_of_option(system),
+                           arguments_has(arguments, "--yes"));
 }
 
 static enum outcome manage(struct cluster *cluster, const struct arguments *arguments)

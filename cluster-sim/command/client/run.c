@@ -22,6 +22,7 @@
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 
 enum {
@@ -69,7 +70,7 @@ static bool has_system(const struct program *program)
 static bool as_command(const struct program *program)
 {
     return has_system(program) &&
-           (!program->cluster->python_first || program->is_linux || program->alone);
+           (!defaults_of(program->cluster)->runs_python || program->is_linux || program->alone);
 }
 
 static bool is_linux(const struct program *program)
@@ -423,7 +424,7 @@ static enum outcome choose_runner(struct program *program)
                             "--alone needs a world with processes, which `%s world renew %s` makes",
                             command_name(), program->cluster->shown);
     }
-    if (program->cluster->python_first) { /* what names no other language is Python */
+    if (defaults_of(program->cluster)->runs_python) {
         const char *end = strrchr(program->file, '.');
         program->is_linux = run_linux_is_program(program->file) &&
                             !run_linux_is_python(program->file) &&

@@ -15,6 +15,7 @@
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
@@ -168,8 +169,8 @@ enum outcome ssh_command(struct cluster *entered, const struct arguments *argume
                             command_name(), command_name());
     }
     bool has_users = cluster->world_program == BOOT_WORLD_LINUX;
-    if (!cluster_is_python_first(cluster) && config && session == NULL) {
-        session = "root";
+    if (config && session == NULL) {
+        session = defaults_of(cluster)->ssh_config_user;
     }
     enum outcome outcome = terminal_check_session(&session);
     if (outcome == OUTCOME_OK && !config) {

@@ -46,7 +46,7 @@ struct backup_facts {
     uint32_t folder_bytes;    /* 0: none; else of owner_bytes */
     uint32_t world_program;   /* enum boot_world_program */
     uint32_t protection_keys; /* 0 or 1 */
-    uint32_t python_first;    /* likewise (state/cluster.h) */
+    uint32_t profile;         /* likewise (state/defaults.h) */
     uint8_t reserved[48];     /* zero */
 };
 

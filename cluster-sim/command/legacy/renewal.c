@@ -317,7 +317,7 @@ static enum outcome start_again(struct cluster *cluster)
                                  : outcome;
 }
 
-enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool python_first,
+enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, enum profile profile,
                              bool yes)
 {
     struct create_options system;
@@ -331,7 +331,7 @@ enum outcome renewal_command(struct cluster *cluster, unsigned world_mib, bool p
         outcome = status_await_world(cluster, &status, "world renew", 0);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = new_world_prepare(cluster, python_first, &system);
+        outcome = new_world_prepare(cluster, profile, &system);
     }
     if (outcome == OUTCOME_OK && !yes) {
         outcome = ask_user(cluster, &wish);
@@ -369,7 +369,7 @@ enum outcome renewal_afresh(struct cluster *cluster)
         "this release cannot create a world of the older kind: the cluster gets the small system");
     status_collect(cluster, &status);
     enum outcome outcome = check(cluster, &wish);
-    outcome = outcome == OUTCOME_OK ? new_world_prepare(cluster, true, &system) : outcome;
+    outcome = outcome == OUTCOME_OK ? new_world_prepare(cluster, PROFILE_PYTHON, &system) : outcome;
     outcome = outcome == OUTCOME_OK ? swap_lock(cluster, &lock) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;

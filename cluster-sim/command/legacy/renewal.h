@@ -10,11 +10,12 @@
 #define EIDOLON_COMMAND_RENEWAL_H
 
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/defaults.h"
 
 /* The new one has the small system and CPython (carry/carry.h). `world_mib` 0: as large as it has to
- * be. `python_first`: as in struct cluster. `yes`: do not ask. FAILED: the old world goes on; said. */
+ * be. `yes`: do not ask. FAILED: the old world goes on; said. */
 MUST_CHECK enum outcome renewal_command(struct cluster *cluster, unsigned world_mib,
-                                        bool python_first, bool yes);
+                                        enum profile profile, bool yes);
 
 /* The same for a running cluster of an earlier release that has no world: it was never started, or
  * its world was reset. Returns as start_cluster. */

@@ -104,7 +104,7 @@ static enum outcome make_here(const struct cluster *cluster, struct moving *movi
         .election_timeout_ms = moving->source.boot.election_timeout_ms,
         .timers_fixed = moving->source.boot.timers_fixed != 0,
         .world_program = cluster->world_program,
-        .python_first = cluster->python_first,
+        .profile = cluster->profile,
         .heritage = &heritage,
     };
     enum outcome outcome = create_cluster(&options);
@@ -217,7 +217,7 @@ enum outcome renewal_deliver(const struct cluster *cluster, const char *folder, 
         next.world_memory_mib = from.world_memory_mib;
         next.disk_mib = from.disk_mib;
         next.world_program = from.world_program;
-        next.python_first = from.python_first;
+        next.profile = from.profile;
         moving.term = term + FIRST_WORLD_TERMS_BETWEEN;
         outcome = make_next(&next, history, &moving);
     }

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/accel.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -99,7 +100,7 @@ int create_bundles(const struct cluster *cluster)
 /* Once a world is born with the command's own system, the folder needs no copy of that. */
 static int settle_system(const struct create_options *options)
 {
-    if (options->python_first && options->heritage != NULL) {
+    if (defaults_of_profile(options->profile)->has_own_system && options->heritage != NULL) {
         return unlink(SYSTEM_FILE) == 0 ? 0 : errno;
     }
     return system_file_sync();
@@ -187,7 +188,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
                               .world_memory_mib = options->world_memory_mib, .disk_mib = options->disk_mib, .lock = -1,
                               .accel = options->accel, .world_program = options->world_program,
                               .protection_keys = options->protection_keys,
-                              .python_first = options->python_first, .hosts = options->hosts};
+                              .profile = options->profile, .hosts = options->hosts};
     if (getcwd(cluster.caller, sizeof cluster.caller) == NULL) {
         strcpy(cluster.caller, "/");
     }

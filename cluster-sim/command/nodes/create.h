@@ -33,7 +33,7 @@ struct create_options {
     unsigned accel;                 /* enum accel */
     unsigned world_program;         /* enum boot_world_program */
     unsigned protection_keys;       /* as in struct cluster */
-    unsigned python_first;          /* likewise */
+    unsigned profile;               /* likewise */
     const char *system;             /* the tar of its Linux system, already checked (system_file.h); NULL: none */
     bool system_is_ready;           /* it is the small one with Python, which many clusters have */
     const char *settings;           /* that go with it (settings.h) */

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/rootfs/system_file.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "include/boot_config.h"
 #include "include/check.h"
@@ -174,7 +175,7 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     }
     raise_to("--world-memory", world_mib, 0, needed);
     enum outcome outcome = fit_nodes(arguments, options);
-    if (outcome == OUTCOME_OK && !options->python_first) {
+    if (outcome == OUTCOME_OK && !defaults_of_profile(options->profile)->has_own_system) {
         progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of "
                  "%u; others: --world-memory, --memory, --disk",
                  mib, *world_mib, options->memory_mib, options->disk_mib);
@@ -237,7 +238,8 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
 {
     static char path[PATH_MAX];
     const char *named = options->system;
-    enum source source = options->python_first ? SOURCE_SMALL : source_of(named);
+    enum source source =
+        defaults_of_profile(options->profile)->has_own_system ? SOURCE_SMALL : source_of(named);
     struct stretch tar;
     json_t *config = NULL;
     uint64_t bytes = 0;

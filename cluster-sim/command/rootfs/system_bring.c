@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/rootfs/bring.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 
 static enum outcome fail_system(const struct cluster *cluster, int error)
@@ -72,7 +73,7 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
 enum outcome system_bring(const struct cluster *cluster)
 {
     struct create_options own = {.directory = cluster->directory, .system = SYSTEM_FILE};
-    bool is_own = cluster->python_first && access(SYSTEM_FILE, F_OK) != 0;
+    bool is_own = defaults_of(cluster)->has_own_system && access(SYSTEM_FILE, F_OK) != 0;
     enum outcome outcome = is_own ? bring_small_system(&own) : OUTCOME_OK;
     return outcome == OUTCOME_OK ? send_system(cluster, own.system, &own) : outcome;
 }

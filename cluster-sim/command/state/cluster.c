@@ -57,7 +57,7 @@ int cluster_write(const struct cluster *cluster, const char *path)
     if (cluster->protection_keys != 0) {
         length += snprintf(text + length, 512 - (size_t)length, "protection_keys 1\n");
     }
-    if (cluster->python_first != 0) {
+    if (cluster->profile != 0) {
         length += snprintf(text + length, 512 - (size_t)length, "python_first 1\n");
     }
     size_t bytes = (size_t)length + hosts_write_lines(&cluster->hosts, text + length);
@@ -77,7 +77,7 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         {"disk_mib", offsetof(struct cluster, disk_mib), COMMAND_DISK_MIB_MAX},
         {"world_program", offsetof(struct cluster, world_program), UINT8_MAX}, /* only if it is not the first */
         {"protection_keys", offsetof(struct cluster, protection_keys), 1}, /* likewise */
-        {"python_first", offsetof(struct cluster, python_first), 1},
+        {"python_first", offsetof(struct cluster, profile), 1},
     };
     if (strcmp(key, "id") == 0) {
         *seen |= 1u << 31;

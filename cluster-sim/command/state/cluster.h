@@ -32,10 +32,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/hosts.h"
-#include "include/boot_config.h"
 
 enum { CLUSTER_ID_BYTES = 16, NODE_PATH_BYTES = 64 };
 
@@ -51,19 +51,11 @@ struct cluster {
     unsigned accel;              /* enum accel */
     unsigned world_program;      /* enum boot_world_program: what its worlds are born of */
     unsigned protection_keys;    /* 1: its nodes' processors have them, for programs in its world */
-    /* 1: it has the small system because nobody named one. Then commands answer as they did when
-     * such a world had Python alone: `run`, the user of `ssh --config`, `status -o json`. */
-    unsigned python_first;
+    unsigned profile;            /* enum profile (defaults.h) */
     struct hosts hosts;          /* count 0: all nodes stand on this machine */
     int lock;                    /* descriptor, -1: not held */
     const char *kernel;          /* for nodes that this command starts; NULL: kernel.h says which */
 };
-
-/* Do commands take its world for one of Python? So they do where no system was named, in any release. */
-static inline bool cluster_is_python_first(const struct cluster *cluster)
-{
-    return cluster->world_program != BOOT_WORLD_LINUX || cluster->python_first != 0;
-}
 
 /* The addresses on the private network of a cluster on one machine, 10.77.0.0/24. */
 #define COMMAND_WORLD_ADDRESS "10.77.0.100"

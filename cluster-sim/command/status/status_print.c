@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_advice.h"
@@ -156,7 +157,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         print_linux(cluster, status);
     }
-    if (cluster_is_python_first(cluster)) {
+    if (defaults_of(cluster)->has_prompt) {
         print_ways_in(cluster, status);
     }
     if (status->host != 0 && status->nodes[status->host].answered) {

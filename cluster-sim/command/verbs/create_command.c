@@ -5,6 +5,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/boot/birth.h"
 #include "cluster-sim/command/rootfs/bring.h"
+#include "cluster-sim/command/state/defaults.h"
 
 enum outcome create_take_place(const struct arguments *arguments, struct create_options *options)
 {
@@ -79,8 +80,8 @@ enum outcome create_command(const struct arguments *arguments)
     options.system = arguments_option(arguments, "--system");
     options.protection_keys = arguments_has(arguments, "--protection-keys");
     if (options.system == NULL && !names_older_kernel()) {
+        options.profile = profile_of_option(options.system);
         options.system = "small";
-        options.python_first = 1;
     }
     if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0)) {
         return outcome_fail(OUTCOME_USAGE,

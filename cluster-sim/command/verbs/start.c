@@ -12,6 +12,7 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/services.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 
 static volatile sig_atomic_t interrupted;
@@ -211,7 +212,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     if (!placement_of(cluster)->has_agents && cluster->nodes > 1) {
         wait_for_images(cluster);
     }
-    if (!cluster_is_python_first(cluster)) {
+    if (!defaults_of(cluster)->has_prompt) {
         progress("the world answers after %llu ms", taken_ms);
         progress("connect with: %s shell %s", command_name(), cluster->shown);
     } else {

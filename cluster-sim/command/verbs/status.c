@@ -6,6 +6,7 @@
 #include "cluster-sim/command/client/status_ask.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/system_look.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/status/status_print.h"
@@ -22,11 +23,11 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
                    : node_status_print(cluster, here, json);
     }
     status_collect(cluster, &status);
-    if (status.world_answers && !monitor_is_here() && cluster_is_python_first(cluster)) {
+    if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {
         status_world_ask(cluster, &status);
     }
-    /* Asking costs the world epochs, which scripts that watch such a cluster do not expect. */
-    bool may_ask = !cluster->python_first || form == NULL || strcmp(form, "table") == 0;
+    bool may_ask =
+        !defaults_of(cluster)->has_passive_status || form == NULL || strcmp(form, "table") == 0;
     if (cluster->world_program == BOOT_WORLD_LINUX && may_ask && status.background_alive &&
         strcmp(status.world_state, "running") == 0) {
         system_look(status.attach_port, COMMAND_STATUS_DEADLINE_MS, &status.system);

@@ -16,13 +16,13 @@
 #include "cluster-sim/command/state/swap.h"
 #include "include/boot_config.h"
 
-enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,
+enum outcome new_world_prepare(const struct cluster *cluster, enum profile profile,
                                struct create_options *system)
 {
     *system = (struct create_options){
         .directory = cluster->directory,
         .nodes = 1,
-        .python_first = python_first,
+        .profile = profile,
         .heartbeat_ms = BOOT_CONFIG_HEARTBEAT_MS,
         .election_timeout_ms = BOOT_CONFIG_ELECTION_TIMEOUT_MS,
         .accel = placement_local_accel(cluster),
@@ -95,7 +95,7 @@ enum outcome new_world_make(const struct cluster *cluster, const struct create_o
     struct create_options options = *system;
     struct cluster with_system = *cluster;
     with_system.world_program = BOOT_WORLD_LINUX;
-    with_system.python_first = system->python_first;
+    with_system.profile = system->profile;
     const struct create_heritage heritage = {.disks = give_system, .context = &options};
     return renewal_make_new(&with_system, world_mib, &heritage);
 }

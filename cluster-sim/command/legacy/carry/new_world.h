@@ -5,10 +5,10 @@
 #define EIDOLON_COMMAND_CARRY_NEW_WORLD_H
 
 #include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/state/defaults.h"
 
-/* Gather the files of the system, and what a world of this cluster is told with them. Once.
- * `python_first`: as in struct cluster. */
-MUST_CHECK enum outcome new_world_prepare(const struct cluster *cluster, bool python_first,
+/* Gather the files of the system, and what a world of this cluster is told with them. Once. */
+MUST_CHECK enum outcome new_world_prepare(const struct cluster *cluster, enum profile profile,
                                           struct create_options *system);
 
 /* A cluster of one node that reaches nothing outside, to find out what cannot come. */

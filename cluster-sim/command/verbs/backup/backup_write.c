@@ -32,7 +32,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .digest = source->digest,
         .world_program = boot->world_program,
         .protection_keys = cluster->protection_keys,
-        .python_first = cluster->python_first,
+        .profile = cluster->profile,
     };
     text_copy(facts->name, sizeof facts->name, name == NULL ? "" : name + 1);
     memcpy(facts->time_server, boot->time_server, sizeof facts->time_server);

@@ -86,7 +86,7 @@ enum outcome restore_folder(const char *file, const char *directory,
         .accel = former.cluster.accel,
         .world_program = former.cluster.world_program,
         .protection_keys = former.cluster.protection_keys,
-        .python_first = former.cluster.python_first,
+        .profile = former.cluster.profile,
         .hosts = former.cluster.hosts,
         .heritage = &heritage,
     };

@@ -111,7 +111,7 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     options.world_memory_mib = making->from->world_memory_mib;
     options.disk_mib = making->from->disk_mib;
     options.protection_keys = making->from->protection_keys;
-    options.python_first = making->from->python_first;
+    options.profile = making->from->profile;
     options.heartbeat_ms = boot->heartbeat_ms;
     options.election_timeout_ms = boot->election_timeout_ms;
     options.timers_fixed = boot->timers_fixed != 0;

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
 static struct past past;
@@ -165,7 +166,7 @@ enum outcome history_find(const struct cluster *cluster, const char *what, const
 void history_begin(const struct cluster *cluster)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
-    if (cluster_is_python_first(cluster) || access("isolated", F_OK) == 0) {
+    if (!defaults_of(cluster)->takes_first_restore_point || access("isolated", F_OK) == 0) {
         return; /* the latter is the command's own, and gone soon */
     }
     status_collect(cluster, &status);

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/rootfs/scratch.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/verbs/history/copy.h"
 #include "cluster-sim/command/verbs/history/thing.h"
 
@@ -102,7 +103,8 @@ static bool look_then(struct passage *passage)
     format_hex((const uint8_t *)way->to, strlen(way->to), to);
     (void)snprintf(passage->source, sizeof passage->source,
                    "leaving = " PAST ".Leaving('%s', '%s', %s, %s)", from, to,
-                   way->is_absolute ? "True" : "False", way->now->python_first ? "True" : "False");
+                   way->is_absolute ? "True" : "False",
+                   defaults_of(way->now)->gets_atomically ? "True" : "False");
     if (run(passage, way->then, LOOK_S, &said) != OUTCOME_OK) {
         progress(
             "the Python of that restore point cannot export objects, so only files come: %.400s",

@@ -1,0 +1,27 @@
+#include "cluster-sim/command/state/defaults.h"
+
+static const struct defaults server = {.takes_first_restore_point = true,
+                                       .ssh_config_user = "root"};
+static const struct defaults python = {.has_prompt = true,
+                                       .has_own_system = true,
+                                       .runs_python = true,
+                                       .gets_atomically = true,
+                                       .has_passive_status = true};
+/* It has no root file system and no files, so most choices do not arise. */
+static const struct defaults micropython = {.has_prompt = true};
+
+enum profile profile_of_option(const char *system)
+{
+    return system == NULL ? PROFILE_PYTHON : PROFILE_SERVER;
+}
+
+const struct defaults *defaults_of_profile(unsigned profile)
+{
+    return profile == PROFILE_PYTHON ? &python : &server;
+}
+
+const struct defaults *defaults_of(const struct cluster *cluster)
+{
+    return cluster->world_program == BOOT_WORLD_LINUX ? defaults_of_profile(cluster->profile)
+                                                      : &micropython;
+}
