@@ -117,6 +117,7 @@ $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_jud
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_advice.c \
 	cluster-sim/command/state/hosts.c \
+	cluster-sim/command/state/placement.c \
 	cluster-sim/command/base/outcome.c)
 
 # What happened to a node, from its files.

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/network/holders.h"
 #include "cluster-sim/command/network/peer.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/placement.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

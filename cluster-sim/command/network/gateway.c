@@ -12,7 +12,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/syn_watch.h"
-#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/placement.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

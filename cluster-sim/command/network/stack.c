@@ -12,7 +12,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/placement.h"
 
 enum { ETHERNET_BYTES = 14, IP_BYTES_MIN = 20, TCP_BYTES_MIN = 20 };
 

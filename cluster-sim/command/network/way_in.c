@@ -13,6 +13,7 @@
 #include "cluster-sim/command/network/admission.h"
 #include "cluster-sim/command/network/stack.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/placement.h"
 
 bool way_in_init(struct way_in *way_in,
                  void (*output)(void *context, const uint8_t *frame, size_t bytes), void *context)

@@ -19,6 +19,7 @@
 #include "cluster-sim/command/network/holders.h"
 #include "cluster-sim/command/network/syn_watch.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/state/placement.h"
 #include "drivers/ethernet.h"
 #include "drivers/tcp_reset.h"
 

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/placement.h"
 
 enum { NO_TOOL = 90, NO_SOURCE = 91 };
 

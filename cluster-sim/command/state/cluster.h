@@ -14,7 +14,7 @@
  *   DIR/nodeN/kernel.elf               the kernel that it runs, or ran last (kernel.h)
  *   DIR/system.tar .settings .rename   of a world of Linux programs: its first files, and what it is told with them (rootfs/)
  *   DIR/isolated                       exists: programs of the world reach nothing outside
- *   DIR/old-world renewal-*             further clusters, of a world that was or is being renewed (renewal_cluster.h)
+ *   DIR/old-world renewal-*             further clusters, of a world that was or is being renewed (swap.h, inner_cluster.h)
  *   DIR/moment-copy .lock              another one, while something is read from a moment (history/copy.h)
  *   DIR/kernel.before .next            what the nodes ran before the last upgrade; what they get while one is under way (upgrade.h)
  *   DIR/nodeN/qemu.pid qemu.log node.log note    its QEMU, what it said since its start, what the node said, who stopped it last; .log.1: before that
@@ -57,15 +57,9 @@ struct cluster {
     const char *kernel;          /* for nodes that this command starts; NULL: kernel.h says which */
 };
 
-/* The addresses on the private network of a cluster on one machine, 10.77.0.0/24. */
+/* The world's address in a cluster on this machine (placement.h), and its ports. */
 #define COMMAND_WORLD_ADDRESS "10.77.0.100"
 enum { COMMAND_WORLD_TERMINAL_PORT = 7000, COMMAND_WORLD_SSH_PORT = 22, COMMAND_WORLD_DESKTOP_PORT = 7080 };
-void private_node_address(unsigned node, uint8_t address[4]);
-void private_node_mac(unsigned node, uint8_t mac[6]);
-extern const uint8_t private_world_mac[6];
-extern const uint8_t private_world_address[4];
-extern const uint8_t private_gateway_address[4];
-extern const uint8_t private_netmask[4];
 
 /* Read the cluster in `directory` and make it the working directory.
  * NOT_FOUND: there is none. FAILED: it is damaged or not readable; said. */

@@ -4,6 +4,23 @@
 
 #include "cluster-sim/command/state/accel.h"
 
+const uint8_t private_world_mac[6] = {0x02, 0xe1, 0xd0, 0x00, 0x00, 0x01};
+const uint8_t private_world_address[4] = {10, 77, 0, 100};
+const uint8_t private_gateway_address[4] = {10, 77, 0, 2};
+const uint8_t private_netmask[4] = {255, 255, 255, 0};
+
+void private_node_address(unsigned node, uint8_t address[4])
+{
+    const uint8_t full[4] = {10, 77, 0, (uint8_t)(10 + node)};
+    memcpy(address, full, sizeof full);
+}
+
+void private_node_mac(unsigned node, uint8_t mac[6])
+{
+    const uint8_t full[6] = {0x52, 0x54, 0x00, 0xe1, 0x00, (uint8_t)node};
+    memcpy(mac, full, sizeof full);
+}
+
 static const struct placement local = {
     .kind = PLACEMENT_LOCAL, .has_switch = true, .has_local_disks = true};
 static const struct placement hosts = {

@@ -39,4 +39,12 @@ void cluster_node_mac(const struct cluster *cluster, unsigned node, uint8_t mac[
 void cluster_world_address(const struct cluster *cluster, uint8_t address[4]);
 void cluster_world_mac(const struct cluster *cluster, uint8_t mac[6]);
 
+/* Those on the private network of a cluster on this machine, 10.77.0.0/24. */
+void private_node_address(unsigned node, uint8_t address[4]);
+void private_node_mac(unsigned node, uint8_t mac[6]);
+extern const uint8_t private_world_mac[6];
+extern const uint8_t private_world_address[4];
+extern const uint8_t private_gateway_address[4];
+extern const uint8_t private_netmask[4];
+
 #endif

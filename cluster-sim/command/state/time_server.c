@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/state/placement.h"
 #include "include/boot_config.h"
 
 enum { PORT_USUAL = 123 };
