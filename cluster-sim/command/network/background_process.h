@@ -1,4 +1,5 @@
-/* Starts and ends a cluster's background process (background.h). Works in the cluster's directory. */
+/* Starts and ends a cluster's background process (background.h). Works in the cluster's
+ * directory. */
 #ifndef EIDOLON_COMMAND_NETWORK_BACKGROUND_PROCESS_H
 #define EIDOLON_COMMAND_NETWORK_BACKGROUND_PROCESS_H
 

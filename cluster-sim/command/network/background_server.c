@@ -241,7 +241,8 @@ static void serve_manage(struct background *background, struct background_client
         uint8_t bytes[COMMAND_RAW_BYTES_MAX];
         size_t count = strlen(rest) / 2;
         if (count <= sizeof bytes && parse_hex(rest, bytes, count)) {
-            status = background->ops->submit_raw(background, node, bytes, count, deadline_ms, ticket);
+            status =
+                background->ops->submit_raw(background, node, bytes, count, deadline_ms, ticket);
         }
     }
     if (status != STATUS_OK) {

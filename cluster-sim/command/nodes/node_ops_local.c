@@ -58,7 +58,8 @@ static enum outcome launch(const struct cluster *cluster, unsigned node, bool *f
     return outcome == OUTCOME_OK && guard_is_wired(node) ? guard_start(cluster, node) : outcome;
 }
 
-/* Start every node that is down. One that cannot start does not keep the others from it, as long as a majority can run. */
+/* Start every node that is down. One that cannot start does not keep the others from it, as long
+ * as a majority can run. */
 static enum outcome start_nodes(const struct cluster *cluster,
                                 const volatile sig_atomic_t *interrupted)
 {
@@ -140,7 +141,8 @@ static enum outcome end_node(struct cluster *cluster, unsigned node, int signal_
     return outcome;
 }
 
-/* So that clients wait for a move and not for a takeover. A node that says nothing, or is of a release that does not know the question, ends as it is. */
+/* So that clients wait for a move and not for a takeover. A node that says nothing, or is of a
+ * release that does not know the question, ends as it is. */
 static void give_world_away(unsigned node)
 {
     static struct background_call call;

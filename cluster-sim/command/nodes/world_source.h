@@ -77,8 +77,10 @@ struct backup_page *world_source_pages(const struct world_source *source, uint32
 MUST_CHECK enum status world_source_page(struct world_source *source, uint32_t page,
                                          uint8_t content[STORE_BLOCK_BYTES]);
 
-/* As first_world_write, with the whole world of `source`. `term`, `alone`: see struct first_world. */
 struct cluster_secrets;
+
+/* As first_world_write, with the whole world of `source`. struct first_world explains `term` and
+ * `alone`. */
 MUST_CHECK int world_source_copy(const struct cluster *cluster,
                                  const struct cluster_secrets *secrets, struct world_source *source,
                                  uint64_t term, unsigned alone);

@@ -61,7 +61,8 @@ enum outcome inner_cluster_start_full(const struct cluster *cluster, const char 
     return run_with(cluster, "start", folder, "--timeout", seconds);
 }
 
-/* One that is not whole yet, or no longer, has no processes. Those of RENEWAL_NEXT are the hosts'. */
+/* One that is not whole yet, or no longer, has no processes. Those of RENEWAL_NEXT are the
+ * hosts'. */
 enum outcome inner_cluster_remove(const struct cluster *cluster, const char *folder)
 {
     char path[PATH_MAX];

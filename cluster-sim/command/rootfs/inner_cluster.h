@@ -1,6 +1,6 @@
-/* Temporary clusters in subdirectories of another cluster's directory: for the first boot of a world,
- * for reading a restore point, and for a migration. Each is a cluster like any other, and child
- * processes of this command operate it. All functions work in the outer directory. */
+/* Temporary clusters in subdirectories of another cluster's directory: for the first boot of a
+ * world, for reading a restore point, and for a migration. Each is a cluster like any other, and
+ * child processes of this command operate it. All functions work in the outer directory. */
 #ifndef EIDOLON_COMMAND_ROOTFS_INNER_CLUSTER_H
 #define EIDOLON_COMMAND_ROOTFS_INNER_CLUSTER_H
 

@@ -122,7 +122,8 @@ static void remove_bundles(int folder)
     }
 }
 
-/* Empty the folder of the descriptor. The file `cluster` goes last: until then the rest can be found and removed again. */
+/* Empty the folder of the descriptor. The file `cluster` goes last: until then the rest can be
+ * found and removed again. */
 static void remove_ours(int folder)
 {
     for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {

@@ -18,7 +18,8 @@ MUST_CHECK int system_file_keep(const char *path);
 /* Make that durable. Returns 0 or an errno value. */
 MUST_CHECK int system_file_sync(void);
 
-/* Remove everything in the folder that is ours, and the folder if nothing else is in it. Its processes are gone (the caller's). */
+/* Remove everything in the folder that is ours, and the folder if nothing else is in it. Its
+ * processes are gone (the caller's). */
 MUST_CHECK enum outcome destroy_files(const struct cluster *cluster);
 
 /* The same for a folder that is no whole cluster and has no processes. */

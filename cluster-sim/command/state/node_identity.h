@@ -19,8 +19,8 @@ MUST_CHECK bool node_identity_read(unsigned *node, uint8_t checksum[NODE_IDENTIT
 /* Which node has the folder in which we work on this host? 0: it is a cluster's, or none. */
 unsigned node_identity_here(void);
 
-/* A command that needs the cluster's keys was called in the folder of `node`. Says so, with what to do;
- * returns FAILED. */
+/* A command that needs the cluster's keys was called in the folder of `node`. Says so, with what
+ * to do; returns FAILED. */
 MUST_CHECK enum outcome node_identity_refuse(const struct cluster *cluster, unsigned node);
 
 #endif

@@ -1,8 +1,8 @@
 /* Where a cluster's nodes run: all on this machine, or each on a host of its own.
  *
- * Only placement_of decides that. A layer that acts differently in the two cases has one table with
- * a row for each kind (nodes/node_ops.h, network/background.c, disks/first_world.c). Other code asks
- * for the property that it depends on. */
+ *  * Only placement_of decides that. A layer that acts differently in the two cases has one
+ * table with a row for each kind (nodes/node_ops.h, network/background.c, disks/first_world.c).
+ * Other code asks for the property that it depends on. */
 #ifndef EIDOLON_COMMAND_STATE_PLACEMENT_H
 #define EIDOLON_COMMAND_STATE_PLACEMENT_H
 
@@ -30,7 +30,8 @@ const struct placement *placement_of(const struct cluster *cluster);
 /* The address of the host of `node`. NULL: the node runs on this machine. */
 const char *placement_host(const struct cluster *cluster, unsigned node);
 
-/* The enum accel for a temporary cluster on this machine. A setting for hosts says nothing about it. */
+/* The enum accel for a temporary cluster on this machine. A setting for hosts says nothing about
+ * it. */
 unsigned placement_local_accel(const struct cluster *cluster);
 
 /* The addresses of the nodes and the world. */

@@ -12,8 +12,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/files.h"
 
-/* Let `name` of the folder `from` take its place, and what is there go to `kept`, whatever moment of
- * that an earlier try reached. */
+/* Let `name` of the folder `from` take its place, and what is there go to `kept`, whatever
+ * moment of that an earlier try reached. */
 static int take_place(const char *from, const char *kept, const char *name)
 {
     char new[PATH_MAX], old[PATH_MAX];

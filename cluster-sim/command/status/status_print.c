@@ -222,7 +222,8 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     } else {
         snprintf(attach, sizeof attach, "127.0.0.1:%u", status->ssh_port);
     }
-    json_string_field("ssh", attach, status->ssh_port != 0 || placement_of(cluster)->has_world_address);
+    json_string_field("ssh", attach,
+                      status->ssh_port != 0 || placement_of(cluster)->has_world_address);
     if (status->host != 0 && host->answered && strcmp(host->release, RELEASE_TEXT_FIRST) != 0) {
         printf(",\"control\":");
         status_print_control_json(host);

@@ -7,12 +7,13 @@
 
 MUST_CHECK enum outcome create_command(const struct arguments *arguments);
 
-/* The options that say where the nodes run: `--hosts`, `--accel` and the network's. USAGE: reported. */
+/* The options that say where the nodes run: `--hosts`, `--accel` and the network's. USAGE:
+ * reported. */
 MUST_CHECK enum outcome create_take_place(const struct arguments *arguments,
                                           struct create_options *options);
 
-/* Explain the choice of KVM or emulation if `outcome`, which is returned, is OK. Hosts explain their
- * own choice when their nodes are installed. */
+/* Explain the choice of KVM or emulation if `outcome`, which is returned, is OK. Hosts explain
+ * their own choice when their nodes are installed. */
 MUST_CHECK enum outcome create_explain_place(enum outcome outcome,
                                              const struct create_options *place);
 

@@ -4,7 +4,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Send one line to the management port of `node` and print the whole answer. FAILED: the answer was an error. */
+/* Send one line to the management port of `node` and print the whole answer. FAILED: the answer
+ * was an error. */
 MUST_CHECK enum outcome command_manage(const struct cluster *cluster, unsigned node,
                                        const char *line);
 

@@ -1,4 +1,5 @@
-/* The commands that the background process carries out: `forward`, `fault`, `capture` and `port`. */
+/* The commands that the background process carries out: `forward`, `fault`, `capture` and
+ * `port`. */
 #ifndef EIDOLON_COMMAND_VERBS_NETWORK_H
 #define EIDOLON_COMMAND_VERBS_NETWORK_H
 

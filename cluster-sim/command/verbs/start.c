@@ -25,7 +25,8 @@ static void on_interrupt(int signal_number)
 
 /* --- Waiting for the world --- */
 
-/* Does the world's terminal say anything to a new connection that asks `question`? `*descriptor` is the attempt under way, -1 between attempts. */
+/* Does the world's terminal say anything to a new connection that asks `question`? `*descriptor`
+ * is the attempt under way, -1 between attempts. */
 static bool terminal_answers(const char *question, unsigned host_port, int *descriptor,
                              uint64_t *attempt_deadline_ms)
 {
@@ -82,8 +83,9 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
         cluster->shown, command_name(), cluster->shown);
 }
 
-/* A world that is stopped will never answer, nor one that most nodes cannot serve: each of them is gone, or stands aside for its disk until somebody does
- * something. Say so instead of waiting. NOT_FOUND, not said: no world of the cluster's kind is born any more. */
+/* A world that is stopped will never answer, nor one that most nodes cannot serve: each of them
+ * is gone, or stands aside for its disk until somebody does something. Say so instead of
+ * waiting. NOT_FOUND, not said: no world of the cluster's kind is born any more. */
 static enum outcome check_world_may_come(const struct cluster *cluster)
 {
     static struct cluster_status status;
@@ -118,7 +120,8 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
     int descriptor = -1;
     uint64_t attempt_deadline_ms = 0;
     enum outcome outcome = OUTCOME_OK;
-    /* Who says nothing is answered only after a pause. Older worlds would take any line for Python. */
+    /* Who says nothing is answered only after a pause. Older worlds would take any line for
+     * Python. */
     const char *question = cluster->world_program == BOOT_WORLD_LINUX ? "system 0\n" : "";
     while (!terminal_answers(question, host_port, &descriptor, &attempt_deadline_ms)) {
         if (interrupted) {

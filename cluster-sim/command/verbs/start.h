@@ -4,8 +4,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* What is done with a cluster of an earlier release that has no world, as this release cannot create
- * one of that kind (legacy/renewal.h). Returns as start_cluster. */
+/* What is done with a cluster of an earlier release that has no world, as this release cannot
+ * create one of that kind (legacy/renewal.h). Returns as start_cluster. */
 typedef enum outcome start_without_world(struct cluster *cluster);
 
 /* Start the background process and the nodes that do not run, and wait until the world answers.

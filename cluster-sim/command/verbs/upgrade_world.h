@@ -4,10 +4,10 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Ask the world for the code of its nodes' release, in place of the older one that it runs: programs go
- * on. Says how it ended; a world that keeps the older code goes on with it, and that is no failure.
- * One that has no Python gets it, if its memory allows. The owner of a world whose /dev/urandom was
- * broken is warned, once. */
+/* Ask the world for the code of its nodes' release, in place of the older one that it runs:
+ * programs go on. Says how it ended; a world that keeps the older code goes on with it, and that
+ * is no failure. One that has no Python gets it, if its memory allows. The owner of a world
+ * whose /dev/urandom was broken is warned, once. */
 MUST_CHECK enum outcome upgrade_world(const struct cluster *cluster);
 
 #endif
