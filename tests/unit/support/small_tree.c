@@ -105,3 +105,21 @@ const struct node_operations *node_operations_of(const struct node *node)
     (void)node;
     return &stored;
 }
+
+const struct file_kind *device_of(uint32_t number)
+{
+    (void)number;
+    return NULL;
+}
+
+void console_log(const char *line)
+{
+    CHECK(strchr(line, '\n') == NULL);
+    lines++;
+}
+
+void world_check_failed(const char *condition, const char *file, int line)
+{
+    fprintf(stderr, "%s:%d: CHECK(%s) failed\n", file, line, condition);
+    abort();
+}
