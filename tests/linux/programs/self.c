@@ -76,5 +76,8 @@ int main(int count, char **arguments)
     TRY(store("9x"));
     TRY(store(" "));
     test_sizes();
+    int memory = open("/proc/self/mem", O_RDONLY);
+    TRY(lseek(memory, 8, SEEK_CUR));
+    TRY(lseek(memory, 0, SEEK_END));
     return 0;
 }
