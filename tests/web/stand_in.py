@@ -365,7 +365,7 @@ class World:
             del sys.modules[name]  # of an earlier world
         # As a package of its own: the folder beside it has modules called like Python's.
         package = types.ModuleType("world_modules")
-        package.__path__ = [os.path.join(TOP, "objects", "cpython", "modules")]
+        package.__path__ = [os.path.join(TOP, "objects", "programs", "cpython", "modules")]
         sys.stdout = Output(self, sys.stdout)
         sys.modules["world_modules"] = package
         steering.install()
