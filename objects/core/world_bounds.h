@@ -20,7 +20,7 @@
 #define NETWORK_HEAP_BYTES (16 * 1024 * 1024)
 #define NETWORK_SEGMENTS_MAX 16384
 #define NETWORK_FIRST_WAIT_MS 1000 /* until a new connection asks again, as on Linux (RFC 6298) */
-#define VIEWER_GREETING_BYTES_MAX \
-    4096 /* of a first line: it may be a program's */
+/* Of a first line: it may be a program's. */
+#define VIEWER_GREETING_BYTES_MAX 4096
 
 #endif
