@@ -177,7 +177,7 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     enum outcome outcome = fit_nodes(arguments, options);
     if (outcome == OUTCOME_OK && !defaults_of_profile(options->profile)->has_own_system) {
         progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of "
-                 "%u; others: --world-memory, --memory, --disk",
+                 "%u; to change them: --world-memory, --memory, --disk",
                  mib, *world_mib, options->memory_mib, options->disk_mib);
     }
     return outcome;
