@@ -1,5 +1,6 @@
 """How long connect() waits for a peer that does not answer, by the world's own clock (tcp(7))."""
 
+import math
 import os
 import sys
 import unittest
@@ -34,7 +35,8 @@ class ConnectTimeout(unittest.TestCase):
         return self.do("monotonic() - began")
 
     def forward_to(self, seconds):
-        self.world.command(f"forward {max(1, round((seconds - self.elapsed_s()) * 1000))}")
+        """Rounds up: the clock must not stop just short of a timer that is due at `seconds`."""
+        self.world.command(f"forward {max(1, math.ceil((seconds - self.elapsed_s()) * 1000))}")
         self.world.rest()
 
     def next_segment(self, wait_s=DEADLINE_S):
