@@ -23,13 +23,6 @@ class HangTest(ControlTest):
         )
         self.wait_value("len(begun) > 0")
 
-    def end(self, client):
-        """Let time pass until the program has run through: its tasks wait for a scan that hangs."""
-        while not client.ended:
-            self.world.command("forward 500")
-            client.receive(0.05)
-        client.close()
-
     def test_scan_that_does_not_return_is_ended_by_its_limit_and_safe_runs(self):
         for name, how in HANGS.items():
             with self.subTest(name):
@@ -56,8 +49,9 @@ class HangTest(ControlTest):
                 self.setUp()
 
     def test_good_program_under_another_name_ends_it_too(self):
-        for scans in (1, 4):  # it hangs in its first one, or later
-            with self.subTest(scans):
+        # It hangs in its first scan or in a later one, just now or for longer than it may.
+        for scans, hung_ms in ((1, 0), (4, 0), (4, 4000)):
+            with self.subTest(scans=scans, hung_ms=hung_ms):
                 begin = TANK + "@control.task(20)\n"
                 end = "(t):\n    tank.outputs[0] = 3\n    "
                 self.run_source(
@@ -65,10 +59,14 @@ class HangTest(ControlTest):
                     f"    while begun >= {scans}: pass"
                 )
                 self.wait_value("begun", str(scans))
-                good = f"{begin}def control_loop{end}others.append(1)"
+                self.world.command(f"forward {hung_ms}")
+                good = f"{begin}def control_loop{end}others.append(1)\nprint('defined')"
                 client = self.world.start_exec(good)
-                self.end(client)
-                self.assertIn(b"task scan has ended", client.received)
+                self.addCleanup(client.close)
+                client.expect("defined")
+                self.world.command("forward 3000")  # what a scan may take at such a moment
+                self.assertIn(b"task scan has ended", client.read_to_end())
+                self.world.command("forward 3000")  # it may have begun another meanwhile
                 self.wait_value("len(others) > 9")
                 self.assertEqual(self.status()["state"], "stopped")
                 self.setUp()

@@ -7,7 +7,8 @@
 4. When a scan raises, the version before it takes over, in the same cycle; without one, the task's
    `safe` runs in its place, and the scan is tried again in the next cycle.
 5. A scan that does not return holds up all of them. It is ended, as one that raised, by its limit,
-   or when a program defines a task or stops one.
+   or when a program defines a task or stops one. It is not tried again before each new task has
+   had its first scan.
 
 A state in words: `runs`; `former`: the version before the last change runs, as that one raised;
 `safe`: the last scan raised; `stopped`: nothing runs.
@@ -83,7 +84,7 @@ class Task:
         self._leaves = False  # for good: no program defines it any more
         self._is_new = True  # it has not run since it was defined, or since it stopped
         self.writes: "list[Any]" = []  # what its first scan wrote: (image, table, place)
-        self._begun_ms: Any = None  # the function that runs now
+        self._begun: Any = None  # the function that runs now: (its thread, since when)
         self._run: Any = None  # a mark of what runs; a thread ends when it has another one
         self._thread: Any = None
         self._due_ms = 0
@@ -139,20 +140,26 @@ class Task:
         return self._leaves and self.state() == "stopped"
 
     def waits_for_first(self) -> bool:
-        return self._run is not None and self._is_new
+        return self._is_new and self.state() != "stopped"
+
+    def _lets_new_tasks_pass(self) -> bool:
+        """A scan that was ended may hang again, and the lock does not keep waiters in order."""
+        return self._raised and not self._is_new and any(task.waits_for_first() for task in tasks)
 
     def change(self, version: _Version) -> None:
         self._next, self._leaves = version, False
-        _end_what_hangs()
-        if self.state() == "stopped":
-            self._is_new = True
-            self._thread, self._due_ms = None, now_ms()
-            self._run = run = object()
-            try:
-                self._thread = start_thread(self._main, (run,))
-            except BaseException:
-                self._run = None
-                raise
+        if self.state() != "stopped":
+            _end_what_hangs()
+            return
+        self._is_new = True
+        self._thread, self._due_ms = None, now_ms()
+        self._run = run = object()
+        try:
+            _end_what_hangs()  # only now, so that the task that hung finds this one waiting
+            self._thread = start_thread(self._main, (run,))
+        except BaseException:
+            self._run = None
+            raise
 
     def _main(self, run: object) -> None:
         eidolon.schedule()
@@ -166,6 +173,9 @@ class Task:
                 wait_us = self._wait_us()
                 if wait_us > 0:
                     time.sleep(wait_us / 1e6)
+                    continue
+                if self._lets_new_tasks_pass():
+                    time.sleep_ms(FIRST_SCAN_LOOK_MS)
                     continue
                 error = None
                 with _turn:
@@ -248,11 +258,11 @@ class Task:
             self._place = place
 
     def _call(self, function: Any, limit_ms: Any, due_ms: int = 0) -> None:
-        writer[0], self._begun_ms = self, now_ms()
+        writer[0], self._begun = self, (thread_number(), now_ms())
         try:
             _control.call(function, self, limit_ms, due_ms)
         finally:
-            writer[0] = self._begun_ms = None
+            writer[0] = self._begun = None
 
     def _scan(self, due_ms: int) -> Any:
         untold = None
@@ -306,10 +316,11 @@ def _shortest_ms() -> int:
 def _end_what_hangs() -> None:
     """A scan, or its `safe`, that still runs when it has had its time is ended, whosever it is."""
     for known in tasks:
-        begun_ms = known._begun_ms
-        if begun_ms is not None:
+        begun = known._begun
+        if begun is not None:
+            thread, begun_ms = begun
             may_ms = min(max(known.ms, UNRETURNED_MS_MIN), UNRETURNED_MS_MAX)
-            _control.hurry(known._thread, max(0, begun_ms + may_ms - now_ms()))
+            _control.hurry(thread, max(0, begun_ms + may_ms - now_ms()))
 
 
 def _place_for(name: str) -> Task:
