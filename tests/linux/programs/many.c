@@ -67,7 +67,8 @@ static int processes(void)
 
 int main(void)
 {
-    printf("%d threads\n", threads());
+    /* In this order: the C library keeps the threads' stacks, and each fork would copy them. */
     printf("%d processes\n", processes());
+    printf("%d threads\n", threads());
     return 0;
 }
