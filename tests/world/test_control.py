@@ -40,17 +40,17 @@ class ControlTest(WorldTest):
 
     def cycle(self, cycles=1):
         """Let so many cycles of a minute become due while nothing runs; returns after the scan."""
+
+        def scans():
+            counts = self.status()
+            return counts["runs"] + counts["failed"]
+
+        wait_until(scans, "the first scan has run")
         self.world.rest()
-        counts = self.status()
-        before = counts["runs"] + counts["failed"]
+        before = scans()
         self.world.rest()
         self.world.command(f"forward {60000 * cycles}")
-
-        def has_run():
-            counts = self.status()
-            return counts["runs"] + counts["failed"] > before
-
-        wait_until(has_run, "a scan runs")
+        wait_until(lambda: scans() > before, "a scan runs")
 
     def modbus(self):
         client = ModbusTcpClient("127.0.0.1", self.world.forwards[502], timeout=DEADLINE_S)

@@ -169,17 +169,19 @@ lamp = control.device("10.0.2.2", port={self.coupler.port}, unit=2, read_bits=(4
     def test_bad_device_has_a_reason_also_when_it_is_but_slow(self):
         self.run_source(WATCH % "rack.quality, rack.error is None")
         self.run_source("connect(stale_ms=20, bad_ms=60)")
+        self.wait_value("len(seen) > 0")
         for _ in range(3):
             self.coupler.answers.clear()
             self.wait_value("seen[-1][0]", "'bad'")
             self.coupler.answers.set()
-            self.wait_value("seen[-1][0]", "'good'")
-        self.assertEqual(self.world.value("('bad', True) in seen, rack.error"), "(False, None)")
+            self.wait_value("seen[-1]", "('good', True)")  # the reason has gone
+        self.assertEqual(self.world.value("('bad', True) in seen"), "False")
 
     def test_time_in_which_the_world_stood_is_not_the_devices(self):
         patient = "connect(stale_ms=50, bad_ms=300000)"
         self.run_source(WATCH.replace("connect()", patient) % "rack.quality")
         self.wait_value("seen[-1:]", "['good']")
+        self.run_source("del seen[:-1]")  # scans before the first answer
         connections = dict(self.coupler.server.active_connections)
         self.coupler.answers.clear()
         self.wait_value("seen[-1]", "'stale'")

@@ -50,13 +50,12 @@ ANSWERS = ECHO.replace("c.sendall(d)", "c.sendall(answer)") + "answer = b''.join
 
 
 class NetworkTest(WorldTest):
-    def echo_random(self, count, during=lambda client: None):
+    def echo_random(self, count):
         seed = random.randrange(1 << 32)
         data = random.Random(seed).randbytes(count)
         client = self.world.connect(8001)
         sender = threading.Thread(target=client.send, args=(data,), daemon=True)
         sender.start()
-        during(client)
         while len(client.received) < count and client.receive():
             pass
         sender.join()
@@ -297,16 +296,21 @@ while True:
 
     def test_takeover_during_a_transfer_loses_nothing(self):
         self.run_source(ECHO)
-
-        def trouble(client):
-            for _ in range(6):
-                wait_until(lambda before=len(client.received): client.receive(0.01) or len(client.received) > before, "bytes come")
+        piece = 700000
+        data, client = random.randbytes(6 * piece), self.world.connect(8001)
+        with ThreadPoolExecutor(1) as sender:
+            for at in range(0, len(data), piece):
+                sender.submit(client.send, data[at:at + piece])
+                while len(client.received) <= at:
+                    self.assertTrue(client.receive())
                 self.world.command("hold")
                 client.nothing_comes(0.02)
                 self.world.command("drop")
                 self.world.command("release")
                 self.world.command("resume")
-        self.echo_random(4 << 20, trouble)
+            while len(client.received) < len(data):
+                self.assertTrue(client.receive())
+        self.assertTrue(client.received == data)
 
     def test_full_transmit_ring_is_back_pressure(self):
         self.run_source(ANSWERS)

@@ -64,9 +64,10 @@ class SessionTest(WorldTest):
 
     def test_program_runs_on_with_nobody_attached(self):
         client = self.world.session("alone")
-        client.send("import time\nfor i in range(30): time.sleep(0.01); n = i\n\n")
-        client.expect(r"\.\.\. $")
+        client.send("import time\nwhile 'go' not in globals(): time.sleep(0.01)\nelse: n = 29\n\n")
+        client.expect(r"\.\.\. \.\.\. $")
         client.close()
+        self.run_source("go = True", "alone")
         wait_until(lambda: self.world.value("globals().get('n')", "alone") == "29", "the loop ends unattended")
 
     def test_half_closed_viewer_gets_the_output_of_its_last_line(self):

@@ -86,6 +86,7 @@ class SocketTest(WorldTest):
         """The world's clock jumps by it. The client had ended its side before."""
         self.serve("while c.recv(100): pass", "c.sendall(b'z' * 30000)", "c.close()")
         client = self.world.connect(8001)
+        self.world.rest()  # so that the close is held, not the handshake
         self.world.command("hold")
         client.socket.shutdown(socket.SHUT_WR)
         self.world.rest(held=3)

@@ -283,6 +283,7 @@ class SshTest(WorldTest):
     def test_idle_connections_cost_nothing(self):
         for _ in range(4):
             self.terminal().expect(">>> ")
+        wait_until(lambda: (ms := self.world.rest()) is None or ms > 250, "all is acknowledged")
         self.assertIsNone(self.world.rest())
 
     def test_question_whether_the_world_is_there_is_answered(self):
