@@ -180,6 +180,29 @@ class RootTest(PlantTest):
         for name in ("main", "plant"):
             self.assertEqual(self.world.value(told, name), "(1, 2, [0, 1, 2])")
 
+    def test_change_through_a_variable_is_sent_when_its_line_ends(self):
+        self.plant(IDLE + "root.state = state = {'wish': 1}")
+        self.run_source("from _sessions import copies; copies.CALM_TIMES = 1e6; held = root.state")
+        self.run_source("held['wish'] = 10")
+        self.assertEqual(self.world.value("state", "plant"), "{'wish': 10}")
+
+    def test_process_that_stalls_before_it_writes_overwrites_nothing(self):
+        self.plant(IDLE + "root.state = state = {'a': 0, 'log': []}")
+        self.run_source("import os; os.mkfifo('/meet')")
+        slow = self.world.start_exec(
+            "from _sessions import copies\n"
+            "def stalls(*arguments, write=copies.write):\n"
+            "    copies.write = write; open('/meet').read(); write(*arguments)\n"
+            "copies.write = stalls; root.state['log'].append(1)"
+        )
+        self.plant("meet = open('/meet', 'w')")
+        self.plant("state['a'] = 1; state['log'].append(2)")
+        self.plant("meet.close()")
+        slow.read_to_end()
+        for name in ("main", "plant"):
+            told = self.world.value("root.state['a'], sorted(root.state['log'])", name)
+            self.assertEqual(told, "(1, [1, 2])")
+
     def test_large_objects_come_when_they_are_wanted(self):
         self.run_source("root.table = list(range(50000)); root.grows = []")
         self.plant(IDLE + "grows = root.grows")

@@ -9,7 +9,8 @@ for an object that is large, the first time, and for one that cannot go by value
    latest when the scan, line, program or thread ends.
 2. What was looked up in `root`, or has a name, is compared with its record at such ends. That takes
    a tenth of the time at most: a large one is sent later, by the thread of `channel`.
-3. Once no plant is left, the records go whose objects the shared interpreter has read."""
+3. Who writes a record has its claim (`claims`). A scan does not wait for that: it sends later.
+4. Once no plant is left, the records go whose objects the shared interpreter has read."""
 
 from __future__ import annotations
 
@@ -22,6 +23,7 @@ import time
 import _world
 
 from _sessions import channel, folders, imports, merging, nodes, remote, session, values
+from _sessions.claims import CLAIM_S, Busy, Claim
 from _sessions.nodes import NOTHING
 
 TYPE_CHECKING = False
@@ -34,8 +36,9 @@ if TYPE_CHECKING:
     Key = int | str  # the number of a mark; a name in `root` that a folder of the system has
 
 UNASKED_BYTES_MAX = 64 << 10  # of a record; a larger one is written once somebody wants it
-SMALL_BYTES_MAX = 4 << 10  # each scan's end compares such a one, whatever that takes
+SMALL_BYTES_MAX = 4 << 10  # the end of each scan or line compares such a one
 CALM_TIMES = 10
+RETRY_S = 0.001  # while another interpreter has the claim
 NUDGE_S = 0.25  # so often scans let the shared interpreter look at what its programs hold
 VALUE, LARGE, REMOTE = range(3)  # what a record has: the object; else words about it
 UNREAD: Any = object()
@@ -135,24 +138,16 @@ def remember(copy: Copy, content: tuple[int, Any]) -> None:
     copy.base = content[1] if content[0] == VALUE and len(content[1]) <= UNASKED_BYTES_MAX else None
 
 
-def write(copy: Copy, content: tuple[int, Any]) -> None:
-    if not folders.has_marks:  # a fork
+def write(copy: Copy, content: tuple[int, Any], claim: Claim | None) -> None:
+    if claim is None:
         return
-    new = f"{copy.path}.{session.PLANT}"
-    try:
-        with open(new, "wb") as file:
-            marshal.dump((copy.token, session.PLANT, *content), file)
-        version = _world.node_of(new)
-        os.rename(new, copy.path)
-    except BaseException:
-        nodes.remove(new)
-        raise
+    version = claim.replace(marshal.dumps((copy.token, session.PLANT, *content)))
     copy.version, copy.owner, copy.kind = version, session.PLANT, content[0]
     copy.is_behind = False
     remember(copy, content)
 
 
-def receive(copy: Copy, value: Any, has_changed: bool) -> None:
+def receive(copy: Copy, value: Any, has_changed: bool, claim: Claim | None = None) -> None:
     version, record = read_record(copy.path)
     if record is None:
         if isinstance(copy.key, str):  # it has no mark that would tell
@@ -179,41 +174,76 @@ def receive(copy: Copy, value: Any, has_changed: bool) -> None:
     copy.version, copy.token, copy.kind = version, token, kind
     copy.is_wanted = True
     if kind == VALUE and is_same and has_changed:
-        write(copy, content_of(copy, new))
+        remember(copy, (VALUE, content))  # the base of the next merge, should the write fail
+        write(copy, content_of(copy, new), claim)
     elif kind == VALUE:
         remember(copy, content_of(copy, new) if copy.may_change() else (VALUE, content))
 
 
+def is_stale(copy: Copy) -> bool:
+    return bool(_world.node_of(copy.path) != copy.version)
+
+
+def send_assignment(copy: Copy, content: tuple[int, Any], claim: Claim | None) -> None:
+    copy.token = os.urandom(8)
+    write(copy, content, claim)
+
+
+def send_change(copy: Copy, content: tuple[int, Any], claim: Claim | None) -> None:
+    if is_stale(copy):
+        receive(copy, copy.value(), True, claim)
+    else:
+        write(copy, content, claim)
+
+
+def with_claim(sender: Callable[..., None], copy: Copy, content: tuple[int, Any]) -> None:
+    if not folders.has_marks:  # a fork writes nothing
+        return sender(copy, content, None)
+    with Claim(copy.path) as claim:
+        sender(copy, content, claim)
+
+
 def compare(copy: Copy, is_forced: bool) -> None:
-    value, is_stale = copy.value(), _world.node_of(copy.path) != copy.version
+    value = copy.value()
     if copy.is_assigned and value is not NOTHING:
         content = content_of(copy, value)
-        if is_stale or digest_of(content) != copy.digest or not values.is_fixed(value):
-            copy.token = os.urandom(8)
-            write(copy, content)
+        if is_stale(copy) or digest_of(content) != copy.digest or not values.is_fixed(value):
+            with_claim(send_assignment, copy, content)
         return
     is_own = copy.kind == LARGE and copy.owner == session.PLANT and is_forced
     mine = content_of(copy, value) if copy.may_change() or is_own else None
-    has_changed = mine is not None and digest_of(mine) != copy.digest
-    if is_stale:
-        receive(copy, value, has_changed)
-    elif mine is not None and has_changed:
-        write(copy, mine)
+    if mine is not None and digest_of(mine) != copy.digest:
+        with_claim(send_change, copy, mine)
+    elif is_stale(copy):
+        receive(copy, value, False)
 
 
-def exchange(copy: Copy, is_forced: bool = False) -> None:
-    """The copy and its record become the same. Without memory for that it is tried again later."""
+def try_exchange(copy: Copy, is_forced: bool) -> bool:
+    """False: another interpreter has the claim."""
     with copy.lock:
         begun, copy.is_used = time.monotonic(), False
         try:
             _world.sheltered(compare, copy, is_forced)
             copy.is_assigned = False
+        except Busy:
+            copy.is_used = True
+            return False
         except (OSError, MemoryError):
             if copy.value() is UNREAD:
                 raise MemoryError("the world has no room for a copy of it") from None
         finally:
             now = time.monotonic()
             copy.due = now + CALM_TIMES * (now - begun)
+    return True
+
+
+def exchange(copy: Copy, is_forced: bool = False) -> None:
+    """The copy and its record become the same. Without memory for that it is tried again later."""
+    end = time.monotonic() + 2 * CLAIM_S
+    while not try_exchange(copy, is_forced):
+        if _thread.get_ident() in channel.scans or time.monotonic() > end:
+            return channel.put_off()
+        time.sleep(RETRY_S)
 
 
 def forget_unless(copy: Copy, stays: Callable[[], bool]) -> None:
@@ -233,7 +263,7 @@ def current(directory: Directory, name: str, value: Any) -> Any:
     copy = copy_of(key, directory, name)
     if value is NOTHING and not has_record(key):
         return value
-    if value is NOTHING or not copy.is_assigned and _world.node_of(copy.path) != copy.version:
+    if value is NOTHING or not copy.is_assigned and is_stale(copy):
         directory._objects.setdefault(name, UNREAD)
         exchange(copy)
     if copy.is_behind and not copy.is_assigned:
@@ -342,7 +372,7 @@ def outlives(number: int) -> bool:
 
 def take_news() -> None:
     for copy in list(known.values()):
-        if copy.is_held() and _world.node_of(copy.path) != copy.version:
+        if copy.is_held() and is_stale(copy):
             exchange(copy)
 
 
@@ -367,7 +397,7 @@ def send(hurries: Callable[[Copy], bool], looks_at_held: bool = True) -> bool:
 
 def end_program() -> None:
     channel.scans.discard(_thread.get_ident())  # one that is ended by force cannot say so
-    send(lambda copy: copy.is_assigned or copy.is_used)
+    send(lambda copy: copy.is_assigned or copy.is_used or copy.is_small())
 
 
 def call_scan(call: Callable[..., Any], *arguments: object) -> Any:
