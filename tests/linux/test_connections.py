@@ -4,6 +4,7 @@ import os
 import socket
 import unittest
 
+from compared import raise_file_limit
 from linux_world import PROGRAMS, LinuxWorld
 from world import DEADLINE_S
 
@@ -59,6 +60,7 @@ class Sockets(unittest.TestCase):
     maxDiff = None
 
     def start(self, program, ports=()):
+        raise_file_limit()  # for the clients here, and for their other ends in world_run
         self.world = LinuxWorld({"/tests/" + program: os.path.join(PROGRAMS, program)}, ports=ports)
         self.addCleanup(self.world.stop)
 
