@@ -177,6 +177,24 @@ lamp = control.device("10.0.2.2", port={self.coupler.port}, unit=2, read_bits=(4
             self.wait_value("seen[-1]", "('good', True)")  # the reason has gone
         self.assertEqual(self.world.value("('bad', True) in seen"), "False")
 
+    def test_failover_just_after_a_scan_has_asked_for_one_is_not_the_devices_fault(self):
+        self.run_source(WATCH.replace("connect()", "connect(bad_ms=300000)") % "rack.quality")
+        self.wait_value("seen[-1:]", "['good']")
+        self.coupler.answers.clear()
+        self.wait_value("seen[-1]", "'stale'")
+        self.run_source(
+            "import _thread; lock = _thread.allocate_lock(); lock.acquire(); del seen[:-1]\n"
+            "def stalls(was=rack._standstill.was):\n"
+            "    global asked\n"
+            "    rack._standstill.was = was; asked = was(); lock.acquire(); return asked\n"
+            "rack._standstill.was = stalls"
+        )
+        self.wait_value("'asked' in globals()")
+        self.world.command("stand 400000")
+        self.run_source("count = len(seen); lock.release()")
+        self.wait_value("len(seen) > count + 2")
+        self.assertEqual(self.world.value("'bad' in seen"), "False")
+
     def test_time_in_which_the_world_stood_is_not_the_devices(self):
         patient = "connect(stale_ms=50, bad_ms=300000)"
         self.run_source(WATCH.replace("connect()", patient) % "rack.quality")

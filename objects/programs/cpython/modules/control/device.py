@@ -100,9 +100,10 @@ class Device:
 
     def take(self) -> None:
         with self.lock:
+            now = now_ms()  # first: a failover can come between any two lines
             if self._standstill.was() and self._waits_from_ms is not None:
                 self._waits_from_ms = now_ms()
-            waits_ms = 0 if self._waits_from_ms is None else now_ms() - self._waits_from_ms
+            waits_ms = 0 if self._waits_from_ms is None else max(0, now - self._waits_from_ms)
             if not self._heard or waits_ms > self._bad_ms:
                 self.quality = "bad"
                 self.error = self.error or "no answer for %d ms" % waits_ms

@@ -124,9 +124,10 @@ class Broker:
 
     def take(self) -> None:
         self.give()  # what was said outside of scans
+        now = now_ms()  # first: a failover can come between any two lines
         self.leave_out_standstill()
         from_ms = self.waits_from_ms  # the connection's thread may change it at any time
-        waits_ms = 0 if from_ms is None else now_ms() - from_ms
+        waits_ms = 0 if from_ms is None else now - from_ms
         if waits_ms > self.settings[-1] or (self.error and not self._is_told):
             self.quality = "bad"
         else:

@@ -93,8 +93,9 @@ class Connection:
         if any(stream is self._socket and events & ~select.POLLOUT for stream, events in found):
             self._receive()
             return
+        now = now_ms()  # first: a failover can come between any two lines
         self._broker.leave_out_standstill()
-        if self._broker.waits_from_ms is not None and now_ms() >= self._overdue_ms():
+        if self._broker.waits_from_ms is not None and now >= self._overdue_ms():
             raise OSError("the broker does not answer")
 
     def _overdue_ms(self) -> int:
