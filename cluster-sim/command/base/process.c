@@ -83,26 +83,51 @@ static int process_record_self(const char *pid_path)
     return file_write(pid_path, text, (size_t)length);
 }
 
-bool process_alive(const char *pid_path, pid_t *pid)
+static bool process_runs(const struct process *process)
+{
+    unsigned long long start_time;
+    return process_start_time(process->pid, &start_time) && start_time == process->start_time;
+}
+
+bool process_find(const char *pid_path, struct process *process)
 {
     char text[256];
     if (file_read(pid_path, text, sizeof text, NULL) != 0) {
         return false;
     }
     long number;
-    unsigned long long recorded, actual;
+    unsigned long long recorded;
     char identity[64], current[64];
     struct folder folder, here;
     if (sscanf(text, "%ld %llu %63s %llu %llu", &number, &recorded, identity, &folder.device, &folder.inode) != 5 || number <= 1) {
         return false;
     }
     boot_identity(current);
-    if (strcmp(identity, current) != 0 || !folder_here(&here) || here.device != folder.device || here.inode != folder.inode ||
-        !process_start_time((pid_t)number, &actual) || actual != recorded) {
+    *process = (struct process){(pid_t)number, recorded};
+    return strcmp(identity, current) == 0 && folder_here(&here) && here.device == folder.device &&
+           here.inode == folder.inode && process_runs(process);
+}
+
+bool process_wait(const struct process *process)
+{
+    uint64_t deadline = clock_ms() + COMMAND_TERMINATE_DEADLINE_MS;
+    while (process_runs(process)) {
+        if (clock_ms() > deadline) {
+            return false;
+        }
+        sleep_ms(2);
+    }
+    return true;
+}
+
+bool process_alive(const char *pid_path, pid_t *pid)
+{
+    struct process process;
+    if (!process_find(pid_path, &process)) {
         return false;
     }
     if (pid != NULL) {
-        *pid = (pid_t)number;
+        *pid = process.pid;
     }
     return true;
 }
@@ -115,24 +140,21 @@ void process_signal(const char *pid_path, int signal_number)
     }
 }
 
+static bool signal_and_wait(const struct process *process, int signal_number)
+{
+    kill(process->pid, signal_number);
+    return process_wait(process);
+}
+
 bool process_end(const char *pid_path, int signal_number)
 {
-    uint64_t deadline = clock_ms() + COMMAND_TERMINATE_DEADLINE_MS;
-    bool forced = signal_number == SIGKILL;
-    process_signal(pid_path, signal_number);
-    while (process_alive(pid_path, NULL)) {
-        if (clock_ms() > deadline) {
-            if (forced) {
-                return false;
-            }
-            process_signal(pid_path, SIGKILL);
-            forced = true;
-            deadline = clock_ms() + COMMAND_TERMINATE_DEADLINE_MS;
-        }
-        sleep_ms(2);
+    struct process process;
+    bool gone = !process_find(pid_path, &process) || signal_and_wait(&process, signal_number) ||
+                (signal_number != SIGKILL && signal_and_wait(&process, SIGKILL));
+    if (gone) {
+        unlink(pid_path);
     }
-    unlink(pid_path);
-    return true;
+    return gone;
 }
 
 /* Runs in the new process: ends in execvp, or reports an errno value. */

@@ -15,6 +15,18 @@
  * and write `pid_path`. Returns 0, or the errno value of what failed; nothing runs then. */
 MUST_CHECK int process_start(const char *const argv[], const char *pid_path, const char *log_path);
 
+/* One process. It stays known after it has removed its pid file, which it does before it exits. */
+struct process {
+    pid_t pid;
+    unsigned long long start_time;
+};
+
+/* Read `pid_path`. False: it names no process that is alive. */
+MUST_CHECK bool process_find(const char *pid_path, struct process *process);
+
+/* Wait for its exit. False: it is still alive after COMMAND_TERMINATE_DEADLINE_MS. */
+MUST_CHECK bool process_wait(const struct process *process);
+
 /* Is the process of `pid_path` alive? `*pid` is set if so; may be NULL. */
 MUST_CHECK bool process_alive(const char *pid_path, pid_t *pid);
 

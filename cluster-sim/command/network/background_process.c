@@ -85,13 +85,12 @@ enum outcome background_process_prepare(const struct cluster *cluster)
 bool background_process_end(void)
 {
     static struct background_call call;
-    if (background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "quit") == STATUS_OK) {
-        uint64_t deadline = clock_ms() + COMMAND_TERMINATE_DEADLINE_MS;
-        while (process_alive("switch.pid", NULL) && clock_ms() < deadline) {
-            sleep_ms(2);
-        }
-    }
-    bool ended = process_end("switch.pid", SIGTERM);
+    struct process process;
+    bool found = process_find("switch.pid", &process);
+    bool asked = background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "quit") == STATUS_OK;
+    bool exited = !found || (asked && process_wait(&process));
+    /* Without its pid file, process_end no longer finds a process that is slow to exit. */
+    bool ended = process_end("switch.pid", SIGTERM) && (exited || process_wait(&process));
     if (ended) {
         unlink("control.sock");
         unlink("port.sock");

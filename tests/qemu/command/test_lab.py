@@ -10,6 +10,7 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import time
 
 import fakes
@@ -18,6 +19,20 @@ import wire
 from lab import DEGRADED, FAILED, NO_QUORUM, OK, TIMED_OUT, USAGE, eidolon, wait_until
 
 BROADCAST = b"\xff" * 6
+
+# It plays a background process that is descheduled between removing its pid file and exiting.
+SLOW_TO_END = """
+import os, signal, time
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+started = open("/proc/self/stat").read().rpartition(")")[2].split()[22 - 3]
+boot = open("/proc/sys/kernel/random/boot_id").read().strip()
+with open("switch.pid", "w") as file:
+    print(os.getpid(), started, boot, os.stat(".").st_dev, os.stat(".").st_ino, file=file)
+print(flush=True)
+signal.sigwait([signal.SIGTERM])
+os.unlink("switch.pid")
+time.sleep(0.3)
+"""
 
 
 def mac(node):
@@ -37,7 +52,7 @@ def process_fields(pid):
 def alive(pid):
     try:
         return process_fields(pid)[3 - 3] not in "ZX"
-    except FileNotFoundError:
+    except (FileNotFoundError, ProcessLookupError):  # the second: it ended after the open
         return False
 
 
@@ -308,6 +323,16 @@ class TestStop(fakes.FakeTestCase):
         left = {name for _, _, names in os.walk(cluster.directory) for name in names}
         self.assertFalse({"control.sock", "port.sock", "mgmt.sock", "net.sock", "qemu.pid", "switch.pid"} & left)
         self.assertIn("eidolon stop", cluster.node(1)["reason"])
+
+    def test_stop_waits_for_a_background_process_that_has_removed_its_pid_file(self):
+        cluster = self.fake_cluster(start=False)
+        slow = subprocess.Popen([sys.executable, "-c", SLOW_TO_END], cwd=cluster.directory,
+                                stdout=subprocess.PIPE)
+        self.addCleanup(slow.communicate)
+        self.addCleanup(slow.kill)
+        slow.stdout.readline()
+        cluster.stop()
+        self.assertEqual(slow.poll(), 0)
 
     def test_the_port_of_the_terminal_is_the_same_after_a_stop(self):
         cluster = self.fake_cluster()

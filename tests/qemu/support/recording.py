@@ -210,7 +210,8 @@ def halt(pid):
 def is_halted(pid):
     tasks = f"/proc/{pid}/task"
     for task in os.listdir(tasks):
-        with contextlib.suppress(FileNotFoundError), open(f"{tasks}/{task}/stat") as file:
+        with (contextlib.suppress(FileNotFoundError, ProcessLookupError),
+              open(f"{tasks}/{task}/stat") as file):
             if file.read().rpartition(")")[2].split()[0] != "T":
                 return False
     return True
