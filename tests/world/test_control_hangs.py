@@ -77,6 +77,20 @@ class HangTest(ControlTest):
         self.world.command("forward 3000")
         self.wait_value("len(others) > 1")
 
+    def test_scan_that_begins_just_after_its_task_was_stopped_is_ended_too(self):
+        self.run_source(
+            TANK + "hangs, others = False, []\n"
+            "@control.task(20)\ndef scan(t):\n    while hangs: pass\n"
+            "@control.task(20)\ndef other(t): others.append(hangs)\n"
+            "def stop_late(account=scan._account):\n"
+            "    global hangs; account(); scan.stop(); hangs = True\n"
+            "scan._account = stop_late"
+        )
+        self.wait_value("hangs")
+        self.world.command("forward 3000")
+        self.wait_value("others.count(True) > 1")
+        self.assertIn("TimeoutError", self.status()["error"])
+
     def test_time_in_which_the_world_stood_is_not_the_scans(self):
         self.run_source(
             TANK + LOCK + "begun = []\n@control.task(60000, limit_ms=50000)\n"

@@ -25,15 +25,15 @@ _folders: Any = None  # that module of sessions: to import it each time would be
 hurry, was_early = _world.hurry, _world.was_early  # deadlines.h
 
 
-def call(function: Callable[[Any], object], task: object, limit_ms: int | None,
+def call(function: Callable[[Any], object], argument: object, limit_ms: int | None,
          due_ms: int) -> object:
     """As deadlines.h has it. What it has done to `root` is there for others afterwards."""
     global _folders
     _folders = _folders or __import__("_sessions.folders").folders
     copies = _folders.copies
     if copies is None:
-        return _world.call_within(function, task, limit_ms, due_ms)
-    return copies.call_scan(_world.call_within, function, task, limit_ms, due_ms)
+        return _world.call_within(function, argument, limit_ms, due_ms)
+    return copies.call_scan(_world.call_within, function, argument, limit_ms, due_ms)
 
 
 def _tell_if_shared() -> None:

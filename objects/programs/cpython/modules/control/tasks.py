@@ -49,6 +49,7 @@ STATES = ("runs", "former", "safe", "stopped")
 
 tasks: "list[Task]" = []  # in the order in which they were first defined
 _turn = _thread.allocate_lock()
+_hurries = 0  # calls of `_end_what_hangs`, so that a scan that was about to begin notices one
 
 
 def _text(error: Any) -> str:
@@ -85,6 +86,7 @@ class Task:
         self._is_new = True  # it has not run since it was defined, or since it stopped
         self.writes: "list[Any]" = []  # what its first scan wrote: (image, table, place)
         self._begun: Any = None  # the function that runs now: (its thread, since when)
+        self._hurries = 0  # their count before the task last checked whether it may run
         self._run: Any = None  # a mark of what runs; a thread ends when it has another one
         self._thread: Any = None
         self._due_ms = 0
@@ -174,13 +176,14 @@ class Task:
                 if wait_us > 0:
                     time.sleep(wait_us / 1e6)
                     continue
+                hurries = _hurries
                 if self._lets_new_tasks_pass():
                     time.sleep_ms(FIRST_SCAN_LOOK_MS)
                     continue
                 error = None
                 with _turn:
                     if self._run is run:
-                        due_ms = self._due_ms
+                        self._hurries, due_ms = hurries, self._due_ms
                         error = self._cycle(due_ms)
                         self._is_new = False
                         self._notice.renew(self.state((self._thread,)), self._due_ms)
@@ -197,7 +200,9 @@ class Task:
                 self._notice.renew("stopped", 0)
                 while self._leaves and any([task.waits_for_first() for task in tasks]):
                     time.sleep_ms(FIRST_SCAN_LOOK_MS)  # it may write what this one did
+                hurries = _hurries
                 with _turn:
+                    self._hurries = hurries
                     for image in images:
                         image.undo()
                     self._run_safe()
@@ -260,9 +265,22 @@ class Task:
     def _call(self, function: Any, limit_ms: Any, due_ms: int = 0) -> None:
         writer[0], self._begun = self, (thread_number(), now_ms())
         try:
-            _control.call(function, self, limit_ms, due_ms)
+            _control.call(self._enter, function, limit_ms, due_ms)
         finally:
             writer[0] = self._begun = None
+
+    def _enter(self, function: Any) -> None:
+        """Only from here on does `_control.hurry` reach the call."""
+        if self._hurries != _hurries:
+            self._hurry()
+        function(self)
+
+    def _hurry(self) -> None:
+        begun = self._begun
+        if begun is not None:
+            thread, begun_ms = begun
+            may_ms = min(max(self.ms, UNRETURNED_MS_MIN), UNRETURNED_MS_MAX)
+            _control.hurry(thread, max(0, begun_ms + may_ms - now_ms()))
 
     def _scan(self, due_ms: int) -> Any:
         untold = None
@@ -315,12 +333,10 @@ def _shortest_ms() -> int:
 
 def _end_what_hangs() -> None:
     """A scan, or its `safe`, that still runs when it has had its time is ended, whosever it is."""
+    global _hurries
+    _hurries += 1
     for known in tasks:
-        begun = known._begun
-        if begun is not None:
-            thread, begun_ms = begun
-            may_ms = min(max(known.ms, UNRETURNED_MS_MIN), UNRETURNED_MS_MAX)
-            _control.hurry(thread, max(0, begun_ms + may_ms - now_ms()))
+        known._hurry()
 
 
 def _place_for(name: str) -> Task:
