@@ -88,7 +88,7 @@ class Processes(PythonTest):
         self.prints("import os, time; os.kill(os.getpid(), 15); time.sleep(1000)", "", status=143)
         self.raises("--alone", "import os; os.execv('/bin/true', ['true'])")
         process = self.world.value("__import__('os').getpid()")
-        self.world.run(f"sh -c 'kill {process}; kill -STOP 0 & kill -9 -1'")
+        self.world.run(f"sh -c 'kill {process}; kill -9 -1; kill -9 0'")
         self.assertEqual(self.world.value("root.kept"), "[1]")
 
     def test_alone_a_program_has_its_process(self):
