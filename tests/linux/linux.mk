@@ -46,6 +46,13 @@ $(build)/tests/linux-alone/%: tests/linux/alone/%.c
 	@mkdir -p $(@D)
 	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static $< -o $@
 
+# Programs that try to exhaust or stall a world.
+linux_programs += $(patsubst tests/linux/abuse/%.c,$(build)/tests/linux-abuse/%,$(wildcard tests/linux/abuse/*.c))
+$(build)/tests/linux-abuse/%: tests/linux/abuse/%.c tests/linux/abuse/abuse.h
+	$(call say,CC,'$<')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static -pthread $< -o $@
+
 # ON=node: test-linux runs its programs on a QEMU node instead of under world_run.
 ifneq ($(filter test-linux%,$(MAKECMDGOALS)),)
 ifneq ($(filter-out node world_run,$(ON))$(word 2,$(ON)),)

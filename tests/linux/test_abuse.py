@@ -1,0 +1,37 @@
+"""No case of abuse/ keeps root from starting a program, upgrading, and removing the cause.
+
+Each program is a class and each case a test: tests/linux/run test_abuse.Files.test_many_locks
+"""
+
+import re
+import unittest
+from pathlib import Path
+
+import world
+from linux_world import LinuxWorld
+
+SOURCES = Path(__file__).resolve().parent / "abuse"
+PROGRAMS = Path(world.BUILD) / "tests" / "linux-abuse"
+
+
+def abuse_test(program, case):
+    def test(self):
+        machine = LinuxWorld({"/tests/abuse": str(PROGRAMS / program)}, memory_mib=192)
+        self.addCleanup(machine.stop)
+        abuser = machine.start(f"/tests/abuse {case}")
+        self.addCleanup(abuser.close)
+        self.assertEqual(abuser.expect("(.*?)\n").group(1).decode(), "done")
+        self.assertEqual(machine.run("/tests/abuse --probe"), "ok\n")
+        machine.renew()
+        self.assertEqual(machine.run("/tests/abuse --clean"), "ok\n")
+        self.assertEqual(machine.run("/tests/abuse --probe"), "ok\n")
+    return test
+
+
+def class_of(source):
+    cases = re.findall(r"ABUSE_CASE\((\w+)\)", source.read_text())
+    tests = {f"test_{case}": abuse_test(source.stem, case) for case in cases}
+    return type(source.stem.title(), (unittest.TestCase,), {"__module__": __name__, **tests})
+
+
+globals().update({tests.__name__: tests for tests in map(class_of, sorted(SOURCES.glob("*.c")))})
