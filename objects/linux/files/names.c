@@ -93,6 +93,8 @@ static int64_t exchange(const struct place *old, const struct place *new)
     if (node_is_within(old->folder, new->node))
         return -EINVAL;
     int64_t error = new->slash && !S_ISDIR(new->node->mode) ? -ENOTDIR : place_may_remove(new);
+    if (error == 0 && S_ISDIR(new->node->mode) && new->folder != old->folder)
+        error = identity_may(identity_current(), new->node, MAY_WRITE); /* its `..` changes */
     if (error != 0)
         return error;
     tree_exchange(old, new);

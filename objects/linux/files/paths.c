@@ -263,6 +263,16 @@ int64_t linux_mknod(uint64_t path, uint32_t mode, uint32_t device)
     return linux_mknodat(AT_FDCWD, path, mode, device);
 }
 
+/* fs.protected_hardlinks = 1: a link must not pin a file that its maker could not change anyway. */
+static bool may_link(const struct node *node)
+{
+    bool lends_rights =
+        (node->mode & S_ISUID) != 0 || (node->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP);
+    return identity_owns(node) ||
+           (S_ISREG(node->mode) && !lends_rights &&
+            identity_may(identity_current(), node, MAY_READ | MAY_WRITE) == 0);
+}
+
 int64_t linux_linkat(int from, uint64_t path, int to, uint64_t new_path, int flags)
 {
     struct place old, new;
@@ -274,7 +284,7 @@ int64_t linux_linkat(int from, uint64_t path, int to, uint64_t new_path, int fla
         error = find_new(to, new_path, false, &new);
     if (error == 0 && old.mount != new.mount)
         error = -EXDEV;
-    if (error == 0 && S_ISDIR(old.node->mode))
+    if (error == 0 && (S_ISDIR(old.node->mode) || !may_link(old.node)))
         error = -EPERM;
     if (error == 0 && old.node->links == 0 && !old.node->can_be_named)
         error = -ENOENT;

@@ -149,14 +149,18 @@ int64_t linux_faccessat2(int from, uint64_t path, int mode, int flags)
     struct place place;
     if ((mode & ~7) != 0 || (flags & ~(AT_EACCESS | AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH)) != 0)
         return -EINVAL;
-    int64_t error = path_find_flags(from, path, flags, &place);
-    struct identity identity = *identity_current();
+    const struct identity own = *identity_current();
+    struct identity identity = own;
     if ((flags & AT_EACCESS) == 0) {
         identity.users[FOR_FILES] = identity.users[REAL];
         identity.groups[FOR_FILES] = identity.groups[REAL];
         if (identity.users[EFFECTIVE] != identity.users[REAL])
             identity.effective = identity.users[REAL] == 0 ? identity.permitted : 0;
     }
+    /* The directories on the way are searched with these ids, too. A search never waits. */
+    task_current()->identity = identity;
+    int64_t error = path_find_flags(from, path, flags, &place);
+    task_current()->identity = own;
     if (error != 0 || mode == 0)
         return error;
     uint32_t type = place.node->mode;
@@ -239,13 +243,14 @@ static int64_t set_owner(struct spot spot, uint32_t user, uint32_t group)
         (group == KEEP || (own && (identity_has_group(identity, group) || group == node->group)));
     if (!may && !identity_can(identity, CAP_CHOWN))
         return -EPERM;
+    uint32_t lost = S_ISDIR(node->mode) ? 0 : S_ISUID | ((node->mode & S_IXGRP) != 0 ? S_ISGID : 0);
+    if ((node->mode & lost) != 0 && !identity_owns(node))
+        return -EPERM; /* that is a change of mode, even if both ids stay */
     node->user = user != KEEP ? user : node->user;
     node->group = group != KEEP ? group : node->group;
-    if (!S_ISDIR(node->mode)) {
-        bool runs = (node->mode & S_IXGRP) != 0;
-        node->mode &= ~(uint32_t)(S_ISUID | (runs ? S_ISGID : 0));
+    node->mode &= ~lost;
+    if (!S_ISDIR(node->mode))
         (void)attributes_drop(&node->attributes, XATTR_NAME_CAPS);
-    }
     state_changed(node);
     return 0;
 }

@@ -109,6 +109,22 @@ static int64_t jump(const struct walk *walk, struct place *place)
     return arrive(walk, target, place);
 }
 
+/* fs.protected_symlinks = 1: in a sticky directory that all may write to, a path's last link is
+ * followed only if it belongs to the caller or to the directory's owner. */
+static bool may_follow(const struct walk *walk, const struct place *place)
+{
+    const struct node *link = place->node, *folder = place->folder;
+    if ((folder->mode & (S_ISVTX | S_IWOTH)) != (S_ISVTX | S_IWOTH) || link->user == folder->user ||
+        link->user == identity_current()->users[FOR_FILES])
+        return true;
+    for (unsigned depth = 0; depth <= walk->depth; depth++) {
+        const char *rest = walk->rests[depth];
+        if (rest[strspn(rest, "/")] != 0)
+            return true;
+    }
+    return false;
+}
+
 static int64_t follow_link(struct walk *walk, struct place *place)
 {
     struct node *link = place->node;
@@ -116,6 +132,8 @@ static int64_t follow_link(struct walk *walk, struct place *place)
     if (++walk->links > LINKS_FOLLOWED_MAX || (search->bounds & RESOLVE_NO_SYMLINKS) != 0 ||
         mount_has(place->mount, ST_NOSYMFOLLOW))
         return -ELOOP;
+    if (!may_follow(walk, place))
+        return -EACCES;
     if (node_operations_of(link)->follow != NULL)
         return jump(walk, place);
     int64_t error = node_refresh(link);
