@@ -35,9 +35,11 @@ struct epoll {
     struct file *file;
     struct watched *first;
     struct watched *queue, **queue_end;
-    uint64_t looked; /* the last search for circles that came here, */
-    unsigned below;  /* ... and how many epolls it found below, one in another */
+    uint64_t looked; /* the last search that came here, */
+    unsigned below;  /* ... and what it found: a depth of epolls, or readiness */
 };
+
+static uint64_t searches;
 
 static void enqueue(struct watched *watched)
 {
@@ -112,27 +114,53 @@ static int64_t gather(struct epoll *epoll, uint64_t events, int count, uint64_t 
 
 /* --- As a file -------------------------------------------------------------------------------- */
 
-static unsigned epoll_ready(struct file *file)
+/* The paths through nested epolls multiply with each level, so a search visits each epoll once. Both
+ * searches recurse at most EPOLLS_NESTED_MAX deep. */
+static bool search_ready(const struct file *file)
 {
-    const struct epoll *epoll = file->state;
+    struct epoll *epoll = file->state;
+    if (epoll->looked == searches)
+        return epoll->below != 0;
+    bool ready = false;
+    for (const struct watched *watched = epoll->queue; watched != NULL && !ready;
+         watched = watched->next_queued) {
+        const struct file *inner = watched->observer.file;
+        if (inner->kind != file->kind)
+            ready = ready_of(watched) != 0;
+        else if (!watched->off && (watched->event.events & (POLLIN | POLLRDNORM)) != 0)
+            ready = search_ready(inner);
+    }
+    epoll->looked = searches;
+    epoll->below = ready;
+    return ready;
+}
+
+static uint64_t search_due_ns(const struct file *file)
+{
+    uint64_t due_ns = ABI_NEVER;
+    struct epoll *epoll = file->state;
+    if (epoll->looked == searches)
+        return due_ns; /* its time is part of the minimum already */
+    epoll->looked = searches;
     for (const struct watched *watched = epoll->queue; watched != NULL;
          watched = watched->next_queued) {
-        if (ready_of(watched) != 0)
-            return POLLIN;
+        const struct file *inner = watched->observer.file;
+        uint64_t file_ns = inner->kind == file->kind ? search_due_ns(inner) : file_due_ns(inner);
+        due_ns = file_ns < due_ns ? file_ns : due_ns;
     }
-    return 0;
+    return due_ns;
+}
+
+static unsigned epoll_ready(struct file *file)
+{
+    searches++;
+    return search_ready(file) ? POLLIN : 0;
 }
 
 static uint64_t epoll_due_ns(const struct file *file)
 {
-    uint64_t due_ns = ABI_NEVER;
-    const struct epoll *epoll = file->state;
-    for (const struct watched *watched = epoll->queue; watched != NULL;
-         watched = watched->next_queued) {
-        uint64_t file_ns = file_due_ns(watched->observer.file);
-        due_ns = file_ns < due_ns ? file_ns : due_ns;
-    }
-    return due_ns;
+    searches++;
+    return search_due_ns(file);
 }
 
 static void drop(struct watched *watched)
@@ -191,8 +219,6 @@ int64_t linux_epoll_create(int size)
 }
 
 /* --- What is watched -------------------------------------------------------------------------- */
-
-static uint64_t searches;
 
 /* How many epolls stand below, one in another. There is no circle yet, and none is too deep, so this
  * comes to its end after EPOLLS_NESTED_MAX steps. `sought` stands below: more than EPOLLS_NESTED_MAX. */

@@ -16,6 +16,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/identity.h"
 
 #define NAME_ALIGNED(bytes) (((bytes) + 15) & ~(size_t)15)
@@ -103,6 +104,7 @@ static void remove_watch(struct watch *watch)
         watch->next_of_watcher->link_of_watcher = watch->link_of_watcher;
     tell(watch->watcher, watch->number, IN_IGNORED, 0, NULL);
     watch_count--;
+    shortage_released(SHORTAGE_INOTIFY_WATCHES, watch_count, WATCHES_MAX);
     free(watch);
 }
 
@@ -205,6 +207,7 @@ static void watcher_close(struct file *file)
     free(watcher->overflow);
     free(watcher);
     watcher_count--;
+    shortage_released(SHORTAGE_INOTIFY_INSTANCES, watcher_count, WATCHERS_MAX);
 }
 
 KEPT(140)
@@ -221,7 +224,7 @@ int64_t linux_inotify_init1(uint32_t flags)
 {
     if ((flags & ~(uint32_t)(O_NONBLOCK | O_CLOEXEC)) != 0)
         return -EINVAL;
-    if (watcher_count >= WATCHERS_MAX)
+    if (!shortage_admits(SHORTAGE_INOTIFY_INSTANCES, watcher_count, WATCHERS_MAX))
         return -EMFILE;
     struct watcher *watcher = calloc(1, sizeof *watcher);
     struct told *overflow = told_new(-1, IN_Q_OVERFLOW, 0, NULL);
@@ -255,7 +258,8 @@ static int64_t watcher_of(int number, struct watcher **watcher)
 
 static int64_t add_watch(struct watcher *watcher, struct node *node, uint32_t mask)
 {
-    struct watch *watch = watch_count >= WATCHES_MAX ? NULL : calloc(1, sizeof *watch);
+    bool has_room = shortage_admits(SHORTAGE_INOTIFY_WATCHES, watch_count, WATCHES_MAX);
+    struct watch *watch = has_room ? calloc(1, sizeof *watch) : NULL;
     if (watch == NULL)
         return -ENOSPC;
     *watch = (struct watch){.next = node->watches,

@@ -16,6 +16,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/misc/shortage.h"
 
 #define AIO_RING_MAGIC 0xa10a10a1
 #define ONE_TIME_FLAGS (RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)
@@ -33,6 +34,7 @@ static uint32_t results_wanted; /* by all contexts; each has its part in node->i
 static void ring_end(struct node *ring)
 {
     results_wanted -= (uint32_t)ring->item;
+    shortage_released(SHORTAGE_AIO, results_wanted, AIO_RESULTS_MAX);
 }
 
 KEPT(182)
@@ -100,7 +102,10 @@ int64_t linux_io_setup(uint32_t results, uint64_t told)
         return -EFAULT;
     if (context != 0 || results == 0 || results > INT32_MAX)
         return -EINVAL;
-    if (results > AIO_RESULTS_MAX - results_wanted)
+    /* A request that could never be met is no sign of a shortage. */
+    uint64_t most = shortage_is_exempt() ? AIO_RESULTS_MAX : shortage_share(AIO_RESULTS_MAX);
+    if (results > most ||
+        !shortage_admits(SHORTAGE_AIO, (uint64_t)results_wanted + results - 1, AIO_RESULTS_MAX))
         return -EAGAIN;
     const struct region what = {.node = ring_new(results),
                                 .shared = true,
@@ -237,6 +242,10 @@ int64_t linux_io_submit(uint64_t context, int64_t count, uint64_t orders)
         task_drop_scratch(task_current());
         if (error != 0)
             return i > 0 ? i : error;
+        if (i + 1 < count && thread_yield_is_due())
+            thread_yield();
+        if (task_current()->ends || process_current()->ending)
+            return i + 1;
     }
     return count;
 }

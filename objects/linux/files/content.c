@@ -126,12 +126,9 @@ static int64_t check_at(const struct file *file, uint64_t position, bool writes)
 }
 
 /* What has positions never lets wait. */
-static int64_t move_at(struct file *file, uint64_t at, size_t bytes, uint64_t position, bool writes)
+static int64_t move_piece_at(struct file *file, uint64_t at, size_t bytes, uint64_t position,
+                             bool writes)
 {
-    if (!program_could_have(at, bytes))
-        return -EFAULT;
-    if ((int64_t)(position + bytes) < 0)
-        return -EINVAL;
     if (!writes && file->kind == &file_regular) { /* no more of the buffer comes than is needed */
         uint64_t left = position < file->node->bytes ? file->node->bytes - position : 0;
         bytes = bytes < left ? bytes : left;
@@ -148,6 +145,24 @@ static int64_t move_at(struct file *file, uint64_t at, size_t bytes, uint64_t po
     if (moved > 0 && file->node != NULL)
         inotify_notify(file->node, writes ? IN_MODIFY : IN_ACCESS);
     return moved;
+}
+
+static int64_t move_at(struct file *file, uint64_t at, size_t bytes, uint64_t position, bool writes)
+{
+    if (!program_could_have(at, bytes))
+        return -EFAULT;
+    if ((int64_t)(position + bytes) < 0)
+        return -EINVAL;
+    bytes = bytes < CALL_BYTES_MAX ? bytes : CALL_BYTES_MAX;
+    for (size_t done = 0;;) {
+        size_t piece = bytes - done < READ_PIECE_BYTES ? bytes - done : READ_PIECE_BYTES;
+        int64_t moved = move_piece_at(file, at + done, piece, position + done, writes);
+        if (moved < 0)
+            return done > 0 ? (int64_t)done : moved;
+        done += (size_t)moved;
+        if ((size_t)moved < piece || done == bytes || !file_pause(file, done, piece))
+            return (int64_t)done;
+    }
 }
 
 int64_t linux_pread64(int number, uint64_t to, size_t bytes, uint64_t position)
@@ -182,7 +197,7 @@ static int64_t each_at(int number, uint64_t list, int count, uint64_t position, 
         if (moved < 0)
             return done > 0 ? done : moved;
         done += moved;
-        if ((size_t)moved < pieces[i].bytes)
+        if ((size_t)moved < pieces[i].bytes || !file_pause(file, (size_t)done, (size_t)moved))
             break;
     }
     return done;

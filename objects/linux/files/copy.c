@@ -19,22 +19,41 @@ static size_t repeat(char *piece, size_t got, size_t wanted)
     return wanted;
 }
 
-/* In pieces, until the source's end or a short one. The target waits as it does for a write; the
- * source stays until the call ends, whoever closes it. */
-static int64_t copy(struct file *target, struct file *source, uint64_t position, size_t bytes)
+/* At `position`, which others must not see as the file's. A file with content never waits. */
+static int64_t write_at(struct file *target, uint64_t position, const char *piece, size_t bytes)
 {
+    uint64_t before = target->position;
+    target->position = position;
+    int64_t written = file_write_own(target, piece, bytes);
+    target->position = before;
+    return written;
+}
+
+/* In pieces, until the source's end or a short one. The target waits as it does for a write; both
+ * stay until the call ends, whoever closes them. `to_position` NULL: the target's own. */
+static int64_t copy(struct file *target, const uint64_t *to_position, struct file *source,
+                    uint64_t position, size_t bytes)
+{
+    file_hold(source);
+    file_hold(target);
+    bytes = bytes < CALL_BYTES_MAX ? bytes : CALL_BYTES_MAX;
     char *piece = task_scratch(COPIED_AT_ONCE);
     size_t done = 0;
     int64_t moved = piece == NULL ? -ENOMEM : 1;
     while (moved > 0 && done < bytes) {
         size_t left = bytes - done, wanted = left < COPIED_AT_ONCE ? left : COPIED_AT_ONCE;
         size_t got = node_read(source->node, position + done, piece, wanted);
-        if (got > 0 && source->node == target->node && target->position == position + done + got &&
+        uint64_t to = to_position != NULL ? *to_position + done : target->position;
+        if (got > 0 && source->node == target->node && to == position + done + got &&
             (target->flags & O_APPEND) == 0)
             got = repeat(piece, got, wanted);
-        moved = got == 0 ? 0 : file_write_own(target, piece, got);
+        moved = got == 0              ? 0
+                : to_position != NULL ? write_at(target, to, piece, got)
+                                      : file_write_own(target, piece, got);
         done += moved > 0 ? (size_t)moved : 0;
         moved = moved == (int64_t)got ? moved : moved < 0 ? moved : 0;
+        if (moved > 0 && !file_pause(target, done, got))
+            break;
     }
     if (done > 0)
         inotify_notify(source->node, IN_ACCESS);
@@ -72,11 +91,9 @@ int64_t linux_sendfile(int to, int from, uint64_t offset, size_t bytes)
     if (source->kind != &file_regular || (target->flags & O_APPEND) != 0 || (int64_t)bytes < 0 ||
         (int64_t)(position + bytes) < 0)
         return -EINVAL;
-    source->references++;
-    int64_t sent = copy(target, source, position, bytes);
+    int64_t sent = copy(target, NULL, source, position, bytes);
     if (sent > 0)
         give_position(offset, source, position + (uint64_t)sent);
-    file_release(source);
     return sent;
 }
 
@@ -106,10 +123,7 @@ int64_t linux_copy_file_range(int from, uint64_t from_at, int to, uint64_t to_at
     bool overlaps = first < position + bytes && position < first + bytes;
     if (source->node == target->node && overlaps)
         return -EINVAL;
-    uint64_t before = target->position;
-    target->position = position;
-    int64_t copied = copy(target, source, first, bytes);
-    target->position = before;
+    int64_t copied = copy(target, &position, source, first, bytes);
     if (copied > 0) {
         give_position(from_at, source, first + (uint64_t)copied);
         give_position(to_at, target, position + (uint64_t)copied);

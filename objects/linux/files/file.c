@@ -242,8 +242,7 @@ uint64_t file_deadline(uint64_t patience_ns)
     return patience_ns == 0 ? ABI_NEVER : abi_clock() + patience_ns;
 }
 
-/* Others may close it meanwhile: the call goes on with it. */
-static void hold(struct file *file)
+void file_hold(struct file *file)
 {
     struct file **held = task_current()->held;
     if (held[0] == file || held[1] == file)
@@ -267,27 +266,26 @@ void files_let_go(struct task *task)
 
 int64_t file_wait(struct file *file, const void *what, uint64_t deadline_ns)
 {
-    hold(file);
+    file_hold(file);
     return task_wait(what, deadline_ns) != 0 ? -ERESTARTSYS : 0;
 }
 
 int64_t file_wait_for_change(struct file *file, uint64_t deadline_ns)
 {
     struct observer observer = {.kind = OBSERVER_TASK, .task = task_current()};
-    hold(file);
+    file_hold(file);
     observer_join(&observer, file);
     int64_t error = task_wait(task_current(), deadline_ns);
     observer_leave(&observer);
     return error;
 }
 
-/* Others run between the pieces of a long file. False: the process is to end. */
-static bool pause_between(struct file *file)
+bool file_pause(struct file *file, uint64_t done, uint64_t moved)
 {
     const struct task *task = task_current();
-    if (!thread_yield_is_due())
+    if (done / READ_PIECE_BYTES == (done - moved) / READ_PIECE_BYTES || !thread_yield_is_due())
         return true;
-    hold(file);
+    file_hold(file);
     thread_yield();
     return !task->ends && !task->process->ending;
 }
@@ -304,7 +302,8 @@ static int64_t read_once(struct file *file, uint64_t to, size_t bytes)
         if (got < 0)
             return done > 0 ? (int64_t)done : got;
         done += (size_t)got;
-        if ((size_t)got < piece || done == bytes || !file->kind->seeks || !pause_between(file))
+        if ((size_t)got < piece || done == bytes || !file->kind->seeks ||
+            !file_pause(file, done, piece))
             return (int64_t)done;
     }
 }
@@ -335,9 +334,11 @@ int64_t file_read(struct file *file, uint64_t to, size_t bytes)
 /* One try. What is written as a whole is read as a whole: of others a part will do. */
 static int64_t write_once(struct file *file, const void *own, uint64_t from, size_t bytes)
 {
+    bool in_parts = file->kind->seeks || file->kind == &file_pipe;
+    if ((in_parts || file->kind == &file_terminal) && bytes > READ_PIECE_BYTES)
+        bytes = READ_PIECE_BYTES;
     size_t reached = bytes;
     const void *data = own != NULL ? own : program_read(from, &reached);
-    bool in_parts = file->kind->seeks || file->kind == &file_pipe;
     if (reached < bytes && (reached == 0 || !in_parts))
         return -EFAULT;
     int64_t taken = file->kind->write(file, data, reached);
@@ -376,7 +377,7 @@ static int64_t write_all(struct file *file, const char *own, uint64_t from, size
             done += (size_t)taken;
             record->done += (size_t)taken;
             record->passed += (size_t)taken;
-            if (done >= bytes)
+            if (done >= bytes || !file_pause(file, done, (size_t)taken))
                 return (int64_t)done;
             continue;
         }
@@ -502,7 +503,7 @@ static int64_t move_pieces(int number, uint64_t at, int count, bool writes)
         if (moved < 0)
             return task_part(done, moved);
         done += moved;
-        if ((size_t)moved < pieces[i].bytes)
+        if ((size_t)moved < pieces[i].bytes || !file_pause(file, (size_t)done, (size_t)moved))
             break;
     }
     return done;

@@ -87,6 +87,11 @@ int64_t file_write_own(struct file *file, const void *data, size_t bytes);
 int64_t pieces_take(uint64_t at, int64_t count, struct piece **pieces);
 /* A number as the answer to an ioctl: 0 or -EFAULT. */
 int64_t control_tell(uint64_t argument, int32_t value);
+/* Keeps the file open until the call ends, whoever closes it. A call can hold two files. */
+void file_hold(struct file *file);
+/* A call has moved `moved` more bytes, `done` in all. After each READ_PIECE_BYTES others run, while
+ * the file is held. False: the task is to end. */
+bool file_pause(struct file *file, uint64_t done, uint64_t moved);
 /* Wait for an event while others may close the file. 0, or a negative error number. */
 int64_t file_wait(struct file *file, const void *what, uint64_t deadline_ns);
 /* Wait until the file's observers are told of a change. */

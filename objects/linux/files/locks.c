@@ -12,6 +12,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 
 #define END INT64_MAX
 
@@ -53,7 +54,8 @@ static const struct lock *find_other(const struct node *node, const struct lock 
 
 static struct lock *lock_new(void)
 {
-    struct lock *lock = lock_count == LOCKS_MAX ? NULL : malloc(sizeof *lock);
+    struct lock *lock =
+        shortage_admits(SHORTAGE_LOCKS, lock_count, LOCKS_MAX) ? malloc(sizeof *lock) : NULL;
     lock_count += lock != NULL;
     return lock;
 }
@@ -62,6 +64,17 @@ static void lock_free(struct lock *lock)
 {
     lock_count -= lock != NULL;
     free(lock);
+    shortage_released(SHORTAGE_LOCKS, lock_count, LOCKS_MAX);
+}
+
+/* Whether `wanted` lies strictly inside a lock of its owner, which may become two. */
+static bool splits(const struct node *node, const struct lock *wanted)
+{
+    const struct lock *lock = node->locks;
+    while (lock != NULL &&
+           !(is_kin(lock, wanted) && lock->first < wanted->first && lock->end > wanted->end))
+        lock = lock->next;
+    return lock != NULL;
 }
 
 /* Behind the owner's lower ones: who asks is told of the lowest, as on Linux. */
@@ -97,7 +110,7 @@ static void cut(struct node *node, struct lock *wanted, bool unlocks, struct loc
             behind.first = wanted->end;
             lock->end = wanted->first;
             link = &lock->next;
-            if (behind.first < behind.end) {
+            if (behind.first < behind.end && *rest != NULL) {
                 add(node, *rest, &behind);
                 *rest = NULL;
             }
@@ -172,8 +185,10 @@ static int64_t set(struct file *file, struct lock *wanted, bool unlocks, bool wa
         if (error != 0)
             return error;
     }
-    struct lock *lock = lock_new(), *rest = lock_new();
-    bool done = lock != NULL && rest != NULL;
+    /* Only what is needed, so that unlocking works when the table is full. */
+    bool needs_rest = splits(node, wanted);
+    struct lock *lock = unlocks ? NULL : lock_new(), *rest = needs_rest ? lock_new() : NULL;
+    bool done = (unlocks || lock != NULL) && (!needs_rest || rest != NULL);
     if (done)
         cut(node, wanted, unlocks, &rest);
     if (done && !unlocks) {

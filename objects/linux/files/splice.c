@@ -131,6 +131,8 @@ int64_t linux_splice(int from, uint64_t from_at, int to, uint64_t to_at, size_t 
         error = -EINVAL;
     if (error != 0)
         return error;
+    file_hold(source); /* while it waits for one, the other may be closed */
+    file_hold(target);
     int64_t moved = reads
                         ? from_pipe(source, target, to_at == 0 ? target : &target_at, bytes, flags)
                         : to_pipe(source, target, from_at == 0 ? source : &source_at, bytes, flags);
@@ -148,6 +150,8 @@ int64_t linux_tee(int from, int to, size_t bytes, unsigned flags)
     struct pipe *pipe = pipe_of(source), *copy = pipe_of(target);
     if (pipe == NULL || copy == NULL || pipe == copy)
         return -EINVAL;
+    file_hold(source); /* while it waits for one, the other may be closed */
+    file_hold(target);
     char *buffer = task_scratch(PIECE_BYTES);
     while (buffer != NULL && bytes > 0) {
         size_t room = pipe_room(copy), piece = bytes < room ? bytes : room;

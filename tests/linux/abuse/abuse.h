@@ -132,7 +132,7 @@ static inline void abuse_clean(void)
     pid_t child = fork();
     if (child == 0) {
         abuse_become_user();
-        REQUIRE(kill(-1, SIGKILL) == 0 || errno == ESRCH);
+        REQUIRE(kill(-1, SIGKILL) == 0 || errno == ESRCH || errno == EPERM);
         _exit(0);
     }
     abuse_wait_for(child);
