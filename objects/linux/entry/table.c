@@ -99,8 +99,7 @@ const struct call calls[CALLS] = {
                    "follow `CLONE_THREAD`: threads always share these, processes never do."),
     FULL(fork),
     FULL(vfork),
-    PARTIAL(execve, "Only x86-64 ELF programs and `#!` scripts. No address randomization. Timers "
-                    "of `timer_create` are not deleted."),
+    PARTIAL(execve, "Only x86-64 ELF programs and `#!` scripts. No address randomization."),
     FULL(exit),
     PARTIAL(wait4, "Resource usage as for `getrusage`."),
     FULL(kill),

@@ -9,6 +9,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/census.h"
 
 #define NEEDS_MORE (CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS)
 #define FLAGS_MAX 0x3ffffffffull
@@ -32,19 +33,6 @@ static int64_t check(const struct birth *birth)
     if ((flags & CLONE_SETTLS) != 0 && birth->tls >= PROGRAM_END)
         return -EPERM;
     return (flags & NEEDS_MORE) != 0 ? name_spaces_refuse() : 0;
-}
-
-/* A user may have as many as the limit says, but for root. */
-static bool may_have_more(void)
-{
-    const struct identity *own = identity_current();
-    uint64_t limit = process_limit(process_current(), RLIMIT_NPROC), count = 0;
-    if (limit >= THREADS_PROGRAM_MAX || own->users[REAL] == 0 ||
-        identity_can(own, CAP_SYS_RESOURCE) || identity_can(own, CAP_SYS_ADMIN))
-        return true;
-    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
-        count += task->identity.users[REAL] == own->users[REAL];
-    return count < limit;
 }
 
 static struct process *make_process(struct process *from, const struct birth *birth)
@@ -147,7 +135,7 @@ static int64_t clone(const struct birth *birth)
     if (error != 0)
         return error;
     bool is_thread = (birth->flags & CLONE_THREAD) != 0;
-    if (!may_have_more() || (!is_thread && (process = make_process(own, birth)) == NULL))
+    if (!census_admit(is_thread) || (!is_thread && (process = make_process(own, birth)) == NULL))
         return -EAGAIN;
     if ((birth->flags & CLONE_PIDFD) != 0)
         error = pidfd = tell_pidfd(process, birth->pidfd);

@@ -44,7 +44,10 @@ int64_t linux_getsid(int id)
 int64_t linux_setsid(void)
 {
     struct process *process = process_current();
-    if (process->group == process->id)
-        return -EPERM;
+    for (const struct process *other = processes_next(NULL); other != NULL;
+         other = processes_next(other)) {
+        if (other->group == process->id) /* that group would be in two sessions */
+            return -EPERM;
+    }
     return process->group = process->session = process->id;
 }

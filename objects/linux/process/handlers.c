@@ -13,8 +13,9 @@
 
 /* What the processor keeps of its large registers: as entry.S has it, just below the others. */
 #define FPU_BYTES 2784
-#define FPU_BYTES_OLD 512 /* by fxsave */
-#define MXCSR 24          /* where these stand in it */
+#define FPU_BYTES_SAVED 2688 /* with AVX-512 */
+#define FPU_BYTES_OLD 512    /* by fxsave */
+#define MXCSR 24             /* where these stand in it */
 #define PARTS 512
 #define PARTS_END 576
 
@@ -76,6 +77,19 @@ static size_t fpu_bytes(void)
            : (parts & 0xe0) != 0 ? FPU_BYTES
            : (parts & 4) != 0    ? 832
                                  : PARTS_END;
+}
+
+/* The processor leaves gaps when it saves its registers. They hold what earlier tasks have left on
+ * this stack. */
+static void clear_gaps(uint8_t *fpu)
+{
+    enum { X87 = 32, X87_BYTES = 10, SSE = 160, SSE_END = 416, AVX_END = 832, MASKS = 1088 };
+    fpu[5] = 0;
+    for (unsigned at = X87; at < SSE; at += 16)
+        memset(fpu + at + X87_BYTES, 0, 16 - X87_BYTES);
+    memset(fpu + SSE_END, 0, PARTS - SSE_END);
+    memset(fpu + AVX_END, 0, MASKS - AVX_END);
+    memset(fpu + FPU_BYTES_SAVED, 0, FPU_BYTES - FPU_BYTES_SAVED);
 }
 
 /* What the program may have written there must not make the processor fault. */
@@ -186,7 +200,9 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
     struct task *task = task_current();
     struct signal_action *action = &task->process->actions[info->number];
     uint64_t kept, at = place_frame(registers, action, &kept);
-    const uint8_t *fpu = fpu_of(registers);
+    uint8_t *fpu = fpu_of(registers);
+    if (fpu != NULL)
+        clear_gaps(fpu);
     struct signal_frame frame = {.returns_to = action->restorer,
                                  .stack = task->alternate,
                                  .machine = context_of(registers),

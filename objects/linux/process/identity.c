@@ -76,12 +76,24 @@ bool identity_is_same_user(const struct identity *other, unsigned by)
 bool identity_may_look_into(const struct identity *other, unsigned by)
 {
     const struct identity *own = identity_current();
+    uint64_t capabilities = by == FOR_FILES ? own->effective : own->permitted;
     return identity_can(own, CAP_SYS_PTRACE) ||
-           (!other->hides && (other->permitted & ~own->permitted) == 0 &&
+           (!other->hides && (other->permitted & ~capabilities) == 0 &&
             identity_is_same_user(other, by));
 }
 
 /* --- Changes ---------------------------------------------------------------------------------- */
+
+/* A new effective or file system id clears the dumpable flag and the parent-death signal. */
+static void note_ids(struct identity *identity, const uint32_t ids[IDS], uint32_t effective,
+                     uint32_t for_files)
+{
+    if (effective == ids[EFFECTIVE] && for_files == ids[FOR_FILES])
+        return;
+    identity->hides = true;
+    if (identity == identity_current())
+        process_current()->orphan_signal = 0;
+}
 
 /* Who stops being root loses what only root can. */
 static void set_users(struct identity *identity, uint32_t real, uint32_t effective, uint32_t saved)
@@ -89,7 +101,7 @@ static void set_users(struct identity *identity, uint32_t real, uint32_t effecti
     const uint32_t *users = identity->users;
     bool was_root = users[REAL] == 0 || users[EFFECTIVE] == 0 || users[SAVED] == 0;
     bool counted = users[EFFECTIVE] == 0;
-    identity->hides = identity->hides || effective != users[EFFECTIVE];
+    note_ids(identity, users, effective, effective);
     identity->users[REAL] = real;
     identity->users[EFFECTIVE] = identity->users[FOR_FILES] = effective;
     identity->users[SAVED] = saved;
@@ -108,7 +120,7 @@ static void set_users(struct identity *identity, uint32_t real, uint32_t effecti
 
 static void set_groups(struct identity *identity, uint32_t real, uint32_t effective, uint32_t saved)
 {
-    identity->hides = identity->hides || effective != identity->groups[EFFECTIVE];
+    note_ids(identity, identity->groups, effective, effective);
     identity->groups[REAL] = real;
     identity->groups[EFFECTIVE] = identity->groups[FOR_FILES] = effective;
     identity->groups[SAVED] = saved;
@@ -156,6 +168,13 @@ static bool are_own(const uint32_t ids[IDS], const uint32_t *wanted, unsigned co
     return true;
 }
 
+/* As setreuid(2) has it: the saved id cannot become the real one. */
+static bool may_swap(const uint32_t ids[IDS], uint32_t real, uint32_t effective)
+{
+    return (real == NOBODY || real == ids[REAL] || real == ids[EFFECTIVE]) &&
+           are_own(ids, &effective, 1);
+}
+
 #define NEW_OR(wanted, now) ((wanted) == NOBODY ? (now) : (wanted))
 
 int64_t linux_setresuid(uint32_t real, uint32_t effective, uint32_t saved)
@@ -172,8 +191,8 @@ int64_t linux_setresuid(uint32_t real, uint32_t effective, uint32_t saved)
 int64_t linux_setreuid(uint32_t real, uint32_t effective)
 {
     struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->users, wanted[] = {real, effective};
-    if (!identity_can(identity, CAP_SETUID) && !are_own(now, wanted, 2))
+    const uint32_t *now = identity->users;
+    if (!identity_can(identity, CAP_SETUID) && !may_swap(now, real, effective))
         return -EPERM;
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
@@ -210,8 +229,8 @@ int64_t linux_setresgid(uint32_t real, uint32_t effective, uint32_t saved)
 int64_t linux_setregid(uint32_t real, uint32_t effective)
 {
     struct identity *identity = &task_current()->identity;
-    const uint32_t *now = identity->groups, wanted[] = {real, effective};
-    if (!identity_can(identity, CAP_SETGID) && !are_own(now, wanted, 2))
+    const uint32_t *now = identity->groups;
+    if (!identity_can(identity, CAP_SETGID) && !may_swap(now, real, effective))
         return -EPERM;
     uint32_t counts = NEW_OR(effective, now[EFFECTIVE]);
     bool saves = real != NOBODY || (effective != NOBODY && effective != now[REAL]);
@@ -241,13 +260,14 @@ int64_t linux_setfsuid(uint32_t user)
     if (user == NOBODY ||
         (!identity_can(identity, CAP_SETUID) && !are_own(identity->users, &user, 1)))
         return before;
+    note_ids(identity, identity->users, identity->users[EFFECTIVE], user);
     identity->users[FOR_FILES] = user;
-    if ((identity->secure_bits & SECBIT_NO_SETUID_FIXUP) != 0)
-        return before;
-    if (before == 0 && user != 0)
+    bool fixes_up = (identity->secure_bits & SECBIT_NO_SETUID_FIXUP) == 0;
+    if (fixes_up && before == 0 && user != 0)
         identity->effective &= ~(uint64_t)FILE_CAPABILITIES;
-    if (before != 0 && user == 0)
+    if (fixes_up && before != 0 && user == 0)
         identity->effective |= identity->permitted & FILE_CAPABILITIES;
+    (void)identity_changed();
     return before;
 }
 
@@ -255,9 +275,12 @@ int64_t linux_setfsgid(uint32_t group)
 {
     struct identity *identity = &task_current()->identity;
     uint32_t before = identity->groups[FOR_FILES];
-    if (group != NOBODY &&
-        (identity_can(identity, CAP_SETGID) || are_own(identity->groups, &group, 1)))
-        identity->groups[FOR_FILES] = group;
+    if (group == NOBODY ||
+        (!identity_can(identity, CAP_SETGID) && !are_own(identity->groups, &group, 1)))
+        return before;
+    note_ids(identity, identity->groups, identity->groups[EFFECTIVE], group);
+    identity->groups[FOR_FILES] = group;
+    (void)identity_changed();
     return before;
 }
 

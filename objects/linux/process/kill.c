@@ -24,21 +24,29 @@ static bool may_signal(const struct process *process, int number)
            effective == theirs->users[REAL] || effective == theirs->users[SAVED];
 }
 
+/* For kill(-1). The first process is no init if it is an ordinary user's. */
+static bool is_among_all(const struct process *process)
+{
+    bool is_init = process->id == 1 && process->identity.users[REAL] == 0;
+    return process != process_current() && !is_init && !process->is_builtin;
+}
+
 /* `id` 0 and below: a group of processes, 0 the caller's own; -1: all others. */
 int64_t linux_kill(int id, int number)
 {
     if (number < 0 || number >= SIGNALS)
         return -EINVAL;
+    if (id == INT32_MIN)
+        return -ESRCH;
     const struct signal_info info = from_here(number, SI_USER);
     const struct task *task = id > 0 ? task_of(id) : NULL;
     struct process *only = task != NULL ? task->process : process_of(id);
     int group = id == 0 ? process_current()->group : -id, found = 0, sent = 0;
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        bool meant = id > 0 ? process == only
-                     : id == -1
-                         ? process != process_current() && process->id != 1 && !process->is_builtin
-                         : process->group == group;
+        bool meant = id > 0     ? process == only
+                     : id == -1 ? is_among_all(process)
+                                : process->group == group;
         if (!meant)
             continue;
         found++;
@@ -47,7 +55,9 @@ int64_t linux_kill(int id, int number)
         sent++;
         (void)signal_send_info(process, NULL, &info);
     }
-    return sent > 0 ? 0 : found > 0 ? -EPERM : -ESRCH;
+    if (found == 0)
+        return -ESRCH;
+    return sent > 0 || id == -1 ? 0 : -EPERM; /* Linux reports no EPERM for -1 */
 }
 
 static int64_t send_to_task(int group, int id, const struct signal_info *info)

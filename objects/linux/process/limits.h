@@ -18,7 +18,13 @@
 /* Up to here a program may raise its limit, as some do not begin otherwise. It does not get more. */
 #define FILES_TOLD_MAX 1048576
 #define SIGNALS_QUEUED_MAX \
-    4096                      /* of a process, or of a task, that nobody took yet: 150 bytes each */
+    4096 /* of a process, or of a task, that nobody took yet: 150 bytes each */
+/* Real-time signals that wait in the whole world: 5 MB. A process or task may have a few whatever
+ * others do, as the C library's threads depend on them. */
+#define SIGNALS_ALL_MAX 32768
+#define SIGNALS_SURE 8
+#define SIGNALS_A_TURN 32     /* that a task takes at once: each is a search of its queue */
+#define COPY_PAGES_A_TURN 256 /* of another process's memory */
 #define GROUPS_MAX 32         /* of a task, besides its own: they are copied with each fork */
 #define ROBUST_LOCKS_MAX 2048 /* that an ended thread held: Linux looks at so many, too */
 #define TURN_NS 10000000ull   /* for which a task computes while others want to */

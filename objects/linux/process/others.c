@@ -74,6 +74,18 @@ static uint64_t within_page(const struct piece *piece, uint64_t most)
     return piece->bytes < most ? piece->bytes : most;
 }
 
+/* Lets others run. Meanwhile the other process may end, or begin a program with more rights. */
+static bool pause_copying(int id, const struct process **other)
+{
+    const struct task *task = task_current();
+    if (!thread_yield_is_due())
+        return true;
+    uint32_t program = (*other)->programs;
+    thread_yield();
+    return !task->ends && !task->process->ending && find_other(id, other) == 0 &&
+           (*other)->programs == program;
+}
+
 static int64_t copy_pieces(int id, uint64_t own_at, uint64_t own_count, uint64_t other_at,
                            uint64_t other_count, bool writes)
 {
@@ -87,7 +99,9 @@ static int64_t copy_pieces(int id, uint64_t own_at, uint64_t own_count, uint64_t
         error = find_other(id, &other);
     if (error != 0)
         return error;
-    for (uint64_t i = 0, j = 0; i < own_count && j < other_count;) {
+    for (uint64_t i = 0, j = 0, steps = 1; i < own_count && j < other_count; steps++) {
+        if (steps % COPY_PAGES_A_TURN == 0 && !pause_copying(id, &other))
+            break;
         uint64_t bytes = within_page(&own[i], within_page(&theirs[j], PAGE_BYTES));
         if (bytes > 0 && !copy_part(other, theirs[j].at, own[i].at, bytes, writes))
             return done > 0 ? done : -EFAULT;

@@ -7,9 +7,20 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 
-static unsigned pidfd_ready(struct file *file)
+#define ID_OF_NOBODY INT32_MAX
+
+/* `state` has the process's time of birth, as its id may be used again; 0: it is not known. */
+static int id_of(const struct file *file)
 {
     const struct process *process = process_of((int)file->position);
+    bool is_other =
+        process != NULL && file->state != NULL && process->born_ns != (uintptr_t)file->state;
+    return is_other ? ID_OF_NOBODY : (int)file->position;
+}
+
+static unsigned pidfd_ready(struct file *file)
+{
+    const struct process *process = process_of(id_of(file));
     return process == NULL ? POLLIN | POLLHUP : process->ended ? POLLIN : 0;
 }
 
@@ -22,6 +33,7 @@ int64_t pidfd_number(int process, uint32_t flags)
     if (file == NULL)
         return -ENOMEM;
     file->position = (uint64_t)process;
+    file->state = (void *)(uintptr_t)process_of(process)->born_ns;
     file_await(file, processes_events(), NULL);
     return file_number(file, 0, true);
 }
@@ -29,7 +41,7 @@ int64_t pidfd_number(int process, uint32_t flags)
 int64_t pidfd_process(int number)
 {
     const struct file *file = file_of(number);
-    return file == NULL || file->kind != &pidfd_kind ? -EBADF : (int64_t)file->position;
+    return file == NULL || file->kind != &pidfd_kind ? -EBADF : id_of(file);
 }
 
 int64_t linux_pidfd_open(int id, uint32_t flags)

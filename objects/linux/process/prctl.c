@@ -49,14 +49,23 @@ static int64_t control_process(struct process *process, int what, uint64_t value
     }
 }
 
+/* The flag protects memory, so it is the same for all tasks that share it. */
+static void set_dumpable(const struct space *space, bool dumpable)
+{
+    for (struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (task->process->space == space)
+            task->identity.hides = task->process->identity.hides = !dumpable;
+    }
+}
+
 static int64_t control_identity(struct identity *identity, int what, uint64_t value)
 {
     switch (what) {
     case PR_SET_DUMPABLE:
         if (value > 1)
             return -EINVAL;
-        identity->hides = value == 0;
-        return identity_changed();
+        set_dumpable(process_current()->space, value == 1);
+        return 0;
     case PR_GET_DUMPABLE:
         return !identity->hides;
     case PR_SET_NO_NEW_PRIVS:

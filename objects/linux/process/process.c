@@ -7,10 +7,12 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
+#include "objects/core/state.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/terminals/terminal.h"
 
 #define ID_MAX \
@@ -20,6 +22,10 @@
 static struct process processes[PROCESSES_MAX];
 static unsigned processes_used; /* no process stands behind so many */
 static int last_id;
+STATE_VARIABLE(uint32_t, programs_begun);
+
+/* Earlier releases counted in each process, from 0. */
+#define PROGRAMS_FIRST 0x80000000u
 
 struct process *process_of(int id)
 {
@@ -86,19 +92,34 @@ void process_set_folder(struct process *process, struct node *folder)
     spot_set(&process->folder, (struct spot){mount_of(folder), folder});
 }
 
-void process_set_image(struct process *process, struct spot image)
+static void set_image(struct process *process, struct spot image)
 {
     if (process->image.node != NULL)
         process->image.node->runners--;
     if (image.node != NULL)
         image.node->runners++;
     spot_set(&process->image, image);
-    process->programs++;
+    process->programs = PROGRAMS_FIRST | ++STATE(programs_begun);
+}
+
+void process_set_image(struct process *process, struct spot image)
+{
+    const struct identity *identity = &process->identity;
+    set_image(process, image);
+    timers_end(process);
+    if (identity->users[EFFECTIVE] != identity->users[REAL] ||
+        identity->groups[EFFECTIVE] != identity->groups[REAL] || identity->has_gained)
+        process->orphan_signal = 0;
+    for (struct process *child = processes_next(NULL); child != NULL;
+         child = processes_next(child)) {
+        if (child->parent == process->id)
+            child->end_signal = SIGCHLD;
+    }
 }
 
 static void leave_tree(struct process *process)
 {
-    process_set_image(process, (struct spot){0});
+    set_image(process, (struct spot){0});
     spot_set(&process->folder, (struct spot){0});
     spot_set(&process->root, (struct spot){0});
 }
@@ -168,7 +189,7 @@ static bool inherit(struct process *process, const struct process *from)
     spot_hold(process->folder);
     spot_hold(process->root);
     process->image = (struct spot){0};
-    process_set_image(process, from->image);
+    set_image(process, from->image);
     return true;
 }
 
@@ -203,6 +224,7 @@ void process_drop(struct process *process)
     process_set_space(process, NULL);
     leave_tree(process);
     *process = (struct process){.id = 0};
+    census_note_free_process();
 }
 
 /* --- What parents are told -------------------------------------------------------------------- */
@@ -278,6 +300,7 @@ void process_reap(struct process *process, bool counts)
             parent->children_most_pages = most;
     }
     *process = (struct process){.id = 0}; /* zeros cost no memory */
+    census_note_free_process();
     task_event(processes);
 }
 
@@ -302,6 +325,7 @@ static void leave_children(const struct process *process)
         if (child->parent != process->id)
             continue;
         child->parent = child->parent_task = adopter;
+        child->end_signal = SIGCHLD; /* the adopter may be another user's */
         if (child->ended && adopter == 0)
             process_reap(child, false);
     }
@@ -344,7 +368,7 @@ void process_finish(struct process *process)
     bool forgotten =
         parent == NULL || parent->ended ||
         (is_usual && (action->handler == HANDLER_IGNORE || (action->flags & SA_NOCLDWAIT) != 0));
-    if (parent != NULL && process->end_signal != 0) {
+    if (parent != NULL && process->end_signal != 0 && process->end_signal < SIGNALS) {
         const struct signal_info info = process_info(process, process->end_signal, process->status);
         signal_send_info(parent, NULL, &info);
     }

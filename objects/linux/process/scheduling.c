@@ -23,8 +23,10 @@ struct scheduling scheduling_of_child(const struct scheduling *parent)
 bool scheduling_may_change(const struct identity *theirs)
 {
     const struct identity *own = identity_current();
-    return identity_can(own, CAP_SYS_NICE) || own->users[EFFECTIVE] == theirs->users[REAL] ||
-           own->users[EFFECTIVE] == theirs->users[EFFECTIVE];
+    bool is_own = own->users[EFFECTIVE] == theirs->users[REAL] ||
+                  own->users[EFFECTIVE] == theirs->users[EFFECTIVE];
+    return identity_can(own, CAP_SYS_NICE) ||
+           (is_own && (theirs->permitted & ~own->permitted) == 0);
 }
 
 static bool may_have_nice(const struct process *process, int nice)

@@ -23,6 +23,7 @@ static int64_t signals_read(struct file *file, void *buffer, size_t bytes)
     struct signal_info info;
     if (bytes < 128)
         return -EINVAL;
+    bytes = bytes / 128 < SIGNALS_A_TURN ? bytes : (size_t)SIGNALS_A_TURN * 128;
     for (uint64_t due; (due = told_by(file)) != 0 && bytes - done >= 128; done += 128) {
         uint32_t told[32] = {(uint32_t)signals_take(task_current(), due, &info)};
         told[1] = (uint32_t)info.error;

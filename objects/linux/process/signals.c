@@ -3,8 +3,11 @@
 #include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/signal_numbers.h"
 
 #define RED_ZONE_BYTES 128
@@ -19,6 +22,8 @@ struct queued_signal {
     struct queued_signal *next;
     struct signal_info info;
 };
+
+STATE_VARIABLE(uint32_t, queued_count); /* without those that an earlier release has queued */
 
 bool signal_is_ignored(const struct process *process, int number)
 {
@@ -42,8 +47,24 @@ static bool add_to_timer(struct signals *signals, const struct signal_info *info
     return queued != NULL;
 }
 
+/* For a real-time signal. The receiver counts, too, as a timer is no user. */
+static bool has_room(const struct process *process, const struct signals *signals)
+{
+    if (signals->queued >= process_limit(process, RLIMIT_SIGPENDING))
+        return false;
+    if (signals->queued < SIGNALS_SURE)
+        return true;
+    if (process->identity.users[EFFECTIVE] != 0 &&
+        STATE(queued_count) >= shortage_share(SIGNALS_ALL_MAX)) {
+        shortage_set(SHORTAGE_SIGNALS, true);
+        return false;
+    }
+    return shortage_admits(SHORTAGE_SIGNALS, STATE(queued_count), SIGNALS_ALL_MAX);
+}
+
 /* False: there is no room. Then it comes all the same, and tells nothing. */
-static bool queue(struct signals *signals, const struct signal_info *info, uint64_t limit)
+static bool queue(const struct process *process, struct signals *signals,
+                  const struct signal_info *info)
 {
     bool waits = (signals->bits & SIGNAL_BIT(info->number)) != 0;
     if (add_to_timer(signals, info))
@@ -51,7 +72,7 @@ static bool queue(struct signals *signals, const struct signal_info *info, uint6
     if (info->number < SIGRTMIN && waits)
         return info->code != SI_TIMER; /* which counts those that are lost */
     signals->bits |= SIGNAL_BIT(info->number);
-    bool fits = info->number < SIGRTMIN || signals->queued < limit;
+    bool fits = info->number < SIGRTMIN || has_room(process, signals);
     struct queued_signal *queued = fits ? malloc(sizeof *queued) : NULL;
     if (queued == NULL)
         return false;
@@ -59,7 +80,20 @@ static bool queue(struct signals *signals, const struct signal_info *info, uint6
     *(signals->last != NULL ? &signals->last->next : &signals->first) = queued;
     signals->last = queued;
     signals->queued++;
+    STATE(queued_count)++;
     return true;
+}
+
+/* `before`: the one behind which it stands; NULL: it is the first. */
+static void unqueue(struct signals *signals, struct queued_signal *before,
+                    struct queued_signal *queued)
+{
+    *(before != NULL ? &before->next : &signals->first) = queued->next;
+    signals->last = queued->next == NULL ? before : signals->last;
+    signals->queued--;
+    free(queued);
+    STATE(queued_count) -= STATE(queued_count) > 0;
+    shortage_released(SHORTAGE_SIGNALS, STATE(queued_count), SIGNALS_ALL_MAX);
 }
 
 static void take_from(struct signals *signals, int number, struct signal_info *info)
@@ -73,13 +107,10 @@ static void take_from(struct signals *signals, int number, struct signal_info *i
     bool more = false;
     if (found != NULL) {
         *info = found->info;
-        *(before != NULL ? &before->next : &signals->first) = found->next;
-        signals->last = found->next == NULL ? before : signals->last;
-        signals->queued--;
         for (const struct queued_signal *other = found->next; other != NULL && !more;
              other = other->next)
             more = other->info.number == number;
-        free(found);
+        unqueue(signals, before, found);
     }
     if (!more)
         signals->bits &= ~SIGNAL_BIT(number);
@@ -87,9 +118,17 @@ static void take_from(struct signals *signals, int number, struct signal_info *i
 
 static void forget(struct signals *signals, uint64_t bits)
 {
-    struct signal_info lost;
-    for (uint64_t left; (left = signals->bits & bits) != 0;)
-        take_from(signals, __builtin_ctzll(left) + 1, &lost);
+    if ((signals->bits & bits) == 0)
+        return;
+    signals->bits &= ~bits;
+    for (struct queued_signal *before = NULL, *queued = signals->first, *next; queued != NULL;
+         queued = next) {
+        next = queued->next;
+        if ((SIGNAL_BIT(queued->info.number) & bits) != 0)
+            unqueue(signals, before, queued);
+        else
+            before = queued;
+    }
 }
 
 void signals_drop(struct signals *signals)
@@ -115,12 +154,13 @@ int signals_take(struct task *task, uint64_t wanted, struct signal_info *info)
     own = (own & OWN_FAULTS) != 0 ? own & OWN_FAULTS : own;
     int number = __builtin_ctzll(own != 0 ? own : task->process->pending.bits & wanted) + 1;
     take_from(own != 0 ? &task->pending : &task->process->pending, number, info);
+    timers_note_taken(task->process, info);
     return number;
 }
 
 void signal_add(struct task *task, const struct signal_info *info)
 {
-    (void)queue(&task->pending, info, UINT64_MAX);
+    (void)queue(task->process, &task->pending, info);
 }
 
 /* --- Sending ---------------------------------------------------------------------------------- */
@@ -189,8 +229,7 @@ int64_t signal_send_info(struct process *process, struct task *task, const struc
         process_end(process, number);
         return 0;
     }
-    bool kept = queue(task != NULL ? &task->pending : &process->pending, info,
-                      process_limit(process, RLIMIT_SIGPENDING));
+    bool kept = queue(process, task != NULL ? &task->pending : &process->pending, info);
     if (taker != NULL && signal_is_due(taker))
         thread_wake(taker->thread);
     task_event(&signals_as_files);
@@ -215,6 +254,7 @@ bool signal_is_due(const struct task *task)
 
 uint64_t signals_poll(uint64_t now_ns)
 {
+    census_poll();
     return dues_poll(now_ns);
 }
 
@@ -269,17 +309,20 @@ static bool is_orphaned(const struct process *process)
 {
     for (const struct process *member = processes_next(NULL); member != NULL;
          member = processes_next(member)) {
+        if (member->group != process->group || member->ended)
+            continue;
         const struct process *parent = process_of(member->parent);
-        if (member->group == process->group && !member->ended && parent != NULL &&
-            parent->session == process->session && parent->group != process->group)
+        if (parent != NULL && parent->session == process->session &&
+            parent->group != process->group)
             return false;
     }
     return true;
 }
 
-/* The next signal that has a handler; 0: there is none. Others are dealt with. */
+/* The next signal that has a handler; 0: there is none. Others are dealt with. *taken counts the
+ * signals of this turn. */
 static int next_handled(struct registers *registers, struct interruption *interruption,
-                        struct signal_info *info)
+                        unsigned *taken, struct signal_info *info)
 {
     struct task *task = task_current();
     struct process *process = task->process;
@@ -293,6 +336,10 @@ static int next_handled(struct registers *registers, struct interruption *interr
         uint64_t due = signals_waiting(task) & ~task->blocked;
         if (due == 0)
             return 0;
+        if (++*taken % SIGNALS_A_TURN == 0) {
+            thread_yield();
+            continue;
+        }
         int number = signals_take(task, due, info);
         if (process->tracer != 0)
             number = info->number = trace_signal(registers, number);
@@ -319,7 +366,8 @@ void signals_deliver(struct registers *registers, int64_t restart)
         .number = restart,
         .is_open = restart >= 0 && (result == -ERESTARTSYS || result == -ERESTARTNOHAND)};
     struct signal_info info;
-    for (int number; (number = next_handled(registers, &interruption, &info)) != 0;) {
+    unsigned taken = 0;
+    for (int number; (number = next_handled(registers, &interruption, &taken, &info)) != 0;) {
         bool restarts = (task->process->actions[number].flags & SA_RESTART) != 0;
         if (interruption.is_open && restarts && result == -ERESTARTSYS)
             begin_again(registers, restart, 0);

@@ -101,7 +101,7 @@ struct process {
     struct space *space;
     struct spot folder, root;
     struct spot image; /* the file of its program */
-    uint32_t programs; /* how many it has begun */
+    uint32_t programs; /* identifies the program that it runs: each fork and exec gets a new one */
     struct signals pending;
     struct fdtable fdtable; /* its open files */
     uint64_t cpu_ns;        /* of tasks that have ended */
@@ -119,6 +119,7 @@ struct process {
     /* Part of the world itself: kill(-1) and the OOM killer spare it. See also entry/hooks.h. */
     bool is_builtin;
     bool tracer_is_privileged; /* it had CAP_SYS_PTRACE when tracing began */
+    bool has_no_cpu_timers;    /* none of its timers that count CPU time is armed */
     uint64_t reserved[8];
     struct identity identity;         /* of its first task */
     uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
@@ -138,7 +139,8 @@ struct call_record {
     uint64_t deadline_ns; /* until when it waits; 0: none was set */
     uint64_t done;        /* bytes that it has taken or given */
     uint64_t passed;      /* ... of them those that the call, made again, has skipped */
-    uint64_t reserved[8];
+    uint32_t proc_listed, proc_removed; /* work spent on directories of /proc (procfs/limits.h) */
+    uint64_t reserved[7];
 };
 
 /* The session (objects/session) for which a task works; the layer above sets it. Zeros: none. */
@@ -226,7 +228,8 @@ void process_set_space(struct process *process, struct space *space);
 void process_set_folder(struct process *process, struct node *folder);
 /* Where its relative paths begin; of the current process, where the current task's do. */
 struct spot *process_folder(struct process *process);
-/* It runs that file from now on; zeros: none. */
+/* It runs that file from now on, with the identity that it has for it. What the previous program
+ * has arranged to signal the process is cancelled, as in execve(2). */
 void process_set_image(struct process *process, struct spot image);
 uint64_t process_limit(const struct process *process, unsigned which);
 /* It stops, or goes on; its parent is told. */

@@ -71,10 +71,12 @@ static bool tell_child_usage(const struct process *process, uint64_t at)
 
 static void take_child(struct process *process)
 {
-    if (process->ended)
+    if (!process->ended)
+        process->stop_status = 0;
+    else if (process->parent == process_current()->id)
         process_reap(process, true);
     else
-        process->stop_status = 0;
+        process->tracer = 0; /* the status is its parent's to take */
 }
 
 int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage)

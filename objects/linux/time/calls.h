@@ -41,6 +41,10 @@ int64_t linux_timer_getoverrun(int number);
 int64_t linux_timer_delete(int number);
 /* The process has computed: what counts that may be due. */
 void timers_note_computing(struct process *process);
+/* A task of the process takes this signal. If its timer was put off, that goes on, and `info` gets
+ * the overruns since. */
+struct signal_info;
+void timers_note_taken(struct process *process, struct signal_info *info);
 /* The process has ended, or (the second alone) begins a new program. */
 void alarms_end(struct process *process);
 void timers_end(const struct process *process);

@@ -89,7 +89,7 @@ static int64_t named_cpu_ns(int clock)
         return -1;
     if ((clock & 4) != 0) {
         const struct task *task = id == 0 ? task_current() : task_of(id);
-        return task == NULL ? -1 : (int64_t)task_cpu_ns(task);
+        return task == NULL || task->process != process_current() ? -1 : (int64_t)task_cpu_ns(task);
     }
     const struct process *process = id == 0 ? process_current() : process_of(id);
     return process == NULL ? -1 : (int64_t)process_cpu_ns(process);

@@ -1,30 +1,62 @@
+/* The timers form a radix heap. List 0 has those that were due at `base_ns`. List n has those whose
+ * time differs from `base_ns` in bit n - 1 and in no higher one, so a lower list is due earlier.
+ * When the time of the lowest list comes, it becomes the base, and its timers move to lower lists.
+ * The other lists stay right, as the higher bits of the base have not changed. */
 #include "objects/linux/time/due.h"
 
 #include <stddef.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
+#include "objects/linux/time/limits.h"
 
-static struct due *first;
-static bool first_is_new; /* since dues_poll told its time */
+enum { LISTS = 64 }; /* times are below 2^63 */
+
+struct dues {
+    uint64_t base_ns, told_ns;
+    uint64_t used; /* a bit for each list that may have timers */
+    struct due *lists[LISTS];
+    uint64_t earliest_ns[LISTS]; /* of each list since it was empty; that timer may be off by now */
+};
+
+STATE_VARIABLE(struct dues, dues);
+static struct due *first; /* of those that have yet to move to their lists */
+static bool first_is_new; /* one is due before the time that dues_poll has told */
+
+static void unlink_due(const struct due *due)
+{
+    *due->link = due->next;
+    if (due->next != NULL)
+        due->next->link = due->link;
+}
+
+static void link_due(struct due *due)
+{
+    struct dues *all = &STATE(dues);
+    uint64_t at_ns = due->at_ns < INT64_MAX ? due->at_ns : INT64_MAX;
+    unsigned list =
+        at_ns <= all->base_ns ? 0 : 64 - (unsigned)__builtin_clzll(at_ns ^ all->base_ns);
+    if (all->lists[list] == NULL || at_ns < all->earliest_ns[list])
+        all->earliest_ns[list] = at_ns;
+    all->used |= 1ull << list;
+    due->link = &all->lists[list];
+    due->next = *due->link;
+    if (due->next != NULL)
+        due->next->link = &due->next;
+    *due->link = due;
+}
 
 void due_set(struct due *due, enum due_kind kind, uint64_t at_ns)
 {
-    if (due->at_ns != 0) {
-        *due->link = due->next;
-        if (due->next != NULL)
-            due->next->link = due->link;
-    }
+    if (due->at_ns != 0)
+        unlink_due(due);
     *due = (struct due){.kind = kind};
     if (at_ns == 0 || at_ns == ABI_NEVER)
         return;
-    struct due **link = &first;
-    while (*link != NULL && (*link)->at_ns <= at_ns)
-        link = &(*link)->next;
-    *due = (struct due){.next = *link, .link = link, .at_ns = at_ns, .kind = kind};
-    if (due->next != NULL)
-        due->next->link = &due->next;
-    *link = due;
-    first_is_new = first_is_new || first == due;
+    /* One that is set to the past again and again must not overtake those that wait in list 0. */
+    due->at_ns = at_ns > STATE(dues).base_ns ? at_ns : STATE(dues).base_ns + 1;
+    link_due(due);
+    first_is_new = first_is_new || at_ns < STATE(dues).told_ns;
 }
 
 bool dues_poll_is_due(void)
@@ -32,25 +64,63 @@ bool dues_poll_is_due(void)
     return first_is_new;
 }
 
-uint64_t dues_poll(uint64_t now_ns)
+static void expire(struct due *due, uint64_t now_ns)
 {
-    while (first != NULL && first->at_ns <= now_ns) {
-        struct due *due = first;
-        enum due_kind kind = due->kind;
-        due_set(due, kind, 0);
-        switch (kind) {
-        case DUE_FILE:
-            timer_file_is_due(due);
-            break;
-        case DUE_SIGNAL:
-            signal_timer_is_due(due, now_ns);
-            break;
-        case DUE_ALARM:
-            alarm_is_due(due, now_ns);
-            break;
+    enum due_kind kind = due->kind;
+    due_set(due, kind, 0);
+    switch (kind) {
+    case DUE_FILE:
+        timer_file_is_due(due);
+        break;
+    case DUE_SIGNAL:
+        signal_timer_is_due(due, now_ns);
+        break;
+    case DUE_ALARM:
+        alarm_is_due(due, now_ns);
+        break;
+    }
+}
+
+/* LISTS: all are empty. */
+static unsigned lowest_list(struct dues *all)
+{
+    while (all->used != 0 && all->lists[__builtin_ctzll(all->used)] == NULL)
+        all->used &= all->used - 1;
+    return all->used == 0 ? LISTS : (unsigned)__builtin_ctzll(all->used);
+}
+
+static uint64_t work(struct dues *all, uint64_t now_ns)
+{
+    for (unsigned expired = 0, moved = 0; expired < DUES_A_ROUND && moved < DUE_MOVES_A_ROUND;) {
+        if (first != NULL) {
+            struct due *due = first;
+            unlink_due(due);
+            link_due(due);
+            moved++;
+            continue;
+        }
+        unsigned list = lowest_list(all);
+        if (list == LISTS || all->earliest_ns[list] > now_ns)
+            return list == LISTS ? ABI_NEVER : all->earliest_ns[list];
+        if (list == 0) {
+            expire(all->lists[0], now_ns);
+            expired++;
+        } else {
+            all->base_ns = all->earliest_ns[list];
+            first = all->lists[list];
+            first->link = &first;
+            all->lists[list] = NULL;
         }
     }
+    return now_ns;
+}
+
+uint64_t dues_poll(uint64_t now_ns)
+{
+    uint64_t next_ns = work(&STATE(dues), now_ns);
     if (first_is_new) /* no page is written for nothing */
         first_is_new = false;
-    return first == NULL ? ABI_NEVER : first->at_ns;
+    if (STATE(dues).told_ns != next_ns)
+        STATE(dues).told_ns = next_ns;
+    return next_ns;
 }

@@ -1,6 +1,6 @@
 /* What happens by itself at a certain time: timers that programs read, and those that send signals.
  *
- * The next one stands first, so nothing is asked before its time, however many there are. */
+ * Setting one is O(1), and a round of the scheduler does bounded work, however many there are. */
 #ifndef OBJECTS_LINUX_TIME_DUE_H
 #define OBJECTS_LINUX_TIME_DUE_H
 
@@ -21,7 +21,7 @@ void due_set(struct due *due, enum due_kind kind, uint64_t at_ns);
 
 /* Each of these is off before its function is called, which may set it anew:
  * timer_file_is_due (files/timerfd.c), signal_timer_is_due and alarm_is_due (signal_timers.c).
- * Returns when the next one is due, or ABI_NEVER. */
+ * Returns when to ask again, which is no later than the next one is due, or ABI_NEVER. */
 uint64_t dues_poll(uint64_t now_ns);
 /* One is due earlier than that said: the scheduler has to ask again. */
 bool dues_poll_is_due(void);

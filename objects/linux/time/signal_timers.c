@@ -6,14 +6,32 @@
 #include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/time/due.h"
 #include "objects/linux/time/limits.h"
 
 #define US_PER_S 1000000
 #define NS_PER_S 1000000000ull
+
+STATE_VARIABLE(uint64_t, last_put_off_ns);
+
+/* When a periodic timer expires next whose signal is still pending, or was ignored. Nobody pays for
+ * such expiries with a turn, so all timers together get only so many. */
+static uint64_t put_off(uint64_t next_ns, uint64_t now_ns)
+{
+    uint64_t last_ns = STATE(last_put_off_ns);
+    uint64_t at_ns = (last_ns > now_ns ? last_ns : now_ns) + TIMER_IDLE_SPACING_NS;
+    if (at_ns > now_ns + TIMER_IDLE_DELAY_NS_MAX)
+        at_ns = now_ns + TIMER_IDLE_DELAY_NS_MAX;
+    if (next_ns == 0 || next_ns >= at_ns)
+        return next_ns;
+    STATE(last_put_off_ns) = at_ns;
+    return at_ns;
+}
 
 /* --- Alarms: three for each process ----------------------------------------------------------- */
 
@@ -31,9 +49,22 @@ void alarm_is_due(struct due *due, uint64_t now_ns)
     struct interval_timer *alarm = (struct interval_timer *)due;
     struct process *process = process_of(alarm->process);
     alarm->next_ns = alarm->interval_ns == 0 ? 0 : now_ns + alarm->interval_ns;
-    due_set(due, DUE_ALARM, alarm->next_ns);
-    if (process != NULL)
-        signal_send(process, NULL, SIGALRM);
+    if (process == NULL)
+        return;
+    unsigned queued = process->pending.queued;
+    signal_send(process, NULL, SIGALRM);
+    bool is_new = process->pending.queued > queued;
+    due_set(due, DUE_ALARM, is_new ? alarm->next_ns : put_off(alarm->next_ns, now_ns));
+}
+
+static void resume_alarm(struct interval_timer *alarm)
+{
+    if (alarm->due.at_ns <= alarm->next_ns || alarm->interval_ns == 0)
+        return;
+    uint64_t now_ns = abi_clock();
+    if (alarm->next_ns <= now_ns)
+        alarm->next_ns = now_ns + alarm->interval_ns;
+    due_set(&alarm->due, DUE_ALARM, alarm->next_ns);
 }
 
 static struct alarm_setting setting_of(const struct process *process, int which)
@@ -147,13 +178,15 @@ static bool counts_computing(const struct signal_timer *timer)
     return timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->clock == CLOCK_THREAD_CPUTIME_ID;
 }
 
+/* Of a timer of the current process. */
 static uint64_t counted_ns(const struct signal_timer *timer)
 {
     if (!counts_computing(timer))
         return abi_clock();
-    const struct task *task = timer->counted == 0 ? NULL : task_of(timer->counted);
-    const struct process *process = process_of(timer->process);
-    return task != NULL ? task_cpu_ns(task) : process != NULL ? process_cpu_ns(process) : 0;
+    if (timer->counted == 0)
+        return process_cpu_ns(process_current());
+    const struct task *task = task_of(timer->counted);
+    return task != NULL && task->process == process_current() ? task_cpu_ns(task) : 0;
 }
 
 static void set_timer(struct signal_timer *timer, uint64_t next_ns)
@@ -174,15 +207,46 @@ static void send(struct signal_timer *timer, uint64_t now_ns)
         .number = timer->signal,
         .code = SI_TIMER,
         .words = {(uint32_t)timer->number | (uint64_t)timer->missed << 32, timer->value}};
-    if (process == NULL || timer->signal == 0)
-        return;
-    struct task *task = timer->task == 0 ? NULL : task_of(timer->task);
-    timer->lost = signal_send_info(process, task, &info) == 0 ? 0 : told + 1;
+    bool is_new = false;
+    if (process != NULL && timer->signal != 0) {
+        struct task *task = timer->task == 0 ? NULL : task_of(timer->task);
+        if (task != NULL && task->process != process) /* the id is another's by now */
+            task = NULL;
+        const struct signals *pending = task != NULL ? &task->pending : &process->pending;
+        unsigned queued = pending->queued;
+        timer->lost = signal_send_info(process, task, &info) == 0 ? 0 : told + 1;
+        is_new = pending->queued > queued;
+    }
+    if (!is_new && !counts_computing(timer))
+        due_set(&timer->due, DUE_SIGNAL, put_off(timer->next_ns, now_ns));
 }
 
 void signal_timer_is_due(struct due *due, uint64_t now_ns)
 {
     send((struct signal_timer *)due, now_ns);
+}
+
+/* Only the clocks of the current task and of its process have advanced. */
+static void look_at_cpu_timers(struct process *process)
+{
+    const struct task *task = task_current();
+    uint64_t process_ns = process_cpu_ns(process), task_ns = task_cpu_ns(task);
+    unsigned sent = 0;
+    bool has_one = false;
+    for (struct signal_timer *timer = timers; timer != NULL && sent < DUES_A_ROUND;
+         timer = timer->next) {
+        if (timer->process != process->id || !counts_computing(timer) || timer->next_ns == 0)
+            continue;
+        has_one = true;
+        uint64_t now_ns = timer->counted == 0          ? process_ns
+                          : timer->counted == task->id ? task_ns
+                                                       : 0;
+        if (now_ns >= timer->next_ns) {
+            send(timer, now_ns);
+            sent++;
+        }
+    }
+    process->has_no_cpu_timers = !has_one;
 }
 
 void timers_note_computing(struct process *process)
@@ -197,21 +261,47 @@ void timers_note_computing(struct process *process)
     }
     if (process->limits[RLIMIT_CPU][0] != UINT64_MAX && !process->ended)
         look_at_limit(process);
-    for (struct signal_timer *timer = computing_count == 0 ? NULL : timers; timer != NULL;
-         timer = timer->next) {
-        uint64_t now_ns =
-            timer->process != process->id || !counts_computing(timer) ? 0 : counted_ns(timer);
-        if (timer->next_ns != 0 && now_ns >= timer->next_ns)
-            send(timer, now_ns);
-    }
+    if (computing_count > 0 && !process->has_no_cpu_timers)
+        look_at_cpu_timers(process);
 }
 
 static struct signal_timer *timer_of(int number)
 {
     struct signal_timer *timer = timers;
-    while (timer != NULL && (timer->number != number || timer->process != process_current()->id))
+    int process = process_current()->id;
+    while (timer != NULL && (timer->number != number || timer->process != process))
         timer = timer->next;
     return timer;
+}
+
+void timers_note_taken(struct process *process, struct signal_info *info)
+{
+    if (info->number == SIGALRM)
+        resume_alarm(&process->alarms[ITIMER_REAL]);
+    struct signal_timer *timer = info->code == SI_TIMER ? timer_of((int)info->words[0]) : NULL;
+    if (timer == NULL || timer->due.at_ns <= timer->next_ns || timer->interval_ns == 0)
+        return;
+    uint64_t now_ns = abi_clock();
+    uint64_t more =
+        now_ns < timer->next_ns ? 0 : (now_ns - timer->next_ns) / timer->interval_ns + 1;
+    uint64_t missed = (info->words[0] >> 32) + more;
+    timer->missed = missed < INT32_MAX ? (int)missed : INT32_MAX;
+    info->words[0] = (uint32_t)timer->number | (uint64_t)timer->missed << 32;
+    set_timer(timer, timer->next_ns + more * timer->interval_ns);
+}
+
+/* The lowest that the current process does not use. */
+static int free_number(void)
+{
+    uint64_t used[TIMERS_MAX / 64] = {0};
+    int process = process_current()->id, number = 0;
+    for (const struct signal_timer *timer = timers; timer != NULL; timer = timer->next) {
+        if (timer->process == process)
+            used[timer->number / 64] |= 1ull << timer->number % 64;
+    }
+    while ((used[number / 64] >> number % 64 & 1) != 0)
+        number++;
+    return number;
 }
 
 static int64_t check_event(const struct timer_event *event)
@@ -235,12 +325,12 @@ int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
     int64_t error = clock_exists(clock) ? check_event(&event) : -EINVAL;
     if (error != 0)
         return error;
-    struct signal_timer *timer = timer_count < TIMERS_MAX ? calloc(1, sizeof *timer) : NULL;
+    if (!shortage_admits(SHORTAGE_TIMERS, timer_count, TIMERS_MAX))
+        return -EAGAIN;
+    struct signal_timer *timer = calloc(1, sizeof *timer);
     if (timer == NULL)
         return -EAGAIN;
-    int number = 0;
-    while (timer_of(number) != NULL)
-        number++;
+    int number = free_number();
     *timer = (struct signal_timer){
         .next = timers,
         .process = process_current()->id,
@@ -263,10 +353,12 @@ int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
 
 static struct linux_timer_setting told_of(const struct signal_timer *timer)
 {
-    uint64_t now_ns = counted_ns(timer);
-    return (struct linux_timer_setting){
-        .interval = linux_time_of(timer->interval_ns),
-        .value = linux_time_of(timer->next_ns > now_ns ? timer->next_ns - now_ns : 0)};
+    uint64_t now_ns = counted_ns(timer), next_ns = timer->next_ns;
+    if (next_ns != 0 && next_ns <= now_ns && timer->interval_ns != 0)
+        next_ns += ((now_ns - next_ns) / timer->interval_ns + 1) * timer->interval_ns;
+    return (struct linux_timer_setting){.interval = linux_time_of(timer->interval_ns),
+                                        .value =
+                                            linux_time_of(next_ns > now_ns ? next_ns - now_ns : 0)};
 }
 
 int64_t linux_timer_gettime(int number, uint64_t told)
@@ -293,6 +385,7 @@ int64_t linux_timer_settime(int number, int flags, uint64_t new, uint64_t old)
     timer->missed = 0;
     timer->interval_ns = ns_of(&wanted.interval);
     uint64_t value_ns = ns_of(&wanted.value);
+    process_current()->has_no_cpu_timers &= !counts_computing(timer);
     if (counts_computing(timer))
         set_timer(timer, value_ns == 0 || absolute ? value_ns : counted_ns(timer) + value_ns);
     else
@@ -310,7 +403,7 @@ static void remove_timer(struct signal_timer **link)
 {
     struct signal_timer *timer = *link;
     due_set(&timer->due, DUE_SIGNAL, 0);
-    timer_count--;
+    shortage_released(SHORTAGE_TIMERS, --timer_count, TIMERS_MAX);
     computing_count -= counts_computing(timer);
     *link = timer->next;
     free(timer);
