@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/files/pipes.h"
+#include "objects/linux/terminals/limits.h"
 
 void line_init(struct line *line, struct pipe *typed, struct pipe *screen)
 {
@@ -70,9 +71,11 @@ static bool put(struct line *line, char letter)
 
 int64_t line_write(struct line *line, const char *text, size_t bytes)
 {
-    size_t plain = 0, done = 0;
     bool changes = (line->modes.c_oflag & OPOST) != 0;
-    while (plain < bytes && !(changes && (text[plain] == '\n' || text[plain] == '\r')))
+    if (changes && bytes > TERMINAL_PIECE_BYTES)
+        bytes = TERMINAL_PIECE_BYTES;
+    size_t plain = changes ? 0 : bytes, done = 0;
+    while (plain < bytes && text[plain] != '\n' && text[plain] != '\r')
         plain++;
     if (plain > 0) {
         size_t room = pipe_room(line->screen);
@@ -109,7 +112,8 @@ static bool is_rest(const struct line *line, char letter)
 static bool erase(struct line *line)
 {
     size_t left = line->edited_bytes;
-    while (left > 0 && is_rest(line, line->edited[--left]))
+    while (left > 0 && is_rest(line, line->edited[--left]) &&
+           line->edited_bytes - left < LETTER_BYTES_MAX)
         ;
     if (line->edited_bytes == 0 || is_rest(line, line->edited[left]))
         return false;
@@ -146,7 +150,9 @@ static void finish(struct line *line)
     line->edited_bytes = 0;
 }
 
-static bool take_signal(struct line *line, uint8_t key)
+/* *sent has a bit for each signal that was sent already: no program has run since, so another one
+ * would only cost a search of all processes. */
+static bool take_signal(struct line *line, uint8_t key, uint32_t *sent)
 {
     const cc_t *keys = line->modes.c_cc;
     int number = key == keys[VINTR]   ? SIGINT
@@ -157,7 +163,9 @@ static bool take_signal(struct line *line, uint8_t key)
         return false;
     echo(line, key);
     line->edited_bytes = 0;
-    line_signal(line, number);
+    if ((*sent >> number & 1) == 0)
+        line_signal(line, number);
+    *sent |= 1u << number;
     return true;
 }
 
@@ -183,7 +191,7 @@ static void edit(struct line *line, uint8_t key)
     }
 }
 
-static void take_key(struct line *line, uint8_t key)
+static void take_key(struct line *line, uint8_t key, uint32_t *sent)
 {
     tcflag_t modes = line->modes.c_iflag;
     if (key == '\r' && (modes & IGNCR) != 0)
@@ -192,7 +200,7 @@ static void take_key(struct line *line, uint8_t key)
         key = '\n';
     else if (key == '\n' && (modes & INLCR) != 0)
         key = '\r';
-    if (take_signal(line, key))
+    if (take_signal(line, key, sent))
         return;
     if (edits(line)) {
         edit(line, key);
@@ -207,11 +215,12 @@ static void take_key(struct line *line, uint8_t key)
 void line_work(struct line *line)
 {
     char key;
+    uint32_t sent = 0;
     /* A line that is full still takes its end. */
     while (line->ready_bytes + (edits(line) && line->ready_bytes > 0 ? line->edited_bytes : 0) <
                LINE_BYTES_MAX - 1 &&
            line->count < LINES_MAX && pipe_take(line->typed, &key, 1) == 1)
-        take_key(line, (uint8_t)key);
+        take_key(line, (uint8_t)key, &sent);
 }
 
 /* With line editing or without: what is there by then is read in one. */
@@ -251,7 +260,7 @@ void line_interrupt(struct line *line, const char *keys, size_t bytes)
         if ((line->modes.c_lflag & ISIG) != 0 && key != 0 &&
             (key == own[VINTR] || key == own[VQUIT] || key == own[VSUSP])) {
             line_flush(line);
-            (void)take_signal(line, key);
+            (void)take_signal(line, key, &(uint32_t){0});
             return;
         }
     }

@@ -16,8 +16,12 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/terminals/limits.h"
 #include "objects/linux/terminals/line.h"
+
+#define TTY_GROUP 5 /* as Debian mounts devpts: only that group may write to others' terminals */
 
 struct terminal {
     struct line line; /* first: its signals come back here */
@@ -44,7 +48,8 @@ static void signal_group(const struct terminal *terminal, int number)
 {
     for (struct process *process = processes_next(NULL); process != NULL && terminal->group > 0;
          process = processes_next(process)) {
-        if (process->group == terminal->group)
+        /* The group may have ended, and its id be that of another user's by now. */
+        if (process->group == terminal->group && process->session == terminal->session)
             signal_send(process, NULL, number);
     }
 }
@@ -96,14 +101,17 @@ void terminals_end_session(int session)
 }
 
 /* Only the first process of a session that has no terminal yet may take one; root also one that
- * others have. */
-static int64_t take(struct terminal *terminal, bool steals)
+ * others have. As /dev/tty then opens it for reading, the file must allow that. */
+static int64_t take(const struct file *file, bool steals)
 {
+    struct terminal *terminal = file->state;
     const struct process *process = process_current();
+    bool is_admin = identity_can(identity_current(), CAP_SYS_ADMIN);
+    bool reads = (file->flags & O_ACCMODE) == O_RDONLY || (file->flags & O_ACCMODE) == O_RDWR;
     if (terminal->session == process->session)
         return 0;
     if (process->session != process->id || terminal_of(process->session) != NULL ||
-        (terminal->session != 0 && !steals))
+        (terminal->session != 0 && !(steals && is_admin)) || (!reads && !is_admin))
         return -EPERM;
     terminal_set_session(terminal, process->session);
     return 0;
@@ -206,8 +214,9 @@ static int64_t set_window(struct terminal *terminal, uint64_t argument)
     return 0;
 }
 
-static int64_t control(struct terminal *terminal, uint64_t request, uint64_t argument)
+static int64_t control(const struct file *file, uint64_t request, uint64_t argument)
 {
+    struct terminal *terminal = file->state;
     switch (NUMBER_OF((uint32_t)request)) {
     case TCGETS:
     case TCSETS:
@@ -223,7 +232,7 @@ static int64_t control(struct terminal *terminal, uint64_t request, uint64_t arg
     case TIOCSWINSZ:
         return set_window(terminal, argument);
     case TIOCSCTTY:
-        return take(terminal, argument != 0 && identity_can(identity_current(), CAP_SYS_ADMIN));
+        return take(file, argument != 0);
     case TCSBRK:
     case TCSBRKP:
     case TCXONC:
@@ -278,8 +287,31 @@ static int64_t program_control(struct file *file, uint64_t request, uint64_t arg
     case TCFLSH:
         return flush(terminal, argument, false);
     default:
-        return control(terminal, request, argument);
+        return control(file, request, argument);
     }
+}
+
+static unsigned count_terminals(void)
+{
+    unsigned count = 0;
+    for (const struct terminal *terminal = terminals; terminal != NULL; terminal = terminal->next)
+        count++;
+    return count;
+}
+
+static void free_pipe(struct pipe *pipe)
+{
+    if (pipe == NULL)
+        return;
+    pipe_leave(pipe, true);
+    pipe_leave(pipe, false);
+}
+
+static void free_terminal(struct terminal *terminal)
+{
+    free_pipe(terminal->keys);
+    free_pipe(terminal->screen);
+    free(terminal);
 }
 
 static void free_if_unused(struct terminal *terminal)
@@ -290,11 +322,8 @@ static void free_if_unused(struct terminal *terminal)
     while (*link != terminal)
         link = &(*link)->next;
     *link = terminal->next;
-    pipe_leave(terminal->keys, true);
-    pipe_leave(terminal->keys, false);
-    pipe_leave(terminal->screen, true);
-    pipe_leave(terminal->screen, false);
-    free(terminal);
+    free_terminal(terminal);
+    shortage_released(SHORTAGE_TERMINALS, count_terminals(), TERMINALS_MAX);
 }
 
 static void program_close(struct file *file)
@@ -330,7 +359,7 @@ static int64_t program_open(struct file *file)
         return -EIO;
     attach(file, terminal);
     if ((file->flags & O_NOCTTY) == 0)
-        (void)take(terminal, false);
+        (void)take(file, false);
     return 0;
 }
 
@@ -361,37 +390,56 @@ struct file *terminal_file(struct terminal *terminal)
 
 /* --- The user's end --------------------------------------------------------------------------- */
 
+/* There are fewer than TERMINALS_MAX. */
 static int free_number(void)
 {
+    bool used[TERMINALS_MAX] = {false};
     int number = 0;
-    for (const struct terminal *terminal = terminals; terminal != NULL;) {
-        bool taken = terminal->number == number && !terminal->user_gone;
-        number += taken;
-        terminal = taken ? terminals : terminal->next;
+    for (const struct terminal *terminal = terminals; terminal != NULL; terminal = terminal->next) {
+        if (!terminal->user_gone && terminal->number < TERMINALS_MAX)
+            used[terminal->number] = true;
     }
+    while (used[number])
+        number++;
     return number;
+}
+
+static bool add_node(struct terminal *terminal)
+{
+    char name[16];
+    uint32_t number = (uint32_t)terminal->number;
+    (void)snprintf(name, sizeof name, "%u", number);
+    struct node *folder = volume_of_type(VOLUME_TERMINALS)->root;
+    folder_remove(folder, name); /* an archive may have brought one */
+    struct node *node = folder_add(folder, name, S_IFCHR | 0620);
+    if (node == NULL)
+        return false;
+    node->group = TTY_GROUP;
+    node->device = &program_kind;
+    node->device_number = 0x8800u | (number & 255) | (number & ~255u) << 12;
+    node->bound = terminal;
+    node->opened++;
+    terminal->node = node;
+    return true;
 }
 
 struct terminal *terminal_new(void)
 {
+    if (!shortage_admits(SHORTAGE_TERMINALS, count_terminals(), TERMINALS_MAX))
+        return NULL;
     struct terminal *terminal = calloc(1, sizeof *terminal);
     if (terminal == NULL)
         return NULL;
     terminal->keys = pipe_new();
     terminal->screen = pipe_new();
-    line_init(&terminal->line, terminal->keys, terminal->screen);
     terminal->number = free_number();
+    if (terminal->keys == NULL || terminal->screen == NULL || !add_node(terminal)) {
+        free_terminal(terminal);
+        return NULL;
+    }
+    line_init(&terminal->line, terminal->keys, terminal->screen);
     terminal->next = terminals;
     terminals = terminal;
-    char name[16];
-    (void)snprintf(name, sizeof name, "%d", terminal->number);
-    struct node *folder = volume_of_type(VOLUME_TERMINALS)->root;
-    folder_remove(folder, name); /* an archive may have brought one */
-    terminal->node = folder_add(folder, name, S_IFCHR | 0620);
-    terminal->node->device = &program_kind;
-    terminal->node->device_number = 0x8800u | (uint32_t)terminal->number;
-    terminal->node->bound = terminal;
-    terminal->node->opened++;
     return terminal;
 }
 
@@ -444,6 +492,7 @@ void terminal_leave(struct terminal *terminal)
     signal_group(terminal, SIGHUP);
     signal_group(terminal, SIGCONT);
     struct node *node = terminal->node;
+    terminal->node = NULL;
     node->bound = NULL;
     folder_remove(node->parent, name);
     node->opened--;
@@ -475,6 +524,7 @@ static int64_t user_read(struct file *file, void *buffer, size_t bytes)
 static int64_t user_write(struct file *file, const void *data, size_t bytes)
 {
     struct terminal *terminal = file->state;
+    bytes = bytes < TERMINAL_PIECE_BYTES ? bytes : TERMINAL_PIECE_BYTES;
     int64_t taken = pipe_put(terminal->keys, data, bytes);
     line_work(&terminal->line);
     return taken;
@@ -510,7 +560,7 @@ static int64_t user_control(struct file *file, uint64_t request, uint64_t argume
     case TCFLSH:
         return flush(terminal, argument, true);
     default:
-        return control(terminal, request, argument);
+        return control(file, request, argument);
     }
 }
 
@@ -523,7 +573,7 @@ static int64_t user_open(struct file *file)
 {
     struct terminal *terminal = terminal_new();
     if (terminal == NULL)
-        return -ENOMEM;
+        return (shortages_now() >> SHORTAGE_TERMINALS & 1) != 0 ? -ENOSPC : -ENOMEM;
     file->state = terminal;
     file_await(file, terminal->screen, terminal->keys);
     return 0;

@@ -14,6 +14,7 @@ struct pipe;
 struct terminal;
 struct termios;
 
+/* NULL: there are too many, or there is no memory. */
 struct terminal *terminal_new(void);
 /* The programs' end. NULL: there is no memory. */
 struct file *terminal_file(struct terminal *terminal);
