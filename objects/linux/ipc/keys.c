@@ -27,9 +27,7 @@ int64_t keyed_find(const struct keyed_table *table, int32_t key, int flags, stru
             return -EEXIST;
         return keyed_may(*found, (unsigned)(flags >> 6 | flags >> 3 | flags) & 7);
     }
-    if (key != IPC_PRIVATE && (flags & IPC_CREAT) == 0)
-        return -ENOENT;
-    return table->count == KEYED_MAX ? -ENOSPC : 0;
+    return key != IPC_PRIVATE && (flags & IPC_CREAT) == 0 ? -ENOENT : 0;
 }
 
 int64_t keyed_add(struct keyed_table *table, struct keyed *keyed, int32_t key, int flags)
@@ -70,6 +68,13 @@ void *keyed_of(const struct keyed_table *table, int number)
 {
     struct keyed *keyed = keyed_at(table, number);
     return keyed != NULL && keyed->number == number ? keyed : NULL;
+}
+
+void *keyed_next(const struct keyed_table *table, uint64_t *place)
+{
+    while (*place < table->end && table->places[*place] == NULL)
+        ++*place;
+    return *place < table->end ? table->places[(*place)++] : NULL;
 }
 
 int64_t keyed_last_place(const struct keyed_table *table)

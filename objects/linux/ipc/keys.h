@@ -27,15 +27,17 @@ struct keyed_table {
     struct keyed *places[KEYED_MAX];
 };
 
-/* Of a call like shmget. 0 with *found NULL: a new one is to be made, and there is a place for it.
- * -ENOENT, -EEXIST, -EACCES, -ENOSPC. */
+/* Of a call like shmget. 0 with *found NULL: a new one is to be made. -ENOENT, -EEXIST, -EACCES. */
 int64_t keyed_find(const struct keyed_table *table, int32_t key, int flags, struct keyed **found);
-/* After keyed_find. It is borrowed until keyed_remove. Returns its number. */
+/* After keyed_find, if there are fewer than KEYED_MAX. It is borrowed until keyed_remove. Returns
+ * its number. */
 int64_t keyed_add(struct keyed_table *table, struct keyed *keyed, int32_t key, int flags);
 void keyed_remove(struct keyed_table *table, const struct keyed *keyed);
 /* By its number, or by its place. NULL: there is none. */
 void *keyed_of(const struct keyed_table *table, int number);
 void *keyed_at(const struct keyed_table *table, int place);
+/* The first from *place on, which then is the place behind it. NULL: there is none. */
+void *keyed_next(const struct keyed_table *table, uint64_t *place);
 /* What IPC_INFO returns. */
 int64_t keyed_last_place(const struct keyed_table *table);
 

@@ -5,13 +5,19 @@
 
 #include "objects/linux/ipc/limits.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 
 static size_t letters_bytes;
 
 int64_t letter_new(uint64_t from, size_t bytes, int64_t mark, struct letter **letter)
 {
     size_t all = sizeof **letter + bytes;
-    struct letter *made = letters_bytes + all > MESSAGES_ALL_BYTES_MAX ? NULL : malloc(all);
+    if (!shortage_admits(SHORTAGE_MESSAGES, letters_bytes + all - 1, MESSAGES_ALL_BYTES_MAX)) {
+        /* One huge message is no shortage. */
+        shortage_released(SHORTAGE_MESSAGES, letters_bytes, MESSAGES_ALL_BYTES_MAX);
+        return -ENOMEM;
+    }
+    struct letter *made = malloc(all);
     if (made == NULL)
         return -ENOMEM;
     *made = (struct letter){.mark = mark, .bytes = bytes};
@@ -27,6 +33,7 @@ int64_t letter_new(uint64_t from, size_t bytes, int64_t mark, struct letter **le
 void letter_free(struct letter *letter)
 {
     letters_bytes -= sizeof *letter + letter->bytes;
+    shortage_released(SHORTAGE_MESSAGES, letters_bytes, MESSAGES_ALL_BYTES_MAX);
     free(letter);
 }
 

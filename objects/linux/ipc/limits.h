@@ -5,11 +5,16 @@
 
 #define KEYED_MAX 32000   /* of each kind, as on Linux; places that were never used cost nothing */
 #define SEGMENTS_MAX 4096 /* likewise */
+#define KEYED_PART_LINES 64 /* of a file in /proc/sysvipc that are made at a time */
 
 #define SEMAPHORES_MAX 32000         /* in a set, as Linux has it */
 #define SEMAPHORES_ALL_MAX 262144    /* 4 MiB; PostgreSQL takes one for each client */
 #define SEMAPHORE_OPERATIONS_MAX 500 /* in a call, as on Linux */
 #define SEMAPHORE_VALUE_MAX 32767    /* likewise */
+/* For SEM_UNDO, of all processes. The end of each process searches all records, so each counts as
+ * so many bytes more than it has. */
+#define UNDO_ALL_BYTES_MAX (8u << 20)
+#define UNDO_RECORD_BYTES 128
 
 #define MESSAGE_BYTES_MAX 8192              /* of either kind of queue, as on Linux */
 #define MESSAGES_BYTES_USUAL 16384          /* that a queue with a key holds; root may raise it */

@@ -18,6 +18,7 @@
 #include "objects/linux/ipc/letters.h"
 #include "objects/linux/ipc/limits.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/mounts/volume.h"
 
 #define STATE_BYTES 80 /* of the line that is read there */
@@ -34,7 +35,8 @@ struct named_queue {
     unsigned receivers; /* that wait */
     int noticed;        /* the process that is told of a message in the empty queue; 0: none */
     struct notice notice;
-    uint64_t reserved[2];
+    uint32_t noticed_program; /* `programs` of that process when it asked; 0: not known */
+    uint64_t reserved[1];
 };
 
 /* --- As a file -------------------------------------------------------------------------------- */
@@ -81,6 +83,7 @@ static void queue_end(struct node *node)
     struct named_queue *queue = node->bound;
     letters_clear(&queue->letters);
     free(queue);
+    shortage_released(SHORTAGE_POSIX_QUEUES, volume_of_type(VOLUME_QUEUES)->nodes, QUEUES_MAX);
 }
 
 KEPT(180)
@@ -114,8 +117,10 @@ static int64_t look_for(uint64_t name, struct place *place)
 static int64_t check_sizes(const struct mq_attr *sizes)
 {
     bool is_free = identity_can(identity_current(), CAP_SYS_RESOURCE);
-    if (!is_free && volume_of_type(VOLUME_QUEUES)->nodes > QUEUES_MAX)
+    if (!is_free && volume_of_type(VOLUME_QUEUES)->nodes > QUEUES_MAX) {
+        shortage_set(SHORTAGE_POSIX_QUEUES, true);
         return -ENOSPC;
+    }
     if (sizes->mq_maxmsg <= 0 || sizes->mq_msgsize <= 0 ||
         sizes->mq_maxmsg > (is_free ? QUEUE_MESSAGES_MAX : QUEUE_MESSAGES_USUAL) ||
         sizes->mq_msgsize > (is_free ? QUEUE_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX))
@@ -223,6 +228,10 @@ static void give_notice(struct named_queue *queue)
                   queue->notice.value}};
     struct process *process = process_of(queue->noticed);
     queue->noticed = 0;
+    /* A later program has not asked, and may have more rights than the one that did. */
+    if (process != NULL && queue->noticed_program != 0 &&
+        queue->noticed_program != process->programs)
+        return;
     if (process != NULL && queue->notice.how == SIGEV_SIGNAL && info.number != 0)
         (void)signal_send_info(process, NULL, &info);
 }
@@ -316,6 +325,7 @@ int64_t linux_mq_notify(int number, uint64_t event)
     if (queue->noticed != 0)
         return -EBUSY;
     queue->noticed = process_current()->id;
+    queue->noticed_program = process_current()->programs;
     queue->notice = notice;
     return 0;
 }

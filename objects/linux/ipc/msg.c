@@ -8,6 +8,7 @@
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/ipc/letters.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/process/task.h"
 
@@ -28,6 +29,8 @@ int64_t linux_msgget(int32_t key, int flags)
     int64_t error = keyed_find(&keyed_queues, key, flags, &found);
     if (error != 0 || found != NULL)
         return error != 0 ? error : found->number;
+    if (!shortage_admits(SHORTAGE_MESSAGE_QUEUES, keyed_queues.count, KEYED_MAX))
+        return -ENOSPC;
     struct keyed_queue *queue = calloc(1, sizeof *queue);
     if (queue == NULL)
         return -ENOMEM;
@@ -192,6 +195,7 @@ static int64_t remove_queue(struct keyed_queue *queue)
     if (error != 0)
         return error;
     keyed_remove(&keyed_queues, &queue->keyed);
+    shortage_released(SHORTAGE_MESSAGE_QUEUES, keyed_queues.count, KEYED_MAX);
     letters_clear(&queue->letters);
     task_event(queue);
     free(queue);
@@ -216,21 +220,22 @@ int64_t linux_msgctl(int number, int command, uint64_t told)
     return error == 0 && by_place ? queue->keyed.number : error;
 }
 
-int64_t proc_fill_queues(struct text *text, const struct node *node)
+int64_t proc_fill_queues(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    text_add(text,
-             "       key      msqid perms      cbytes       qnum lspid lrpid   uid   gid  cuid"
-             "  cgid      stime      rtime      ctime\n");
-    for (int i = 0; i < (int)keyed_queues.end; i++) {
-        const struct keyed_queue *queue = keyed_at(&keyed_queues, i);
+    if (*next == 0)
+        text_add(text,
+                 "       key      msqid perms      cbytes       qnum lspid lrpid   uid   gid  cuid"
+                 "  cgid      stime      rtime      ctime\n");
+    for (unsigned lines = 0; lines < KEYED_PART_LINES; lines++) {
+        const struct keyed_queue *queue = keyed_next(&keyed_queues, next);
         if (queue == NULL)
-            continue;
+            return 0;
         const struct keyed *keyed = &queue->keyed;
         text_add(text, "%10d %10d  %4o  %10lu %10lu %5d %5d %5u %5u %5u %5u %10lu %10lu %10lu\n",
                  keyed->key, keyed->number, keyed->mode, queue->letters.bytes, queue->letters.count,
                  queue->sender, queue->receiver, keyed->user, keyed->group, keyed->maker,
                  keyed->maker_group, queue->sent_s, queue->received_s, keyed->changed_s);
     }
-    return 0;
+    return 1;
 }

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/misc/text.h"
 
 struct semaphore {
@@ -34,6 +36,25 @@ struct set {
 
 static struct keyed_table sets;
 static unsigned semaphore_count;
+STATE_VARIABLE(uint64_t, undo_bytes); /* without the records of an earlier release */
+
+/* Sets, semaphores and undo records have three limits, but are one shortage. */
+static bool admits(uint64_t used, uint64_t more, uint64_t limit)
+{
+    if (used + more <= (shortage_is_exempt() ? limit : shortage_share(limit)))
+        return true;
+    shortage_set(SHORTAGE_SEMAPHORES, true);
+    return false;
+}
+
+static void note_release(void)
+{
+    uint64_t of_sets = (uint64_t)sets.count * SEMAPHORES_ALL_MAX / KEYED_MAX;
+    uint64_t of_undo = STATE(undo_bytes) * SEMAPHORES_ALL_MAX / UNDO_ALL_BYTES_MAX;
+    uint64_t used = of_sets > of_undo ? of_sets : of_undo;
+    shortage_released(SHORTAGE_SEMAPHORES, used > semaphore_count ? used : semaphore_count,
+                      SEMAPHORES_ALL_MAX);
+}
 
 static struct set *set_of(int number)
 {
@@ -50,8 +71,12 @@ int64_t linux_semget(int32_t key, int count, int flags)
         return error;
     if (found != NULL)
         return (unsigned)count > ((struct set *)found)->count ? -EINVAL : found->number;
-    if (count == 0 || semaphore_count + (unsigned)count > SEMAPHORES_ALL_MAX)
-        return count == 0 ? -EINVAL : -ENOMEM;
+    if (count == 0)
+        return -EINVAL;
+    if (!admits(sets.count, 1, KEYED_MAX))
+        return -ENOSPC;
+    if (!admits(semaphore_count, (unsigned)count, SEMAPHORES_ALL_MAX))
+        return -ENOMEM;
     struct set *set = calloc(1, sizeof *set + (size_t)count * sizeof *set->semaphores);
     if (set == NULL)
         return -ENOMEM;
@@ -70,12 +95,29 @@ static struct undoing **find_undoing(struct set *set, int process)
     return link;
 }
 
+static uint64_t undo_cost(const struct set *set)
+{
+    return UNDO_RECORD_BYTES + set->count * sizeof(int16_t);
+}
+
+static void free_undoing(const struct set *set, struct undoing *undoing)
+{
+    STATE(undo_bytes) -= STATE(undo_bytes) < undo_cost(set) ? STATE(undo_bytes) : undo_cost(set);
+    free(undoing);
+    note_release();
+}
+
 /* NULL: there is no memory. */
 static struct undoing *own_undoing(struct set *set)
 {
     struct undoing **link = find_undoing(set, process_current()->id);
-    if (*link == NULL && (*link = calloc(1, sizeof **link + set->count * sizeof(int16_t))) != NULL)
+    if (*link != NULL || !admits(STATE(undo_bytes), undo_cost(set), UNDO_ALL_BYTES_MAX))
+        return *link;
+    *link = calloc(1, sizeof **link + set->count * sizeof(int16_t));
+    if (*link != NULL) {
         (*link)->process = process_current()->id;
+        STATE(undo_bytes) += undo_cost(set);
+    }
     return *link;
 }
 
@@ -95,18 +137,21 @@ void semaphores_end(const struct process *process)
             semaphore->process = undoing->amounts[i] != 0 ? process->id : semaphore->process;
         }
         *link = undoing->next;
-        free(undoing);
+        free_undoing(set, undoing);
         task_event(set);
     }
 }
 
 /* Nothing that came before is undone any more. */
-static void set_value(struct set *set, unsigned which, uint16_t value)
+static void set_values(struct set *set, unsigned first, const uint16_t *values, unsigned count)
 {
-    set->semaphores[which].value = value;
-    set->semaphores[which].process = process_current()->id;
+    int process = process_current()->id;
+    for (unsigned i = 0; i < count; i++) {
+        set->semaphores[first + i].value = values[i];
+        set->semaphores[first + i].process = process;
+    }
     for (struct undoing *undoing = set->undoings; undoing != NULL; undoing = undoing->next)
-        undoing->amounts[which] = 0;
+        memset(undoing->amounts + first, 0, count * sizeof *undoing->amounts);
 }
 
 /* --- Operations ------------------------------------------------------------------------------- */
@@ -247,10 +292,11 @@ static int64_t remove_set(struct set *set)
         return error;
     for (struct undoing *undoing = set->undoings, *next; undoing != NULL; undoing = next) {
         next = undoing->next;
-        free(undoing);
+        free_undoing(set, undoing);
     }
     semaphore_count -= set->count;
     keyed_remove(&sets, &set->keyed);
+    note_release();
     task_event(set);
     free(set);
     return 0;
@@ -258,11 +304,12 @@ static int64_t remove_set(struct set *set)
 
 static int64_t tell_all(const struct set *set, uint64_t to)
 {
-    for (unsigned i = 0; i < set->count; i++) {
-        if (!program_give(to + i * sizeof(uint16_t), &set->semaphores[i].value, sizeof(uint16_t)))
-            return -EFAULT;
-    }
-    return 0;
+    uint16_t *values = task_scratch(set->count * sizeof *values);
+    if (values == NULL)
+        return -ENOMEM;
+    for (unsigned i = 0; i < set->count; i++)
+        values[i] = set->semaphores[i].value;
+    return program_give(to, values, set->count * sizeof *values) ? 0 : -EFAULT;
 }
 
 static int64_t set_all(struct set *set, uint64_t from)
@@ -272,8 +319,8 @@ static int64_t set_all(struct set *set, uint64_t from)
     int64_t error = values == NULL ? -ENOMEM : program_take(values, from, bytes) ? 0 : -EFAULT;
     for (unsigned i = 0; i < set->count && error == 0; i++)
         error = values[i] > SEMAPHORE_VALUE_MAX ? -ERANGE : 0;
-    for (unsigned i = 0; i < set->count && error == 0; i++)
-        set_value(set, i, values[i]);
+    if (error == 0)
+        set_values(set, 0, values, set->count);
     free(values);
     if (error != 0)
         return error;
@@ -299,7 +346,7 @@ static int64_t control_one(struct set *set, int which, int command, uint64_t arg
     default: /* SETVAL */
         if ((int)argument < 0 || (int)argument > SEMAPHORE_VALUE_MAX)
             return -ERANGE;
-        set_value(set, (unsigned)which, (uint16_t)argument);
+        set_values(set, (unsigned)which, &(uint16_t){(uint16_t)argument}, 1);
         set->keyed.changed_s = keyed_now_s();
         task_event(set);
         return 0;
@@ -347,19 +394,20 @@ int64_t linux_semctl(int number, int which, int command, uint64_t argument)
     }
 }
 
-int64_t proc_fill_semaphores(struct text *text, const struct node *node)
+int64_t proc_fill_semaphores(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    text_add(text, "       key      semid perms      nsems   uid   gid  cuid  cgid      otime"
-                   "      ctime\n");
-    for (int i = 0; i < (int)sets.end; i++) {
-        const struct set *set = keyed_at(&sets, i);
+    if (*next == 0)
+        text_add(text, "       key      semid perms      nsems   uid   gid  cuid  cgid      otime"
+                       "      ctime\n");
+    for (unsigned lines = 0; lines < KEYED_PART_LINES; lines++) {
+        const struct set *set = keyed_next(&sets, next);
         if (set == NULL)
-            continue;
+            return 0;
         const struct keyed *keyed = &set->keyed;
         text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", keyed->key,
                  keyed->number, keyed->mode, set->count, keyed->user, keyed->group, keyed->maker,
                  keyed->maker_group, set->operated_s, keyed->changed_s);
     }
-    return 0;
+    return 1;
 }

@@ -16,6 +16,7 @@
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/misc/text.h"
 
 /* As linux/shm.h has them, which wants more of a C library than there is. */
@@ -38,6 +39,7 @@ static struct keyed_table segments;
 static void segment_end(struct node *node)
 {
     keyed_remove(&segments, node->bound);
+    shortage_released(SHORTAGE_SHARED_MEMORY, segments.count, SEGMENTS_MAX);
     free(node->bound);
 }
 
@@ -72,7 +74,7 @@ int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
         return error;
     if (found != NULL)
         return bytes > ((struct segment *)found)->bytes ? -EINVAL : found->number;
-    if (segments.count == SEGMENTS_MAX)
+    if (!shortage_admits(SHORTAGE_SHARED_MEMORY, segments.count, SEGMENTS_MAX))
         return -ENOSPC;
     return bytes == 0 || bytes > INT64_MAX - PAGE_BYTES ? -EINVAL : make_segment(key, bytes, flags);
 }
@@ -100,11 +102,14 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
                                 .refused = writes ? 0 : PROT_WRITE,
                                 .rights = PROT_READ | (writes ? PROT_WRITE : 0u) |
                                           (executes ? PROT_EXEC : 0u)};
+    what.node->opened++; /* SHM_REMAP may replace the last mapping of a removed segment */
     int64_t mapped = space_map(space, at, bytes, replaces, &what);
     if (mapped > 0) {
         segment->attached_s = keyed_now_s();
         segment->last_process = process_current()->id;
     }
+    what.node->opened--;
+    node_release(what.node);
     return mapped;
 }
 
@@ -207,17 +212,18 @@ int64_t linux_shmctl(int number, int command, uint64_t told)
     return error == 0 && by_place ? segment->keyed.number : error;
 }
 
-int64_t proc_fill_segments(struct text *text, const struct node *node)
+int64_t proc_fill_segments(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    text_add(text,
-             "       key      shmid perms                  size  cpid  lpid nattch   uid   gid"
-             "  cuid  cgid      atime      dtime      ctime                   rss"
-             "                  swap\n");
-    for (int i = 0; i < (int)segments.end; i++) {
-        const struct segment *segment = keyed_at(&segments, i);
+    if (*next == 0)
+        text_add(text,
+                 "       key      shmid perms                  size  cpid  lpid nattch   uid   gid"
+                 "  cuid  cgid      atime      dtime      ctime                   rss"
+                 "                  swap\n");
+    for (unsigned lines = 0; lines < KEYED_PART_LINES; lines++) {
+        const struct segment *segment = keyed_next(&segments, next);
         if (segment == NULL)
-            continue;
+            return 0;
         const struct keyed *keyed = &segment->keyed;
         text_add(
             text,
@@ -227,5 +233,5 @@ int64_t proc_fill_segments(struct text *text, const struct node *node)
             keyed->maker_group, segment->attached_s, segment->detached_s, keyed->changed_s,
             (uint64_t)(segment->node->pages.count * PAGE_BYTES), 0);
     }
-    return 0;
+    return 1;
 }

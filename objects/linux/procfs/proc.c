@@ -3,7 +3,6 @@
 #include <asm-generic/errno.h>
 #include <linux/poll.h>
 #include <linux/stat.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,8 +10,10 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/procfs/limits.h"
 
 static void list_process(struct node *folder);
 static void list_processes(struct node *folder);
@@ -51,7 +52,8 @@ struct process *proc_process(const struct node *node)
 
 struct task *proc_task(const struct node *node)
 {
-    return task_of(node->item != 0 ? node->item : node->owner);
+    struct task *task = task_of(node->item != 0 ? node->item : node->owner);
+    return task != NULL && task->process->id == node->owner ? task : NULL;
 }
 
 /* --- Text that is made when it is read -------------------------------------------------------- */
@@ -67,18 +69,15 @@ bool proc_may_look_into(const struct node *node)
     return process == NULL || process_may_access(process, FOR_FILES);
 }
 
-/* Anew at the beginning; then it stays, so that a program reads one state in several pieces. */
-static int64_t filled_read(struct file *file, void *buffer, size_t bytes)
+/* Asked at each reading, too: the process may have begun a program with more rights since the file
+ * was opened. The file is empty then, as on Linux. */
+static bool is_kept_secret(const struct node *node)
 {
-    struct text *text = file->state;
-    if (file->position == 0 || text->at == NULL) {
-        text_free(text);
-        int64_t error = proc_file_of(file->node)->fill(text, file->node);
-        if (error != 0 || text->failed) {
-            text_free(text);
-            return error != 0 ? error : -ENOMEM;
-        }
-    }
+    return proc_file_of(node)->secret && !proc_may_look_into(node);
+}
+
+static int64_t give_text(struct file *file, const struct text *text, void *buffer, size_t bytes)
+{
     if (text->bytes <= file->position)
         return 0;
     size_t left = text->bytes - file->position, got = bytes < left ? bytes : left;
@@ -87,9 +86,37 @@ static int64_t filled_read(struct file *file, void *buffer, size_t bytes)
     return (int64_t)got;
 }
 
+static int64_t fill_whole(struct text *text, const struct node *node)
+{
+    const struct proc_file *file = proc_file_of(node);
+    if (is_kept_secret(node))
+        return 0;
+    if (file->fill != NULL)
+        return file->fill(text, node);
+    int64_t more = 1; /* an earlier release has opened it */
+    for (uint64_t next = 0; more > 0 && !text->failed;)
+        more = file->fill_part(text, node, &next);
+    return more < 0 ? more : 0;
+}
+
+/* Anew at the beginning; then it stays, so that a program reads one state in several pieces. */
+static int64_t filled_read(struct file *file, void *buffer, size_t bytes)
+{
+    struct text *text = file->state;
+    if (file->position == 0 || text->at == NULL) {
+        text_free(text);
+        int64_t error = fill_whole(text, file->node);
+        if (error != 0 || text->failed) {
+            text_free(text);
+            return error != 0 ? error : -ENOMEM;
+        }
+    }
+    return give_text(file, text, buffer, bytes);
+}
+
 static int64_t filled_open(struct file *file)
 {
-    if (proc_file_of(file->node)->secret && !proc_may_look_into(file->node))
+    if (is_kept_secret(file->node))
         return -EACCES;
     file->state = calloc(1, sizeof(struct filled));
     return file->state == NULL ? -ENOMEM : 0;
@@ -143,10 +170,82 @@ const struct file_kind file_changing = {.seeks = true,
                                         .ready = changing_ready,
                                         .close = filled_close};
 
+/* --- Long text, which is made in parts -------------------------------------------------------- */
+
+struct parts {
+    struct text text; /* first: `state` is both */
+    uint64_t next;
+    bool is_whole;
+    uint64_t reserved[2];
+};
+
+static int64_t parts_open(struct file *file)
+{
+    if (is_kept_secret(file->node))
+        return -EACCES;
+    file->state = calloc(1, sizeof(struct parts));
+    return file->state == NULL ? -ENOMEM : 0;
+}
+
+static void parts_reset(struct parts *parts)
+{
+    text_free(&parts->text);
+    *parts = (struct parts){0};
+}
+
+/* Gives a page or more, like Linux. -EAGAIN: the position is far ahead, and was not reached yet. */
+static int64_t parts_read(struct file *file, void *buffer, size_t bytes)
+{
+    struct parts *parts = file->state;
+    if (file->position == 0)
+        parts_reset(parts);
+    uint64_t wanted = file->position + PAGE_BYTES;
+    for (unsigned i = 0; i < PROC_PARTS_A_READ && !parts->is_whole && parts->text.bytes < wanted;
+         i++) {
+        int64_t more =
+            is_kept_secret(file->node)
+                ? 0
+                : proc_file_of(file->node)->fill_part(&parts->text, file->node, &parts->next);
+        if (more < 0 || parts->text.failed) {
+            parts_reset(parts);
+            return more < 0 ? more : -ENOMEM;
+        }
+        parts->is_whole = more == 0;
+    }
+    if (!parts->is_whole && parts->text.bytes <= file->position)
+        return -EAGAIN;
+    return give_text(file, &parts->text, buffer, bytes);
+}
+
+/* At once: read(2) only lets others run before it goes on. */
+static uint64_t parts_due_ns(const struct file *file)
+{
+    (void)file;
+    return 1;
+}
+
+KEPT(077)
+static const struct file_kind file_parts = {.seeks = true,
+                                            .mode = S_IFREG | 0444,
+                                            .open = parts_open,
+                                            .read = parts_read,
+                                            .write = filled_write,
+                                            .due_ns = parts_due_ns,
+                                            .close = filled_close};
+
 /* --- Operations of nodes ---------------------------------------------------------------------- */
+
+static void note_listed(unsigned cost)
+{
+    if (task_current() != NULL)
+        task_current()->record.proc_listed += cost;
+}
 
 static void list(struct node *folder)
 {
+    if (task_current() != NULL && task_current()->record.proc_listed >= PROC_LISTED_MAX)
+        return;
+    note_listed(PROC_COST_OF_LISTING);
     proc_file_of(folder)->list(folder);
 }
 
@@ -187,7 +286,10 @@ const struct node_operations *node_operations_of(const struct node *node)
     static const struct node_operations text = {.kind = &file_filled, .read_link = read_link};
     static const struct node_operations magic_link = {
         .kind = &file_filled, .read_link = read_link, .follow = follow};
+    static const struct node_operations long_text = {.kind = &file_parts};
     const struct proc_file *file = proc_file_of(node);
+    if (file->fill_part != NULL)
+        return &long_text;
     if (file->fill != NULL)
         return file->target != NULL ? &magic_link : &text;
     return file->list != NULL ? &folder : &stored;
@@ -195,89 +297,154 @@ const struct node_operations *node_operations_of(const struct node *node)
 
 /* --- Folders that are listed anew ------------------------------------------------------------- */
 
+/* Linux lets a process that is not dumpable into its own fd/, whoever owns that. */
+static bool is_owned_by_root(const struct process *process)
+{
+    return process->identity.hides && process != process_current();
+}
+
+uint32_t proc_user_of(const struct process *process)
+{
+    return is_owned_by_root(process) ? 0 : process->identity.users[EFFECTIVE];
+}
+
+/* For the process as it is now: its ids change, and its own id may have been another's. */
+static void refresh(struct node *node, const struct process *process, int item)
+{
+    const struct proc_file *file = proc_file_of(node);
+    bool is_closed = file->secret && S_ISDIR(file->mode) && process != process_current() &&
+                     !identity_may_look_into(&process->identity, FOR_FILES);
+    bool is_roots = is_closed || (file->mode != (S_IFDIR | 0555) && is_owned_by_root(process));
+    uint32_t user = is_roots ? 0 : process->identity.users[EFFECTIVE];
+    uint32_t group = is_roots ? 0 : process->identity.groups[EFFECTIVE];
+    uint32_t mode = is_closed ? file->mode & ~077u : file->mode;
+    if (node->owner == process->id && node->item == item && node->user == user &&
+        node->group == group && node->mode == mode)
+        return; /* no page is written for nothing */
+    node->owner = process->id;
+    node->item = item;
+    node->user = user;
+    node->group = group;
+    node->mode = mode;
+}
+
+/* Finds the entry, or makes it. `process` NULL: it is of none. */
 static struct node *add(struct node *folder, const char *name, enum proc_table table,
-                        unsigned which, int owner, int item)
+                        unsigned which, const struct process *process, int item)
 {
     const struct proc_file *file = &tables[table][which];
-    struct node *node = folder_add(folder, name, file->mode);
+    const struct entry *entry = folder_entry(folder, name);
+    struct node *node = entry != NULL ? entry->node : folder_add(folder, name, file->mode);
+    note_listed(entry != NULL ? 1 : 1 + PROC_COST_OF_NEW_NODE);
     if (node == NULL)
         return NULL;
-    const struct process *process = process_of(owner);
-    node->made = (uint16_t)((unsigned)table << 8 | which);
-    node->device = file->kind;
-    node->owner = owner;
-    node->item = item;
-    node->user = process == NULL ? 0 : process->identity.users[EFFECTIVE];
-    node->group = process == NULL ? 0 : process->identity.groups[EFFECTIVE];
+    if (entry == NULL) {
+        node->made = (uint16_t)((unsigned)table << 8 | which);
+        node->device = file->kind;
+        node->user = node->group = 0;
+    }
+    if (process != NULL)
+        refresh(node, process, item);
     return node;
 }
 
 void proc_add_files(struct node *folder, enum proc_table table, unsigned first, unsigned end,
                     int owner, int item)
 {
-    for (unsigned i = first; i < end; i++)
-        (void)add(folder, tables[table][i].name, table, i, owner, item);
+    const struct process *process = process_of(owner);
+    for (unsigned i = first; i < end && (owner == 0 || process != NULL); i++)
+        (void)add(folder, tables[table][i].name, table, i, process, item);
 }
 
-struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what, int owner,
-                             int item)
+struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what,
+                             const struct process *process, int item)
 {
-    char name[16];
-    (void)snprintf(name, sizeof name, "%d", number);
-    return folder_entry(folder, name) != NULL ? NULL
-                                              : add(folder, name, PROC_FOLDERS, what, owner, item);
+    char digits[16] = {0}, *name = digits + sizeof digits - 1; /* snprintf is ten times slower */
+    for (int rest = number; rest > 0 || *name == 0; rest /= 10)
+        *--name = (char)('0' + rest % 10);
+    struct node *node = add(folder, name, PROC_FOLDERS, what, process, item);
+    /* Tasks besides the first of each process are found in /proc, but not listed. */
+    bool hidden = what == PROC_A_PROCESS && item != 0;
+    if (node != NULL && node->names->hidden != hidden)
+        node->names->hidden = hidden;
+    return node;
 }
 
-void proc_drop_gone(struct node *folder, bool (*exists)(const struct node *node, int number))
+static bool is_number(const struct entry *entry)
 {
-    for (const struct entry *entry = folder->first, *next; entry != NULL; entry = next) {
-        next = entry->next;
-        bool is_number = *entry->name >= '0' && *entry->name <= '9';
-        if (is_number && !exists(entry->node, (int)strtol(entry->name, NULL, 10)))
-            folder_remove(folder, entry->name);
+    return *entry->name >= '0' && *entry->name <= '9';
+}
+
+/* From the leaves up, until *removed reaches its bound. */
+static void remove_tree(struct entry *top, uint32_t *removed)
+{
+    top->hidden = true;
+    for (struct entry *entry = top; entry != NULL && *removed < PROC_REMOVED_MAX; ++*removed) {
+        while (S_ISDIR(entry->node->mode) && entry->node->first != NULL)
+            entry = entry->node->first;
+        struct entry *above = entry == top ? NULL : entry->folder->names;
+        entry_remove(entry);
+        entry = above;
     }
+}
+
+void proc_drop_gone(struct node *folder, unsigned needed, bool (*exists)(const struct node *node))
+{
+    uint32_t outside_of_calls = 0, numbers = 0;
+    uint32_t *removed =
+        task_current() != NULL ? &task_current()->record.proc_removed : &outside_of_calls;
+    if (*removed >= PROC_REMOVED_MAX)
+        return;
+    for (const struct entry *entry = folder->first; entry != NULL; entry = entry->next)
+        numbers += is_number(entry);
+    if (numbers == needed)
+        return;
+    for (struct entry *entry = folder->first, *next; entry != NULL; entry = next) {
+        next = entry->next;
+        if (is_number(entry) && !exists(entry->node))
+            remove_tree(entry, removed);
+    }
+    *removed += numbers * PROC_COST_OF_CHECK;
 }
 
 /* --- Processes and their tasks ---------------------------------------------------------------- */
 
-static bool has_task(const struct node *node, int number)
+static bool has_task(const struct node *node)
 {
-    return task_of(number) != NULL || (number == node->owner && process_of(number) != NULL);
+    if (node->item == 0 || node->item == node->owner)
+        return proc_process(node) != NULL;
+    return proc_task(node) != NULL;
 }
 
 static void list_tasks(struct node *folder)
 {
-    proc_drop_gone(folder, has_task);
     const struct process *process = proc_process(folder);
-    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
-        if (task->process == process)
-            (void)proc_add_number(folder, task->id, PROC_A_TASK, folder->owner, task->id);
-    }
+    unsigned needed = 0;
+    for (const struct task *task = process == NULL ? NULL : process->first; task != NULL;
+         task = task->next)
+        needed += proc_add_number(folder, task->id, PROC_A_TASK, process, task->id) != NULL;
+    proc_drop_gone(folder, needed, has_task);
 }
 
 static void list_process(struct node *folder)
 {
-    if (folder->first != NULL)
-        return;
     proc_list_task(folder);
     proc_add_files(folder, PROC_FOLDERS, TASKS, TASKS + 1, folder->owner, folder->item);
 }
 
-/* Tasks besides the first of each process are found, but not listed. */
 static void list_processes(struct node *folder)
 {
-    proc_drop_gone(folder, has_task);
+    unsigned needed = 0;
     for (const struct process *process = processes_next(NULL); process != NULL;
-         process = processes_next(process))
-        (void)proc_add_number(folder, process->id, PROC_A_PROCESS, process->id, 0);
-    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
-        int owner = task->process->id;
-        const struct node *node =
-            task->id == owner ? NULL
-                              : proc_add_number(folder, task->id, PROC_A_PROCESS, owner, task->id);
-        if (node != NULL)
-            node->names->hidden = true;
+         process = processes_next(process)) {
+        needed += proc_add_number(folder, process->id, PROC_A_PROCESS, process, 0) != NULL;
+        for (const struct task *task = process->first; task != NULL; task = task->next) {
+            if (task->id != process->id)
+                needed +=
+                    proc_add_number(folder, task->id, PROC_A_PROCESS, process, task->id) != NULL;
+        }
     }
+    proc_drop_gone(folder, needed, has_task);
 }
 
 static int64_t fill_self(struct text *text, const struct node *node)

@@ -23,13 +23,16 @@ struct proc_file {
     uint32_t mode;
     /* Writes the content, or where a link leads. 0, or an error: then nothing is told. */
     int64_t (*fill)(struct text *text, const struct node *node);
+    /* In place of `fill`, for a file that may be long: appends some lines. *next is 0 at first, and
+     * then what the previous part has left there. 1: more may follow; 0: the end; or an error. */
+    int64_t (*fill_part)(struct text *text, const struct node *node, uint64_t *next);
     /* Takes what is written to such a file. */
     int64_t (*store)(const struct node *node, const char *text, size_t bytes);
     struct spot (*target)(const struct node *link); /* of a link that leads to no path */
     void (*list)(struct node *folder);              /* makes the entries as they are now */
     const struct file_kind *kind;                   /* of one that is no text; NULL: it is */
     const uint32_t *changes; /* counts them, and is an event: who polls such a file is told */
-    bool secret;             /* whatever its rights: only who may look into the process opens it */
+    bool secret;             /* whatever its rights: only who may look into the process reads it */
 };
 
 /* What makes this node; all zeros for one that stands by itself. Never NULL. */
@@ -37,6 +40,9 @@ const struct proc_file *proc_file_of(const struct node *node);
 
 /* The current task may look into the process that the node tells of. */
 bool proc_may_look_into(const struct node *node);
+
+/* The user who owns the process's files: root, if it is not dumpable and not the current one. */
+uint32_t proc_user_of(const struct process *process);
 
 enum proc_table { PROC_NONE, PROC_FOLDERS, PROC_PROCESS, PROC_SYSTEM, PROC_NETWORK, PROC_TABLES };
 
@@ -47,14 +53,15 @@ extern const struct proc_file proc_process_files[], proc_system_files[], proc_ne
 /* Of PROC_FOLDERS: what stands for a number there. */
 enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE };
 
-/* Add the files `first` to before `end` of a table, for this process (0: for none) and this item. */
+/* Add the files `first` to before `end` of a table, for this process (0: for none) and this item.
+ * Those that are there get the owner that the process has now. */
 void proc_add_files(struct node *folder, enum proc_table table, unsigned first, unsigned end,
                     int owner, int item);
-/* An entry that is a number, unless it is there already. NULL: it is, or there is no memory. */
-struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what, int owner,
-                             int item);
-/* Entries that are numbers go if `exists` says no. */
-void proc_drop_gone(struct node *folder, bool (*exists)(const struct node *node, int number));
+/* Likewise an entry that is a number. NULL: there is no memory. */
+struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what,
+                             const struct process *process, int item);
+/* Entries that are numbers go if `exists` says no. `needed` of them were just added or found. */
+void proc_drop_gone(struct node *folder, unsigned needed, bool (*exists)(const struct node *node));
 
 /* Of what a node tells; NULL: it has gone. Of a node for a whole process the task is its first. */
 struct process *proc_process(const struct node *node);
@@ -78,8 +85,8 @@ void proc_list_file_states(struct node *folder);
 
 /* proc_memory.c: a process's memory as a file, and what stands where. */
 extern const struct file_kind file_memory;
-int64_t proc_fill_maps(struct text *text, const struct node *node);
-int64_t proc_fill_sizes(struct text *text, const struct node *node);
+int64_t proc_fill_maps(struct text *text, const struct node *node, uint64_t *next);
+int64_t proc_fill_sizes(struct text *text, const struct node *node, uint64_t *next);
 /* How soon it ends when memory does, and what it says to that (memory/oom.h). */
 int64_t proc_fill_oom_score(struct text *text, const struct node *node);
 int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node);

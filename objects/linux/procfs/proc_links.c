@@ -62,29 +62,28 @@ int64_t proc_fill_file_state(struct text *text, const struct node *node)
     return 0;
 }
 
+static bool has_file(const struct node *node)
+{
+    return file_at(node) != NULL;
+}
+
 static void list_numbers(struct node *folder, enum proc_numbered what)
 {
     const struct process *process = proc_process(folder);
+    unsigned needed = 0;
     for (int i = process == NULL ? -1 : number_next(process, 0); i >= 0;
          i = number_next(process, i + 1))
-        (void)proc_add_number(folder, i, what, folder->owner, i);
-}
-
-static bool has_file(const struct node *node, int number)
-{
-    (void)number;
-    return file_at(node) != NULL;
+        needed += proc_add_number(folder, i, what, process, i) != NULL;
+    proc_drop_gone(folder, needed, has_file);
 }
 
 void proc_list_files(struct node *folder)
 {
-    proc_drop_gone(folder, has_file);
     list_numbers(folder, PROC_A_FILE);
 }
 
 void proc_list_file_states(struct node *folder)
 {
-    proc_drop_gone(folder, has_file);
     list_numbers(folder, PROC_A_FILE_STATE);
 }
 

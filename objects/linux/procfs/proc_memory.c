@@ -13,6 +13,7 @@
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 
 #define NAME_COLUMN 73
@@ -32,6 +33,7 @@ static int64_t memory_move(struct file *file, void *buffer, size_t bytes, bool w
     const struct process *process = proc_process(file->node);
     if (process == NULL || process->space == NULL || process->programs != (uintptr_t)file->state)
         return 0;
+    bytes = bytes < READ_PIECE_BYTES ? bytes : READ_PIECE_BYTES;
     int64_t moved = process_copy(process, file->position, buffer, bytes, writes);
     file->position += moved > 0 ? (uint64_t)moved : 0;
     return moved;
@@ -68,8 +70,9 @@ static const char *place_name(const struct region *region, char path[PATH_BYTES_
     return bytes > 0 ? path : region->shared ? "/dev/zero (deleted)" : "/memfd: (deleted)";
 }
 
-/* What is not a file's own page has been written, as there is no other place for it. */
-static void add_sizes(struct text *text, const struct space *space, const struct region *region)
+/* What is not a file's own page has been written, as there is no other place for it. Returns
+ * how many pages are there. */
+static uint64_t add_sizes(struct text *text, const struct space *space, const struct region *region)
 {
     const uint64_t kib = PAGE_BYTES / 1024;
     uint64_t shared, all = space_count(space, region->first, region->end, &shared);
@@ -89,9 +92,12 @@ static void add_sizes(struct text *text, const struct space *space, const struct
                  {"Swap:", 0}};
     for (unsigned i = 0; i < sizeof sizes / sizeof *sizes; i++)
         text_add(text, "%-16s%8lu kB\n", sizes[i].name, sizes[i].pages * kib);
+    return all;
 }
 
-static int64_t add_regions(struct text *text, const struct node *node, bool with_sizes)
+/* *next is the address up to which they were told. */
+static int64_t add_regions(struct text *text, const struct node *node, uint64_t *next,
+                           bool with_sizes)
 {
     const struct process *process = proc_process(node);
     char path[PATH_BYTES_MAX];
@@ -99,8 +105,13 @@ static int64_t add_regions(struct text *text, const struct node *node, bool with
         return -ESRCH;
     if (process->space == NULL)
         return 0;
-    for (const struct region *region = space_region(process->space, 0); region != NULL;
+    uint64_t lines = 0, pages = 0;
+    for (const struct region *region = space_region(process->space, *next); region != NULL;
          region = region->next) {
+        if (lines >= PROC_PART_LINES || pages >= PROC_PART_PAGES)
+            return 1;
+        lines += with_sizes ? 4 : 1; /* the other lines are short */
+        *next = region->end;
         const char *name = place_name(region, path, process);
         size_t first = text->bytes;
         text_add(text, "%08lx-%08lx %c%c%c%c %08lx 00:%02x %lu ", region->first, region->end,
@@ -113,20 +124,20 @@ static int64_t add_regions(struct text *text, const struct node *node, bool with
             text_fill(text, first, NAME_COLUMN);
         text_add(text, "%s\n", name);
         if (with_sizes)
-            add_sizes(text, process->space, region);
+            pages += add_sizes(text, process->space, region);
     }
     text_add(text, "ffffffffff600000-ffffffffff601000 --xp 00000000 00:00 0%18s[vsyscall]\n", "");
     return 0;
 }
 
-int64_t proc_fill_maps(struct text *text, const struct node *node)
+int64_t proc_fill_maps(struct text *text, const struct node *node, uint64_t *next)
 {
-    return add_regions(text, node, false);
+    return add_regions(text, node, next, false);
 }
 
-int64_t proc_fill_sizes(struct text *text, const struct node *node)
+int64_t proc_fill_sizes(struct text *text, const struct node *node, uint64_t *next)
 {
-    return add_regions(text, node, true);
+    return add_regions(text, node, next, true);
 }
 
 /* --- Who ends when memory does ---------------------------------------------------------------- */
@@ -160,6 +171,10 @@ int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size
         return -EINVAL;
     if (process == NULL)
         return -ESRCH;
+    /* The file may have been opened when the process, or its id, was this user's. */
+    if (process != process_current() && !identity_can(identity_current(), CAP_DAC_OVERRIDE) &&
+        proc_user_of(process) != identity_current()->users[FOR_FILES])
+        return -EACCES;
     if (identity_can(identity_current(), CAP_SYS_RESOURCE))
         process->oom_score_adj_min = (int16_t)bias;
     if (bias < process->oom_score_adj_min)

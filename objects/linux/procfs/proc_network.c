@@ -7,6 +7,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"
@@ -22,27 +23,32 @@ static void add_unix(struct text *text, const struct socket *socket)
     struct address name, peer;
     (void)kind_of(socket)->name(socket, false, &name);
     bool connected = kind_of(socket)->name(socket, true, &peer) == 0;
-    text_add(text, "%016lx: %08X 00000000 %08X %04X %02X %5lu", (uint64_t)socket,
+    text_add(text, "0000000000000000: %08X 00000000 %08X %04X %02X %5lu",
              socket->file == NULL ? 2 : 2 + connected, socket->listens ? 0x10000 : 0, socket->type,
              socket->file == NULL ? SS_CONNECTING
              : connected          ? SS_CONNECTED
                                   : SS_UNCONNECTED,
              inode_of(socket));
-    if (name.bytes > 2)
-        text_add(text, " ");
+    char path[sizeof name.data] = {0};
     for (uint32_t i = 2; i < name.bytes && (name.data[i] != 0 || name.data[2] == 0); i++)
-        text_add(text, "%c", name.data[i] == 0 ? '@' : name.data[i]);
-    text_add(text, "\n");
+        path[i - 2] = (char)(name.data[i] == 0 ? '@' : name.data[i]);
+    text_add(text, "%s%s\n", name.bytes > 2 ? " " : "", path);
 }
 
-static int64_t fill_unix(struct text *text, const struct node *node)
+/* *next counts the sockets that were told, here and in fill_ip. */
+static int64_t fill_unix(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    text_add(text, "Num       RefCount Protocol Flags    Type St Inode Path\n");
+    if (*next == 0)
+        text_add(text, "Num       RefCount Protocol Flags    Type St Inode Path\n");
+    uint64_t line = 0, first = *next;
     for (const struct socket *socket = sockets_next(NULL); socket != NULL;
          socket = sockets_next(socket)) {
-        if (socket->family == AF_UNIX)
-            add_unix(text, socket);
+        if (socket->family != AF_UNIX || line++ < first)
+            continue;
+        add_unix(text, socket);
+        if (++*next == first + PROC_PART_LINES)
+            return 1;
     }
     return 0;
 }
@@ -87,7 +93,7 @@ static bool is_told(const struct socket *socket)
 
 #define TCP_HEAD_BYTES 149 /* as Linux pads its lines there */
 
-static int64_t fill_ip(struct text *text, int family, int type)
+static void add_ip_head(struct text *text, int family, int type)
 {
     text_add(text,
              "  sl  local_address%s st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode",
@@ -96,37 +102,46 @@ static int64_t fill_ip(struct text *text, int family, int type)
     if (family == AF_INET && type == SOCK_STREAM)
         text_fill(text, 0, TCP_HEAD_BYTES);
     text_add(text, "\n");
-    unsigned line = 0;
+}
+
+static int64_t fill_ip(struct text *text, int family, int type, uint64_t *next)
+{
+    if (*next == 0)
+        add_ip_head(text, family, type);
+    uint64_t line = 0, first = *next;
     for (const struct socket *socket = sockets_next(NULL); socket != NULL;
          socket = sockets_next(socket)) {
-        if (socket->family == family && socket->type == type && is_told(socket))
-            add_ip(text, socket, line++);
+        if (socket->family != family || socket->type != type || !is_told(socket) || line++ < first)
+            continue;
+        add_ip(text, socket, (unsigned)*next);
+        if (++*next == first + PROC_PART_LINES)
+            return 1;
     }
     return 0;
 }
 
-static int64_t fill_tcp(struct text *text, const struct node *node)
+static int64_t fill_tcp(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    return fill_ip(text, AF_INET, SOCK_STREAM);
+    return fill_ip(text, AF_INET, SOCK_STREAM, next);
 }
 
-static int64_t fill_tcp6(struct text *text, const struct node *node)
+static int64_t fill_tcp6(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    return fill_ip(text, AF_INET6, SOCK_STREAM);
+    return fill_ip(text, AF_INET6, SOCK_STREAM, next);
 }
 
-static int64_t fill_udp(struct text *text, const struct node *node)
+static int64_t fill_udp(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    return fill_ip(text, AF_INET, SOCK_DGRAM);
+    return fill_ip(text, AF_INET, SOCK_DGRAM, next);
 }
 
-static int64_t fill_udp6(struct text *text, const struct node *node)
+static int64_t fill_udp6(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    return fill_ip(text, AF_INET6, SOCK_DGRAM);
+    return fill_ip(text, AF_INET6, SOCK_DGRAM, next);
 }
 
 static int64_t fill_interfaces(struct text *text, const struct node *node)
@@ -146,10 +161,10 @@ static int64_t fill_interfaces(struct text *text, const struct node *node)
 }
 
 /* Raw sockets: there are none. */
-static int64_t fill_raw(struct text *text, const struct node *node)
+static int64_t fill_raw(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    return fill_ip(text, AF_INET, 0);
+    return fill_ip(text, AF_INET, 0, next);
 }
 
 static void add_address6(struct text *text, const struct endpoint *endpoint)
@@ -234,20 +249,19 @@ static int64_t fill_routes6(struct text *text, const struct node *node)
 
 const struct proc_file proc_network_files[] = {
     {"dev", S_IFREG | 0444, .fill = fill_interfaces},
-    {"tcp", S_IFREG | 0444, .fill = fill_tcp},
-    {"tcp6", S_IFREG | 0444, .fill = fill_tcp6},
-    {"udp", S_IFREG | 0444, .fill = fill_udp},
-    {"udp6", S_IFREG | 0444, .fill = fill_udp6},
-    {"unix", S_IFREG | 0444, .fill = fill_unix},
-    {"raw", S_IFREG | 0444, .fill = fill_raw},
-    {"raw6", S_IFREG | 0444, .fill = fill_raw},
+    {"tcp", S_IFREG | 0444, .fill_part = fill_tcp},
+    {"tcp6", S_IFREG | 0444, .fill_part = fill_tcp6},
+    {"udp", S_IFREG | 0444, .fill_part = fill_udp},
+    {"udp6", S_IFREG | 0444, .fill_part = fill_udp6},
+    {"unix", S_IFREG | 0444, .fill_part = fill_unix},
+    {"raw", S_IFREG | 0444, .fill_part = fill_raw},
+    {"raw6", S_IFREG | 0444, .fill_part = fill_raw},
     {"if_inet6", S_IFREG | 0444, .fill = fill_addresses6},
     {"route", S_IFREG | 0444, .fill = fill_routes},
     {"ipv6_route", S_IFREG | 0444, .fill = fill_routes6}};
 
 void proc_list_network(struct node *folder)
 {
-    if (folder->first == NULL)
-        proc_add_files(folder, PROC_NETWORK, 0,
-                       sizeof proc_network_files / sizeof *proc_network_files, folder->owner, 0);
+    proc_add_files(folder, PROC_NETWORK, 0, sizeof proc_network_files / sizeof *proc_network_files,
+                   folder->owner, 0);
 }

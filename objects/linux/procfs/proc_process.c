@@ -148,6 +148,18 @@ static void add_memory(struct text *text, const struct process *process)
              all, all, kib, kib, data_of(process) / 1024);
 }
 
+/* Escaped, or a program could add lines of its own, such as another Uid. */
+static void add_name(struct text *text, const char *name)
+{
+    text_add(text, "Name:\t");
+    for (; *name != 0; name++) {
+        if (*name == '\n' || *name == '\\')
+            text_add(text, "\\%c", *name == '\n' ? 'n' : *name);
+        else
+            text_add(text, "%c", *name);
+    }
+}
+
 static int64_t fill_status(struct text *text, const struct node *node)
 {
     const struct process *process = proc_process(node);
@@ -159,11 +171,12 @@ static int64_t fill_status(struct text *text, const struct node *node)
                        : state == 'T' ? "stopped"
                        : state == 'R' ? "running"
                                       : "sleeping";
+    add_name(text, name_of(process, task));
     text_add(text,
-             "Name:\t%s\nUmask:\t%04o\nState:\t%c (%s)\nTgid:\t%d\nNgid:\t0\nPid:\t%d\nPPid:\t%d\n"
+             "\nUmask:\t%04o\nState:\t%c (%s)\nTgid:\t%d\nNgid:\t0\nPid:\t%d\nPPid:\t%d\n"
              "TracerPid:\t%d\n",
-             name_of(process, task), process->mask, state, word, process->id,
-             node->item != 0 ? node->item : process->id, process->parent, process->tracer);
+             process->mask, state, word, process->id, node->item != 0 ? node->item : process->id,
+             process->parent, process->tracer);
     add_identity(text, task == NULL ? &process->identity : &task->identity);
     if (!process->ended)
         add_memory(text, process);
@@ -197,11 +210,15 @@ static int64_t fill_stat(struct text *text, const struct node *node)
     text_add(text, "0 0 0 0 %lu 0 %lu 0 %d %d %u 0 %lu ", ticks_of(own_ns),
              ticks_of(process->children_cpu_ns), 20 + nice, nice, process->tasks,
              ticks_of(process->born_ns));
+    bool shows_addresses = process_may_access(process, FOR_FILES);
     text_add(text, "%lu %lu %lu 0 0 %lu 0 0 ", bytes_of(process), pages_of(process),
-             process->limits[5][0], (unsigned long)STACK_END);
+             process->limits[5][0], shows_addresses ? (unsigned long)STACK_END : 0);
     text_add(text, "0 0 0 0 0 0 0 %d 0 0 0 0 0 0 ", process->end_signal);
-    text_add(text, "0 0 %lu %lu %lu %lu %lu 0\n", process->break_first, process->arguments[0],
-             process->arguments[1], process->environment[0], process->environment[1]);
+    if (shows_addresses)
+        text_add(text, "0 0 %lu %lu %lu %lu %lu 0\n", process->break_first, process->arguments[0],
+                 process->arguments[1], process->environment[0], process->environment[1]);
+    else
+        text_add(text, "0 0 0 0 0 0 0 0\n");
     return 0;
 }
 
@@ -316,11 +333,11 @@ const struct proc_file proc_process_files[] = {
     {"environ", S_IFREG | 0400, .fill = fill_environment, .secret = true},
     {"exe", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_program},
     {"fd", S_IFDIR | 0500, .list = proc_list_files},
-    {"fdinfo", S_IFDIR | 0555, .list = proc_list_file_states},
+    {"fdinfo", S_IFDIR | 0555, .list = proc_list_file_states, .secret = true},
     {"gid_map", S_IFREG | 0644, .fill = fill_ids},
     {"io", S_IFREG | 0400, .fill = fill_io, .secret = true},
     {"limits", S_IFREG | 0644, .fill = fill_limits},
-    {"maps", S_IFREG | 0444, .fill = proc_fill_maps, .secret = true},
+    {"maps", S_IFREG | 0444, .fill_part = proc_fill_maps, .secret = true},
     {"mem", S_IFREG | 0600, .kind = &file_memory},
     {"mountinfo", S_IFREG | 0444, .fill = proc_fill_mountinfo, .kind = &file_changing,
      .changes = &mounts_changes},
@@ -332,7 +349,7 @@ const struct proc_file proc_process_files[] = {
     {"oom_score_adj", S_IFREG | 0644, .fill = proc_fill_oom_score_adj,
      .store = proc_store_oom_score_adj},
     {"root", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_root},
-    {"smaps", S_IFREG | 0444, .fill = proc_fill_sizes, .secret = true},
+    {"smaps", S_IFREG | 0444, .fill_part = proc_fill_sizes, .secret = true},
     {"stat", S_IFREG | 0444, .fill = fill_stat},
     {"statm", S_IFREG | 0444, .fill = fill_statm},
     {"status", S_IFREG | 0444, .fill = fill_status},
@@ -342,12 +359,10 @@ enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process
 
 static void list_name_spaces(struct node *folder)
 {
-    if (folder->first == NULL)
-        proc_add_files(folder, PROC_PROCESS, 0, NAME_SPACES, folder->owner, folder->item);
+    proc_add_files(folder, PROC_PROCESS, 0, NAME_SPACES, folder->owner, folder->item);
 }
 
 void proc_list_task(struct node *folder)
 {
-    if (folder->first == NULL)
-        proc_add_files(folder, PROC_PROCESS, NAME_SPACES, FILES, folder->owner, folder->item);
+    proc_add_files(folder, PROC_PROCESS, NAME_SPACES, FILES, folder->owner, folder->item);
 }

@@ -250,9 +250,9 @@ const struct proc_file proc_system_files[] = {
      .kind = &file_changing, .changes = &system_name_changes[1]},
     [RANDOM] = {"uuid", S_IFREG | 0444, .fill = fill_uuid},
     {"boot_id", S_IFREG | 0444, .fill = fill_birth},
-    [KEYED] = {"shm", S_IFREG | 0444, .fill = proc_fill_segments},
-    {"sem", S_IFREG | 0444, .fill = proc_fill_semaphores},
-    {"msg", S_IFREG | 0444, .fill = proc_fill_queues}};
+    [KEYED] = {"shm", S_IFREG | 0444, .fill_part = proc_fill_segments},
+    {"sem", S_IFREG | 0444, .fill_part = proc_fill_semaphores},
+    {"msg", S_IFREG | 0444, .fill_part = proc_fill_queues}};
 
 _Static_assert(sizeof proc_system_files / sizeof *proc_system_files == END, "each has its place");
 

@@ -1,0 +1,20 @@
+/* Bounds of the work that one system call does in /proc, each with its reason. */
+#ifndef OBJECTS_LINUX_PROCFS_LIMITS_H
+#define OBJECTS_LINUX_PROCFS_LIMITS_H
+
+/* Long files are made in parts, as they are read. */
+#define PROC_PART_LINES 64
+#define PROC_PART_PAGES 65536 /* that a part of smaps counts before it ends */
+#define PROC_PARTS_A_READ 8   /* more are needed only after a seek far ahead */
+
+/* A path may lead through thousands of directories, and each is brought up to date on the way. Once
+ * a call has done so much, it sees the others as they were last listed. Finding an entry counts 1.
+ * That leaves room for the longest useful path: all tasks are new in /proc, and again in task/. */
+#define PROC_LISTED_MAX 24576
+#define PROC_COST_OF_LISTING 16
+#define PROC_COST_OF_NEW_NODE 8
+/* Nodes of processes that have gone. What is left is not listed, and goes in later calls. */
+#define PROC_REMOVED_MAX 16384
+#define PROC_COST_OF_CHECK 8 /* whether an entry is still needed */
+
+#endif
