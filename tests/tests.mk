@@ -88,7 +88,8 @@ $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 	objects/linux/memory/frames.c \
 	objects/linux/memory/regions.c \
 	objects/linux/memory/shelves.c \
-	objects/linux/memory/tables.c)
+	objects/linux/memory/tables.c \
+	objects/linux/misc/shortage.c)
 
 # What a user types.
 $(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \

@@ -3,7 +3,8 @@
 #include <lwip/priv/tcp_priv.h>
 #include <lwip/udp.h>
 
-_Static_assert((SOF_SHARES & (SOF_REUSEADDR | SOF_KEEPALIVE | SOF_BROADCAST)) == 0, "it is free");
+_Static_assert(((SOF_SHARES | SOF_ORDINARY) & (SOF_REUSEADDR | SOF_KEEPALIVE | SOF_BROADCAST)) == 0,
+               "they are free");
 
 bool ports_overlap(const ip_addr_t *one, const ip_addr_t *other)
 {

@@ -12,6 +12,8 @@ struct udp_pcb;
 
 /* Beside lwIP's own options of a port: others that say so, too, may have it. */
 #define SOF_SHARES 0x40u
+/* Likewise: it is an ordinary user's, and leaves root's reserves (network.h). */
+#define SOF_ORDINARY 0x80u
 
 /* Whether another one has the port, at that address, so that `own` cannot bind or listen there. */
 bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16_t port);

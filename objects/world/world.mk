@@ -68,6 +68,7 @@ linux_objects := $(call objects_of,linux,$(linux_sources) objects/core/start.S o
 linux_libraries := $(build)/linux/libworld.a $(build)/linux/liblwip.a $(linux_ssh_libraries) $(build)/world/libc.a
 link_linux = $(CC) -nostdlib -static -no-pie -Wl,--gc-sections -Wl,-z,max-page-size=4096 -Wl,-z,noexecstack \
 	-Wl,--build-id=none -Wl,-Map=$(basename $(1)).map $(3) $(link_flags) -T $(build)/linux/world.ld \
+	-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free,--undefined=malloc,--undefined=free \
 	$(2) -Wl,--start-group $(linux_libraries) -Wl,--end-group -o $(1)
 
 no_form := $(foreach name,DIGEST FORM FORMS_KNOWN,-Wl$(comma)--defsym=STATE_$(name)=0)

@@ -8,18 +8,21 @@
 #include "objects/linux/files/pages.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/own_heap.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/sockets/socket.h"
 #include "objects/session/screen.h"
 #include "objects/ssh/ssh_memory.h"
 
 void *sbrk(ptrdiff_t more);
 
 static uint8_t *own_heap, *own_heap_end;
-static uint64_t own_heap_bytes; /* that it may have in all */
-static uint64_t own_heap_owed;  /* ... of them not given yet: it takes frames for these */
-static uint64_t stacks_owed;    /* of threads: it takes frames for them, too */
-static uint64_t own_frames;     /* that budget_take has given */
+static uint64_t own_heap_bytes; /* its share of the world's memory */
+static uint64_t
+    own_heap_owed;           /* ... of them not in its arena: it takes frames when it needs them */
+static uint64_t stacks_owed; /* of threads: it takes frames for them, too */
+static uint64_t own_frames;  /* that budget_take has given */
 
 static uint64_t own_heap_of(uint64_t heap_bytes)
 {
@@ -34,18 +37,12 @@ void *budget_take(uint64_t bytes)
     return (void *)frames;
 }
 
-/* For the C library's malloc, which does not mind gaps. */
+/* For the C library's malloc. */
 void *sbrk(ptrdiff_t more)
 {
-    if (more > own_heap_end - own_heap) {
-        uint64_t bytes = PAGE_UP(more) + OWN_HEAP_PIECE_BYTES;
-        uint8_t *piece = bytes <= own_heap_owed ? budget_take(bytes) : NULL;
-        if (piece == NULL)
-            return (void *)-1;
-        own_heap_owed -= bytes;
-        own_heap = piece;
-        own_heap_end = piece + bytes;
-    }
+    if (more > 0 && !own_heap_may_extend((uint64_t)more, (uint64_t)(own_heap_end - own_heap),
+                                         own_heap_bytes - own_heap_owed))
+        return (void *)-1;
     own_heap += more;
     return own_heap - more;
 }
@@ -79,14 +76,12 @@ void budget_init(const struct threads_hooks *hooks)
 
 void budget_poll(void)
 {
+    sockets_tidy();
     uint64_t end = ABI_WORLD_BASE + abi_info()->memory_bytes;
     if (end == entry_memory_end || !frames_grow(end))
         return;
     stacks_owed += (end - entry_memory_end) / FEW_THREAD_BYTES;
-    uint64_t more = own_heap_of(end - abi_info()->heap_base) - own_heap_bytes;
     entry_memory_end = end;
-    own_heap_bytes += more;
-    own_heap_owed += more;
     budget_add_session_stacks();
 }
 
@@ -148,7 +143,7 @@ void budget_tell(struct text *text)
         }
     }
     uint64_t files = pages_of_all_files() * PAGE_BYTES, free = frames_free() * PAGE_BYTES;
-    uint64_t programs = (frames_used() - own_frames) * PAGE_BYTES - files;
+    uint64_t programs = (frames_used() - own_frames - own_heap_frames()) * PAGE_BYTES - files;
     uint64_t own = entry_memory_end - ABI_WORLD_BASE - files - programs - free;
     text_add(text, "m %lu %lu %lu %lu %u\n", files, programs, own, free, all);
     for (unsigned i = 0; i < count; i++)

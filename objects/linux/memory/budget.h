@@ -1,6 +1,6 @@
 /* How the world's memory is divided: stacks of threads, the personality's own heap, and frames for
- * files and programs. A world may be given more while it runs (include/abi.h); each part gets its
- * share of that. */
+ * files and programs. A world may be given more while it runs (include/abi.h); that becomes
+ * frames, of which the other parts take what they need. */
 #ifndef OBJECTS_LINUX_MEMORY_BUDGET_H
 #define OBJECTS_LINUX_MEMORY_BUDGET_H
 
@@ -12,7 +12,7 @@ struct threads_hooks;
 
 /* At birth, before any thread or malloc. Stops a world that is too small. */
 void budget_init(const struct threads_hooks *hooks);
-/* From the scheduler: takes what the world has grown by. */
+/* From the scheduler: takes what the world has grown by, and what only lost sockets hold. */
 void budget_poll(void);
 /* Whole pages of zeros for the world's own use, never released. NULL: there is no memory. */
 void *budget_take(uint64_t bytes);

@@ -15,6 +15,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/image.h"
 #include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/stack.h"
@@ -159,6 +160,12 @@ static int64_t begin(struct process *process, struct loading *loading, struct sp
 {
     identity_begin(&process->identity, loading->node, !mount_has(loading->image.mount, ST_NOSUID),
                    process->tracer != 0 && !process->tracer_is_privileged);
+    if (process->identity.has_gained ||
+        process->identity.users[EFFECTIVE] != process->identity.users[REAL] ||
+        process->identity.groups[EFFECTIVE] != process->identity.groups[REAL])
+        process->orphan_signal = 0; /* its parent must not choose a signal for it (prctl(2)) */
+    if (loading->loader != NULL && identity_may(identity_current(), loading->loader, MAY_READ) != 0)
+        process->identity.hides = true;
     process_set_image(process, loading->image);
     process_set_space(process, space);
     space_enter(space);
@@ -181,6 +188,8 @@ static int64_t replace(struct process *process, struct loading *loading,
     for (unsigned i = 0; i < 2 && used[i] != NULL; i++)
         used[i]->opened++;
     int64_t error = process == process_current() ? task_stay_alone() : 0;
+    if (error == 0 && process == process_current())
+        pause_to_free_memory();
     if (error == 0)
         error = begin(process, loading, space, registers);
     else
@@ -276,9 +285,19 @@ static int64_t take_and_load(struct loading *loading, uint64_t arguments, uint64
     if (error == 0)
         error = find_all(process, loading);
     start->arguments = start->texts.count;
+    if (error != 0)
+        return error;
+    struct node *loader = loading->loader;
+    if (loader != NULL)
+        loader->opened++; /* others run while many texts are taken, and may remove it */
+    error = texts_take_all(&start->texts, environment);
     if (error == 0)
-        error = texts_take_all(&start->texts, environment);
-    return error != 0 ? error : replace(process, loading, begins);
+        error = replace(process, loading, begins);
+    if (loader != NULL) {
+        loader->opened--;
+        node_release(loader);
+    }
+    return error;
 }
 
 /* The file, and its name for the program. */

@@ -8,6 +8,7 @@
 #include "objects/core/console.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/limits.h"
+#include "objects/linux/misc/shortage.h"
 
 #define USED_BEFORE UINT32_MAX /* free, but not zeros any more */
 #define GROUP 512u
@@ -30,6 +31,47 @@ static uint64_t frame_at(uint64_t number)
 static bool is_free(uint64_t number)
 {
     return frame_users[number] == 0 || frame_users[number] == USED_BEFORE;
+}
+
+/* The first frame of root's reserve, which begins with a group. A tiny world has less. */
+static uint64_t reserve_first(void)
+{
+    uint64_t count = frame_count / FRAMES_RESERVED_SHARE;
+    count = count < FRAMES_RESERVED_MIN ? FRAMES_RESERVED_MIN : count;
+    count = count > FRAMES_RESERVED_MAX ? FRAMES_RESERVED_MAX : count;
+    uint64_t first = frame_count - count;
+    if (count > frame_count - shortage_share(frame_count))
+        first = shortage_share(frame_count);
+    return first / GROUP * GROUP;
+}
+
+static uint64_t reserve_free(void)
+{
+    uint64_t first = reserve_first(), count = frame_count - first;
+    for (uint64_t group = first / GROUP; group * GROUP < frame_count; group++)
+        count -= group_used[group];
+    return count;
+}
+
+/* Whether so many are free beside root's reserve and those that are kept for programs' pages. */
+static bool has_room_for_files(uint64_t count)
+{
+    return count + frame_count / FRAMES_KEPT_SHARE + reserve_free() <= free_count;
+}
+
+bool frames_are_exhausted(void)
+{
+    return !has_room_for_files(frame_count / FRAMES_RELIEF_SHARE);
+}
+
+/* With free frames the heap can grow again, too. */
+static void note_relief(void)
+{
+    const uint32_t both = 1u << SHORTAGE_MEMORY | 1u << SHORTAGE_HEAP;
+    if ((shortages_now() & both) == 0 || frames_are_exhausted())
+        return;
+    shortage_set(SHORTAGE_MEMORY, false);
+    shortage_set(SHORTAGE_HEAP, false);
 }
 
 void frames_init(uint64_t base, uint64_t end)
@@ -64,6 +106,7 @@ bool frames_grow(uint64_t end)
     frame_count = count;
     for (uint64_t frame = former; former > first_frame && frame < former_end; frame += PAGE_BYTES)
         frame_users[number_of(frame)] = USED_BEFORE;
+    note_relief();
     return true;
 }
 
@@ -80,11 +123,12 @@ static void find_lowest(void)
             group_used[lowest_free / GROUP] == GROUP ? next_group(lowest_free) : lowest_free + 1;
 }
 
-/* Where so many in a row are free; frame_count: nowhere. */
-static uint64_t find_run(uint64_t count)
+/* Where so many in a row are free from `number` up to `end`, the end of a group; frame_count:
+ * nowhere. */
+static uint64_t find_run(uint64_t number, uint64_t end, uint64_t count)
 {
-    uint64_t run = 0, number = lowest_free;
-    while (number < frame_count && run < count) {
+    uint64_t run = 0;
+    while (number < end && run < count) {
         uint64_t next = next_group(number), used = group_used[number / GROUP];
         if (used == GROUP) {
             run = 0;
@@ -112,20 +156,38 @@ static uint64_t take(uint64_t first, uint64_t count)
     return frame_at(first);
 }
 
+/* Root's files leave a quarter of the reserve to its programs. */
+static uint64_t find_in_reserve(uint64_t count)
+{
+    uint64_t first = reserve_first();
+    bool may = shortage_is_exempt() && count + (frame_count - first) / 4 <= reserve_free();
+    return may ? find_run(first, frame_count, count) : frame_count;
+}
+
 uint64_t frames_take(uint64_t count)
 {
-    if (count == 0 || count + frame_count / FRAMES_KEPT_SHARE > free_count)
+    if (count == 0)
         return 0;
+    uint64_t first = frame_count;
     find_lowest();
-    uint64_t first = find_run(count);
+    if (has_room_for_files(count))
+        first = find_run(lowest_free, reserve_first(), count);
+    else if (frames_are_exhausted())
+        shortage_set(SHORTAGE_MEMORY, true);
+    if (first == frame_count)
+        first = find_in_reserve(count);
     return first == frame_count ? 0 : take(first, count);
 }
 
 uint64_t frames_take_some(uint64_t *count)
 {
     find_lowest();
-    uint64_t end = lowest_free;
-    while (end < frame_count && end - lowest_free < *count && is_free(end))
+    uint64_t end = lowest_free, last = reserve_first();
+    if (lowest_free >= last) {
+        shortage_set(SHORTAGE_MEMORY, true);
+        last = shortage_is_exempt() ? frame_count : last;
+    }
+    while (end < last && end - lowest_free < *count && is_free(end))
         end++;
     *count = end - lowest_free;
     return *count == 0 ? 0 : take(lowest_free, *count);
@@ -142,6 +204,11 @@ void frame_share(uint64_t frame)
 bool frame_is_shared(uint64_t frame)
 {
     return frame_users[number_of(frame)] > 1;
+}
+
+bool frame_is_reserved(uint64_t frame)
+{
+    return number_of(frame) >= reserve_first();
 }
 
 static void discard(uint64_t first, uint64_t count)
@@ -176,6 +243,7 @@ void frames_release(uint64_t first, uint64_t count)
             lowest_free = number;
     }
     discard(gone, number - gone);
+    note_relief();
 }
 
 uint64_t frames_free(void)

@@ -1,7 +1,10 @@
 /* Pages of the world's heap, for files, page tables and programs.
  *
  * A frame stands in the world's own memory at the address that is its name here. It may have
- * several users: programs that share it, and the file that it belongs to. */
+ * several users: programs that share it, and the file that it belongs to.
+ *
+ * The last frames are root's reserve (misc/shortage.h), which root takes only when the others do
+ * not serve. It is a place, not a number, so that no other user can break it into pieces. */
 #ifndef OBJECTS_LINUX_MEMORY_FRAMES_H
 #define OBJECTS_LINUX_MEMORY_FRAMES_H
 
@@ -23,10 +26,13 @@ uint64_t frames_take(uint64_t count);
 uint64_t frames_take_some(uint64_t *count);
 void frame_share(uint64_t frame);
 bool frame_is_shared(uint64_t frame);
+bool frame_is_reserved(uint64_t frame);
 /* One user less of each. */
 void frames_release(uint64_t first, uint64_t count);
 
 uint64_t frames_free(void);
 uint64_t frames_used(void);
+/* Whether ordinary users' files can have no more frames, or only a few. */
+bool frames_are_exhausted(void);
 
 #endif

@@ -116,7 +116,7 @@ int64_t image_map(struct space *space, struct node *node, uint64_t from, struct 
     uint64_t base = header.e_type == ET_EXEC ? 0 : from;
     *image = (struct image){
         .base = base, .entry = base + header.e_entry, .header_count = header.e_phnum};
-    int64_t error = 0;
+    int64_t error = image_check(node); /* the file may have changed while exec waited */
     for (unsigned i = 0; i < header.e_phnum && error == 0; i++) {
         const Elf64_Phdr segment = segment_of(node, i);
         if (segment.p_type != PT_LOAD)

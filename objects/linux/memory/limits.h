@@ -7,9 +7,32 @@
 #define REGIONS_MAX 65530u    /* of a space, as Linux has it: vm.max_map_count */
 #define REGIONS_HEIGHT_MAX 24 /* of their tree: 1.44 times the logarithm of how many there are */
 
+#define REGIONS_ALL_MAX (1u << 20) /* of all spaces: truncating a file goes through them */
+
 #define PAGES_AHEAD 16       /* come with one that is missing: most programs touch them soon */
 #define DISCARD_PAGES_MIN 64 /* in a row, that are worth a call: few are soon taken again */
 #define FRAMES_KEPT_SHARE 16 /* 1/16 of all frames is for programs' pages: full files end none */
+
+/* Root's reserve of frames: enough for some logins and the 2 MiB of a live update. */
+#define FRAMES_RESERVED_SHARE 32
+#define FRAMES_RESERVED_MIN 1024u
+#define FRAMES_RESERVED_MAX 4096u
+#define FRAMES_RELIEF_SHARE 64 /* a shortage ends when files can take 1/64 of all frames again */
+
+/* Of the own heap (own_heap.h). */
+#define OWN_BLOCK_BYTES_MAX (64u << 20)     /* beyond its arena: the longest text of /proc fits */
+#define OWN_HEAP_RELIEF_BYTES (256 << 10)   /* a shortage ends when so much was freed */
+#define OWN_HEAP_LEAD_BYTES_MAX (16u << 20) /* of growth that is remembered against one user */
+
+/* What a call does before others run: some milliseconds under emulation. */
+#define PIECE_TABLES 32u        /* page tables, of 512 pages each, that it goes through */
+#define PIECE_REGIONS 256u      /* that it changes */
+#define PIECE_PAGES 256u        /* that it brings, and the kernel notes as written */
+#define PIECE_LOOKUPS 8192u     /* of pages or arguments in a program's memory */
+#define PIECES_OF_SMALL_SPACE 8 /* a space with no more, 512 MiB, is copied or freed at once */
+
+/* The OOM killer looks at users, not at processes, unless one process has 1/4 of all memory. */
+#define OOM_LARGE_SHARE 4
 
 #define ARGUMENTS_BYTES_MAX (2u << 20)  /* with a pointer each: a quarter of the stack */
 #define ARGUMENT_BYTES_MAX (128u << 10) /* of one, as on Linux */
@@ -21,9 +44,7 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits
 /* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */
 #define OWN_HEAP_SHARE 8 /* for the personality itself: names of files, pipes, sockets */
 #define OWN_HEAP_BYTES_MAX (256ull << 20)
-#define OWN_HEAP_PIECE_BYTES \
-    (1ull << 20)                      /* that it takes at a time of what the world has grown by */
-#define OTHER_BYTES_MIN (48ull << 20) /* beside the threads' stacks */
+#define OTHER_BYTES_MIN (48ull << 20)    /* beside the threads' stacks */
 #define OTHER_BYTES_AMPLE (320ull << 20) /* ... from which all stacks are set aside at birth */
 #define HEAP_BYTES_MIN (16ull << 20)     /* of one that has no room for all of these */
 #define FEW_THREAD_BYTES (512u << 10)    /* ... for each thread that it has room for */

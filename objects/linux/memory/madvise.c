@@ -1,12 +1,15 @@
 /* Calls that say, or ask, how a program uses its memory. Nothing is ever written to a disk from
  * there, nor taken away, so most of them only check what they are told. */
 #include <asm-generic/errno.h>
+#include <linux/fcntl.h>
 #include <linux/mman.h>
 #include <string.h>
 
 #include "objects/linux/entry/common.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
@@ -54,30 +57,38 @@ static bool is_all(const struct space *space, uint64_t at, uint64_t end, bool ow
     return true;
 }
 
-/* The file reads as zero there from now on. */
+/* The file reads as zero there from now on. Each region costs a look at all spaces. */
 static int64_t remove_content(const struct space *space, uint64_t at, uint64_t end)
 {
     if (!is_all(space, at, end, false))
         return -EINVAL;
-    for (const struct region *region = space_region(space, at);
-         region != NULL && region->first < end; region = region->next) {
+    for (const struct region *region;
+         at < end && (region = space_region(space, at)) != NULL && region->first < end;) {
+        if (!region->shared || region->node == NULL)
+            return -EINVAL;
         if ((region->rights & PROT_WRITE) == 0)
             return -EACCES;
+        if ((region->node->seals & (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)) != 0)
+            return -EPERM;
         uint64_t first = region->first > at ? region->first : at;
-        uint64_t last = region->end < end ? region->end : end;
+        at = region->end < end ? region->end : end;
         uint64_t page = (region->offset + (first - region->first)) / PAGE_BYTES;
-        node_drop_pages(region->node, page, page + (last - first) / PAGE_BYTES);
+        node_drop_pages(region->node, page, page + (at - first) / PAGE_BYTES);
+        if (at < end && !pause_for_others())
+            return -EINTR;
     }
     return 0;
 }
 
-static int64_t bring_all(struct space *space, uint64_t at, uint64_t end, bool writes)
+static int64_t set_at_fork(struct space *space, uint64_t at, uint64_t end, enum at_fork at_fork)
 {
-    for (; at < end; at += PAGE_BYTES) {
-        if (!space_reach(space, at, writes))
-            return -EFAULT;
+    for (uint64_t next;; at = next) {
+        next = space_piece_of_regions(space, at, end);
+        int64_t error = space_set_at_fork(space, at, next - at, at_fork);
+        if (error != 0 || next == end)
+            return error;
+        (void)pause_for_others();
     }
-    return 0;
 }
 
 int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
@@ -102,7 +113,7 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
     case MADV_PAGEOUT:
         break;
     case MADV_DONTNEED:
-        space_forget_pages(space, at, bytes);
+        space_forget_in_pieces(space, at, end);
         break;
     case MADV_FREE:
         error = is_all(space, at, end, true) ? 0 : -EINVAL;
@@ -116,14 +127,16 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
     case MADV_KEEPONFORK:
         if (advice == MADV_WIPEONFORK && !is_all(space, at, end, true))
             return -EINVAL;
-        return space_set_at_fork(space, at, bytes,
-                                 advice == MADV_DONTFORK     ? FORK_LEAVES_OUT
-                                 : advice == MADV_WIPEONFORK ? FORK_WIPES
-                                                             : FORK_COPIES);
+        return set_at_fork(space, at, end,
+                           advice == MADV_DONTFORK     ? FORK_LEAVES_OUT
+                           : advice == MADV_WIPEONFORK ? FORK_WIPES
+                                                       : FORK_COPIES);
     case MADV_POPULATE_READ:
     case MADV_POPULATE_WRITE:
         error = check_mapped(space, at, bytes);
-        return error != 0 ? error : bring_all(space, at, end, advice == MADV_POPULATE_WRITE);
+        if (error == 0 && !space_populate(space, at, end, advice == MADV_POPULATE_WRITE))
+            return -EFAULT;
+        return error;
     default:
         return -EINVAL;
     }
@@ -138,8 +151,12 @@ int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told)
         return -EINVAL;
     if (check_range(at, bytes) != 0 || check_mapped(space, at, bytes) != 0)
         return -ENOMEM;
-    for (uint64_t end = at + PAGE_UP(bytes); at < end; at += PAGE_BYTES, told++) {
+    for (uint64_t end = at + PAGE_UP(bytes), count = 1; at < end; at += PAGE_BYTES, told++) {
+        if (count++ % PIECE_LOOKUPS == 0 && !pause_for_others())
+            return -EINTR;
         const struct region *region = space_region(space, at);
+        if (region == NULL || region->first > at)
+            return -ENOMEM;
         uint8_t is_there =
             region->node != NULL ? !space_is_beyond(region, at) : space_holds(space, at);
         if (!program_give(told, &is_there, sizeof is_there))
@@ -172,7 +189,7 @@ int64_t linux_mlock2(uint64_t at, uint64_t bytes, unsigned flags)
         error = check_mapped(space, first, bytes);
     if (error != 0 || flags != 0)
         return error;
-    return bring_all(space, first, first + PAGE_UP(bytes), false) == 0 ? 0 : -ENOMEM;
+    return space_populate(space, first, first + PAGE_UP(bytes), false) ? 0 : -ENOMEM;
 }
 
 int64_t linux_mlock(uint64_t at, uint64_t bytes)

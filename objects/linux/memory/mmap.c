@@ -10,6 +10,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 
@@ -63,17 +64,72 @@ static bool is_promised(const struct region *what)
            (what->rights & PROT_WRITE) != 0;
 }
 
-static void bring_all(uint64_t at, uint64_t bytes, bool writes)
+/* At once, before others can take the frames. */
+static void keep_promise(uint64_t at, uint64_t bytes)
 {
-    for (uint64_t i = 0; i < bytes && space_reach(process_current()->space, at + i, writes);)
+    for (uint64_t i = 0; i < bytes && space_reach(process_current()->space, at + i, true);)
         i += PAGE_BYTES;
+}
+
+/* Unmaps a range, or puts `what` in its place. One that takes several pieces loses its pages first:
+ * a piece can then end where a region does, and needs no memory for a split. */
+static int64_t replace_range(struct space *space, uint64_t first, uint64_t end,
+                             const struct region *what)
+{
+    const struct node *node = what == NULL || !what->shared ? NULL : what->node;
+    unsigned seals = node == NULL ? 0 : node->seals;
+    if (first < end && space_piece(space, first, end) < end)
+        space_forget_in_pieces(space, first, end);
+    int64_t result = 0;
+    for (uint64_t at = first, next; at < end && result >= 0; at = next) {
+        if (at > first)
+            (void)pause_for_others();
+        next = space_piece_of_regions(space, at, end);
+        if (what == NULL) {
+            result = space_unmap(space, at, next - at);
+        } else if (node != NULL && node->seals != seals) {
+            result = -EPERM;
+        } else {
+            struct region piece = *what;
+            piece.offset += at - first;
+            result = space_map(space, at, next - at, true, &piece);
+        }
+    }
+    return result < 0 ? result : 0;
+}
+
+/* As space_map. The caller holds the node: the range may have had the last use of it. */
+static int64_t map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
+                   const struct region *what)
+{
+    if (!fixed || !space_is_for_programs(at, PAGE_UP(bytes)))
+        return space_map(space, at, bytes, fixed, what);
+    int64_t error = replace_range(space, at, at + PAGE_UP(bytes), what);
+    return error != 0 ? error : (int64_t)at;
+}
+
+static void hold(struct node *node)
+{
+    if (node != NULL)
+        node->opened++;
+}
+
+static void let_go(struct node *node)
+{
+    if (node != NULL) {
+        node->opened--;
+        node_release(node);
+    }
 }
 
 static int64_t unmap(uint64_t at, uint64_t bytes)
 {
+    struct process *process = process_current();
+    if (!process->is_builtin)
+        return replace_range(process->space, at, at + PAGE_UP(bytes), NULL);
     uint64_t before = frames_free();
-    int64_t error = space_unmap(process_current()->space, at, bytes);
-    if (process_current()->is_builtin && frames_free() > before)
+    int64_t error = space_unmap(process->space, at, bytes);
+    if (frames_free() > before)
         syscall_hooks.unmapped((frames_free() - before) * PAGE_BYTES);
     return error;
 }
@@ -138,11 +194,14 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
         return error;
     if ((flags & MAP_32BIT) != 0 && !fixed)
         at = find_low(space, bytes);
-    int64_t result = space_map(space, at, bytes, fixed, &what);
-    if (result < 0 && what.node != NULL)
-        node_release(what.node); /* one of its own has no other user */
-    if (result > 0 && (promised || (flags & (MAP_POPULATE | MAP_LOCKED)) != 0))
-        bring_all((uint64_t)result, bytes, (protection & PROT_WRITE) != 0);
+    hold(what.node);
+    int64_t result = map(space, at, bytes, fixed, &what);
+    let_go(what.node);
+    if (result > 0 && promised)
+        keep_promise((uint64_t)result, bytes);
+    else if (result > 0 && (flags & (MAP_POPULATE | MAP_LOCKED)) != 0)
+        (void)space_populate(space, (uint64_t)result, (uint64_t)result + bytes,
+                             (protection & PROT_WRITE) != 0);
     return result;
 }
 
@@ -171,7 +230,13 @@ int64_t linux_mprotect(uint64_t at, uint64_t bytes, unsigned protection)
         bytes += at - region->first;
         at = region->first;
     }
-    return space_protect(space, at, bytes, protection & ALL_RIGHTS);
+    for (uint64_t end = at + PAGE_UP(bytes), next;; at = next) {
+        next = space_piece(space, at, end);
+        int64_t error = space_protect(space, at, next - at, protection & ALL_RIGHTS);
+        if (error != 0 || next == end)
+            return error;
+        (void)pause_for_others();
+    }
 }
 
 /* --- Another length, another place ------------------------------------------------------------ */
@@ -201,16 +266,18 @@ static int64_t move_region(struct space *space, const struct change *change,
                            const struct region *what)
 {
     bool fixed = (change->flags & MREMAP_FIXED) != 0;
-    int64_t moved = space_map(space, fixed ? change->to : 0, change->wanted, fixed, what);
+    hold(what->node);
+    int64_t moved = map(space, fixed ? change->to : 0, change->wanted, fixed, what);
+    let_go(what->node);
     if (moved < 0 || change->bytes == 0) /* no bytes: it is there twice from now on */
         return moved;
     uint64_t kept = change->bytes < change->wanted ? change->bytes : change->wanted;
     if (!space_move(space, change->at, kept, (uint64_t)moved)) {
-        (void)space_unmap(space, (uint64_t)moved, change->wanted);
+        (void)replace_range(space, (uint64_t)moved, (uint64_t)moved + change->wanted, NULL);
         return -ENOMEM;
     }
     if ((change->flags & MREMAP_DONTUNMAP) == 0)
-        (void)space_unmap(space, change->at, change->bytes);
+        (void)replace_range(space, change->at, change->at + change->bytes, NULL);
     return moved;
 }
 
@@ -242,6 +309,8 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     if (more > 0 &&
         (!has_room(process, more) || (is_promised(&what) && !syscall_hooks.may_map(more))))
         return -ENOMEM;
+    if ((flags & MREMAP_DONTUNMAP) != 0 && !has_room(process, change.wanted))
+        return -ENOMEM;
     int64_t result = -ENOMEM;
     if (stays && change.bytes > 0 && space_is_free(space, at + change.bytes, more)) {
         what.offset += change.bytes;
@@ -250,7 +319,7 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
         result = move_region(space, &change, &what);
     }
     if (result > 0 && is_promised(&what))
-        bring_all((uint64_t)result + change.bytes, more, true);
+        keep_promise((uint64_t)result + change.bytes, more);
     return result;
 }
 
@@ -268,7 +337,7 @@ int64_t linux_brk(uint64_t end)
                            space_map(process->space, before, after - before, true, &what) < 0))
         return (int64_t)process->break_end;
     if (after > before && is_promised(&what))
-        bring_all(before, after - before, true);
+        keep_promise(before, after - before);
     if (after < before && unmap(after, before - after) != 0)
         return (int64_t)process->break_end;
     process->break_end = end;

@@ -14,8 +14,13 @@ struct space;
  * killed only if it asks for a page that is not there. */
 int oom_score(const struct process *process);
 
-/* The process that uses most ends, as by SIGKILL, and its memory is free at once. False: it is the
- * current one, or of `wanting`, which needs a page, or nobody uses any: that page cannot be had. */
-bool oom_kill_one(const struct space *wanting);
+/* A process ends, as by SIGKILL, and its memory is free at once, or some of it if it has much. It
+ * is the one that uses most. If that one is not large, it is the largest of the user who uses most,
+ * so that nobody can hide behind many small processes. Where an ordinary user needs a page
+ * `for_file`, it is one of that user's: ending others would not make room for files.
+ *
+ * False: it is the current one, or of `wanting`, which needs a page, or nobody uses any: that page
+ * cannot be had. */
+bool oom_kill_one(const struct space *wanting, bool for_file);
 
 #endif

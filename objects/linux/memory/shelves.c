@@ -3,7 +3,9 @@
 #include <stddef.h>
 
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/regions.h"
+#include "objects/linux/misc/shortage.h"
 
 /* Stands at the beginning of its frame. */
 struct shelf {
@@ -15,6 +17,7 @@ struct shelf {
 #define PLACES ((PAGE_BYTES - sizeof(struct shelf)) / sizeof(struct region))
 
 static struct shelf *shelves_open;
+static uint32_t places_used; /* without those that an earlier release gave */
 
 static void open_shelf(struct shelf *shelf)
 {
@@ -35,6 +38,8 @@ static void close_shelf(const struct shelf *shelf)
 struct region *shelves_take(void)
 {
     struct shelf *shelf = shelves_open;
+    if (!shortage_admits(SHORTAGE_MAPPINGS, places_used, REGIONS_ALL_MAX))
+        return NULL;
     if (shelf == NULL) {
         uint64_t count = 1;
         shelf = (struct shelf *)frames_take_some(&count);
@@ -49,12 +54,15 @@ struct region *shelves_take(void)
         region = (struct region *)(shelf + 1) + shelf->begun++;
     if (++shelf->used == PLACES)
         close_shelf(shelf);
+    places_used++;
     return region;
 }
 
 void shelves_give(struct region *region)
 {
     struct shelf *shelf = (struct shelf *)((uint64_t)region & ~(PAGE_BYTES - 1));
+    places_used -= places_used > 0;
+    shortage_released(SHORTAGE_MAPPINGS, places_used, REGIONS_ALL_MAX);
     if (shelf->used-- == PLACES)
         open_shelf(shelf);
     region->next = shelf->free;

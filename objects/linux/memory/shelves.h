@@ -1,11 +1,11 @@
-/* Memory for regions, of which there can be millions: from frames, as the personality's own heap is
- * small. A frame is given back with the last region on it. */
+/* Memory for regions, of which there can be a million: from the frames that are kept for programs.
+ * A frame is given back with the last region on it. */
 #ifndef OBJECTS_LINUX_MEMORY_SHELVES_H
 #define OBJECTS_LINUX_MEMORY_SHELVES_H
 
 struct region;
 
-/* Not filled. NULL: there is no memory. */
+/* Not filled. NULL: there is no memory, or the caller may have no more. */
 struct region *shelves_take(void);
 void shelves_give(struct region *region);
 

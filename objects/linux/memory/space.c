@@ -1,6 +1,7 @@
 #include "objects/linux/memory/space.h"
 
 #include <asm-generic/errno.h>
+#include <linux/fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/oom.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/shelves.h"
 #include "objects/linux/memory/tables.h"
 
@@ -24,7 +26,8 @@ struct space {
     struct regions regions;
     uint64_t bytes; /* of all regions */
     uint64_t users; /* processes */
-    uint64_t reserved[4];
+    uint64_t was_cleared;
+    uint64_t reserved[3];
 };
 
 static struct space *entered, *spaces;
@@ -49,7 +52,7 @@ const struct region *space_region(const struct space *space, uint64_t at)
     return regions_find(&space->regions, at);
 }
 
-static bool is_for_programs(uint64_t at, uint64_t bytes)
+bool space_is_for_programs(uint64_t at, uint64_t bytes)
 {
     uint64_t end = at + bytes;
     return end > at &&
@@ -59,7 +62,7 @@ static bool is_for_programs(uint64_t at, uint64_t bytes)
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes)
 {
     const struct region *region = regions_find(&space->regions, at);
-    return is_for_programs(at, bytes) && (region == NULL || region->first >= at + bytes);
+    return space_is_for_programs(at, bytes) && (region == NULL || region->first >= at + bytes);
 }
 
 static void use_node(struct node *node)
@@ -122,16 +125,21 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     bytes = PAGE_UP(bytes);
     if (!fixed && (at % PAGE_BYTES != 0 || !space_is_free(space, at, bytes)))
         at = regions_find_gap(&space->regions, ANYWHERE, bytes);
-    if (!is_for_programs(at, bytes) || (fixed && space_unmap(space, at, bytes) != 0))
+    if (!space_is_for_programs(at, bytes))
         return -ENOMEM;
-    struct region *region = space->regions.count >= REGIONS_MAX ? NULL : shelves_take();
-    if (region == NULL)
+    use_node(what->node); /* first, as what is replaced may have its last use */
+    bool has_room =
+        (!fixed || space_unmap(space, at, bytes) == 0) && space->regions.count < REGIONS_MAX;
+    struct region *region = has_room ? shelves_take() : NULL;
+    if (region == NULL) {
+        if (what->node != NULL)
+            what->node->opened--; /* the caller releases it */
         return -ENOMEM;
+    }
     *region = *what;
     region->first = at;
     region->end = at + bytes;
     region->offset = region->node == NULL ? 0 : region->offset;
-    use_node(region->node);
     regions_add(&space->regions, region);
     space->bytes += bytes;
     join(space, at + bytes);
@@ -222,14 +230,99 @@ void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes)
                     region->end < end ? region->end : end);
 }
 
+/* --- Pieces ----------------------------------------------------------------------------------- */
+
+uint64_t space_piece_of_regions(const struct space *space, uint64_t at, uint64_t end)
+{
+    const struct region *region = regions_find(&space->regions, at);
+    for (unsigned count = 1; region != NULL && region->end < end; region = region->next) {
+        if (count++ == PIECE_REGIONS)
+            return region->end;
+    }
+    return end;
+}
+
+uint64_t space_piece(const struct space *space, uint64_t at, uint64_t end)
+{
+    uint64_t count = PIECE_TABLES;
+    return tables_span(&space->tables, at, space_piece_of_regions(space, at, end), &count);
+}
+
+/* Empty tables go, too: whoever comes next need not look through them. */
+void space_forget_in_pieces(struct space *space, uint64_t at, uint64_t end)
+{
+    for (uint64_t next; at < end; at = next) {
+        next = space_piece(space, at, end);
+        space_forget_pages(space, at, next - at);
+        tables_trim(&space->tables, at, next);
+        if (next < end)
+            (void)pause_for_others();
+    }
+}
+
+bool space_populate(struct space *space, uint64_t at, uint64_t end, bool writes)
+{
+    for (uint64_t count = 1; at < end; at += PAGE_BYTES, count++) {
+        if (!space_reach(space, at, writes) || (count % PIECE_PAGES == 0 && !pause_for_others()))
+            return false;
+    }
+    return true;
+}
+
+/* Whether the pages of one stretch are right for the other: a page that is writable in one region
+ * must not come into a region that has no such right, or another file. */
+static bool are_alike(const struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
+{
+    const struct region *one = regions_find(&space->regions, from);
+    const struct region *other = regions_find(&space->regions, to);
+    return one != NULL && one->first <= from && one->end >= from + bytes && other != NULL &&
+           other->first <= to && other->end >= to + bytes && one->rights == other->rights &&
+           one->shared == other->shared && one->node == other->node &&
+           (one->node == NULL ||
+            one->offset + (from - one->first) == other->offset + (to - other->first));
+}
+
+static bool make_tables(struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
+{
+    for (uint64_t at = from; tables_next(&space->tables, &at, from + bytes) != NULL;
+         at += PAGE_BYTES) {
+        if (tables_make_entry(&space->tables, at - from + to) == NULL)
+            return false;
+    }
+    return true;
+}
+
+static bool move_pages(struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
+{
+    tables_drop(&space->tables, to, to + bytes); /* another thread may have touched them */
+    return tables_move(&space->tables, from, bytes, to);
+}
+
+static bool in_pieces(struct space *space, uint64_t from, uint64_t bytes, uint64_t to,
+                      bool (*work)(struct space *, uint64_t, uint64_t, uint64_t))
+{
+    for (uint64_t done = 0, piece; done < bytes; done += piece) {
+        if (done > 0)
+            (void)pause_for_others();
+        piece = space_piece(space, from + done, from + bytes) - (from + done);
+        piece = space_piece(space, to + done, to + done + piece) - (to + done);
+        if (!are_alike(space, from + done, piece, to + done) ||
+            !work(space, from + done, piece, to + done))
+            return false;
+    }
+    return true;
+}
+
+/* All tables first, so that a lack of memory changes nothing. */
 bool space_move(struct space *space, uint64_t from, uint64_t bytes, uint64_t to)
 {
-    return tables_move(&space->tables, from, bytes, to);
+    return in_pieces(space, from, bytes, to, make_tables) &&
+           in_pieces(space, from, bytes, to, move_pages);
 }
 
 /* --- Pages ------------------------------------------------------------------------------------ */
 
-enum outcome { DONE, REFUSED, NO_MEMORY };
+enum outcome { DONE, REFUSED, NO_MEMORY, NO_MEMORY_FOR_FILE };
 
 /* So many pages from `page` on are missing, in one table and one region. */
 static uint64_t count_missing(const struct region *region, uint64_t page, const uint64_t *entry)
@@ -266,7 +359,7 @@ static enum outcome bring_file(struct space *space, const struct region *region,
     if (space_is_beyond(region, page))
         return REFUSED;
     if (node_page(region->node, number, true) == 0)
-        return NO_MEMORY;
+        return NO_MEMORY_FOR_FILE;
     uint64_t left = PAGE_UP(region->node->bytes) / PAGE_BYTES - number;
     for (uint64_t i = 0; i < count && i < left; i++) {
         uint64_t frame = node_page(region->node, number + i, false);
@@ -324,7 +417,8 @@ bool space_fault(struct space *space, uint64_t address, bool writes, bool execut
     enum outcome outcome;
     do {
         outcome = bring(space, address, wanted);
-    } while (outcome == NO_MEMORY && oom_kill_one(space));
+    } while ((outcome == NO_MEMORY || outcome == NO_MEMORY_FOR_FILE) &&
+             oom_kill_one(space, outcome == NO_MEMORY_FOR_FILE));
     return outcome == DONE;
 }
 
@@ -363,44 +457,119 @@ struct space *space_share(struct space *space)
     return space;
 }
 
-static bool copy_region(struct space *from, struct space *to, const struct region *region)
+/* The part of a region from `at` up to `end`. */
+static bool copy_region(struct space *from, struct space *to, const struct region *region,
+                        uint64_t at, uint64_t end)
 {
     struct region *copy = shelves_take();
     if (copy == NULL)
         return false;
     *copy = *region;
+    copy->first = at;
+    copy->end = end;
+    copy->offset += copy->node == NULL ? 0 : at - region->first;
     use_node(copy->node);
     regions_add(&to->regions, copy);
-    to->bytes += copy->end - copy->first;
+    to->bytes += end - at;
+    if (at > region->first)
+        join(to, at);
     return region->at_fork == FORK_WIPES ||
-           tables_copy(&from->tables, &to->tables, region->first, region->end, region->shared);
+           tables_copy(&from->tables, &to->tables, at, end, region->shared);
+}
+
+/* As much as a small space has, from *at on, which becomes PROGRAMS_END behind the last region. */
+static bool copy_some(struct space *from, struct space *to, uint64_t *at)
+{
+    uint64_t tables = (uint64_t)PIECES_OF_SMALL_SPACE * PIECE_TABLES;
+    const struct region *region = regions_find(&from->regions, *at);
+    for (unsigned count = 0; region != NULL; region = region->next, count++) {
+        if (tables == 0 || count == PIECES_OF_SMALL_SPACE * PIECE_REGIONS)
+            return true;
+        uint64_t first = region->first > *at ? region->first : *at;
+        tables += count > 0 && (*at - 1) / TABLE_COVERS == first / TABLE_COVERS; /* counted */
+        *at = tables_span(&from->tables, first, region->end, &tables);
+        if (region->at_fork != FORK_LEAVES_OUT && !copy_region(from, to, region, first, *at))
+            return false;
+        if (*at < region->end)
+            return true;
+    }
+    *at = PROGRAMS_END;
+    return true;
+}
+
+/* F_ADD_SEALS does not see a space that has no process yet. */
+static bool breaks_a_seal(const struct space *space)
+{
+    const struct region *region = space->regions.first;
+    while (region != NULL && (!region->shared || (region->refused & PROT_WRITE) != 0 ||
+                              region->node == NULL || (region->node->seals & F_SEAL_WRITE) == 0))
+        region = region->next;
+    return region != NULL;
 }
 
 struct space *space_fork(struct space *from)
 {
     struct space *space = space_new();
-    const struct region *region = space == NULL ? NULL : from->regions.first;
-    for (; region != NULL; region = region->next) {
-        if (region->at_fork != FORK_LEAVES_OUT && !copy_region(from, space, region)) {
-            space_release(space);
-            return NULL;
-        }
+    uint64_t at = 0;
+    if (space == NULL)
+        return NULL;
+    bool is_copied = copy_some(from, space, &at), pauses = at < PROGRAMS_END;
+    while (is_copied && at < PROGRAMS_END)
+        is_copied = pause_for_others() && copy_some(from, space, &at);
+    if (is_copied && !(pauses && breaks_a_seal(space)))
+        return space;
+    space_drain(space);
+    space_release(space);
+    return NULL;
+}
+
+/* Removes the lowest pages and regions. Cutting a region's beginning off would need memory. */
+static void clear_piece(struct space *space)
+{
+    uint64_t end = space_piece(space, 0, PROGRAMS_END);
+    while (space->regions.first != NULL && space->regions.first->end <= end)
+        remove_region(space, space->regions.first);
+    space_forget_pages(space, 0, end);
+    tables_trim(&space->tables, 0, end);
+}
+
+static bool is_small(const struct space *space)
+{
+    return space->tables.count <= (uint64_t)PIECES_OF_SMALL_SPACE * PIECE_TABLES &&
+           space->regions.count <= (uint64_t)PIECES_OF_SMALL_SPACE * PIECE_REGIONS;
+}
+
+void space_drain(struct space *space)
+{
+    while (space->users == 1 && !is_small(space)) {
+        clear_piece(space);
+        (void)pause_for_others();
     }
-    return space;
 }
 
 void space_clear(struct space *space)
 {
+    space->was_cleared = true;
+    if (!is_small(space)) {
+        clear_piece(space);
+        return;
+    }
     while (space->regions.first != NULL)
         remove_region(space, space->regions.first);
     tables_trim(&space->tables, 0, PROGRAMS_END);
+}
+
+bool space_was_cleared(const struct space *space)
+{
+    return space->was_cleared != 0;
 }
 
 void space_release(struct space *space)
 {
     if (--space->users > 0)
         return;
-    space_clear(space);
+    while (space->regions.first != NULL)
+        remove_region(space, space->regions.first);
     if (entered == space)
         entered = NULL;
     struct space **link = &spaces;
@@ -411,24 +580,31 @@ void space_release(struct space *space)
     free(space);
 }
 
-/* Who shares the file looks at it again; copies of what is behind its end go, too. */
-static void forget_file(struct space *space, const struct region *region)
+/* Who shares the file looks at it again; copies of what is behind its end go, too. The kernel is
+ * told once for the regions from `region` on that begin below `end`. Returns the next one. */
+static const struct region *forget_file(struct space *space, const struct region *region,
+                                        uint64_t end, const struct node *node)
 {
-    uint64_t behind = PAGE_UP(region->node->bytes), from = region->first;
-    if (!region->shared && behind > region->offset)
-        from += behind - region->offset;
-    if (from < region->end)
-        tables_drop(&space->tables, from, region->end);
+    uint64_t behind = PAGE_UP(node->bytes), lowest = end, highest = 0;
+    for (; region != NULL && region->first < end; region = region->next) {
+        if (region->node != node)
+            continue;
+        uint64_t from = region->first;
+        if (!region->shared && behind > region->offset)
+            from += behind - region->offset;
+        if (from < region->end)
+            tables_drop_quietly(&space->tables, from, region->end, &lowest, &highest);
+    }
+    tables_forget(&space->tables, lowest, highest);
+    return region;
 }
 
 void spaces_forget_file(const struct node *node)
 {
     for (struct space *space = spaces; space != NULL; space = space->next) {
-        for (const struct region *region = space->regions.first; region != NULL;
-             region = region->next) {
-            if (region->node == node)
-                forget_file(space, region);
-        }
+        const struct region *region = space->regions.first;
+        region = forget_file(space, region, ABI_WORLD_BASE, node);
+        (void)forget_file(space, region, PROGRAMS_END, node);
     }
 }
 
@@ -456,5 +632,6 @@ uint64_t space_count(const struct space *space, uint64_t first, uint64_t end, ui
 
 uint64_t space_frames(const struct space *space)
 {
-    return space->tables.held + space->tables.count;
+    return space->tables.held + space->tables.count +
+           space->regions.count * sizeof(struct region) / PAGE_BYTES;
 }

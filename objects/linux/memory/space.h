@@ -20,11 +20,28 @@ struct space;
 
 /* NULL: there is no memory. */
 struct space *space_new(void);
+/* From a task of `from`. Others run while a large space is copied, also its other threads. */
 struct space *space_fork(struct space *from);
 struct space *space_share(struct space *space);
 void space_release(struct space *space);
-/* Nothing stands there any more, and its memory is free. */
+/* From the last task of a process, before it releases its space: empties a large one that no other
+ * process has, while others run. The release would do it in one turn. */
+void space_drain(struct space *space);
+/* For the OOM killer: none of its tasks goes on as a program. It is emptied, a large one in part;
+ * each call frees more. */
 void space_clear(struct space *space);
+bool space_was_cleared(const struct space *space);
+
+/* The functions below that take a range never wait. A call whose range a program chose gives them
+ * one piece at a time, and lets others run in between (pause.h). Returns where the piece ends that
+ * begins at `at`, which is below `end`. */
+uint64_t space_piece(const struct space *space, uint64_t at, uint64_t end);
+/* Likewise for a range whose pages were dropped. It ends with a region, or at `end`. */
+uint64_t space_piece_of_regions(const struct space *space, uint64_t at, uint64_t end);
+/* space_forget_pages, piece by piece. */
+void space_forget_in_pieces(struct space *space, uint64_t at, uint64_t end);
+/* space_reach for each page, piece by piece. False: one failed, or the task is to end. */
+bool space_populate(struct space *space, uint64_t at, uint64_t end, bool writes);
 
 /* The personality, and the programs that run next, see this space; NULL: as before. */
 void space_enter(struct space *space);
@@ -43,7 +60,8 @@ int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned
 int64_t space_set_at_fork(struct space *space, uint64_t at, uint64_t bytes, enum at_fork at_fork);
 /* Pages without a file read as zero again, others as the file. */
 void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes);
-/* The pages of a stretch go to another one, which is empty. False: there is no memory for that. */
+/* The pages of a stretch go to another one, which has the same kind of region. Others run between
+ * the pieces of a large one. False: there is no memory for that, or one of them changed a region. */
 bool space_move(struct space *space, uint64_t from, uint64_t bytes, uint64_t to);
 
 /* A page is missing, or may not be used so yet. False: it must not, or memory has ended and the
@@ -57,7 +75,9 @@ bool space_holds(const struct space *space, uint64_t address);
 
 /* Whether the region's file ends before the page of this address, or has no room for it. */
 bool space_is_beyond(const struct region *region, uint64_t address);
-/* Whether programs may stand there, and none does. */
+/* Whether programs may stand there. */
+bool space_is_for_programs(uint64_t at, uint64_t bytes);
+/* Likewise, and none does. */
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes);
 /* The region at `at`, or the next one. */
 const struct region *space_region(const struct space *space, uint64_t at);
@@ -68,7 +88,7 @@ uint64_t space_bytes(const struct space *space);
 uint64_t space_pages(const struct space *space);
 /* That are there between these addresses; *shared: those of them that others use, too. */
 uint64_t space_count(const struct space *space, uint64_t first, uint64_t end, uint64_t *shared);
-/* That it uses, with those for its tables. */
+/* That it uses, with those for its tables and regions. */
 uint64_t space_frames(const struct space *space);
 
 #endif

@@ -162,14 +162,42 @@ uint64_t *tables_next(const struct tables *tables, uint64_t *at, uint64_t end)
     return NULL;
 }
 
+/* As tables_next from the page behind `entry`, without a walk where that page is held, too. */
+static uint64_t *step(const struct tables *tables, uint64_t *entry, uint64_t *at, uint64_t end)
+{
+    *at += PAGE_BYTES;
+    bool follows = *at < end && *at % TABLE_COVERS != 0 && (entry[1] & ENTRY_HELD) != 0;
+    return follows ? entry + 1 : tables_next(tables, at, end);
+}
+
+uint64_t tables_span(const struct tables *tables, uint64_t at, uint64_t end, uint64_t *count)
+{
+    /* A missing table takes one step where a table takes TABLE_ENTRIES longer ones. */
+    for (unsigned missing = 0; at<end && * count> 0;) {
+        bool is_missing = tables_entry(tables, at) == NULL;
+        at = is_missing ? behind_missing(tables, at) : (at | (TABLE_COVERS - 1)) + 1;
+        *count -= !is_missing || ++missing % TABLE_ENTRIES == 0;
+    }
+    return at < end ? at : end;
+}
+
 void tables_drop(struct tables *tables, uint64_t first, uint64_t end)
 {
-    uint64_t at = first, lowest = end, highest = 0, run = 0, run_pages = 0;
-    for (uint64_t *entry; (entry = tables_next(tables, &at, end)) != NULL; at += PAGE_BYTES) {
+    uint64_t lowest = end, highest = 0;
+    tables_drop_quietly(tables, first, end, &lowest, &highest);
+    tables_forget(tables, lowest, highest);
+}
+
+void tables_drop_quietly(struct tables *tables, uint64_t first, uint64_t end, uint64_t *lowest,
+                         uint64_t *highest)
+{
+    uint64_t at = first, run = 0, run_pages = 0;
+    for (uint64_t *entry = tables_next(tables, &at, end); entry != NULL;
+         entry = step(tables, entry, &at, end)) {
         uint64_t frame = tables_frame(*entry);
         if ((*entry & ENTRY_PRESENT) != 0) {
-            lowest = at < lowest ? at : lowest;
-            highest = at + PAGE_BYTES;
+            *lowest = at < *lowest ? at : *lowest;
+            *highest = at + PAGE_BYTES;
         }
         *entry = 0;
         tables->held--;
@@ -181,13 +209,13 @@ void tables_drop(struct tables *tables, uint64_t first, uint64_t end)
         run_pages++;
     }
     frames_release(run, run_pages);
-    tables_forget(tables, lowest, highest);
 }
 
 void tables_protect(struct tables *tables, uint64_t first, uint64_t end, unsigned rights)
 {
     uint64_t at = first, lowest = end, highest = 0;
-    for (uint64_t *entry; (entry = tables_next(tables, &at, end)) != NULL; at += PAGE_BYTES) {
+    for (uint64_t *entry = tables_next(tables, &at, end); entry != NULL;
+         entry = step(tables, entry, &at, end)) {
         /* What is writable now comes with the next fault, which knows whether others see it. */
         uint64_t before = *entry;
         *entry = tables_entry_for(tables_frame(before), rights, (before & ENTRY_WRITABLE) != 0);
@@ -219,7 +247,8 @@ bool tables_copy(struct tables *from, struct tables *to, uint64_t first, uint64_
 {
     uint64_t at = first, lowest = end, highest = 0;
     bool done = true;
-    for (uint64_t *entry; done && (entry = tables_next(from, &at, end)) != NULL; at += PAGE_BYTES) {
+    for (uint64_t *entry = tables_next(from, &at, end); entry != NULL;
+         entry = step(from, entry, &at, end)) {
         uint64_t *other = tables_make_entry(to, at);
         done = other != NULL;
         if (!done)

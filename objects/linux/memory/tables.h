@@ -41,6 +41,10 @@ uint64_t *tables_make_entry(struct tables *tables, uint64_t at);
 /* The next page that is held, from *at on, which becomes its address. NULL: none before `end`. */
 uint64_t *tables_next(const struct tables *tables, uint64_t *at, uint64_t end);
 
+/* Where the stretch from `at` on ends that has *count last tables, at most at `end`. *count becomes
+ * what is left of it. */
+uint64_t tables_span(const struct tables *tables, uint64_t at, uint64_t end, uint64_t *count);
+
 uint64_t tables_frame(uint64_t entry);
 /* For a frame with these rights; it is writable only if it is `own`: no others see what is written. */
 uint64_t tables_entry_for(uint64_t frame, unsigned rights, bool own);
@@ -48,6 +52,9 @@ uint64_t tables_entry_for(uint64_t frame, unsigned rights, bool own);
 /* Entries of pages that were PRESENT have changed. */
 void tables_forget(const struct tables *tables, uint64_t first, uint64_t end);
 void tables_drop(struct tables *tables, uint64_t first, uint64_t end);
+/* Likewise, but the caller calls tables_forget, for [*lowest, *highest), which this widens. */
+void tables_drop_quietly(struct tables *tables, uint64_t first, uint64_t end, uint64_t *lowest,
+                         uint64_t *highest);
 void tables_protect(struct tables *tables, uint64_t first, uint64_t end, unsigned rights);
 /* To addresses that hold nothing. False: there is no memory, and nothing has changed. */
 bool tables_move(struct tables *tables, uint64_t from, uint64_t bytes, uint64_t to);

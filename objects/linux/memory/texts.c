@@ -6,6 +6,7 @@
 
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 
 #define ROOM_FIRST 4096u
@@ -85,6 +86,8 @@ int64_t texts_take_all(struct texts *texts, uint64_t list)
         if (at == 0)
             break;
         error = texts_take(texts, at);
+        if (error == 0 && texts->count % PIECE_LOOKUPS == 0 && !pause_for_others())
+            return -EINTR;
     }
     return error;
 }

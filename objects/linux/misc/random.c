@@ -5,7 +5,10 @@
 
 #include "objects/core/entropy.h"
 #include "objects/linux/files/limits.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/limits.h"
+#include "objects/linux/process/task.h"
 
 static bool warning_cleared; /* zero in a world of an earlier release */
 
@@ -27,7 +30,9 @@ int64_t linux_getrandom(uint64_t to, size_t bytes, unsigned flags)
         return -EINVAL;
     bytes = bytes < CALL_BYTES_MAX ? bytes : CALL_BYTES_MAX;
     while (done < bytes) {
-        size_t room = bytes - done < READ_PIECE_BYTES ? bytes - done : READ_PIECE_BYTES;
+        if (done > 0 && (!pause_for_others() || signal_is_due(task_current())))
+            break;
+        size_t room = bytes - done < RANDOM_PIECE_BYTES ? bytes - done : RANDOM_PIECE_BYTES;
         void *buffer = program_write(to + done, &room);
         if (room == 0)
             return done > 0 ? (int64_t)done : -EFAULT;

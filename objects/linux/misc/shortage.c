@@ -73,6 +73,8 @@ const char *shortage_name(enum shortage shortage)
         [SHORTAGE_UDP_SOCKETS] = "udp-sockets",
         [SHORTAGE_SOCKET_BUFFERS] = "socket-buffers",
         [SHORTAGE_FILES_IN_FLIGHT] = "descriptors-in-flight",
+        [SHORTAGE_MAPPINGS] = "memory-mappings",
+        [SHORTAGE_NETWORK_BUFFERS] = "network-buffers",
     };
     return (size_t)shortage < sizeof names / sizeof *names ? names[shortage] : NULL;
 }

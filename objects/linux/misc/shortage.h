@@ -40,6 +40,8 @@ enum shortage {
     SHORTAGE_UDP_SOCKETS,
     SHORTAGE_SOCKET_BUFFERS,
     SHORTAGE_FILES_IN_FLIGHT,
+    SHORTAGE_MAPPINGS,
+    SHORTAGE_NETWORK_BUFFERS,
 };
 
 /* How much of `limit` ordinary users may fill. */

@@ -7,6 +7,7 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/network/mailbox.h"
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
@@ -62,7 +63,7 @@ static bool is_only6(const struct socket *socket)
 static bool is_known(const struct endpoint *endpoint)
 {
     return endpoint->version != ENDPOINT_IP4 || !endpoint_is_loopback(endpoint) ||
-           network_add_loopback(endpoint->address);
+           network_add_loopback(endpoint->address, !shortage_is_exempt());
 }
 
 static struct endpoint local_of(const struct socket *socket)
@@ -110,20 +111,31 @@ int64_t ip_take_port(struct socket *socket)
     return ip_has_port(socket) ? 0 : bind_to(socket, local);
 }
 
-/* Only programs of one user share a port. */
-static bool is_another_users(const struct socket *socket, const struct endpoint *local)
+static bool overlap(const struct endpoint *one, const struct endpoint *other)
+{
+    if (one->port != other->port || one->version == ENDPOINT_BOTH ||
+        other->version == ENDPOINT_BOTH)
+        return one->port == other->port;
+    return one->version == other->version &&
+           (endpoint_is_any(one) || endpoint_is_any(other) ||
+            memcmp(one->address6, other->address6, endpoint_bytes(one)) == 0);
+}
+
+/* Only programs of one user share a port. SO_REUSEADDR has no such rule, but never reaches a port
+ * where somebody listens. */
+bool ip_is_another_users(const struct socket *socket, const struct endpoint *local)
 {
     if (local->port == 0 || option_value(socket, SOL_SOCKET, SO_REUSEPORT) == 0)
         return false;
+    bool reuses = option_value(socket, SOL_SOCKET, SO_REUSEADDR) != 0;
     for (const struct socket *other = sockets_next(NULL); other != NULL;
          other = sockets_next(other)) {
         if (other->kind != socket->kind || other->user == socket->user ||
-            (other->kind == KIND_TCP && !other->listens))
+            (other->kind == KIND_TCP && !other->listens && !ip_of(other)->is_bound))
             continue;
-        struct endpoint its = local_of(other);
-        if (its.port == local->port && memcmp(&its, local, sizeof its.address6) == 0 &&
-            (its.version == ENDPOINT_IP4) == (local->version == ENDPOINT_IP4) &&
-            (other->kind == KIND_TCP || option_value(other, SOL_SOCKET, SO_REUSEADDR) == 0))
+        const struct endpoint its = ip_as_bound(other, local_of(other));
+        if (overlap(&its, local) &&
+            (other->listens || !reuses || option_value(other, SOL_SOCKET, SO_REUSEADDR) == 0))
             return true;
     }
     return false;
@@ -141,7 +153,8 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
     if (local->port != 0 && local->port < PORT_OF_ALL_MIN &&
         !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
-    return is_another_users(socket, local) ? -EADDRINUSE : 0;
+    const struct endpoint wanted = ip_as_bound(socket, *local);
+    return ip_is_another_users(socket, &wanted) ? -EADDRINUSE : 0;
 }
 
 int64_t ip_bind(struct socket *socket, const struct address *told)
@@ -257,6 +270,26 @@ struct socket *ip_socket_of_stream(struct stream *stream, int family)
     return &ip->socket;
 }
 
+bool ip_admits_connection(uint32_t user, bool is_new)
+{
+    return user == 0 ||
+           (network_ordinary_memory_left() > 0 && (!is_new || network_admits_ordinary()));
+}
+
+/* Those of the world's own ports and of root count, too. */
+void ip_note_shortages(void)
+{
+    const unsigned relief = NETWORK_CONNECTIONS_OF_ROOT / 4;
+    unsigned left = network_ordinary_connections_left(relief);
+    if (left == 0 || left >= relief)
+        shortage_set(SHORTAGE_CONNECTIONS, left == 0);
+    size_t bytes = network_ordinary_memory_left();
+    if (bytes == 0 || bytes >= NETWORK_MEMORY_OF_ROOT_BYTES / 4)
+        shortage_set(SHORTAGE_NETWORK_BUFFERS, bytes == 0);
+    shortage_released(SHORTAGE_LISTENERS, network_listeners_used(), NETWORK_LISTENERS_MAX);
+    shortage_released(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX);
+}
+
 /* When connections run short, a process that has many leaves the others to the rest. */
 static bool may_connect(void)
 {
@@ -273,12 +306,18 @@ static bool may_connect(void)
 
 struct socket *ip_socket_new(int family, int type, int protocol)
 {
-    if (type == SOCK_STREAM && !may_connect())
+    uint32_t user = identity_current()->users[EFFECTIVE];
+    if (!ip_admits_connection(user, type == SOCK_STREAM))
         return NULL;
     if (type == SOCK_STREAM) {
-        struct stream *stream = stream_new();
-        return stream == NULL ? NULL : ip_socket_of_stream(stream, family);
+        struct stream *stream = may_connect() ? stream_new() : NULL;
+        if (stream == NULL)
+            return NULL;
+        (void)stream_set_option(stream, STREAM_ORDINARY, user != 0);
+        return ip_socket_of_stream(stream, family);
     }
+    if (!shortage_admits(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX))
+        return NULL;
     struct ip_socket *ip = calloc(1, sizeof *ip);
     struct mailbox *mailbox = ip == NULL ? NULL : mailbox_new();
     if (mailbox == NULL) {
@@ -287,6 +326,8 @@ struct socket *ip_socket_new(int family, int type, int protocol)
     }
     ip_init(ip, KIND_UDP, family, type, protocol);
     ip->mailbox = mailbox;
+    if (user != 0)
+        mailbox_set_ordinary(mailbox);
     mailbox_listen(mailbox, MAILBOX_HEARS_PEER);
     return &ip->socket;
 }

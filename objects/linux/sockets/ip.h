@@ -39,7 +39,15 @@ int64_t ip_packet_bytes_max(const struct socket *socket);
 /* Whether it has a port. */
 bool ip_has_port(const struct socket *socket);
 
+/* lwIP gives back without a call, so this looks at its pools (misc/shortage.h). Cheap. */
+void ip_note_shortages(void);
+
 /* -- for tcp.c and udp.c -- */
+
+/* Whether a socket of `user` may take memory for a connection, and if `is_new` a connection. */
+bool ip_admits_connection(uint32_t user, bool is_new);
+/* Whether a socket of another user keeps it from sharing `local` by SO_REUSEPORT. */
+bool ip_is_another_users(const struct socket *socket, const struct endpoint *local);
 
 struct ip_socket *ip_of(const struct socket *socket);
 int64_t error_of(enum network_status status);

@@ -10,6 +10,7 @@
 #define BACKLOG_MAX 4096u           /* somaxconn */
 #define QUOTED_BYTES_MAX 520        /* of a datagram that nobody took, as ICMP has room for */
 #define PORT_OF_ALL_MIN 1024        /* ip_unprivileged_port_start */
+#define PRIORITY_OF_ALL_MAX 6u      /* SO_PRIORITY without a capability */
 #define ADDRESS_BYTES_MAX 128       /* of any family, */
 #define ADDRESS_UNIX_BYTES_MAX 110  /* ... and of sockets of the world */
 #define SEND_BUFFER_BYTES 212992    /* wmem_default, and rmem_default */
@@ -28,10 +29,17 @@
 #define NETLINK_MESSAGE_BYTES_MAX 1024  /* of an answer: a link's has some 450 */
 #define NETLINK_QUEUED_BYTES_MAX 65536u /* in a socket: all that there is to tell, ten times */
 
+#define SOCKETS_MAX 65536u          /* of all kinds: binding a port and /proc go through them */
+#define CALL_PIECE_BYTES (1u << 20) /* that one call sends or receives before others run, */
+#define CALL_PIECE_MESSAGES 64u     /* ... or so many messages */
+
 /* Between sockets of the world. */
-#define PACKET_COSTS 256u       /* besides its bytes, of a buffer */
-#define PACKET_BYTES_MAX 32768u /* of a stream: more goes in several */
-#define PACKET_BYTES_SURE 4096u /* of a stream, when much waits elsewhere */
+#define NAME_BUCKETS 4096u             /* of abstract names: 16 in each at most, on average */
+#define LOST_STEPS_A_CLOSE 512u        /* of the search for lost sockets, on average; */
+#define LOST_INTERVAL_NS 1000000000ull /* ... it is made up for after so long */
+#define PACKET_COSTS 256u              /* besides its bytes, of a buffer */
+#define PACKET_BYTES_MAX 32768u        /* of a stream: more goes in several */
+#define PACKET_BYTES_SURE 4096u        /* of a stream, when much waits elsewhere */
 /* That wait in all of them together: half of the personality's heap in a world of 512 MiB. Nobody has
  * more than what is left, but each socket may have one packet. */
 #define QUEUED_BYTES_MAX (24u << 20)

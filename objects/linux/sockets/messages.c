@@ -5,6 +5,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/cursor.h"
@@ -271,9 +272,21 @@ static uint64_t bytes_at(uint64_t messages, unsigned i)
     return messages + i * sizeof(struct many_messages) + offsetof(struct many_messages, bytes);
 }
 
+/* Behind a message of `bytes`; *work counts since others last ran. False: the task is to end. */
+static bool end_message(uint32_t bytes, uint64_t *work)
+{
+    task_drop_scratch(task_current());
+    *work += bytes + CALL_PIECE_BYTES / CALL_PIECE_MESSAGES;
+    if (*work < CALL_PIECE_BYTES)
+        return true;
+    *work = 0;
+    return pause_for_others();
+}
+
 int64_t linux_sendmmsg(int number, uint64_t messages, unsigned count, int flags)
 {
     count = count < MESSAGE_PIECES_MAX ? count : MESSAGE_PIECES_MAX;
+    uint64_t work = 0;
     for (unsigned i = 0; i < count; i++) {
         int64_t sent = linux_sendmsg(number, messages + i * sizeof(struct many_messages),
                                      flags | (i > 0 ? LATER_ONE : 0));
@@ -282,6 +295,8 @@ int64_t linux_sendmmsg(int number, uint64_t messages, unsigned count, int flags)
             sent = -EFAULT;
         if (sent < 0)
             return i > 0 ? (int64_t)i : sent;
+        if (!end_message(bytes, &work))
+            return i + 1;
     }
     return count;
 }
@@ -294,7 +309,7 @@ int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags,
         return -EFAULT;
     if (timeout != 0 && !time_is_valid(&patience))
         return -EINVAL;
-    uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&patience);
+    uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&patience), work = 0;
     for (unsigned i = 0; i < count; i++) {
         int64_t got = linux_recvmsg(number, messages + i * sizeof(struct many_messages),
                                     (flags & ~MSG_WAITFORONE) | (i > 0 ? LATER_ONE : 0));
@@ -305,7 +320,7 @@ int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags,
             return i > 0 ? (int64_t)i : got;
         if ((flags & MSG_WAITFORONE) != 0)
             flags |= MSG_DONTWAIT;
-        if (abi_clock() >= deadline_ns)
+        if (abi_clock() >= deadline_ns || !end_message(bytes, &work))
             return i + 1;
     }
     return count;

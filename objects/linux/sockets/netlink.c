@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
 
@@ -50,8 +51,10 @@ static void take_port(struct socket *socket)
     if (netlink_of(socket)->port != 0)
         return;
     uint32_t port = (uint32_t)process_current()->id;
-    for (uint32_t next = (uint32_t)-4096; is_taken(socket, port); next--)
-        port = next;
+    while (is_taken(socket, port)) {
+        abi_entropy(&port, sizeof port); /* trying them in order would take one step for each */
+        port = (uint32_t)-4096 - port % (1u << 30);
+    }
     netlink_of(socket)->port = port;
 }
 
@@ -194,7 +197,7 @@ static void answer_request(struct netlink_request *request)
     tell_end(request, error);
 }
 
-/* What is no whole message is passed over, as on Linux. */
+/* What is no whole message is passed over, as on Linux, and so is all behind a lost answer. */
 static int64_t netlink_send(struct socket *socket, const void *data, size_t bytes,
                             struct letter *letter)
 {
@@ -203,8 +206,12 @@ static int64_t netlink_send(struct socket *socket, const void *data, size_t byte
     if (error != 0 || bytes == 0)
         return error != 0 ? error : -ENODATA;
     take_port(socket);
+    struct netlink_socket *netlink = netlink_of(socket);
+    int earlier_failure = netlink->failure;
+    netlink->failure = 0;
     struct nlmsghdr head;
-    for (size_t at = 0; at + sizeof head <= bytes; at += aligned(head.nlmsg_len)) {
+    for (size_t at = 0; at + sizeof head <= bytes && netlink->failure == 0;
+         at += aligned(head.nlmsg_len)) {
         memcpy(&head, (const uint8_t *)data + at, sizeof head);
         if (head.nlmsg_len < sizeof head || head.nlmsg_len > bytes - at)
             break;
@@ -212,6 +219,8 @@ static int64_t netlink_send(struct socket *socket, const void *data, size_t byte
                                           head.nlmsg_len - sizeof head, false};
         answer_request(&request);
     }
+    if (netlink->failure == 0)
+        netlink->failure = earlier_failure;
     task_event(socket);
     return (int64_t)bytes;
 }

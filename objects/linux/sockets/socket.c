@@ -14,6 +14,7 @@
 #include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/ip.h"
@@ -115,6 +116,18 @@ struct socket *socket_of_file(const struct file *file)
 }
 
 static struct socket *sockets;
+static uint32_t socket_count; /* without those that an earlier release made */
+
+bool sockets_admit(void)
+{
+    return shortage_admits(SHORTAGE_SOCKETS, socket_count, SOCKETS_MAX);
+}
+
+void sockets_tidy(void)
+{
+    end_lost_sockets_in_time();
+    ip_note_shortages();
+}
 
 const struct socket *sockets_next(const struct socket *previous)
 {
@@ -123,6 +136,8 @@ const struct socket *sockets_next(const struct socket *previous)
 
 void socket_end(struct socket *socket)
 {
+    socket_count -= socket_count > 0;
+    shortage_released(SHORTAGE_SOCKETS, socket_count, SOCKETS_MAX);
     *socket->link = socket->next;
     if (socket->next != NULL)
         socket->next->link = socket->link;
@@ -140,6 +155,7 @@ void socket_init(struct socket *socket, uint32_t kind, int family, int type, int
     if (sockets != NULL)
         sockets->link = &socket->next;
     sockets = socket;
+    socket_count++;
     socket->peer = (struct credentials){0, UINT32_MAX, UINT32_MAX};
     options_init(socket);
 }
@@ -185,6 +201,8 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
     if ((type & ~(uint32_t)(SOCK_TYPE_MASK | O_NONBLOCK | O_CLOEXEC)) != 0 || kind == 0 ||
         kind > SOCK_PACKET)
         return -EINVAL;
+    if (!sockets_admit())
+        return -ENFILE;
     if (family == AF_UNIX) {
         if (protocol != 0 && protocol != AF_UNIX)
             return -EPROTONOSUPPORT;
@@ -429,7 +447,13 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
         return done;
     if (done > 0) /* they went with the first bytes */
         letter_drop_files(letter);
-    for (;;) {
+    for (int64_t paused_at = done;;) {
+        if (done - paused_at >= CALL_PIECE_BYTES) {
+            paused_at = done;
+            /* A wait that is over at once lets others run, and keeps the file open meanwhile. */
+            if (file_wait(file, socket, abi_clock()) != 0)
+                return end_with(done, -ERESTARTSYS, flags);
+        }
         int64_t sent = send_once(socket, cursor, letter);
         if (sent >= 0) {
             done += sent;

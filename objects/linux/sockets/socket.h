@@ -147,6 +147,10 @@ int64_t socket_number(struct socket *socket, uint32_t flags);
 void socket_end(struct socket *socket);
 const struct socket *sockets_next(const struct socket *previous);
 struct credentials credentials_own(void);
+/* Whether the caller may have one more socket of any kind. */
+bool sockets_admit(void);
+/* In each round of the scheduler: frees sockets that are lost, and notes what is exhausted. */
+void sockets_tidy(void);
 
 /* Wait as long as the socket may, if it may. They return what was sent or came, or an error. */
 int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct letter *letter);

@@ -234,6 +234,19 @@ static int64_t set_known(struct socket *socket, int place, bool forced, const in
     return note_change(socket, known->level, known->number, wanted);
 }
 
+/* Of SOL_SOCKET (socket(7)). */
+static int64_t may_set(int option, int value)
+{
+    const struct identity *identity = identity_current();
+    if (identity_can(identity, CAP_NET_ADMIN))
+        return 0;
+    if (option == SO_DEBUG && value != 0)
+        return -EACCES;
+    bool is_privileged =
+        option == SO_MARK || (option == SO_PRIORITY && (unsigned)value > PRIORITY_OF_ALL_MAX);
+    return is_privileged && !identity_can(identity, CAP_NET_RAW) ? -EPERM : 0;
+}
+
 static int64_t set_of_socket(struct socket *socket, int option, const int32_t *value,
                              uint32_t bytes)
 {
@@ -256,6 +269,9 @@ static int64_t set_of_socket(struct socket *socket, int option, const int32_t *v
     }
     if (forced && !identity_can(identity_current(), CAP_NET_ADMIN))
         return -EPERM;
+    int64_t error = bytes < sizeof *value ? 0 : may_set(option, *value);
+    if (error != 0)
+        return error;
     if (forced)
         option = option == SO_SNDBUFFORCE ? SO_SNDBUF : SO_RCVBUF;
     int place = place_of(socket, SOL_SOCKET, option);

@@ -3,7 +3,9 @@
 #include <linux/poll.h>
 #include <stdlib.h>
 
+#include "objects/core/limits.h"
 #include "objects/linux/entry/hooks.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/network.h"
@@ -41,6 +43,14 @@ static int64_t tcp_listen(struct socket *socket, int backlog)
     int64_t error = ip_take_port(socket);
     if (error != 0)
         return error;
+    struct endpoint local;
+    stream_local(stream, &local);
+    local = ip_as_bound(socket, local);
+    if (!socket->listens && ip_is_another_users(socket, &local))
+        return -EADDRINUSE;
+    if (!socket->listens &&
+        !shortage_admits(SHORTAGE_LISTENERS, network_listeners_used(), NETWORK_LISTENERS_MAX))
+        return -ENOBUFS;
     enum network_status status = stream_listen(stream, waiting);
     if (status == NETWORK_OK)
         stream_limit_backlog(stream, waiting + 1);
@@ -80,7 +90,12 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return stream_phase(ip->stream) != STREAM_CLOSED ? -EISCONN
                : error != 0                              ? error
                                                          : -ENETUNREACH;
+    bool is_new = stream_has_failed(ip->stream);
+    if (stream_phase(ip->stream) == STREAM_CLOSED && !ip_admits_connection(socket->user, is_new))
+        return -ENOBUFS;
     status = stream_connect_from(ip->stream, &remote, &route.source);
+    if (is_new)
+        (void)stream_set_option(ip->stream, STREAM_ORDINARY, socket->user != 0);
     if (status == NETWORK_IN_USE) /* there is one between these two ends */
         return -EADDRNOTAVAIL;
     limit_connect(socket);
@@ -102,6 +117,8 @@ static int64_t tcp_connected(struct socket *socket)
 static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
 {
     struct stream *stream;
+    if (!sockets_admit())
+        return -ENFILE;
     enum network_status status = stream_accept(ip_of(socket)->stream, &stream);
     if (status != NETWORK_OK)
         return error_of(status);
@@ -111,6 +128,7 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
             (void)stream_set_option(stream, known[i].known, (unsigned)value);
     }
     set_room(stream, option_value(socket, SOL_SOCKET, SO_SNDBUF));
+    (void)stream_set_option(stream, STREAM_ORDINARY, !shortage_is_exempt());
     (void)stream_set_option(stream, STREAM_RESET_AT_CLOSE,
                             socket->linger[0] != 0 && socket->linger[1] == 0);
     *accepted = ip_socket_of_stream(stream, socket->family);
@@ -177,7 +195,8 @@ static int64_t tcp_shutdown(struct socket *socket, int directions)
     if (socket->listens) {
         enum network_status status = NETWORK_OK;
         if ((directions & RCV_SHUTDOWN) != 0) {
-            status = stream_unlisten(ip->stream);
+            status = ip_admits_connection(socket->user, true) ? stream_unlisten(ip->stream)
+                                                              : NETWORK_FULL;
             socket->listens = status != NETWORK_OK;
         }
         return error_of(status);

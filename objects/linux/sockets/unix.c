@@ -102,7 +102,7 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
         file_await(socket->file, socket->file->awaited, room_of(listener));
         return -EAGAIN;
     }
-    struct socket *other = unix_socket_new(socket->type);
+    struct socket *other = sockets_admit() ? unix_socket_new(socket->type) : NULL;
     if (other == NULL)
         return -ENOMEM;
     struct credentials theirs = listener->socket.peer;

@@ -57,7 +57,8 @@ void end_release(struct end *end);
 
 int64_t unix_bind(struct socket *socket, const struct address *address);
 int64_t unix_name(const struct socket *socket, bool peer, struct address *address);
-/* Who has a name. -EINVAL, -ENOENT and the like; -ECONNREFUSED: nobody; -EPROTOTYPE: another type. */
+/* Who has a name. -EINVAL, -ENOENT, -EACCES and the like;
+ * -ECONNREFUSED: nobody; -EPROTOTYPE: another type. */
 int64_t find_end(const struct address *address, int type, struct end **found);
 void drop_name(struct end *end);
 
@@ -69,7 +70,10 @@ size_t unix_message_max(const struct socket *socket);
 bool has_room(const struct end *to, const struct socket *from);
 int unix_take_failure(struct socket *socket);
 void drop_packets(struct end *end);
-/* Sockets that only packets have which nobody can take: they end. */
+/* Sockets that only packets have which nobody can take: they end. Where the search takes
+ * long, most calls skip it. */
 void end_lost_sockets(void);
+/* Likewise, unless that was done lately. Also finds those that no close has followed. */
+void end_lost_sockets_in_time(void);
 
 #endif

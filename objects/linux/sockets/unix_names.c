@@ -3,13 +3,49 @@
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
 
-static struct end *named;
+struct abstract_names {
+    uint64_t key; /* of the hash, so that no program can choose names that collide; 0: none yet */
+    struct end *buckets[NAME_BUCKETS];
+};
+
+STATE_VARIABLE(struct abstract_names, abstract_names);
+static struct end *named; /* by an earlier release, and not in a bucket yet */
+
+static struct end **hash(const struct address *address)
+{
+    uint64_t sum = STATE(abstract_names).key + address->bytes;
+    for (uint32_t i = 0; i < address->bytes; i++) {
+        sum = (sum ^ address->data[i]) * 0x9e3779b97f4a7c15ull;
+        sum ^= sum >> 32;
+    }
+    return &STATE(abstract_names).buckets[sum % NAME_BUCKETS];
+}
+
+static void add_named(struct end *end, struct end **bucket)
+{
+    end->next_named = *bucket;
+    *bucket = end;
+}
+
+static struct end **bucket_of(const struct address *address)
+{
+    while (STATE(abstract_names).key == 0)
+        abi_entropy(&STATE(abstract_names).key, sizeof(uint64_t));
+    while (named != NULL) {
+        struct end *end = named;
+        named = end->next_named;
+        add_named(end, hash(&end->name));
+    }
+    return hash(address);
+}
 
 static int64_t find_path(const struct address *address, struct place *place)
 {
@@ -32,7 +68,7 @@ static bool is_own_name(const struct address *address)
 
 static struct end *find_named(const struct address *address)
 {
-    for (struct end *end = named; end != NULL; end = end->next_named) {
+    for (struct end *end = *bucket_of(address); end != NULL; end = end->next_named) {
         if (end->name.bytes == address->bytes &&
             memcmp(end->name.data, address->data, address->bytes) == 0)
             return end;
@@ -52,6 +88,9 @@ int64_t find_end(const struct address *address, int type, struct end **found)
         error = find_path(address, &place);
         if (error != 0 || place.node == NULL)
             return error != 0 ? error : -ENOENT;
+        error = identity_may(identity_current(), place.node, MAY_WRITE);
+        if (error != 0)
+            return error;
         *found = S_ISSOCK(place.node->mode) ? place.node->bound : NULL;
     }
     if (*found == NULL)
@@ -59,13 +98,13 @@ int64_t find_end(const struct address *address, int type, struct end **found)
     return (*found)->socket.type == type ? 0 : -EPROTOTYPE;
 }
 
-/* The world finds one: five digits, as Linux does. */
+/* The world finds one: five random digits, as Linux does. Most are free (SOCKETS_MAX). */
 static void invent_name(struct address *address)
 {
     static uint32_t last;
     do {
         *address = (struct address){.bytes = UNIX_PATH_FIRST + 6, .family = AF_UNIX};
-        last++;
+        abi_entropy(&last, sizeof last);
         for (unsigned i = 0; i < 5; i++)
             address->data[UNIX_PATH_FIRST + 1 + i] =
                 (uint8_t) "0123456789abcdef"[last >> (4 * (4 - i)) & 15];
@@ -84,8 +123,7 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
     if (is_own_name(&address)) {
         if (find_named(&address) != NULL)
             return -EADDRINUSE;
-        end->next_named = named;
-        named = end;
+        add_named(end, bucket_of(&address));
         end->name = address;
         return 0;
     }
@@ -121,7 +159,9 @@ void drop_name(struct end *end)
         end->node = NULL;
         return;
     }
-    for (struct end **link = &named; *link != NULL; link = &(*link)->next_named) {
+    if (end->name.bytes == 0)
+        return;
+    for (struct end **link = bucket_of(&end->name); *link != NULL; link = &(*link)->next_named) {
         if (*link == end) {
             *link = end->next_named;
             return;

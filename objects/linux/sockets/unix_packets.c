@@ -3,12 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
 
 static size_t all_queued;
 static unsigned files_under_way, sockets_under_way;
+static uint32_t search_steps; /* of the last search for lost sockets, less what closes have paid */
+static uint64_t searched_ns;
 
 /* --- Packets ---------------------------------------------------------------------------------- */
 
@@ -49,8 +53,10 @@ static void forget_files(struct packet *packet)
     files_under_way -= packet->file_count;
     sockets_under_way -= count_sockets(packet);
     packet->file_count = 0;
+    shortage_released(SHORTAGE_FILES_IN_FLIGHT, files_under_way, FILES_UNDER_WAY_MAX);
 }
 
+/* The caller tells who waits for room. */
 static void drop_first(struct end *end)
 {
     struct packet *packet = end->first;
@@ -60,14 +66,16 @@ static void drop_first(struct end *end)
     all_queued -= packet->bytes + PACKET_COSTS;
     files_under_way -= packet->file_count;
     sockets_under_way -= count_sockets(packet);
+    shortage_released(SHORTAGE_FILES_IN_FLIGHT, files_under_way, FILES_UNDER_WAY_MAX);
+    shortage_released(SHORTAGE_SOCKET_BUFFERS, all_queued, QUEUED_BYTES_MAX);
     free_packet(packet);
-    task_event(room_of(end));
 }
 
 void drop_packets(struct end *end)
 {
     while (end->first != NULL)
         drop_first(end);
+    task_event(room_of(end));
 }
 
 /* Takes the letter's files. */
@@ -92,7 +100,10 @@ static struct packet *make_packet(const struct end *end, const struct end *to, c
                option_value(&to->socket, SOL_SOCKET, SO_PASSCRED) != 0 ||
                to->socket.file == NULL) { /* somebody may ask */
         packet->has_sender = true;
-        packet->sender = credentials_own();
+        /* The real ids: a set-user-ID program may write to a socket that its caller chose. */
+        packet->sender =
+            (struct credentials){process_current()->id, identity_current()->users[REAL],
+                                 identity_current()->groups[REAL]};
     }
     if (count > 0) {
         memcpy(files, letter->files, count * sizeof(struct file *));
@@ -114,6 +125,8 @@ static void add_packet(struct end *to, struct packet *packet)
     all_queued += packet->bytes + PACKET_COSTS;
     files_under_way += packet->file_count;
     sockets_under_way += count_sockets(packet);
+    if (all_queued + PACKET_BYTES_MAX > shortage_share(QUEUED_BYTES_MAX))
+        shortage_set(SHORTAGE_SOCKET_BUFFERS, true);
     task_event(to);
 }
 
@@ -145,9 +158,11 @@ size_t unix_message_max(const struct socket *socket)
 }
 
 /* How many more bytes the end may have waiting. */
-static size_t room_in(const struct end *to, size_t buffer)
+static size_t room_in(const struct end *to, const struct socket *from)
 {
-    size_t left = all_queued < QUEUED_BYTES_MAX ? QUEUED_BYTES_MAX - all_queued : 0;
+    size_t buffer = (size_t)option_value(from, SOL_SOCKET, SO_SNDBUF);
+    size_t all = from->user == 0 ? QUEUED_BYTES_MAX : shortage_share(QUEUED_BYTES_MAX);
+    size_t left = all_queued < all ? all - all_queued : 0;
     size_t most = buffer < left ? buffer : left, used = to->queued + PACKET_COSTS;
     size_t room = used < most ? most - used : 0;
     return to->first == NULL && room < PACKET_BYTES_SURE ? PACKET_BYTES_SURE : room;
@@ -156,7 +171,7 @@ static size_t room_in(const struct end *to, size_t buffer)
 bool has_room(const struct end *to, const struct socket *from)
 {
     size_t buffer = (size_t)option_value(from, SOL_SOCKET, SO_SNDBUF);
-    return to->queued * 4 <= buffer && room_in(to, buffer) > 0;
+    return to->queued * 4 <= buffer && room_in(to, from) > 0;
 }
 
 int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct letter *letter)
@@ -179,9 +194,11 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
         return -EPIPE;
     if (is_stream && bytes == 0)
         return 0;
-    if (letter != NULL && letter->file_count > FILES_UNDER_WAY_MAX - files_under_way)
+    if (letter != NULL && letter->file_count > 0 &&
+        !shortage_admits(SHORTAGE_FILES_IN_FLIGHT, files_under_way + letter->file_count - 1,
+                         FILES_UNDER_WAY_MAX))
         return -ETOOMANYREFS;
-    size_t room = room_in(to, (size_t)option_value(socket, SOL_SOCKET, SO_SNDBUF));
+    size_t room = room_in(to, socket);
     if (room == 0 || (!is_stream && to->first != NULL && bytes > room)) {
         file_await(socket->file, socket->file->awaited, room_of(to));
         return -EAGAIN;
@@ -295,9 +312,13 @@ int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flag
         int failure = unix_take_failure(socket);
         return failure != 0 ? -failure : (socket->shut & RCV_SHUTDOWN) != 0 ? 0 : -EAGAIN;
     }
-    return socket->type == SOCK_STREAM
-               ? take_stream(end, buffer, bytes, (flags & MSG_PEEK) != 0, letter)
-               : take_datagram(end, buffer, bytes, flags, letter);
+    size_t queued = end->queued;
+    int64_t got = socket->type == SOCK_STREAM
+                      ? take_stream(end, buffer, bytes, (flags & MSG_PEEK) != 0, letter)
+                      : take_datagram(end, buffer, bytes, flags, letter);
+    if (end->queued != queued)
+        task_event(room_of(end));
+    return got;
 }
 
 /* --- Lost sockets ----------------------------------------------------------------------------- */
@@ -343,12 +364,16 @@ static void reach_packets(const struct end *end, struct end **reached)
 
 static void count_ways(void)
 {
+    search_steps = files_under_way;
+    for (const struct socket *any = sockets_next(NULL); any != NULL; any = sockets_next(any))
+        search_steps++;
     for (struct end *end = next_end(NULL); end != NULL; end = next_end(end)) {
         end->under_way = 0;
         end->is_reached = false;
     }
     for (const struct end *end = next_end(NULL); end != NULL; end = next_end(end)) {
         for (const struct packet *packet = end->first; packet != NULL; packet = packet->next) {
+            search_steps++;
             for (unsigned i = 0; i < packet->file_count; i++) {
                 struct end *other = end_of_file(packet->files[i]);
                 if (other != NULL)
@@ -358,12 +383,13 @@ static void count_ways(void)
     }
 }
 
-void end_lost_sockets(void)
+static void search_lost_sockets(void)
 {
     static bool looks; /* what it ends closes sockets, which ask for it again */
     if (sockets_under_way == 0 || looks)
         return;
     looks = true;
+    searched_ns = abi_clock();
     struct end *reached = NULL;
     count_ways();
     for (struct end *end = next_end(NULL); end != NULL; end = next_end(end)) {
@@ -375,16 +401,32 @@ void end_lost_sockets(void)
         reached = end->next_reached;
         reach_packets(end, &reached);
     }
-    struct end *lost = next_end(NULL);
-    while (lost != NULL) {
-        if (lost->is_reached || lost->first == NULL) {
-            lost = next_end(lost);
-            continue;
+    struct end *lost = NULL;
+    for (struct end *end = next_end(NULL); end != NULL; end = next_end(end)) {
+        if (!end->is_reached && end->first != NULL) {
+            end->references++; /* it may stand in its own packets, or in another one's */
+            reach(end, &lost);
         }
-        lost->references++; /* it may stand in its own packets */
-        drop_packets(lost);
-        end_release(lost);
-        lost = next_end(NULL); /* others may have ended by that */
+    }
+    while (lost != NULL) {
+        struct end *end = lost;
+        lost = end->next_reached;
+        drop_packets(end);
+        end_release(end);
     }
     looks = false;
+}
+
+void end_lost_sockets(void)
+{
+    if (search_steps > LOST_STEPS_A_CLOSE)
+        search_steps -= LOST_STEPS_A_CLOSE;
+    else
+        search_lost_sockets();
+}
+
+void end_lost_sockets_in_time(void)
+{
+    if (sockets_under_way > 0 && abi_clock() - searched_ns >= LOST_INTERVAL_NS)
+        search_lost_sockets();
 }

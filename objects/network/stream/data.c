@@ -81,6 +81,14 @@ static size_t held_bytes(const struct stream *stream)
     return (size_t)tcp_sndqueuelen(stream->connection) * TCP_MSS;
 }
 
+static bool may_send(const struct stream *stream)
+{
+    const struct tcp_pcb *connection = stream->connection;
+    bool leaves = !ip_addr_isloopback(&connection->remote_ip) &&
+                  !ip_addr_eq(&connection->remote_ip, &connection->local_ip);
+    return network_may_send_for(connection->so_options, held_bytes(stream), leaves);
+}
+
 /* A short piece waits only for an earlier short one (Minshall's change to Nagle's rule): else the
  * end of each longer answer would wait for an acknowledgement that comes late. */
 void stream_push(struct stream *stream, bool all)
@@ -122,9 +130,8 @@ enum network_status stream_write(struct stream *stream, const void *data, size_t
         if (stream->room_max != 0) /* lwIP counts in 16 bits */
             stream->connection->snd_buf = (tcpwnd_size_t)LWIP_MIN(room, TCP_SND_BUF);
         u8_t more = done + piece < bytes ? TCP_WRITE_FLAG_MORE : 0;
-        if (!network_may_send(held_bytes(stream)) ||
-            tcp_write(stream->connection, (const char *)data + done, (u16_t)piece,
-                      TCP_WRITE_FLAG_COPY | more) != ERR_OK)
+        if (!may_send(stream) || tcp_write(stream->connection, (const char *)data + done,
+                                           (u16_t)piece, TCP_WRITE_FLAG_COPY | more) != ERR_OK)
             break;
         done += piece;
     }
@@ -148,7 +155,7 @@ unsigned stream_ready(const struct stream *stream)
     if (stream->peer_ended || stream->reading_ended)
         ready |= NETWORK_ENDED;
     if (stream->writing_ended || stream->state != STREAM_OPEN ||
-        (stream_room(stream) > 0 && network_may_send(held_bytes(stream))))
+        (stream_room(stream) > 0 && may_send(stream)))
         ready |= NETWORK_WRITABLE;
     if (stream->state != STREAM_OPEN || (stream->peer_ended && stream->writing_ended))
         ready |= NETWORK_HUNG_UP;

@@ -143,7 +143,7 @@ static err_t on_accepted(void *argument, struct tcp_pcb *connection, err_t error
     stream_take_calls(stream);
     stream_open(stream);
     tcp_backlog_delayed(connection);
-    connection->so_options |= connection->listener->so_options & SOF_SHARES;
+    connection->so_options |= connection->listener->so_options & (SOF_SHARES | SOF_ORDINARY);
     stream->listener = listener;
     stream->opened_ns = listener->defer_s > 0 ? abi_clock() : 0;
     if (listener->first == NULL)

@@ -1,6 +1,7 @@
 /* A stream's options, and what it tells of itself. */
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
+#include "objects/network/ports.h"
 #include "objects/network/stream/inside.h"
 
 /* One of those that say when something leaves: what waits for them leaves now. */
@@ -41,8 +42,11 @@ enum network_status stream_set_option(struct stream *stream, enum stream_option 
         set_pace(stream, option, value != 0);
     else if (connection == NULL)
         return NETWORK_OK; /* it makes no difference any more */
-    else if (option == STREAM_REUSE_ADDRESS || option == STREAM_KEEP_ALIVE) {
-        u8_t flag = option == STREAM_REUSE_ADDRESS ? SOF_REUSEADDR : SOF_KEEPALIVE;
+    else if (option == STREAM_REUSE_ADDRESS || option == STREAM_KEEP_ALIVE ||
+             option == STREAM_ORDINARY) {
+        u8_t flag = option == STREAM_REUSE_ADDRESS ? SOF_REUSEADDR
+                    : option == STREAM_KEEP_ALIVE  ? SOF_KEEPALIVE
+                                                   : SOF_ORDINARY;
         if (value != 0)
             ip_set_option(connection, flag);
         else
@@ -69,6 +73,11 @@ enum stream_phase stream_phase(const struct stream *stream)
     if (stream->peer_ended)
         return stream->writing_ended ? STREAM_CLOSING : STREAM_CLOSE_WAIT;
     return stream->writing_ended ? STREAM_FIN_WAIT : STREAM_ESTABLISHED;
+}
+
+bool stream_has_failed(const struct stream *stream)
+{
+    return stream->state == STREAM_FAILED;
 }
 
 void stream_local(const struct stream *stream, struct endpoint *local)

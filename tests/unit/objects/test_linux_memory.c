@@ -15,11 +15,14 @@
 #include "objects/core/console.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
+#include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/identity.h"
 
 enum { HEAP_PAGES = 8192, WINDOW = 1200, SPACES = 3, STEPS = 30000, FILE_PAGES = 40 };
 
 static uint64_t seed;
-static unsigned shortages;
+static unsigned shortages, pauses;
+static struct identity identity;
 static struct node file;
 static uint64_t file_first; /* of its frames */
 
@@ -49,11 +52,22 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes)
     return step;
 }
 
-bool oom_kill_one(const struct space *wanting)
+bool oom_kill_one(const struct space *wanting, bool for_file)
 {
-    (void)wanting;
+    (void)wanting, (void)for_file;
     shortages++;
     return false;
+}
+
+const struct identity *identity_current(void)
+{
+    return &identity;
+}
+
+bool pause_for_others(void)
+{
+    pauses++;
+    return true;
 }
 
 bool node_lacks_room(const struct node *node, uint64_t number)
@@ -86,7 +100,8 @@ static int set_up(void **state)
     (void)state;
     const char *told = getenv("SEED");
     seed = told != NULL ? strtoull(told, NULL, 10) : 0x9e3779b97f4a7c15ull;
-    shortages = 0;
+    shortages = pauses = 0;
+    identity.users[EFFECTIVE] = 0;
     void *heap = mmap((void *)ABI_WORLD_BASE, HEAP_PAGES * PAGE_BYTES, PROT_READ | PROT_WRITE,
                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE, -1, 0);
     if (heap != (void *)ABI_WORLD_BASE)
@@ -178,17 +193,38 @@ static void test_frames_of_a_world_that_grows_are_all_there_and_zero(void **stat
     assert_int_equal(frames_take_some(&count), 0);
 }
 
+static void take_all_for_programs(void)
+{
+    for (uint64_t count = HEAP_PAGES; frames_take_some(&count) != 0;)
+        count = HEAP_PAGES;
+}
+
 static void test_frames_for_files_leave_some_for_programs(void **state)
 {
     (void)state;
     while (frames_take(1) != 0)
         ;
-    uint64_t left = frames_free(), count = left + 1;
-    assert_true(left > 0);
-    assert_int_not_equal(frames_take_some(&count), 0);
-    assert_int_equal(count, left);
-    assert_int_equal(frames_take_some(&count), 0);
-    assert_int_equal(count, 0);
+    assert_true(frames_free() >= HEAP_PAGES / 17);
+    take_all_for_programs();
+    assert_int_equal(frames_free(), 0);
+}
+
+static void test_frames_in_a_row_are_left_for_root(void **state)
+{
+    (void)state;
+    identity.users[EFFECTIVE] = 1000;
+    uint64_t first = frames_take(1), count = 1;
+    while (frames_take(1) != 0)
+        count++;
+    assert_int_equal(shortages_now(), 1u << SHORTAGE_MEMORY);
+    take_all_for_programs();
+    for (uint64_t i = 0; i < 100; i += 2)
+        frames_release(first + i * PAGE_BYTES, 1);
+    identity.users[EFFECTIVE] = 0;
+    assert_true(frame_is_reserved(frames_take(ABI_CODE_BYTES / PAGE_BYTES + 1)));
+    assert_int_equal(shortages_now(), 1u << SHORTAGE_MEMORY);
+    frames_release(first + 100 * PAGE_BYTES, count - 100);
+    assert_int_equal(shortages_now(), 0);
 }
 
 /* --- Regions ---------------------------------------------------------------------------------- */
@@ -330,6 +366,44 @@ static void fork_model(struct model *from, struct model *to)
     assert_non_null(to->space);
 }
 
+static uint64_t *own_word(struct space *space, uint64_t at)
+{
+    assert_true(space_reach(space, at, true));
+    return (uint64_t *)tables_frame(*tables_entry(&space->tables, at));
+}
+
+static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
+{
+    (void)state;
+    const uint64_t count = 300, bytes = count * TABLE_COVERS, before = frames_free();
+    const uint64_t first = ANYWHERE + TABLE_COVERS - PAGE_BYTES, to = first + 2 * bytes;
+    const struct region what = {.rights = PROT_READ | PROT_WRITE};
+    struct space *space = space_new();
+    assert_int_equal(space_map(space, first, bytes, true, &what), first);
+    for (uint64_t i = 0; i < count; i++)
+        *own_word(space, first + i * TABLE_COVERS) = i;
+
+    struct space *child = space_fork(space);
+    assert_int_equal(pauses, 1);
+    assert_int_equal(child->regions.count, 1);
+    assert_int_equal(space_map(child, to, bytes, true, &what), to);
+    assert_true(space_move(child, first, bytes, to));
+    assert_true(pauses > count / PIECE_TABLES);
+    for (uint64_t i = 0; i < count; i++)
+        assert_int_equal((*own_word(child, to + i * TABLE_COVERS))++, i);
+    pauses = 0;
+    space_drain(child);
+    assert_true(pauses > 0 && is_small(child));
+    space_release(child);
+
+    assert_int_equal(*own_word(space, first + TABLE_COVERS), 1);
+    pauses = 0;
+    space_forget_in_pieces(space, first, first + bytes);
+    assert_true(pauses >= count / PIECE_TABLES && space_pages(space) == 0);
+    space_release(space);
+    assert_int_equal(frames_free(), before);
+}
+
 static void test_space_does_what_a_plain_list_says(void **state)
 {
     (void)state;
@@ -439,6 +513,9 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_frames_for_files_leave_some_for_programs, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_frames_in_a_row_are_left_for_root, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_large_space_is_copied_moved_and_emptied_in_pieces,
+                                        set_up, tear_down),
         cmocka_unit_test(test_regions_find_what_a_search_of_all_finds),
         cmocka_unit_test_setup_teardown(test_space_does_what_a_plain_list_says, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_space_without_memory_asks_for_an_end, set_up,

@@ -1,0 +1,19 @@
+/* The Linux layer's own heap. The linker leads malloc, calloc, realloc and free here.
+ *
+ * A block comes from the C library's arena, which is set aside at birth (budget.h). When that is
+ * full, it comes from free frames, which are given back with their last block. Root has a reserve
+ * of both: the end of the arena, and the last frames (frames.h). */
+#ifndef OBJECTS_LINUX_MEMORY_OWN_HEAP_H
+#define OBJECTS_LINUX_MEMORY_OWN_HEAP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* For sbrk: whether the caller may extend an arena of `all_bytes`, of which `left_bytes` are not
+ * used yet, by `more_bytes`. */
+bool own_heap_may_extend(uint64_t more_bytes, uint64_t left_bytes, uint64_t all_bytes);
+
+/* How many frames it has grown by. */
+uint64_t own_heap_frames(void);
+
+#endif

@@ -1,0 +1,23 @@
+#include "objects/linux/memory/pause.h"
+
+#include "objects/linux/memory/space.h"
+#include "objects/linux/process/task.h"
+
+bool pause_for_others(void)
+{
+    const struct task *task = task_current();
+    if (task == NULL)
+        return true;
+    thread_yield();
+    return !task->ends && !task->process->ending;
+}
+
+void pause_to_free_memory(void)
+{
+    struct process *process = process_current();
+    if (process->tasks != 1 || process->space == NULL)
+        return;
+    if (space_pages(process->space) > process->most_pages)
+        process->most_pages = space_pages(process->space);
+    space_drain(process->space);
+}
