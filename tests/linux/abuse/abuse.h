@@ -86,7 +86,7 @@ static inline void abuse_become_user(void)
 
 static inline void abuse_wait_for(pid_t child)
 {
-    int status;
+    int status = 0;
     REQUIRE(child > 0 && waitpid(child, &status, 0) == child);
     REQUIRE(status == 0);
 }
