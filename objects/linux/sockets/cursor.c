@@ -75,7 +75,8 @@ static bool go_through(const struct cursor *cursor, uint8_t *own, size_t bytes, 
                                         : program_write(at, &reached) != NULL && reached == wanted;
         if (!done)
             return false;
-        own += way == NOWHERE ? 0 : wanted;
+        if (way != NOWHERE)
+            own += wanted;
         bytes -= wanted;
         cursor_pass(&ahead, wanted);
     }
