@@ -103,6 +103,17 @@ static void skip_tcp_ticks(u32_t ticks)
     }
 }
 
+/* lwIP has no timeout for the state CLOSING, in which a peer can leave a connection for ever. */
+static void end_silent_closings(void)
+{
+    for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
+        if (pcb->state == CLOSING && tcp_ticks - pcb->tmr > 2 * STREAM_LINGER_TICKS) {
+            tcp_abort(pcb);
+            return; /* the list has changed; the next tick goes on */
+        }
+    }
+}
+
 /* Bring TCP's time up to the clock: the last few ticks are run, what was missed before them is only
  * counted. */
 static void run_tcp_ticks(uint64_t now_ns)
@@ -115,6 +126,7 @@ static void run_tcp_ticks(uint64_t now_ns)
     }
     for (; ticks > 0; ticks--)
         tcp_tmr();
+    end_silent_closings();
 }
 
 /* ARP entries age by the clock, but nobody is woken for it: only a question without an answer needs
