@@ -265,3 +265,31 @@ seed("tar", "holes_in_records", [9, 255], tar_records(b"GNU.sparse.size=99", b"G
      struct.pack("512s", b"abcde"), bytes(512))
 seed("tar", "holes_in_bytes", [9, 255], tar_records(b"GNU.sparse.major=1", b"GNU.sparse.name=b", b"GNU.sparse.realsize=9999"),
      tar_head(b"a", size=517), struct.pack("512s512s", b"2\n0\n3\n9000\n2\n", b"abcde"), bytes(512))
+
+
+# Steps of fuzz_frames.c, by their first byte.
+def packet(six, protocol, payload):
+    return bytes([1, six, protocol, len(payload)]) + payload
+
+
+def segment(flow, flags, size=0, ahead=0):
+    return bytes([2, flow, flags, ahead, 0, 255, size, 0])
+
+
+def call(which, number, root):
+    return bytes([6, which, number, root])
+
+
+seed("frames", "data", segment(0, 24, 100), segment(0, 24, 100, 174), segment(0, 24, 200), call(0, 4, 30), call(1, 4, 99),
+     segment(0, 16) * 4, [7, 11], segment(0, 17), call(3, 4, 0), segment(0, 16))
+seed("frames", "opening", segment(3, 18), segment(4, 2), segment(4, 16, 9), segment(6, 2), segment(6, 16), call(2, 0, 0), [8, 0],
+     segment(1, 24, 9), call(4, 5, 0), segment(1, 17), segment(7, 2))
+seed("frames", "datagrams", [3, 0, 9, 3, 1, 9, 3, 4, 9], call(6, 2, 9), call(8, 2, 70), [5, 1, 4, 0, 60], call(7, 2, 9),
+     call(1, 3, 3), [5, 3, 3, 0, 40], call(10, 2, 3))
+seed("frames", "fragments", *[[4, six + 2, 17, 0, 16, 15, 160, 0, 80, 0, 32, 0, 0, 4, six, 17, 2, 16] + [0] * 8 for six in (0, 1)])
+seed("frames", "echo", packet(0, 1, b"\x08" + bytes(15)), packet(1, 58, b"\x80" + bytes(15)), packet(0, 6, bytes(20)),
+     packet(1, 0, bytes([60, 0, 1, 4, 0, 0, 0, 0, 58, 0, 1, 4, 0, 0, 0, 0, 128]) + bytes(7)))
+seed("frames", "router", packet(1, 58, struct.pack(">4BBBHII", 134, 0, 0, 0, 64, 0, 60, 0, 0) + bytes([1, 1, 2, 0, 0, 0, 0, 2])
+     + struct.pack(">4BIII16s", 3, 4, 64, 0xc0, 90, 30, 0, b"\x20\x01") + struct.pack(">BBHI", 5, 1, 0, 1400)), call(9, 2, 50),
+     call(15, 0, 0), [7, 17])
+seed("frames", "arp", [0, 42], b"\xff" * 6, [2, 0, 0, 0, 0, 7, 8, 6, 0, 1, 8, 0, 6, 4, 0, 2, 2, 0, 0, 0, 0, 7, 10, 0, 2, 7], bytes(6), [10, 0, 2, 15])
