@@ -171,7 +171,7 @@ static void many_timer_files(void)
         int file = timerfd_create(CLOCK_MONOTONIC, 0);
         struct epoll_event event = {.events = EPOLLIN | EPOLLONESHOT, .data.u32 = i};
         REQUIRE(epoll_ctl(epoll, EPOLL_CTL_ADD, file, &event) == 0);
-        REQUIRE(timerfd_settime(file, 0, &(struct itimerspec){.it_value = {i + 1000}}, NULL) == 0);
+        REQUIRE(timerfd_settime(file, 0, &(struct itimerspec){{0, 0}, {i + 1000, 0}}, NULL) == 0);
         due_ns[i] = now_ns() + i * 2654435761u % 300000000;
         const struct itimerspec at = {.it_value = {due_ns[i] / 1000000000, due_ns[i] % 1000000000}};
         REQUIRE(timerfd_settime(file, TFD_TIMER_ABSTIME, &at, NULL) == 0);

@@ -219,6 +219,15 @@ static void adopt(void)
     SAY(is_pending(SIGHUP));
 }
 
+static pid_t fork_idler(void)
+{
+    pid_t child = fork();
+    if (child != 0)
+        return child;
+    for (;;)
+        pause();
+}
+
 static void trace_target(void)
 {
     SAY(ptrace(PTRACE_SEIZE, target, 0, 0));
@@ -228,9 +237,7 @@ static void trace_target(void)
 
 static void keep_status_from_tracer(void)
 {
-    target = fork();
-    while (target == 0)
-        pause();
+    target = fork_idler();
     in_child(trace_target);
     SAY(waitpid(target, NULL, 0) == target);
 }
@@ -239,9 +246,7 @@ static void leave_own_group(void)
 {
     pid_t group = getpgrp();
     setpgid(0, 0);
-    pid_t child = fork();
-    while (child == 0)
-        pause();
+    pid_t child = fork_idler();
     setpgid(0, group);
     SAY(setsid() < 0 ? -1 : 0);
     kill(child, SIGKILL);
