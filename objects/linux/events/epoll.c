@@ -13,12 +13,14 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
+#include "objects/core/state.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/limits.h"
 #include "objects/linux/events/poll.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/shortage.h"
 
 struct watched {
     struct observer observer; /* first: of the file */
@@ -40,6 +42,19 @@ struct epoll {
 };
 
 static uint64_t searches;
+STATE_VARIABLE(bool, is_in_pass);
+STATE_VARIABLE(uint32_t, watched_count); /* without those made by earlier releases */
+
+void epolls_begin_pass(void)
+{
+    searches++;
+    STATE(is_in_pass) = true;
+}
+
+void epolls_end_pass(void)
+{
+    STATE(is_in_pass) = false;
+}
 
 static void enqueue(struct watched *watched)
 {
@@ -68,6 +83,7 @@ static void leave_queue(struct watched *watched)
 struct file *epoll_note_change(struct observer *observer)
 {
     struct watched *watched = (struct watched *)observer;
+    searches++;
     enqueue(watched);
     return watched->epoll->file;
 }
@@ -138,28 +154,29 @@ static bool search_ready(const struct file *file)
 static uint64_t search_due_ns(const struct file *file)
 {
     uint64_t due_ns = ABI_NEVER;
-    struct epoll *epoll = file->state;
-    if (epoll->looked == searches)
-        return due_ns; /* its time is part of the minimum already */
-    epoll->looked = searches;
+    const struct epoll *epoll = file->state;
+    if (file->due_search == searches)
+        return file->found_due_ns;
     for (const struct watched *watched = epoll->queue; watched != NULL;
          watched = watched->next_queued) {
         const struct file *inner = watched->observer.file;
         uint64_t file_ns = inner->kind == file->kind ? search_due_ns(inner) : file_due_ns(inner);
         due_ns = file_ns < due_ns ? file_ns : due_ns;
     }
+    epoll->file->due_search = searches;
+    epoll->file->found_due_ns = due_ns;
     return due_ns;
 }
 
 static unsigned epoll_ready(struct file *file)
 {
-    searches++;
+    searches += !STATE(is_in_pass);
     return search_ready(file) ? POLLIN : 0;
 }
 
 static uint64_t epoll_due_ns(const struct file *file)
 {
-    searches++;
+    searches += !STATE(is_in_pass);
     return search_due_ns(file);
 }
 
@@ -171,6 +188,8 @@ static void drop(struct watched *watched)
     if (watched->next != NULL)
         watched->next->link = watched->link;
     free(watched);
+    STATE(watched_count) -= STATE(watched_count) > 0;
+    shortage_released(SHORTAGE_EPOLL_WATCHES, STATE(watched_count), EPOLL_WATCHES_MAX);
 }
 
 static void epoll_close(struct file *file)
@@ -278,9 +297,12 @@ static int64_t add(struct epoll *epoll, struct file *file, int number, struct wa
 {
     if (file->kind == &epoll_kind && is_too_deep(epoll, file->state))
         return -ELOOP;
+    if (!shortage_admits(SHORTAGE_EPOLL_WATCHES, STATE(watched_count), EPOLL_WATCHES_MAX))
+        return -ENOSPC;
     struct watched *watched = calloc(1, sizeof *watched);
     if (watched == NULL)
         return -ENOMEM;
+    STATE(watched_count)++;
     *watched = (struct watched){.observer = {.kind = OBSERVER_EPOLL},
                                 .epoll = epoll,
                                 .next = epoll->first,
@@ -349,7 +371,9 @@ static int64_t wait_for_events(int number, uint64_t events, int count, uint64_t 
         return file == NULL ? -EBADF : -EINVAL;
     for (int64_t error = 0;;) {
         uint64_t due_ns = deadline_ns;
+        epolls_begin_pass();
         int64_t found = gather(file->state, events, count, &due_ns);
+        epolls_end_pass();
         if (found != 0 || error != 0)
             return found != 0 ? found : error;
         if (deadline_ns == 0 || (deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns))

@@ -8,6 +8,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/events/epoll.h"
 #include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
@@ -95,7 +96,9 @@ static int64_t poll_until(struct pollfd *polled, size_t count, uint64_t deadline
 {
     for (;;) {
         uint64_t due_ns = deadline_ns;
+        epolls_begin_pass();
         int64_t ready = look(polled, count, &due_ns);
+        epolls_end_pass();
         if (ready > 0 || deadline_ns == 0 ||
             (deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns))
             return ready;

@@ -39,6 +39,15 @@ struct entry *folder_entry(const struct node *folder, const char *name)
     return *find_link(&top, hash_of(name), name);
 }
 
+bool folder_has_room(const struct node *folder, const char *name)
+{
+    uint32_t hash = hash_of(name);
+    const struct entry *entry = folder->index;
+    for (unsigned depth = 0; entry != NULL && depth < INDEX_DEPTH_MAX; depth++)
+        entry = entry->below[hash >> depth % HASH_BITS & 1];
+    return entry == NULL;
+}
+
 void folder_note_name(const struct node *folder, const char *name, struct node *node)
 {
     if (node->names == NULL || node->names->next_name == NULL)

@@ -50,7 +50,8 @@ struct file {
     bool quiet;                /* who writes when nobody reads any more gets no signal */
     struct listener *listener; /* gets a signal when something changes; NULL: nobody */
     struct mount *mount;       /* by which it was opened; NULL: by none */
-    uint64_t reserved[2];
+    uint64_t due_search;       /* of an epoll: the last search for its due time, */
+    uint64_t found_due_ns;     /* ... and what that found */
 };
 
 /* A part of a program's memory, as calls with several name it (struct iovec). */

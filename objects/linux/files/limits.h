@@ -6,6 +6,12 @@
 #define NAME_BYTES_MAX 255  /* likewise, without a zero */
 #define LINKS_FOLLOWED_MAX \
     40 /* on the way of one path, as Linux has it: links may lead in a circle */
+/* A path walk cannot pause. Each directory on it costs WALK_STEP_COST and the bytes of its extended
+ * attributes, which its permission check may read: 32,768 plain directories at most. */
+#define WALK_COST_MAX (2u << 20)
+#define WALK_STEP_COST 64u
+/* Of a directory's index. Only names that were made to have one hash come deeper than 32. */
+#define INDEX_DEPTH_MAX 48u
 #define NAMES_OF_FILE_MAX 65000      /* hard links; ext4 has as many */
 #define ATTRIBUTE_BYTES_MAX 65536u   /* of an extended one's value, as on Linux, */
 #define ATTRIBUTES_BYTES_MAX 131072u /* ... and of all of a file, with their names */

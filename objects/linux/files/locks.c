@@ -229,10 +229,12 @@ static void tell_lock(const struct lock *lock, struct flock *told)
         told->l_type = F_UNLCK;
         return;
     }
-    *told = (struct flock){.l_type = lock->writes ? F_WRLCK : F_RDLCK,
-                           .l_start = lock->first,
-                           .l_len = lock->end == END ? 0 : lock->end - lock->first,
-                           .l_pid = lock->process};
+    /* Member by member, so that the padding stays the program's own. */
+    told->l_type = lock->writes ? F_WRLCK : F_RDLCK;
+    told->l_whence = SEEK_SET;
+    told->l_start = lock->first;
+    told->l_len = lock->end == END ? 0 : lock->end - lock->first;
+    told->l_pid = lock->process;
 }
 
 int64_t locks_control(struct file *file, int command, uint64_t at)

@@ -9,6 +9,7 @@
 
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/node_operations.h"
+#include "objects/linux/files/xattr.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 
@@ -32,6 +33,7 @@ struct node *tree_root(void)
 struct walk {
     const char *rests[LINKS_FOLLOWED_MAX + 1];
     unsigned depth, links;
+    size_t cost; /* see WALK_COST_MAX */
     const struct search *search;
 };
 
@@ -156,6 +158,9 @@ static int64_t go_on(struct walk *walk, const char *name, size_t bytes, struct p
     struct node *folder = place->node;
     if (folder == NULL || !S_ISDIR(folder->mode))
         return folder == NULL ? -ENOENT : -ENOTDIR;
+    walk->cost += WALK_STEP_COST + attributes_bytes(folder->attributes);
+    if (walk->cost > WALK_COST_MAX)
+        return -ELOOP;
     if (identity_may(identity_current(), folder, MAY_EXEC) != 0)
         return -EACCES;
     if (bytes > NAME_BYTES_MAX)
@@ -185,6 +190,7 @@ int64_t tree_search(const struct search *search, const char *path, struct place 
     struct walk walk;
     walk.rests[0] = path;
     walk.depth = walk.links = 0;
+    walk.cost = 0;
     walk.search = search;
     const char *name;
     struct spot first = *path == '/' ? search->root : search->from;
@@ -213,6 +219,13 @@ bool place_is_covered(const struct place *place)
 
 /* --- Changing --------------------------------------------------------------------------------- */
 
+/* NULL: there is no memory, or no room in the folder's index. */
+static struct entry *entry_for(const struct place *place)
+{
+    bool has_room = place->node != NULL || folder_has_room(place->folder, place->name);
+    return has_room ? entry_new(place->name) : NULL;
+}
+
 static void put_entry(const struct place *place, struct entry *entry, struct node *node)
 {
     folder_put(place->folder, entry, node);
@@ -224,7 +237,7 @@ int64_t tree_link(const struct place *place, struct node *node)
 {
     if (node->links >= NAMES_OF_FILE_MAX)
         return -EMLINK;
-    struct entry *entry = entry_new(place->name);
+    struct entry *entry = entry_for(place);
     if (entry == NULL)
         return -ENOSPC;
     put_entry(place, entry, node);
@@ -249,7 +262,7 @@ struct node *tree_add_unnamed(const struct node *folder, uint32_t mode)
 
 struct node *tree_add(const struct place *place, uint32_t mode)
 {
-    struct entry *entry = entry_new(place->name);
+    struct entry *entry = entry_for(place);
     struct node *node = entry == NULL ? NULL : tree_add_unnamed(place->folder, mode);
     if (node == NULL)
         free(entry);
@@ -267,7 +280,7 @@ void tree_unlink(const struct place *place)
 
 int64_t tree_move(const struct place *old, const struct place *new)
 {
-    struct entry *entry = entry_new(new->name);
+    struct entry *entry = entry_for(new);
     if (entry == NULL)
         return -ENOSPC;
     if (new->node != NULL)

@@ -138,6 +138,8 @@ struct entry *entry_new(const char *name);
 /* Takes the entry, whose name is not there yet. */
 void folder_put(struct node *folder, struct entry *entry, struct node *node);
 struct entry *folder_entry(const struct node *folder, const char *name);
+/* False: too many of its names have the hash of this new one. */
+bool folder_has_room(const struct node *folder, const char *name);
 /* Of several names of a node it is opened by this one: its watches and its path tell that. */
 void folder_note_name(const struct node *folder, const char *name, struct node *node);
 /* The first one with a higher number. */
