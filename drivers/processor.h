@@ -12,7 +12,6 @@ enum {
     CR4_FSGSBASE = 1 << 16,
     CR4_SMEP = 1 << 20,
     CR4_SMAP = 1 << 21,
-    CR4_PKE = 1 << 22,
 };
 
 #define MSR_STAR 0xc0000081u
@@ -95,14 +94,6 @@ static inline uint64_t read_gs_base(void)
 {
     uint64_t value;
     __asm__ volatile("rdgsbase %0" : "=r"(value));
-    return value;
-}
-
-/* Of protection keys: two bits for each. Only while CR4.PKE is set. */
-static inline uint32_t read_pkru(void)
-{
-    uint32_t value, zero;
-    __asm__ volatile("rdpkru" : "=a"(value), "=d"(zero) : "c"(0));
     return value;
 }
 

@@ -13,6 +13,7 @@
  *   move       a planned move               node       another node is lost, or back
  *   majority   too few hear each other      disk       slow, silent, refusing, blank, damaged, well
  *   clock      a host's clock is wrong      world      the world was stopped, or begins anew
+ *   defect     the world survived a defect of its own code
  *
  * Events that the host has to tell (cluster-sim/command/state/event_file.h) have the same form
  * and further kinds. */
@@ -29,5 +30,6 @@
 #define EVENT_DISK "disk"
 #define EVENT_CLOCK "clock"
 #define EVENT_WORLD "world"
+#define EVENT_DEFECT "defect"
 
 #endif

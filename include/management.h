@@ -108,6 +108,9 @@
  *   past started_ms N takeovers N last_ms N waited_ms N from N
  *                 when this node started (ms since 1970; 0: it had no time of day); how often it took the world over from one that fell silent, since
  *                 then; when it did so last, how long clients waited, and from which node
+ *   health isolation roots|flush|off|old-code|old-kernel stalled_ms N damaged_ms N exhausted NAMES|-
+ *                 (of the node that runs a world of programs; since release 0.4) stalled_ms: the world's
+ *                 own code has computed for so long without progress. The rest: struct abi_notices
  *   notice overdue 0|1 reason TEXT
  *                 (for each line that the world's programs keep for who asks; of the node that runs it) overdue 1: the program was to change it by
  *                 now, and hangs. objects/session/notices.h has the texts

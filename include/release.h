@@ -7,8 +7,8 @@
 #define EIDOLON_RELEASE_H
 
 #define RELEASE_MAJOR 0
-#define RELEASE_MINOR 3
-#define RELEASE_PATCH 2
+#define RELEASE_MINOR 4
+#define RELEASE_PATCH 0
 
 #define RELEASE_WORDS_OF(major, minor, patch) #major "." #minor "." #patch
 #define RELEASE_WORDS(major, minor, patch) RELEASE_WORDS_OF(major, minor, patch)

@@ -38,6 +38,9 @@ enum {
     WORLD_TURN_NS_MIN = 50000,
     /* A tick that is due while the world's own code runs comes as soon as a look finds it outside. */
     TICK_RETRY_NS = 100000,
+    /* The watchdog counts at most this much of one turn. A longer one was not all computing: the
+     * host has not run this machine. */
+    WATCH_TURN_NS_MAX = 20000000,
     /* World faults and calls handled before the loop looks at devices and deadlines again: some 200 us under emulation. */
     WORLD_TRAPS_PER_TURN_MAX = 64,
     /* Address spaces of programs that the processor can have at once. More than these run in turns

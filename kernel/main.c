@@ -21,6 +21,7 @@
 #include "include/release.h"
 #include "kernel/boot_info.h"
 #include "kernel/epitaph.h"
+#include "kernel/isolation.h"
 #include "kernel/libc.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
@@ -170,6 +171,7 @@ static struct node *create_node(const struct boot *given)
     }
     require(world_memory_init_spaces(), "the page tables of the world's programs",
             "give the node some MiB more, or its world less");
+    isolation_choose();
     node_set_last_words(node, epitaph_last_words());
     node_set_ssh(node, given->ssh);
     node_set_network(node, given->network);

@@ -14,7 +14,7 @@
 #define ENTRY_DIRTY (1ull << 6)
 #define ENTRY_LARGE (1ull << 7)
 #define ENTRY_GLOBAL (1ull << 8)
-#define ENTRY_KEY(number) ((uint64_t)(number) << 59) /* without CR4.PKE it says nothing */
+#define ENTRY_HAS_FRAME (1ull << 9) /* ours, of a world's page: whatever ring 3 may do with it */
 #define ENTRY_NO_EXECUTE (1ull << 63)
 #define ENTRY_ADDRESS 0x000ffffffffff000ull
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "include/abi.h"
+#include "include/abi_defects.h"
 #include "kernel/limits.h"
 #include "kernel/space.h"
 #include "kernel/trap.h"
@@ -73,7 +74,7 @@ static bool find_page(const struct heap_pages *heap, const struct user_registers
     uint64_t place = address - ABI_WORLD_BASE;
     if (address >= ABI_WORLD_BASE && place / ABI_PAGE_BYTES < heap->end) {
         *page = (uint32_t)(place / ABI_PAGE_BYTES);
-        return true;
+        return registers->keys == 0;
     }
     uint64_t table = find_last_table(heap, registers->space, address);
     uint64_t entry = table == 0 ? 0 : read_entry(heap, table, number_of(address));
@@ -249,25 +250,25 @@ static void repeat_trap(const struct node *node, struct user_registers *register
 }
 
 /* Is this exception the world's handler's to deal with? Whatever a program does is, and where the
- * world's own code touches an address that is not its own. */
+ * world's own code touches an address that is not its own; after ABI_CALL_WATCH, all its faults. */
 static bool is_for_handler(const struct node *node, const struct user_registers *registers,
                            const struct user_exit *exit)
 {
-    bool foreign = user_is_foreign(registers);
+    bool wanted = user_is_foreign(registers) || registers->watch_at != 0;
     if (registers->fault_handler == 0) {
         return false;
     }
     if (exit->vector != TRAP_VECTOR_PAGE_FAULT) {
-        return foreign || exit->vector == TRAP_VECTOR_STACK ||
+        return wanted || exit->vector == TRAP_VECTOR_STACK ||
                exit->vector == TRAP_VECTOR_PROTECTION; /* an address that is none at all */
     }
     uint64_t place = exit->address - ABI_WORLD_BASE;
     if (exit->address < ABI_WORLD_BASE || place / ABI_PAGE_BYTES >= heap_of(node).end) {
         return true;
     }
-    return foreign && (registers->keys != 0 ||
-                       !node_world_allows(node, exit->address, (exit->error & FAULT_WRITE) != 0,
-                                          (exit->error & FAULT_FETCH) != 0));
+    return wanted && (registers->keys != 0 ||
+                      !node_world_allows(node, exit->address, (exit->error & FAULT_WRITE) != 0,
+                                         (exit->error & FAULT_FETCH) != 0));
 }
 
 static void stop_in_handler(struct node *node, const struct user_registers *registers,
@@ -283,11 +284,12 @@ static void stop_in_handler(struct node *node, const struct user_registers *regi
 static void tell_fault(struct node *node, struct user_registers *registers,
                        const struct user_exit *exit)
 {
+    const bool is_own = registers->watch_at != 0 && !user_is_foreign(registers);
     const struct abi_fault fault = {
         .rcx = registers->rcx,
         .r11 = registers->r11,
         .vector = exit->vector,
-        .error = exit->error,
+        .error = exit->error | (is_own ? ABI_FAULT_OWN : 0),
         .address = exit->vector == TRAP_VECTOR_PAGE_FAULT ? exit->address : 0,
         .open = 1,
     };
@@ -346,8 +348,39 @@ uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t n
                                                         : TICK_RETRY_NS);
 }
 
+/* The watchdog of ABI_CALL_WATCH. */
+static void watch(struct node *node, struct user_registers *registers, uint64_t took_ns)
+{
+    const struct user_registers own = {.space = 0};
+    const struct heap_pages heap = heap_of(node);
+    const uint64_t before_ns = registers->watch_used_ns;
+    uint64_t progress = 0;
+    (void)take(&heap, &own, registers->watch_at, &progress, sizeof progress);
+    if (progress != registers->watch_seen || user_is_foreign(registers)) {
+        registers->watch_seen = progress;
+        registers->watch_used_ns = 0;
+    } else {
+        registers->watch_used_ns += took_ns < WATCH_TURN_NS_MAX ? took_ns : WATCH_TURN_NS_MAX;
+    }
+    node_world_stalls(node, registers->watch_used_ns);
+    /* A record from a disk or a peer may say anything. */
+    if (registers->fault_handler == 0 || registers->watch_ns < ABI_WATCH_NS_MIN ||
+        registers->watch_used_ns / registers->watch_ns <= before_ns / registers->watch_ns) {
+        return;
+    }
+    if (node_world_runnable(node)) {
+        tell_fault(node, registers, &(struct user_exit){.vector = ABI_FAULT_WATCHDOG});
+    }
+    if (registers->rip != registers->fault_handler) { /* there was no room: after the next turn */
+        registers->watch_used_ns = before_ns;
+    }
+}
+
 void programs_count_time(struct node *node, struct user_registers *registers, uint64_t took_ns)
 {
+    if (registers->watch_at != 0) {
+        watch(node, registers, took_ns);
+    }
     const uint64_t words[2] = {registers->rcx, registers->r11};
     if (registers->tick_handler == 0) {
         return;
@@ -383,6 +416,14 @@ static bool carry_out(struct user_registers *registers, uint64_t number,
         registers->fault_handler = arguments[0];
         registers->fault_at = arguments[1];
         return true;
+    case ABI_CALL_WATCH:
+        registers->watch_at = arguments[0];
+        registers->watch_ns = arguments[1];
+        registers->watch_used_ns = 0;
+        return true;
+    case ABI_CALL_ISOLATE:
+        registers->isolated = arguments[0];
+        return true;
     case ABI_CALL_SPACE:
         registers->space = arguments[0];
         return true;
@@ -400,7 +441,7 @@ static uint64_t leave(const struct node *node, struct user_registers *registers,
     const struct heap_pages heap = heap_of(node);
     struct abi_program program;
     if (at == 0) {
-        return user_has_keys;
+        return 1;
     }
     if (!take(&heap, registers, at, &program, sizeof program)) {
         return (uint64_t)-ABI_EFAULT;
@@ -429,6 +470,10 @@ static uint64_t leave(const struct node *node, struct user_registers *registers,
 bool programs_call(struct node *node, struct user_registers *registers, uint64_t number,
                    const uint64_t arguments[4], uint64_t *result)
 {
+    if (number == ABI_PROGRAM_CLOCK || number == ABI_PROGRAM_WALL_CLOCK) {
+        uint64_t clock = number == ABI_PROGRAM_CLOCK ? ABI_CALL_CLOCK : ABI_CALL_WALL_CLOCK;
+        return node_world_call(node, clock, arguments, result);
+    }
     if (registers->keys != 0) { /* a program has strayed into the world's code: it is its call */
         *result = registers->rax;
         user_divert(registers, registers->foreign_handler);
@@ -440,6 +485,6 @@ bool programs_call(struct node *node, struct user_registers *registers, uint64_t
     }
     const struct heap_pages heap = heap_of(node);
     int64_t refusal = world_rules_check_programs_call(&heap, registers->space, number, arguments);
-    *result = (uint64_t)refusal;
+    *result = refusal == 0 && number == ABI_CALL_ISOLATE ? user_isolation : (uint64_t)refusal;
     return refusal != 0 || carry_out(registers, number, arguments);
 }

@@ -25,7 +25,7 @@ bool programs_handle(struct node *node, struct user_registers *registers,
 /* When the world's turn has to end for its next tick; UINT64_MAX: it wants none. One that is due while
  * the world's own code runs is looked for again soon. */
 uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t now_ns);
-/* Ring 3 has run for `took_ns`. */
+/* Ring 3 has run for `took_ns`: its tick or its watchdog may be due. */
 void programs_count_time(struct node *node, struct user_registers *registers, uint64_t took_ns);
 
 #endif

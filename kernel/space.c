@@ -5,7 +5,9 @@
  *  3. Each entry that is writable has a record in its page's list. A record whose space was dropped
  *     (its `life` is over), or whose entry leads elsewhere now, means nothing.
  *  4. What the processor may believe of the space that it uses is in the entries or in `stale`,
- *     or it is that a page cannot be written to. */
+ *     or it is that a page cannot be written to.
+ *  5. The three tables on the way to address 0 exist twice. A closed one has the entries of its open
+ *     twin, except that it leads to the next closed one, and has none for the world's own memory. */
 #include "kernel/space.h"
 
 #include <string.h>
@@ -20,7 +22,7 @@ enum {
     ENTRIES = 512,
     NONE = 0,         /* in lists: entry 0 is not used */
     LEVELS = 3,       /* tables above the last one */
-    TABLES_FIXED = 3, /* that each space begins with */
+    TABLES_FIXED = 2 * LEVELS, /* that each space begins with */
     SPACE_HINTS = 1021,
     /* What one instruction can touch must fit beside the fixed ones: eight pages in eight places. */
     TABLES_LEAST = 8 * LEVELS + TABLES_FIXED,
@@ -33,7 +35,7 @@ struct space {
     uint64_t used;  /* the higher, the later it was entered */
     uint32_t life;  /* grows when it is dropped */
     uint32_t first; /* its tables; NONE: there is no such space */
-    uint32_t top;
+    uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
 };
 
 /* A place where a page can be written to. */
@@ -117,7 +119,7 @@ enum status spaces_create(struct spaces **out, const struct spaces_config *confi
 static uint64_t entry_for(const struct spaces *spaces, uint32_t table)
 {
     return (spaces->tables_physical + table * PAGE_BYTES) | ENTRY_PRESENT | ENTRY_WRITABLE |
-           ENTRY_USER;
+           ENTRY_USER | ENTRY_ACCESSED;
 }
 
 static uint32_t table_at(const struct spaces *spaces, uint64_t entry)
@@ -177,20 +179,30 @@ static struct space *oldest(struct spaces *spaces, const struct space *besides)
     return oldest;
 }
 
-/* The world's own memory and the kernel; of the first GiB its own part alone. */
+/* The tables on the way to address 0, with the kernel above them. */
+static void begin_tables(struct spaces *spaces, struct space *space, uint32_t tables[LEVELS])
+{
+    for (unsigned level = 0; level < LEVELS; level++) {
+        tables[level] = take_table(spaces, space);
+        if (level > 0) {
+            spaces->tables[tables[level - 1]][0] = entry_for(spaces, tables[level]);
+        }
+    }
+    memcpy(spaces->tables[tables[0]] + ENTRIES / 2, spaces->config.kernel + ENTRIES / 2,
+           PAGE_BYTES / 2);
+}
+
+/* The open tables get the world's own memory; of the first GiB its own part alone. */
 static void begin_space(struct spaces *spaces, struct space *space, uint64_t root)
 {
     const struct spaces_config *config = &spaces->config;
     const unsigned own_first = ABI_WORLD_BASE / LARGE_PAGE_BYTES;
     space->root = root;
-    space->top = take_table(spaces, space);
-    uint32_t pointers = take_table(spaces, space), directory = take_table(spaces, space);
-    uint64_t *top = spaces->tables[space->top];
-    memcpy(top + ENTRIES / 2, config->kernel + ENTRIES / 2, PAGE_BYTES / 2);
-    top[0] = entry_for(spaces, pointers);
-    memcpy(spaces->tables[pointers], config->own, (ABI_OWN_END >> 30) * sizeof *config->own);
-    spaces->tables[pointers][0] = entry_for(spaces, directory);
-    memcpy(spaces->tables[directory] + own_first, config->own_first + own_first,
+    begin_tables(spaces, space, space->open);
+    begin_tables(spaces, space, space->closed);
+    memcpy(spaces->tables[space->open[1]] + 1, config->own + 1,
+           ((ABI_OWN_END >> 30) - 1) * sizeof *config->own);
+    memcpy(spaces->tables[space->open[2]] + own_first, config->own_first + own_first,
            PAGE_BYTES - own_first * sizeof *config->own_first);
 }
 
@@ -247,7 +259,19 @@ uint64_t spaces_enter(struct spaces *spaces, uint64_t root)
     if (spaces->current == NULL || spaces->current->root != root) {
         spaces->current = find_space(spaces, root, 0);
     }
-    return spaces->tables_physical + spaces->current->top * PAGE_BYTES;
+    return spaces->tables_physical + spaces->current->open[0] * PAGE_BYTES;
+}
+
+struct space_roots spaces_roots(const struct spaces *spaces)
+{
+    const struct space *space = spaces->current;
+    return (struct space_roots){
+        .open = spaces->tables_physical + space->open[0] * PAGE_BYTES,
+        .closed = spaces->tables_physical + space->closed[0] * PAGE_BYTES,
+        .first_open = entry_for(spaces, space->open[1]),
+        .first_closed = entry_for(spaces, space->closed[1]),
+        .first_entry = spaces->tables[space->open[0]],
+    };
 }
 
 void spaces_left(struct spaces *spaces)
@@ -269,11 +293,15 @@ struct space_view space_look(struct spaces *spaces, uint64_t root, uint64_t addr
 {
     CHECK(space_is_free(address));
     struct space *space = find_space(spaces, root, LEVELS);
-    uint32_t table = space->top;
-    for (unsigned shift = 39; shift > 12; shift -= 9) {
-        uint64_t *entry = &spaces->tables[table][address >> shift & (ENTRIES - 1)];
+    uint32_t table = space->open[0];
+    for (unsigned level = 0; level < LEVELS; level++) {
+        const uint64_t number = address >> (39 - 9 * level) & (ENTRIES - 1);
+        uint64_t *entry = &spaces->tables[table][number];
         if ((*entry & ENTRY_PRESENT) == 0) {
             *entry = entry_for(spaces, take_table(spaces, space));
+            if (table == space->open[level]) {
+                spaces->tables[space->closed[level]][number] = *entry;
+            }
         }
         table = table_at(spaces, *entry);
     }
@@ -347,7 +375,7 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
 /* The last table for `address`; NONE: there is none. */
 static uint32_t find_table(const struct spaces *spaces, const struct space *space, uint64_t address)
 {
-    uint32_t table = space->top;
+    uint32_t table = space->open[0];
     for (unsigned shift = 39; shift > 12; shift -= 9) {
         uint64_t entry = spaces->tables[table][address >> shift & (ENTRIES - 1)];
         if ((entry & ENTRY_PRESENT) == 0) {
@@ -464,6 +492,22 @@ static uint32_t check_tables(const struct spaces *spaces, uint32_t table, unsign
     return count;
 }
 
+static void check_closed(const struct spaces *spaces, const struct space *space, unsigned level)
+{
+    const uint64_t *open = spaces->tables[space->open[level]];
+    const uint64_t *closed = spaces->tables[space->closed[level]];
+    for (uint64_t number = 0; number < ENTRIES; number++) {
+        const uint64_t address = number << (39 - 9 * level);
+        if (number == 0 && level + 1 < LEVELS) {
+            CHECK(open[0] == entry_for(spaces, space->open[level + 1]));
+            CHECK(closed[0] == entry_for(spaces, space->closed[level + 1]));
+        } else {
+            bool is_own = address >= ABI_WORLD_BASE && address < ABI_OWN_END;
+            CHECK(closed[number] == (is_own ? 0 : open[number]));
+        }
+    }
+}
+
 void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t page))
 {
     uint32_t tables = 0, records = 0;
@@ -475,7 +519,10 @@ void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t page))
         for (uint32_t at = space->first; at != NONE; at = spaces->next_table[at]) {
             listed++;
         }
-        CHECK(check_tables(spaces, space->top, LEVELS, writable) == listed);
+        CHECK(check_tables(spaces, space->open[0], LEVELS, writable) + LEVELS == listed);
+        for (unsigned level = 0; level < LEVELS; level++) {
+            check_closed(spaces, space, level);
+        }
         tables += listed;
     }
     CHECK(tables + spaces->free_tables == spaces->table_count - 1);

@@ -3,8 +3,8 @@
  *
  * kernel/programs.c reads the world's tables at a fault, checks what they say, and has it shown here,
  * where the processor sees it. So nothing here is saved, replicated or undone: each entry may be
- * dropped at any time and comes back by a fault. In every space the world's own memory stands where
- * it always does, and the kernel above.
+ * dropped at any time and comes back by a fault. Each space has two roots, which share all
+ * pages of programs and map the kernel above them. Only the open one maps the world's own memory.
  *
  * Promises, whatever the world's tables say:
  *   - An entry shows a frame of this world and nothing else (RING).
@@ -52,6 +52,13 @@ bool space_is_free(uint64_t address);
 /* The physical address of the tables for the space whose root is `root`, a place in the world; they
  * are made if they are not there. From now on the processor uses them. */
 uint64_t spaces_enter(struct spaces *spaces, uint64_t root);
+/* The roots of the space that was entered last. They differ only in their first entry. */
+struct space_roots {
+    uint64_t open, closed; /* physical addresses */
+    uint64_t first_open, first_closed;
+    volatile uint64_t *first_entry; /* of the open root */
+};
+struct space_roots spaces_roots(const struct spaces *spaces);
 /* It uses the kernel's own tables. */
 void spaces_left(struct spaces *spaces);
 

@@ -1,10 +1,24 @@
 /* Entry stubs of all 256 vectors. Each leaves a struct trap_frame (kernel/trap.h) and calls trap_kernel or, from ring 3, goes to
  * user_trapped (kernel/user.S). */
+#include "include/abi_isolation.h"
+#include "kernel/isolation.h"
 #include "kernel/layout.h"
 
 #define FRAME_VECTOR 120
 #define FRAME_CS 144
 #define RFLAGS_RING3 0x202
+#define RFLAGS_OF_LINUX 0x240cd5        /* as in kernel/user.c */
+#define WORLD_BASE 0x10000000           /* ABI_WORLD_BASE */
+#define PROGRAMS_END 0x7ffffffff000     /* ABI_PROGRAMS_END */
+#define ENTRY_HAS_FRAME 0x200
+
+/* struct abi_program, which begins with the general registers */
+#define PROGRAM_RIP 128
+#define PROGRAM_FLAGS 136
+#define PROGRAM_RSP 144
+#define PROGRAM_BYTES 152
+
+#define SWITCH(member) isolation_switch + SWITCH_##member(%rip)
 
     .macro push_registers
     pushq %rax
@@ -76,6 +90,9 @@ syscall_entry:
     jb syscall_foreign
     cmpq user_own_end(%rip), %rcx
     jae syscall_foreign
+    cmpq $ABI_CALL_LEAVE, %rax
+    je syscall_leave
+syscall_exit:
     pushq $SELECTOR_USER_DATA
     pushq syscall_user_stack(%rip)
     pushq %r11
@@ -86,21 +103,88 @@ syscall_entry:
     push_registers
     jmp user_trapped
 
+    /* The fast path of ABI_CALL_LEAVE, with the checks of `leave` in kernel/programs.c and of
+     * `sanitise` in kernel/user.c. Anything unusual is left to them. */
+    .balign 16
+syscall_leave:
+    cmpb $0, SWITCH(IS_FAST)
+    je syscall_exit
+    cmpb $0, SWITCH(CLOSED)
+    jne syscall_exit
+    cmpq flush_page(%rip), %rsi
+    jne syscall_exit
+    leaq -WORLD_BASE(%rdi), %rsi
+    cmpq SWITCH(OFFSET_MAX), %rsi
+    ja syscall_exit
+    movq SWITCH(ENTRIES), %r8
+    movq %rsi, %rdx
+    shrq $12, %rdx
+    movq (%r8,%rdx,8), %r9
+    leaq PROGRAM_BYTES - 1(%rsi), %rdx
+    shrq $12, %rdx
+    andq (%r8,%rdx,8), %r9
+    testl $ENTRY_HAS_FRAME, %r9d
+    jz syscall_exit
+    addq SWITCH(FRAMES), %rsi
+    movq PROGRAM_RIP(%rsi), %rdx
+    movabsq $PROGRAMS_END, %r8
+    cmpq %r8, %rdx
+    jae syscall_exit
+    movq PROGRAM_FLAGS(%rsi), %rax
+    andl $RFLAGS_OF_LINUX, %eax
+    orl $RFLAGS_RING3, %eax
+    pushq $SELECTOR_USER_DATA
+    pushq PROGRAM_RSP(%rsi)
+    pushq %rax
+    pushq $SELECTOR_USER_CODE
+    pushq %rdx
+    movb $1, SWITCH(CLOSED)
+    movq SWITCH(TO_CLOSE), %rdx
+    cmpb $0, SWITCH(FLUSHES)
+    je 1f
+    movq SWITCH(FIRST_ENTRY), %rax
+    movq %rdx, (%rax)
+    movabsq $ABI_FLUSH_PAGE, %rax
+    invlpg (%rax)
+    jmp 2f
+1:  movq %rdx, %cr3
+2:  movq 0(%rsi), %r15
+    movq 8(%rsi), %r14
+    movq 16(%rsi), %r13
+    movq 24(%rsi), %r12
+    movq 32(%rsi), %rbp
+    movq 40(%rsi), %rbx
+    movq 48(%rsi), %r11
+    movq 56(%rsi), %r10
+    movq 64(%rsi), %r9
+    movq 72(%rsi), %r8
+    movq 80(%rsi), %rax
+    movq 88(%rsi), %rcx
+    movq 96(%rsi), %rdx
+    movq 112(%rsi), %rdi
+    movq 104(%rsi), %rsi
+    iretq
+
     .balign 16
 syscall_foreign:
-    cmpb $0, user_has_keys(%rip)
-    je 1f
+    cmpq $ABI_PROGRAM_CLOCK, %rax
+    je syscall_exit
+    cmpq $ABI_PROGRAM_WALL_CLOCK, %rax
+    je syscall_exit
+    cmpb $0, SWITCH(CLOSED)
+    je 3f
+    movb $0, SWITCH(CLOSED)
     pushq %rax
-    pushq %rcx
-    pushq %rdx
-    xorl %eax, %eax                 /* the world's own memory is open to its own code */
-    xorl %ecx, %ecx
-    xorl %edx, %edx
-    wrpkru
-    popq %rdx
-    popq %rcx
-    popq %rax
-1:  pushq $SELECTOR_USER_DATA
+    cmpb $0, SWITCH(FLUSHES)
+    je 1f
+    movq SWITCH(FIRST_ENTRY), %rax  /* no TLB holds an absent entry, so opening needs no flush */
+    pushq SWITCH(TO_OPEN)
+    popq (%rax)
+    jmp 2f
+1:  movq SWITCH(TO_OPEN), %rax
+    movq %rax, %cr3
+2:  popq %rax
+3:  pushq $SELECTOR_USER_DATA
     pushq syscall_user_stack(%rip)
     pushq $RFLAGS_RING3
     pushq $SELECTOR_USER_CODE
@@ -118,6 +202,8 @@ processor_idle:
 
     .section .rodata
     .balign 8
+flush_page:
+    .quad ABI_FLUSH_PAGE
     .globl trap_stub_addresses
 trap_stub_addresses:
     vector = 0

@@ -156,13 +156,6 @@ void trap_allow_bases(bool allowed)
     write_cr4(allowed ? read_cr4() | CR4_FSGSBASE : read_cr4() & ~(uint64_t)CR4_FSGSBASE);
 }
 
-bool trap_use_keys(bool used)
-{
-    bool use = used && cpuid(0, 0).eax >= 7 && (cpuid(7, 0).ecx & 1u << 3) != 0;
-    write_cr4(use ? read_cr4() | CR4_PKE : read_cr4() & ~(uint64_t)CR4_PKE);
-    return use;
-}
-
 void trap_init(void)
 {
     idt_load();

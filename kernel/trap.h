@@ -41,8 +41,6 @@ void trap_init(void);
 /* May ring 3 read and write the bases of fs and gs? Only while a world runs whose registers have them: what the kernel does
  * not keep would be lost at a takeover, and could carry news between worlds. */
 void trap_allow_bases(bool allowed);
-/* The same for protection keys. Returns whether they are used now: not every processor has them. */
-bool trap_use_keys(bool used);
 
 /* Take a free vector; `handler(context)` is called at each of its interrupts, with interrupts off, and acknowledged after it. */
 unsigned trap_claim_vector(void (*handler)(void *context), void *context);

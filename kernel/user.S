@@ -22,7 +22,6 @@
 #define REGISTERS_RFLAGS 136
 #define REGISTERS_FS_BASE 144
 #define REGISTERS_GS_BASE 152
-#define REGISTERS_KEYS 240
 #define REGISTERS_FPU 512
 
 #define TASK_STATE_RSP0 4
@@ -102,14 +101,6 @@ user_enter:
     wrfsbase %rax
     movq REGISTERS_GS_BASE(%rdi), %rax
     wrgsbase %rax
-    cmpb $0, user_has_keys(%rip)
-    je 3f
-    xorl %ecx, %ecx
-    rdpkru                          /* a change costs an emulated processor all translations */
-    cmpl REGISTERS_KEYS(%rdi), %eax
-    je 3f
-    movl REGISTERS_KEYS(%rdi), %eax
-    wrpkru                          /* edx is 0 since rdpkru */
 3:
     pushq $SELECTOR_USER_DATA
     pushq REGISTERS_RSP(%rdi)

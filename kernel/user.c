@@ -7,9 +7,9 @@
 #include "include/abi.h"
 #include "include/check.h"
 #include "kernel/fpu_image.h"
+#include "kernel/isolation.h"
 #include "kernel/limits.h"
 #include "kernel/trap.h"
-#include "kernel/world_memory.h"
 #include "replicate/node/node.h"
 #include "replicate/world/world_record.h"
 
@@ -30,7 +30,6 @@ void user_enter(struct user_registers *registers);
 void user_save(struct user_registers *registers, const struct trap_frame *frame);
 
 static struct user_exit last_exit;
-static uint64_t last_keys; /* that ring 3 had when it came back */
 
 /* For kernel/user.S and trap.S, as of the registers that run: do bases of segments belong to them, and which `syscall`
  * instructions are calls? Those that end in [first, end); others lead to the handler. */
@@ -51,32 +50,27 @@ static void load_handlers(const struct user_registers *registers)
     user_foreign_handler = foreign ? registers->foreign_handler : 0;
 }
 
-/* Instructions for bases and keys are there for the worlds alone that the kernel keeps them for. */
+/* Instructions for bases are there for the worlds alone that the kernel keeps them for. */
 static void load_abi(uint32_t abi)
 {
     bool bases = abi >= ABI_VERSION_PROGRAMS;
     if (bases != user_has_bases) {
         trap_allow_bases(bases);
         user_has_bases = bases;
-        user_has_keys = trap_use_keys(bases);
     }
 }
 
-/* The world's own code on a stack of its own. */
-static bool is_own(const struct user_registers *registers)
-{
-    return registers->rip >= registers->own_first && registers->rip < registers->own_end &&
-           registers->rsp >= ABI_WORLD_BASE && registers->rsp < ABI_OWN_END;
-}
-
-/* The world's own code has closed keys behind its return to itself by ABI_CALL_LEAVE, and behind
- * an older kernel, which leaves them as they were. If they were closed before, it is a program that
- * has strayed. */
+/* An older kernel may have run a program of an isolating world without noting that in `keys`. A world
+ * that does not isolate also returns to its own code by ABI_CALL_LEAVE. */
 static void sanitise_keys(struct user_registers *registers)
 {
-    bool closed = user_has_keys && (registers->keys & USER_KEYS_CLOSED) != 0 &&
-                  (last_keys != 0 || !is_own(registers));
-    registers->keys = closed ? USER_KEYS_CLOSED : 0;
+    bool closed = registers->keys != 0, in_own_code = user_is_in_own_code(registers);
+    if (registers->isolated != 0) {
+        closed = closed || !in_own_code;
+    } else if (in_own_code && registers->rsp >= ABI_WORLD_BASE && registers->rsp < ABI_OWN_END) {
+        closed = false;
+    }
+    registers->keys = closed && user_foreign_handler != 0 ? USER_KEYS_CLOSED : 0;
 }
 
 static void sanitise(struct user_registers *registers)
@@ -125,9 +119,6 @@ void user_save(struct user_registers *registers, const struct trap_frame *frame)
         registers->fs_base = read_fs_base();
         registers->gs_base = read_gs_base();
     }
-    if (user_has_keys) {
-        last_keys = registers->keys = read_pkru();
-    }
 }
 
 const char *user_lacks_for_programs(void)
@@ -147,19 +138,18 @@ const char *user_lacks_for_programs(void)
     return length > 0 ? lacks : NULL;
 }
 
-void user_replaced(void)
-{
-    last_keys = 0;
-}
-
 struct user_exit user_run(struct user_registers *registers, uint32_t abi)
 {
     CHECK((uintptr_t)registers % 16 == 0);
     load_abi(abi);
-    sanitise(registers);
     load_handlers(registers);
-    world_memory_settle(abi >= ABI_VERSION_PROGRAMS ? registers->space : 0);
+    sanitise(registers);
+    isolation_enter(registers, user_has_bases);
     user_enter(registers);
+    bool was_program = isolation_leave();
+    if (user_has_bases) {
+        registers->keys = was_program ? USER_KEYS_CLOSED : 0;
+    }
     if (last_exit.vector >= TRAP_VECTOR_FIRST && last_exit.vector != TRAP_VECTOR_SYSCALL) {
         trap_interrupt((unsigned)last_exit.vector);
     }

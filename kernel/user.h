@@ -22,20 +22,22 @@ struct user_registers {
     uint64_t tick_handler, tick_ns, tick_at, tick_used_ns; /* ABI_CALL_TICK; what was computed since */
     uint64_t fault_handler, fault_at;                      /* ABI_CALL_FAULT */
     uint64_t space;                                        /* ABI_CALL_SPACE */
-    uint64_t keys;                /* 0, or USER_KEYS_CLOSED: ABI_CALL_LEAVE */
-    uint64_t reserved[33];
+    uint64_t keys;                /* USER_KEYS_CLOSED: a program runs that ABI_CALL_LEAVE started */
+    uint64_t isolated;            /* ABI_CALL_ISOLATE */
+    uint64_t watch_at, watch_ns;  /* ABI_CALL_WATCH */
+    uint64_t watch_seen, watch_used_ns; /* the word's last value; what was computed since */
+    uint64_t reserved[28];
     uint8_t fpu[512];             /* as fxsave64 leaves it */
 };
 
 static_assert(offsetof(struct user_registers, fs_base) == 144, "kernel/user.S");
 static_assert(offsetof(struct user_registers, space) == 232, "as docs/formats.md has it");
-static_assert(offsetof(struct user_registers, keys) == 240, "kernel/user.S");
+static_assert(offsetof(struct user_registers, keys) == 240, "as docs/formats.md has it");
 static_assert(offsetof(struct user_registers, fpu) == 512, "fxsave needs 16-byte alignment");
 static_assert(sizeof(struct user_registers) == 1024, "the block of the world record");
 
-/* The protection key of the world's own pages; those of programs have 0. Closed, as PKRU has it,
- * ring 3 can neither read nor write them. No program has keys, so there is no third state. */
-enum { USER_KEY_OWN = 1, USER_KEYS_CLOSED = 3 << 2 * USER_KEY_OWN };
+/* Kernels up to release 0.3.2 load `keys` into PKRU, where this value denies the world's own pages. */
+enum { USER_KEYS_CLOSED = 12 };
 
 /* Why ring 3 came back. */
 struct user_exit {
@@ -55,16 +57,14 @@ const char *user_lacks_for_programs(void);
  * Interrupts are handled before it returns. The caller sees to the world's pages. */
 struct user_exit user_run(struct user_registers *registers, uint32_t abi);
 
-/* The registers that run next are another node's, or older ones. */
-void user_replaced(void);
-
 /* --- user_state.c --- */
 
-/* The processor has protection keys, and the world that runs can use them. */
-extern bool user_has_keys;
+/* This node's method: ABI_ISOLATION_ROOTS, unless isolation_choose has found a faster one. */
+extern unsigned user_isolation;
 
-/* Does a program run? Ring 3 stands outside of the world's own code then, or has strayed into it:
- * that itself never runs with closed keys. */
+bool user_is_in_own_code(const struct user_registers *registers);
+/* Does a program run? With ABI_CALL_ISOLATE `keys` alone tells. Without it, so does an instruction
+ * pointer outside the world's own code. */
 bool user_is_foreign(const struct user_registers *registers);
 /* It goes on at `handler`, which finds in rcx and r11 where it was; rcx is 0 for a program that has
  * strayed into the world's own code, and cannot go on there. */

@@ -2,26 +2,28 @@
  * simulator have this, too. */
 #include <stdio.h>
 
+#include "include/abi.h"
 #include "kernel/limits.h"
 #include "kernel/trap.h"
 #include "kernel/user.h"
 
-bool user_has_keys;
+unsigned user_isolation = ABI_ISOLATION_ROOTS;
 
-static bool is_in_own_code(const struct user_registers *registers)
+bool user_is_in_own_code(const struct user_registers *registers)
 {
     return registers->rip >= registers->own_first && registers->rip < registers->own_end;
 }
 
 bool user_is_foreign(const struct user_registers *registers)
 {
-    return registers->foreign_handler != 0 && (registers->keys != 0 || !is_in_own_code(registers));
+    return registers->foreign_handler != 0 &&
+           (registers->keys != 0 || (registers->isolated == 0 && !user_is_in_own_code(registers)));
 }
 
 void user_divert(struct user_registers *registers, uint64_t handler)
 {
     /* The handler would take a program that has strayed there for the world's own code. */
-    bool strayed = registers->keys != 0 && is_in_own_code(registers);
+    bool strayed = registers->keys != 0 && user_is_in_own_code(registers);
     registers->rcx = strayed ? 0 : registers->rip;
     registers->r11 = registers->rflags;
     registers->rip = handler;

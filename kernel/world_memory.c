@@ -10,10 +10,6 @@
 #include "kernel/memory.h"
 #include "kernel/paging.h"
 #include "kernel/space.h"
-#include "kernel/user.h"
-
-/* A bit that the processor leaves to us: the page has its frame, whatever ring 3 may do with it. */
-#define ENTRY_HAS_FRAME (1ull << 9)
 
 enum {
     ENTRIES_PER_TABLE = 512,
@@ -33,11 +29,9 @@ static struct world_memory {
     uint32_t pages_max;
     struct spaces *spaces;      /* of its programs */
     struct stale stale;
-    uint64_t tables;            /* that the processor uses */
 } memory;
 
-/* The world's programs have another key: theirs can be closed to them (USER_KEYS_CLOSED). */
-#define ENTRY_OF_WORLD (ENTRY_PRESENT | ENTRY_USER | ENTRY_KEY(USER_KEY_OWN))
+#define ENTRY_OF_WORLD (ENTRY_PRESENT | ENTRY_USER)
 
 static const uint64_t entry_rights[] = {
     [PAGE_NONE] = 0,
@@ -71,7 +65,6 @@ static uint64_t entry_of(const void *table)
 static void use_tables(uint64_t tables)
 {
     write_cr3(tables); /* the world's entries are not global: all of them are looked up anew */
-    memory.tables = tables;
     memory.stale.count = 0;
 }
 
@@ -97,13 +90,27 @@ enum status world_memory_init_spaces(void)
     return spaces_create(&memory.spaces, &config);
 }
 
+/* It shows some of the world's own frames, so that it takes no memory. They are zeroed, because RAM
+ * may hold anything after a reset. */
+static void map_flush_page(uint64_t *pointers, uint64_t *directory, uint64_t bytes)
+{
+    const uint64_t offset = -memory.frames_physical % LARGE_PAGE_BYTES;
+    if (bytes < 2 * LARGE_PAGE_BYTES) {
+        return;
+    }
+    memset(memory.frames + offset, 0, LARGE_PAGE_BYTES);
+    directory[ABI_FLUSH_PAGE / LARGE_PAGE_BYTES % ENTRIES_PER_TABLE] =
+        (memory.frames_physical + offset) | entry_rights[PAGE_READ] | ENTRY_LARGE | ENTRY_ACCESSED;
+    pointers[ABI_FLUSH_PAGE >> 30] = entry_of(directory);
+}
+
 enum status world_memory_init(uint64_t bytes)
 {
     CHECK(bytes % PAGE_BYTES == 0);
     CHECK(bytes <= ABI_WORLD_BYTES_MAX);
     uint64_t tables = (bytes + LARGE_PAGE_BYTES - 1) / LARGE_PAGE_BYTES;
     uint64_t *pointers = memory_reserve(PAGE_BYTES, PAGE_BYTES);
-    uint64_t *directories = memory_reserve(WORLD_DIRECTORIES * PAGE_BYTES, PAGE_BYTES);
+    uint64_t *directories = memory_reserve((WORLD_DIRECTORIES + 1) * PAGE_BYTES, PAGE_BYTES);
     uint64_t *page_tables = memory_reserve(tables * PAGE_BYTES, PAGE_BYTES);
     memory.frames = memory_reserve_raw(bytes, PAGE_BYTES); /* a page is zeroed when it is added */
     if (pointers == NULL || directories == NULL || page_tables == NULL || memory.frames == NULL) {
@@ -119,9 +126,9 @@ enum status world_memory_init(uint64_t bytes)
     memory.frames_physical = memory_physical(memory.frames);
     memory.entries = page_tables;
     memory.pages_max = (uint32_t)(bytes / PAGE_BYTES);
-    memory.tables = read_cr3();
     memory.pointers = pointers;
     memory.directories = directories;
+    map_flush_page(pointers, directories + WORLD_DIRECTORIES * ENTRIES_PER_TABLE, bytes);
     return STATUS_OK;
 }
 
@@ -184,20 +191,32 @@ void world_memory_spaces_drop(void *context)
 {
     (void)context;
     spaces_drop(memory.spaces);
-    user_replaced();
 }
 
-void world_memory_settle(uint64_t space)
+struct world_memory_map world_memory_map(void)
 {
-    uint64_t tables;
+    return (struct world_memory_map){
+        .frames = memory.frames,
+        .entries = memory.entries,
+        .has_flush_page = memory.pointers[ABI_FLUSH_PAGE >> 30] != 0,
+    };
+}
+
+struct space_roots world_memory_roots(uint64_t space)
+{
     if (space == 0) {
+        const uint64_t root = memory_physical(memory_root_table());
         spaces_left(memory.spaces);
-        tables = memory_physical(memory_root_table());
-    } else {
-        tables = spaces_enter(memory.spaces, space);
+        return (struct space_roots){.open = root, .closed = root};
     }
-    if (tables != memory.tables || memory.stale.count > STALE_ADDRESSES_MAX) {
-        use_tables(tables);
+    (void)spaces_enter(memory.spaces, space);
+    return spaces_roots(memory.spaces);
+}
+
+void world_memory_settle(uint64_t root, bool all)
+{
+    if (all || root != read_cr3() || memory.stale.count > STALE_ADDRESSES_MAX) {
+        use_tables(root);
         return;
     }
     for (uint32_t i = 0; i < memory.stale.count; i++) {

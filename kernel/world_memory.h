@@ -11,8 +11,7 @@
 
 #include "include/machine.h"
 #include "include/status.h"
-
-struct spaces;
+#include "kernel/space.h"
 
 /* Reserve frames and tables for `bytes` bytes of world memory (a multiple of 4096, at most ABI_WORLD_BYTES_MAX) and hang them
  * into the kernel's root table. Once. NO_MEMORY: the node has not that much. */
@@ -38,10 +37,21 @@ bool world_memory_writable(uint32_t page);
 /* The address spaces of its programs. */
 struct spaces *world_memory_spaces(void);
 
-/* Before each entry into ring 3, in the space whose root is `space` (0: none but the world's own
- * memory): the processor forgets the rights that were taken away. Only ring 3 uses the world's
- * addresses, so until then nothing old can be used, and what the kernel does between a freeze and the
- * world's next instruction keeps its own translations. */
-void world_memory_settle(uint64_t space);
+/* For code that cannot call the functions above (kernel/isolation.h). Valid for ever. */
+struct world_memory_map {
+    const uint8_t *frames;      /* of page 0; the others follow */
+    volatile uint64_t *entries; /* likewise */
+    bool has_flush_page;        /* ABI_FLUSH_PAGE is mapped: the world has 4 MiB or more */
+};
+struct world_memory_map world_memory_map(void);
+
+/* The tables of the space whose root is `space`, which ring 3 enters next. 0: both roots map the
+ * world's own memory and nothing else. */
+struct space_roots world_memory_roots(uint64_t space);
+/* Before each entry into ring 3, with one of those roots: the processor forgets the rights that were
+ * taken away, or with `all` every translation. Only ring 3 uses the world's addresses, so until then
+ * nothing old can be used, and what the kernel does between a freeze and the world's next
+ * instruction keeps its own translations. */
+void world_memory_settle(uint64_t root, bool all);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "crypto/random.h"
 #include "include/check.h"
+#include "include/event.h"
 #include "include/machine_log.h"
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
@@ -178,6 +179,11 @@ static const struct moment_list *moments(void *context)
     return &node->keeper.list;
 }
 
+static void report(void *context, const char *text)
+{
+    node_event(context, LOG_ERROR, EVENT_DEFECT, "%s", text);
+}
+
 /* A checkpoint from a peer is durable and the group begins anew behind it: the image follows. */
 static void installed(void *context, const struct group_snapshot *snapshot)
 {
@@ -320,7 +326,7 @@ static enum status create_parts(struct node *node)
         .boot = node->boot,
         .keys = &node->keys,
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
-                .moments = moments},
+                .moments = moments, .report = report},
     };
     status = world_create(&node->world, &world_config);
     if (status == STATUS_OK) {
@@ -578,6 +584,11 @@ bool node_world_allows(const struct node *node, uint64_t address, bool write, bo
 bool node_world_give(struct node *node, uint64_t address, const void *data, size_t bytes)
 {
     return world_give(node->world, address, data, bytes);
+}
+
+void node_world_stalls(struct node *node, uint64_t for_ns)
+{
+    world_stalls(node->world, for_ns);
 }
 
 void node_world_wait_for_room(struct node *node)

@@ -195,6 +195,39 @@ static void say_notices(const struct node *node, const struct node_answer *answe
     }
 }
 
+static const char *isolation_word(uint32_t isolation)
+{
+    switch (isolation) {
+    case ABI_ISOLATION_ROOTS:
+        return "roots";
+    case ABI_ISOLATION_FLUSH:
+        return "flush";
+    case ABI_HEALTH_SWITCHED_OFF:
+        return "off";
+    case ABI_HEALTH_OLD_KERNEL:
+        return "old-kernel";
+    default:
+        return "old-code";
+    }
+}
+
+static void say_health(const struct node *node, const struct node_answer *answer,
+                       const struct world_facts *world)
+{
+    const struct abi_notices *notices = world_notices(node->world);
+    char exhausted[sizeof notices->exhausted + 1] = "-";
+    if (notices == NULL || world_abi(node->world) < ABI_VERSION_PROGRAMS) {
+        return;
+    }
+    for (size_t at = 0; at < sizeof notices->exhausted && notices->exhausted[at] != '\0'; at++) {
+        const char letter = notices->exhausted[at];
+        exhausted[at] = letter > ' ' && letter <= '~' ? letter : '?';
+    }
+    node_say(answer, "health isolation %s stalled_ms %llu damaged_ms %llu exhausted %s",
+             isolation_word(notices->isolation), (ull)(world->stalled_ns / 1000000u),
+             (ull)notices->damaged_ms, exhausted);
+}
+
 static void command_status(struct node *node, const struct node_answer *answer)
 {
     struct group_facts group = {.role = GROUP_JOINING};
@@ -230,6 +263,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
     node_say(answer, "past started_ms %llu takeovers %lu last_ms %llu waited_ms %llu from %u", (ull)node->events.started_ms,
         (unsigned long)node->events.takeovers, (ull)node->events.takeover_ms, (ull)node->events.takeover_waited_ms, node->events.takeover_from);
+    say_health(node, answer, &world);
     say_notices(node, answer);
     node_say(answer, "move state %s target %u stopped_us %llu reason %s", move_word(node->move.state), node->move.target,
         (ull)(node->move.stopped_ns / 1000u), node->move.reason);

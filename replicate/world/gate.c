@@ -58,6 +58,15 @@ void gate_resume(struct gate *gate, uint32_t transmit_released, uint32_t console
     memset(&gate->notices[0], 0, sizeof gate->notices[0]); /* the next epoch that closes brings them */
 }
 
+void gate_resume_health(struct gate *gate, const struct image *image)
+{
+    const size_t first = offsetof(struct abi_notices, isolation);
+    const size_t end = offsetof(struct abi_notices, notices);
+    enum status status = image_read(image, ABI_NOTICES_ADDRESS - ABI_WORLD_BASE + first,
+                                    (uint8_t *)&gate->notices[0] + first, end - first);
+    CHECK(status == STATUS_OK); /* every world has that page */
+}
+
 /* The world's ring state, checked against what was taken. */
 static enum status read_produced(const struct gate *gate, const struct image *image, struct abi_ring_state *state)
 {

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/abi_defects.h"
 #include "include/check.h"
 #include "include/machine_log.h"
 #include "replicate/world/world_internal.h"
@@ -233,7 +234,8 @@ struct rewound {
     uint64_t history, boot_history;
 };
 enum { REWOUND_OFFSET = ABI_PAGE_BYTES - sizeof(struct rewound) };
-static_assert(sizeof(struct abi_info) <= REWOUND_OFFSET, "behind the facts");
+static_assert(ABI_UNDO_ADDRESS - ABI_INFO_ADDRESS + sizeof(struct abi_undo) <= REWOUND_OFFSET,
+              "behind all that a world reads");
 
 static struct rewound read_rewound(const struct world *world)
 {
@@ -321,6 +323,7 @@ static void announce_resume(struct world *world, uint32_t kind)
     CHECK(status == STATUS_OK);
     world->receive_produced = receive.produced;
     gate_resume(world->gate, info.transmit_released, info.console_released);
+    gate_resume_health(world->gate, world->image);
     status = world_write(world, ABI_INFO_ADDRESS, &info, sizeof info);
     CHECK(status == STATUS_OK); /* nothing else is dirty: there is room */
     machine->world_address_hold(machine->context, true);
@@ -335,6 +338,7 @@ void world_host(struct world *world)
     uint32_t kind = ran_here && !world->hosted_before ? ABI_RESUME_POWER : ABI_RESUME_TAKEOVER;
     world->hosting = true;
     world->hosted_before = true;
+    world->stalled_ns = world->undo_repeats = 0;
     memcpy(world->registers, world->record.registers, sizeof world->registers);
     world->paused = world->freezes_held = world->blocked = world->freeze_asked = false;
     world->wake = true;
@@ -524,6 +528,7 @@ void world_facts(struct world *world, struct world_facts *out)
         .digest = world->committed_digest,
         .checks = world->committed_checks,
         .resumed = world->resumed,
+        .stalled_ns = world->stalled_ns,
         .memory_bytes = world->record.memory_bytes != 0 ? world->record.memory_bytes : world->boot->world_memory_bytes,
         .freezes = world->freezes,
         .freeze_pages = world->freeze_pages,

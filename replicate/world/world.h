@@ -4,7 +4,7 @@
  * (through the gate), NO-TEAR (resumes only at the end of an epoch; pages and record change together), BOUND (at most EPOCHS_IN_FLIGHT_MAX
  * epochs in flight; past it the world waits), IDLE (nothing dirty: no epoch), RING (what the world says is checked, and at worst stops it).
  * Called by replicate/node from the event loop only. Files: world.c standby side and life; world_epoch.c freeze to commit; world_call.c calls,
- * faults, frames; world_birth.c the fresh world. */
+ * faults, frames; world_defects.c undo and reports; world_birth.c the fresh world. */
 #ifndef EIDOLON_REPLICATE_WORLD_H
 #define EIDOLON_REPLICATE_WORLD_H
 
@@ -43,6 +43,8 @@ struct world_ops {
     bool (*all_serve)(void *context, uint32_t abi);
     /* The cluster's moments, as of the last applied entry; borrowed for the call. NULL: it has none. */
     const struct moment_list *(*moments)(void *context);
+    /* Log the world's report of a defect: printable ASCII, borrowed. NULL: nobody does. */
+    void (*report)(void *context, const char *text);
 };
 
 struct world_config {
@@ -139,6 +141,7 @@ void world_heap(const struct world *world, uint32_t *first, uint32_t *end);
 bool world_allows(const struct world *world, uint64_t address, bool write, bool execute);
 bool world_give(struct world *world, uint64_t address, const void *data, size_t bytes);
 void world_wait_for_room(struct world *world);
+void world_stalls(struct world *world, uint64_t for_ns);
 
 /* -- facts -- */
 struct world_facts {
@@ -150,6 +153,7 @@ struct world_facts {
     uint64_t digest;                  /* of the last committed epoch */
     uint64_t checks;                  /* image_checks then */
     uint64_t resumed;
+    uint64_t stalled_ns;              /* host: world_stalls */
     uint64_t memory_bytes;            /* that the world has */
     char reason[WORLD_REASON_BYTES];  /* why it is stopped, or not born yet */
     uint64_t freezes, freeze_pages, write_faults, undone_epochs, frames_in, frames_dropped, frames_out;

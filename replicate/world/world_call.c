@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/abi_defects.h"
 #include "include/check.h"
 #include "replicate/world/moment_list.h"
 #include "replicate/world/world_code.h"
@@ -220,6 +221,11 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
         return world_code_read(world, arguments, result);
     case ABI_CALL_RENEW:
         return world_code_exchange(world, arguments, result);
+    case ABI_CALL_UNDO:
+        return world_undo(world, arguments, result);
+    case ABI_CALL_REPORT:
+        *result = world_report(world, arguments);
+        return true;
     default:
         *result = failure(ABI_ENOSYS);
         return true;

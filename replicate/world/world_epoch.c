@@ -262,6 +262,13 @@ static void capture_step(struct world *world, struct flight *flight)
     flight->state = FLIGHT_SUBMITTING;
 }
 
+void world_finish_capture(struct world *world)
+{
+    while (world->flight_count > 0 && world_newest_flight(world)->state == FLIGHT_CAPTURING) {
+        capture_step(world, world_flight(world, world->flight_count - 1));
+    }
+}
+
 static void seal_part(struct world *world, struct flight *flight)
 {
     uint64_t began_ns = now_ns(world);

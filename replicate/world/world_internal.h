@@ -73,6 +73,11 @@ struct world {
     uint32_t progress_written;       /* transmit_released as the ABI page says */
     uint32_t console_progress_written;
     uint32_t receive_produced;
+    uint64_t stalled_ns;             /* world_stalls */
+    uint64_t undo_epoch;             /* ABI_CALL_UNDO last went back to its end, */
+    uint32_t undo_repeats;           /* ... so many times */
+    uint64_t reports_since_ns;       /* ABI_CALL_REPORT: the current minute began then, */
+    uint32_t reports;                /* ... and had so many calls */
 
     uint32_t flight_first, flight_count;
     struct flight flights[EPOCHS_IN_FLIGHT_MAX]; /* a ring: a flight stays in its place, as the image points to its undo record */
@@ -119,6 +124,11 @@ void world_write_progress(struct world *world);
 void world_stop(struct world *world, uint32_t code, const char *reason);
 /* Say in the node's log why the world was stopped. */
 void world_log_stop(const struct world *world);
+/* Capture all pages that are still frozen. O(DIRTY_PAGES_MAX). */
+void world_finish_capture(struct world *world);
+/* world_defects.c: ABI_CALL_UNDO and ABI_CALL_REPORT with valid arguments, as world_call. */
+bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *result);
+uint64_t world_report(struct world *world, const uint64_t arguments[4]);
 /* Move queued frames into the receive ring as far as there is room. */
 void world_deliver_frames(struct world *world);
 /* Does the world's wait end now? */

@@ -1,5 +1,6 @@
 #include "replicate/world/world_rules.h"
 
+#include "include/abi_defects.h"
 #include "replicate/limits.h"
 
 enum { STACK_BYTES = 256 * 1024, GUARD_BYTES = 64 * 1024, HEAP_BYTES_MIN = 1024 * 1024 };
@@ -151,6 +152,13 @@ int64_t world_rules_check_call(const struct world_record *record, uint64_t numbe
     case ABI_CALL_MOMENT:
         return check_buffer(record, arguments, sizeof(struct abi_moment),
                             sizeof(struct abi_moment));
+    case ABI_CALL_UNDO:
+    case ABI_CALL_REPORT:
+        return record->abi_version < ABI_VERSION_PROGRAMS
+                   ? -ABI_ENOSYS
+                   : check_buffer(record, arguments, 0,
+                                  number == ABI_CALL_UNDO ? ABI_UNDO_NOTE_BYTES
+                                                          : ABI_REPORT_BYTES_MAX);
     case ABI_CALL_DISCARD:
     case ABI_CALL_CODE:
     case ABI_CALL_RENEW:
@@ -177,6 +185,12 @@ int64_t world_rules_check_programs_call(const struct heap_pages *heap, uint64_t 
                               (a == 0 || (b >= ABI_TICK_NS_MIN && b <= ABI_TICK_NS_MAX)));
     case ABI_CALL_FAULT:
         return invalid_unless(is_handler(a, b));
+    case ABI_CALL_WATCH:
+        return invalid_unless(a == 0 || (a >= ABI_WORLD_BASE && a % sizeof(uint64_t) == 0 &&
+                                         (a - ABI_WORLD_BASE) / ABI_PAGE_BYTES < heap->end &&
+                                         b >= ABI_WATCH_NS_MIN));
+    case ABI_CALL_ISOLATE:
+        return invalid_unless(a <= 1);
     case ABI_CALL_SPACE:
         return invalid_unless(a == 0 || heap_has_pages(heap, a, ABI_PAGE_BYTES));
     case ABI_CALL_FORGET:

@@ -58,10 +58,10 @@ static inline bool world_rules_entry_maps(const struct heap_pages *heap, uint64_
 
 /* --- Calls. Both return -ABI_E*, or 0 if the call is valid or is not one of theirs. --- */
 
-/* ENTROPY, STATUS, MOMENT, DISCARD, CODE and RENEW: the calls that write the world's memory. */
+/* ENTROPY, STATUS, MOMENT, DISCARD, CODE, RENEW, UNDO and REPORT: calls on the world's memory. */
 MUST_CHECK int64_t world_rules_check_call(const struct world_record *record, uint64_t number,
                                           const uint64_t arguments[4]);
-/* FOREIGN, TICK, FAULT, SPACE and FORGET. `space`: the root of the current one, or 0. */
+/* FOREIGN, TICK, FAULT, WATCH, ISOLATE, SPACE and FORGET. `space`: the current root, or 0. */
 MUST_CHECK int64_t world_rules_check_programs_call(const struct heap_pages *heap, uint64_t space,
                                                    uint64_t number, const uint64_t arguments[4]);
 /* Can one epoch hold an ABI_CALL_RENEW in which this many pairs of pages differ? */

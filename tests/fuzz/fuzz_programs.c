@@ -3,6 +3,7 @@
  * Input: entries for tables, then what happens. */
 #include <string.h>
 
+#include "include/abi_defects.h"
 #include "include/check.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"
@@ -43,10 +44,11 @@ static void write_entry(struct fuzz_input *input)
 static void call(struct fuzz_input *input)
 {
     static const uint64_t numbers[] = {ABI_CALL_FOREIGN, ABI_CALL_TICK,   ABI_CALL_FAULT,
-                                       ABI_CALL_SPACE,   ABI_CALL_FORGET, ABI_CALL_LEAVE};
+                                       ABI_CALL_SPACE,   ABI_CALL_FORGET, ABI_CALL_LEAVE,
+                                       ABI_CALL_ISOLATE, ABI_CALL_WATCH};
     const uint64_t arguments[4] = {an_address(input), an_address(input), an_address(input), 0};
     uint64_t result;
-    CHECK(programs_call(NULL, &world_registers, numbers[fuzz_byte(input) % 6], arguments, &result));
+    CHECK(programs_call(NULL, &world_registers, numbers[fuzz_byte(input) % 8], arguments, &result));
 }
 
 static void step(struct fuzz_input *input)

@@ -18,6 +18,7 @@ enum { TURNS_MAX = 20 };
 
 struct user_registers world_registers;
 char world_stopped[256];
+uint64_t world_stalled_ns;
 
 static uint8_t *frames;
 static uint8_t states[WORLD_PAGES];
@@ -88,6 +89,12 @@ void node_world_wait_for_room(struct node *node)
 {
     (void)node;
     waiting = true;
+}
+
+void node_world_stalls(struct node *node, uint64_t for_ns)
+{
+    (void)node;
+    world_stalled_ns = for_ns;
 }
 
 void node_world_faulted(struct node *node, const char *reason)

@@ -23,6 +23,9 @@ extern struct user_registers world_registers;
 /* Why it was stopped; empty: it was not. */
 extern char world_stopped[256];
 
+/* As node_world_stalls was told last. */
+extern uint64_t world_stalled_ns;
+
 /* A fresh one, whose registers stand in a program: its handlers are in its own code, the words for
  * them in the heap's first page. */
 void programs_world_begin(void);

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "include/abi_defects.h"
 #include "kernel/limits.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"
@@ -267,13 +268,56 @@ static void test_programs_leave_fails_without_registers(void **state)
     assert_true(world_registers.rip == 0x400000 && world_registers.keys == 0);
 }
 
-static void test_programs_leave_tells_whether_there_are_keys(void **state)
+static void test_programs_isolate_tells_the_method_and_refuses_other_values(void **state)
 {
     (void)state;
-    assert_true(call(ABI_CALL_LEAVE, 0, 0, 0) == 0);
-    user_has_keys = true;
-    assert_true(call(ABI_CALL_LEAVE, 0, 0, 0) == 1);
-    user_has_keys = false;
+    assert_true(call(ABI_CALL_ISOLATE, 2, 0, 0) == (uint64_t)-ABI_EINVAL);
+    assert_true(world_registers.isolated == 0);
+    assert_true(call(ABI_CALL_ISOLATE, 1, 0, 0) == ABI_ISOLATION_ROOTS);
+    assert_true(world_registers.isolated == 1);
+}
+
+static void test_programs_read_the_clock_and_stay_programs(void **state)
+{
+    (void)state;
+    (void)leave();
+    assert_true(call(ABI_PROGRAM_CLOCK, 0, 0, 0) == 0x1234567890ull);
+    assert_true(world_registers.rip == 0x400000 && world_registers.keys == USER_KEYS_CLOSED);
+}
+
+/* The kernel emulates iretq, and would load registers from wherever the stack pointer leads. */
+static void test_programs_get_no_own_memory_from_the_kernel(void **state)
+{
+    (void)state;
+    const struct user_exit exit = {.vector = TRAP_VECTOR_PAGE_FAULT,
+                                   .error = FAULT_PRESENT,
+                                   .address = ABI_WORLD_BASE + DATA * ABI_PAGE_BYTES};
+    programs_world_map(ROOT, 0x400000, DATA + 1, 0, &tables);
+    memcpy(programs_world_page(DATA + 1), "\x48\xcf", 2);
+    (void)leave();
+    world_registers.rsp = exit.address;
+    assert_true(programs_handle(NULL, &world_registers, &exit));
+    assert_true(world_registers.rip == world_registers.fault_handler);
+    assert_true(world_registers.rsp == exit.address);
+}
+
+static void test_programs_watchdog_counts_only_while_there_is_no_progress(void **state)
+{
+    (void)state;
+    const unsigned turns = ABI_WATCH_NS_MIN / WATCH_TURN_NS_MAX;
+    uint64_t *progress = programs_world_page(DATA);
+    assert_true(call(ABI_CALL_WATCH, ABI_WORLD_BASE + DATA * ABI_PAGE_BYTES, ABI_WATCH_NS_MIN, 0) ==
+                0);
+    world_registers.rip = OWN_ADDRESS;
+    for (unsigned turn = 0; turn < 3 * turns; turn++) {
+        *progress += turn % turns == 0;
+        programs_count_time(NULL, &world_registers, ABI_WATCH_NS_MIN); /* the host was away */
+        assert_true(world_registers.rip == OWN_ADDRESS);
+    }
+    programs_count_time(NULL, &world_registers, WATCH_TURN_NS_MAX);
+    assert_true(world_stalled_ns == ABI_WATCH_NS_MIN);
+    assert_true(world_registers.rip == world_registers.fault_handler);
+    assert_true(told()->vector == ABI_FAULT_WATCHDOG && told()->error == ABI_FAULT_OWN);
 }
 
 /* Whether that page is there, and has been written to, is nothing that a program may find out. */
@@ -414,7 +458,10 @@ int main(void)
         TEST(test_programs_defect_of_own_code_is_nobody_elses),
         TEST(test_programs_go_on_with_all_registers_and_closed_keys),
         TEST(test_programs_leave_fails_without_registers),
-        TEST(test_programs_leave_tells_whether_there_are_keys),
+        TEST(test_programs_isolate_tells_the_method_and_refuses_other_values),
+        TEST(test_programs_read_the_clock_and_stay_programs),
+        TEST(test_programs_get_no_own_memory_from_the_kernel),
+        TEST(test_programs_watchdog_counts_only_while_there_is_no_progress),
         TEST(test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys),
         TEST(test_programs_that_stray_into_own_code_are_still_programs),
         TEST(test_programs_counter_is_the_worlds_clock),

@@ -20,10 +20,15 @@ static unsigned settled, entered_unsettled;
 static uint64_t space_settled;
 static uint32_t abi = ABI_VERSION_OLDEST;
 
-void world_memory_settle(uint64_t space)
+void isolation_enter(const struct user_registers *registers, bool has_programs)
 {
-    space_settled = space;
+    space_settled = has_programs ? registers->space : 0;
     settled++;
+}
+
+bool isolation_leave(void)
+{
+    return entered.keys != 0;
 }
 
 static bool bases_allowed;
@@ -31,13 +36,6 @@ static bool bases_allowed;
 void trap_allow_bases(bool allowed)
 {
     bases_allowed = allowed;
-}
-
-static bool processor_has_keys = true;
-
-bool trap_use_keys(bool used)
-{
-    return used && processor_has_keys;
 }
 
 void user_enter(struct user_registers *registers)
@@ -82,7 +80,6 @@ static void assert_harmless(const struct user_registers *registers)
         assert_true(registers->rsp < 1ull << 47);
         assert_true(user_own_first == 0 && user_own_end == UINT64_MAX); /* each syscall is a call */
         assert_true(space_settled == 0);
-        assert_false(user_has_keys);
         assert_int_equal(mxcsr_of(registers) & ~0xffbfu, 0);
     }
 }
@@ -158,33 +155,35 @@ static uint64_t keys_entered(uint64_t rip, uint64_t rsp)
     return entered.keys;
 }
 
-/* A kernel without keys may have run the world since they were closed, and left it anywhere. */
+static void begin_world(bool isolated)
+{
+    block = (struct user_registers){.foreign_handler = ABI_IMAGE_BASE,
+                                    .own_first = ABI_IMAGE_BASE,
+                                    .own_end = ABI_IMAGE_BASE + ABI_CODE_BYTES,
+                                    .isolated = isolated};
+}
+
+/* A world of release 0.3 with protection keys also returns to its own code by ABI_CALL_LEAVE. */
 static void test_user_registers_keys_are_closed_to_programs_alone(void **state)
 {
     (void)state;
-    memset(&block, 0, sizeof block);
-    block.own_first = ABI_IMAGE_BASE;
-    block.own_end = ABI_IMAGE_BASE + ABI_CODE_BYTES;
+    begin_world(false);
     assert_int_equal(keys_entered(0x400000, 0x7fff00000000), USER_KEYS_CLOSED);
     /* It has strayed into the world's code. */
     assert_int_equal(keys_entered(ABI_IMAGE_BASE, 0x7fff00000000), USER_KEYS_CLOSED);
     assert_int_equal(keys_entered(ABI_IMAGE_BASE, ABI_IMAGE_BASE + ABI_CODE_BYTES), 0);
-    last_keys = USER_KEYS_CLOSED; /* it strayed, and its stack, too */
-    assert_int_equal(keys_entered(ABI_IMAGE_BASE, ABI_IMAGE_BASE + ABI_CODE_BYTES),
-                     USER_KEYS_CLOSED);
-    user_replaced();
-    assert_int_equal(keys_entered(ABI_IMAGE_BASE, ABI_IMAGE_BASE + ABI_CODE_BYTES), 0);
 }
 
-static void test_user_registers_keys_are_ignored_where_the_processor_has_none(void **state)
+static void test_user_registers_of_an_isolating_world_never_open_for_a_program(void **state)
 {
     (void)state;
-    memset(&block, 0, sizeof block);
-    user_run(&block, ABI_VERSION_OLDEST);
-    processor_has_keys = false;
-    assert_int_equal(keys_entered(0x400000, 0x7fff00000000), 0);
-    user_run(&block, ABI_VERSION_OLDEST);
-    processor_has_keys = true;
+    begin_world(true);
+    assert_int_equal(keys_entered(ABI_IMAGE_BASE, ABI_IMAGE_BASE + ABI_CODE_BYTES),
+                     USER_KEYS_CLOSED);
+    block.keys = 0; /* as an older kernel leaves a program */
+    block.rip = 0x400000;
+    user_run(&block, ABI_VERSION_PROGRAMS);
+    assert_int_equal(entered.keys, USER_KEYS_CLOSED);
 }
 
 static void test_user_registers_of_a_birth_have_the_stack_of_a_called_function(void **state)
@@ -248,7 +247,7 @@ int main(void)
         cmocka_unit_test(test_user_registers_of_a_program_are_kept),
         cmocka_unit_test(test_user_registers_of_a_linux_program_are_kept),
         cmocka_unit_test(test_user_registers_keys_are_closed_to_programs_alone),
-        cmocka_unit_test(test_user_registers_keys_are_ignored_where_the_processor_has_none),
+        cmocka_unit_test(test_user_registers_of_an_isolating_world_never_open_for_a_program),
         cmocka_unit_test(test_user_registers_of_a_birth_have_the_stack_of_a_called_function),
         cmocka_unit_test(test_user_run_rights_are_settled_before_each_entry),
         cmocka_unit_test(test_user_run_interrupt_is_handled_before_return),

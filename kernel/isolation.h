@@ -1,0 +1,62 @@
+/* Process isolation: while a program runs, the page tables do not map the world's own memory
+ * (include/abi_isolation.h).
+ *
+ * Each address space has open and closed upper tables (kernel/space.h). A node switches between them
+ * by one of two methods:
+ *   - ABI_ISOLATION_ROOTS writes CR3. That is correct on every processor.
+ *   - ABI_ISOLATION_FLUSH changes the first entry of the open root, and closing also executes
+ *     `invlpg` of ABI_FLUSH_PAGE. QEMU then empties the TLB of ring 3, but keeps the kernel's and
+ *     its jump cache. It is used only after isolation_choose has seen it work.
+ *
+ * Invariants:
+ *   1. While `closed` is set, neither the tables nor the TLB map a page of the world's own memory.
+ *   2. Outside of user_enter, every root has its usual first entry.
+ *
+ * kernel/trap.S switches without leaving user_enter, so this file is also included by assembly. */
+#ifndef EIDOLON_KERNEL_ISOLATION_H
+#define EIDOLON_KERNEL_ISOLATION_H
+
+/* Offsets in struct isolation_switch. */
+#define SWITCH_CLOSED 0
+#define SWITCH_FLUSHES 1
+#define SWITCH_IS_FAST 2
+#define SWITCH_FIRST_ENTRY 8
+#define SWITCH_TO_OPEN 16
+#define SWITCH_TO_CLOSE 24
+#define SWITCH_FRAMES 32
+#define SWITCH_ENTRIES 40
+#define SWITCH_OFFSET_MAX 48
+
+#ifndef __ASSEMBLER__
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "kernel/user.h"
+
+/* What kernel/trap.S needs to open and close. */
+struct isolation_switch {
+    bool closed;                    /* a program runs */
+    bool flushes;                   /* the method is ABI_ISOLATION_FLUSH */
+    bool is_fast;                   /* ABI_CALL_LEAVE may take its fast path */
+    volatile uint64_t *first_entry; /* of the open root */
+    uint64_t to_open, to_close;     /* values for that entry if `flushes`, otherwise for CR3 */
+    const uint8_t *frames;          /* struct world_memory_map */
+    const volatile uint64_t *entries;
+    uint64_t offset_max; /* of a struct abi_program in the world's memory */
+};
+
+extern struct isolation_switch isolation_switch;
+
+/* Set user_isolation. Once at boot, after world_memory_init_spaces and before any page is added: it
+ * runs ring 3 in the world's first pages, and removes them again. (isolation_choose.c) */
+void isolation_choose(void);
+
+/* Directly before user_enter: load the tables for `registers`, which are sanitized. `has_programs`:
+ * the world speaks ABI 2 or later. */
+void isolation_enter(const struct user_registers *registers, bool has_programs);
+/* Directly after it. True: ring 3 came back from a program. */
+bool isolation_leave(void);
+
+#endif
+#endif

@@ -1,0 +1,92 @@
+/* Which method of kernel/isolation.h this node uses. The faster one relies on how QEMU's software
+ * TLB treats large pages, which no manual promises, so it is tested at each boot. */
+#include <string.h>
+
+#include "drivers/processor.h"
+#include "include/abi.h"
+#include "include/check.h"
+#include "kernel/isolation.h"
+#include "kernel/log.h"
+#include "kernel/paging.h"
+#include "kernel/trap.h"
+#include "kernel/world_memory.h"
+#include "replicate/node/node.h"
+
+enum { CODE_PAGE = 0, DATA_PAGES = 64 };
+
+static bool is_emulated(void)
+{
+    const struct cpuid_result vendor = cpuid(0x40000000, 0);
+    const uint32_t name[] = {vendor.ebx, vendor.ecx, vendor.edx};
+    return memcmp(name, "TCGTCGTCGTCG", sizeof name) == 0;
+}
+
+static uint64_t address_of(uint32_t page)
+{
+    return ABI_WORLD_BASE + page * PAGE_BYTES;
+}
+
+static bool ring_3_can_read(uint64_t address)
+{
+    static _Alignas(16) struct user_registers registers;
+    machine_registers_init((uint8_t *)&registers, address_of(CODE_PAGE), address_of(CODE_PAGE));
+    registers.rdi = address;
+    struct user_exit exit;
+    do {
+        exit = user_run(&registers, ABI_VERSION_OLDEST);
+    } while (exit.vector >= TRAP_VECTOR_FIRST && exit.vector != TRAP_VECTOR_SYSCALL);
+    return exit.vector == TRAP_VECTOR_SYSCALL;
+}
+
+/* The pages are unmapped behind the back of world_memory.c, which would invalidate each of them. */
+static bool flush_works(volatile uint64_t *entries)
+{
+    bool works = true;
+    for (uint32_t page = 1; page <= DATA_PAGES; page++) {
+        works = works && ring_3_can_read(address_of(page));
+    }
+    works = works && ring_3_can_read(ABI_FLUSH_PAGE);
+    for (uint32_t page = 1; page <= DATA_PAGES; page++) {
+        entries[page] &= ~ENTRY_PRESENT;
+    }
+    invalidate_page(ABI_FLUSH_PAGE);
+    for (uint32_t page = 1; page <= DATA_PAGES; page++) {
+        works = works && !ring_3_can_read(address_of(page));
+    }
+    return works;
+}
+
+static bool try_flush(volatile uint64_t *entries)
+{
+    static const uint8_t code[] = {0x8a, 0x07, 0x0f, 0x05}; /* mov (%rdi), %al; syscall */
+    for (uint32_t page = 0; page <= DATA_PAGES; page++) {
+        enum status status = world_memory_page_add(NULL, page);
+        CHECK(status == STATUS_OK);
+        world_memory_page_protect(NULL, page, page == CODE_PAGE ? PAGE_EXECUTE : PAGE_READ);
+    }
+    memcpy(world_memory_page_frame(NULL, CODE_PAGE), code, sizeof code);
+    const bool works = flush_works(entries);
+    for (uint32_t page = 0; page <= DATA_PAGES; page++) {
+        world_memory_page_remove(NULL, page);
+    }
+    world_memory_settle(world_memory_roots(0).open, true);
+    return works;
+}
+
+void isolation_choose(void)
+{
+    const struct world_memory_map map = world_memory_map();
+    isolation_switch.frames = map.frames;
+    isolation_switch.entries = map.entries;
+    isolation_switch.offset_max =
+        world_memory_pages_max() * PAGE_BYTES - sizeof(struct abi_program);
+    if (!is_emulated() || !map.has_flush_page) {
+        return;
+    }
+    if (try_flush(map.entries)) {
+        user_isolation = ABI_ISOLATION_FLUSH;
+    } else {
+        log_format(LOG_WARNING, "boot: this QEMU does not flush its TLB as expected, so process "
+                                "isolation makes system calls slower; use Eidolon's QEMU");
+    }
+}
