@@ -20,25 +20,16 @@ $(programs_elf): $(wildcard tests/two_programs/*.[chS] tests/two_programs/*.ld) 
 	$(quiet)$(CC) $(own_flags) $(programs_elf_flags) -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,max-page-size=4096 \
 		-T tests/two_programs/world.ld tests/two_programs/entry.S tests/two_programs/world.c -o $@
 
-$(build)/tests/two_programs_image.S.o: kernel/world_image.S $(programs_elf)
-	$(quiet)$(CC) -I. $(guest_flags) -DLINUX_IMAGE='"$(programs_elf)"' -c $< -o $@
+# kernel_with WORLD: the same as kernel.elf with another world, build/tests/NAME.elf, as NAME_kernel.elf.
+define kernel_with
+$(1:.elf=_image.S.o): kernel/world_image.S $(1)
+	$$(quiet)$$(CC) -I. $$(guest_flags) -DLINUX_IMAGE='"$(1)"' -c $$< -o $$@
 
-programs_kernel := $(build)/tests/two_programs_kernel.elf
-$(eval $(call kernel_rule,$(programs_kernel),$(filter-out %/world_image.S.o,$(kernel_objects)) $(build)/tests/two_programs_image.S.o))
-
-# The same with the world that makes invalid calls (tests/linux/linux.mk).
-$(build)/tests/refusals_image.S.o: kernel/world_image.S $(refusals_elf)
-	$(quiet)$(CC) -I. $(guest_flags) -DLINUX_IMAGE='"$(refusals_elf)"' -c $< -o $@
-
-$(eval $(call kernel_rule,$(build)/tests/refusals_kernel.elf,$(filter-out %/world_image.S.o,$(kernel_objects)) $(build)/tests/refusals_image.S.o))
-test-qemu: $(build)/tests/refusals_kernel.elf
-
-# The same as kernel.elf, with newer code for worlds of Linux programs: each function stands elsewhere.
-$(build)/tests/linux_moved_image.S.o: kernel/world_image.S $(linux_moved)
-	$(quiet)$(CC) -I. $(guest_flags) -DLINUX_IMAGE='"$(linux_moved)"' -c $< -o $@
-
-moved_kernel := $(build)/tests/linux_moved_kernel.elf
-$(eval $(call kernel_rule,$(moved_kernel),$(filter-out %/world_image.S.o,$(kernel_objects)) $(build)/tests/linux_moved_image.S.o))
+$(call kernel_rule,$(1:.elf=_kernel.elf),$(filter-out %/world_image.S.o,$(kernel_objects)) $(1:.elf=_image.S.o))
+test-qemu: $(1:.elf=_kernel.elf)
+endef
+$(foreach world,$(programs_elf) $(refusals_elf) $(linux_moved) $(linux_planted), \
+	$(eval $(call kernel_with,$(world))))
 
 # The world without a kernel: it runs as a Linux process.
 $(world_run): $(call objects_of,host,$(sort $(wildcard tests/world/*.c)))
@@ -233,7 +224,7 @@ $(processor_checks): $(build)/tests/processor/%: tests/qemu/hardware/processor/%
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -D_GNU_SOURCE -O2 -static -s $< -o $@
 
-test-qemu: $(products) $(programs_kernel) $(moved_kernel) $(processor_checks)
+test-qemu: $(products) $(processor_checks)
 	@tests/qemu/run
 
 # A cluster under KVM, inside an emulated Linux machine (tests/kvm/README.md). Not part of `test-all`.

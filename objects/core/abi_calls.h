@@ -33,7 +33,7 @@ static inline int64_t abi_call(enum abi_call number, uint64_t a, uint64_t b, uin
     return result;
 }
 
-/* Stop the world: the kernel has refused a call that only a defect of ours makes it refuse. */
+/* The kernel has refused a call that only a defect of ours makes it refuse. */
 _Noreturn void abi_call_refused(enum abi_call number, int64_t result);
 
 /* A call that must succeed, and whose result says nothing else that the caller needs. */

@@ -38,7 +38,8 @@ void console_log(const char *line)
         return;
     }
     console_put(notice, notice_bytes);
-    console_put(line, bytes);
+    for (uint32_t i = 0; i < bytes; i++) /* a program's name must not start a line of its own */
+        console_put(line[i] == '\n' ? "?" : &line[i], 1);
     console_put("\n", 1);
     lines_dropped = 0;
 }
@@ -59,18 +60,18 @@ _Noreturn void abi_call_refused(enum abi_call number, int64_t result)
     char reason[64];
     (void)snprintf(reason, sizeof reason, "the kernel refused call %d with error %d", (int)number,
                    (int)-result);
-    world_stop(reason);
+    world_defect(reason);
 }
 
 _Noreturn void world_check_failed(const char *condition, const char *file, int line)
 {
     static char reason[REASON_BYTES_MAX + 1];
     (void)snprintf(reason, sizeof reason, "%s:%d: %s does not hold", file, line, condition);
-    world_stop(reason);
+    world_defect(reason);
 }
 
 /* A library's own impossibility. */
 _Noreturn void abort(void)
 {
-    world_stop("a library of the world came upon what it holds impossible");
+    world_defect("a library of the world came upon what it holds impossible");
 }

@@ -11,6 +11,11 @@ void console_log(const char *line);
 /* Stop the world on all nodes, with this reason (at most 200 bytes). */
 _Noreturn void world_stop(const char *reason);
 
+/* The world's own code has a defect, or has computed for long without progress. objects/world/defects.h
+ * says what follows, and defines both. */
+_Noreturn void world_defect(const char *reason);
+void world_overdue(const char *reason);
+
 _Noreturn void world_check_failed(const char *condition, const char *file, int line);
 
 /* Our own impossibility. One condition each, no side effects. */

@@ -216,6 +216,19 @@ void thread_begin_again(struct thread *thread)
             (const uintptr_t[]){(uintptr_t)&thread_first_steps, 0, 0, (uintptr_t)thread->entry, (uintptr_t)thread->argument, 0, 0});
 }
 
+static void write_canary(struct thread *thread)
+{
+    uint64_t *canary = (uint64_t *)(void *)thread->stack;
+    for (unsigned i = 0; i < STACK_CANARY_WORDS; i++)
+        canary[i] = STACK_CANARY;
+}
+
+void thread_replace_stack(uint8_t *stack)
+{
+    running->stack = stack;
+    write_canary(running);
+}
+
 struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void *argument, struct session *session)
 {
     enum thread_kind place = kind == THREAD_EXEC && kind_count[kind] >= kind_max[kind] ? THREAD_PROGRAM : kind;
@@ -238,9 +251,7 @@ struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void 
     thread->language_state = NULL;
     thread->awaited = NULL;
     thread_set_runs(thread, NULL, 0);
-    uint64_t *canary = (uint64_t *)(void *)thread->stack;
-    for (unsigned i = 0; i < STACK_CANARY_WORDS; i++)
-        canary[i] = STACK_CANARY;
+    write_canary(thread);
     thread->entry = entry;
     thread->argument = argument;
     thread_begin_again(thread);
@@ -283,7 +294,7 @@ static void check_canary(const struct thread *thread)
     const uint64_t *canary = (const uint64_t *)(const void *)thread->stack;
     for (unsigned i = 0; i < STACK_CANARY_WORDS; i++) {
         if (canary[i] != STACK_CANARY)
-            world_stop("a thread of the world went past the end of its stack");
+            world_defect("a thread of the world went past the end of its stack");
     }
 }
 
@@ -494,9 +505,9 @@ static void run(struct thread *thread)
     threads_turns += thread != threads_observer;
     hooks->enter(thread);
     thread_switch_stacks(&scheduler_stack_pointer, thread->stack_pointer);
+    check_canary(thread);
     hooks->leave(thread);
     running = NULL;
-    check_canary(thread);
 }
 
 _Noreturn void threads_run(void)

@@ -112,6 +112,9 @@ bool thread_park(const void *awaited, uint64_t deadline_ns);
 void thread_wake(struct thread *thread);
 void threads_wake_all(const void *awaited);
 
+/* Directly before thread_exit: the next thread in this place gets `stack`, of the same size. */
+void thread_replace_stack(uint8_t *stack);
+
 /* End the running thread; its stack is free at once. */
 _Noreturn void thread_exit(void);
 

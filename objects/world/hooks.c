@@ -2,6 +2,7 @@
 #include "objects/linux/entry/hooks.h"
 
 #include "objects/core/limits.h"
+#include "objects/world/defects.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/requests.h"
@@ -24,6 +25,7 @@ static bool is_admin_port(unsigned port)
 const struct syscall_hooks syscall_hooks = {.clone = seats_hand_on,
                                             .prctl = answer_prctl,
                                             .is_admin_port = is_admin_port,
+                                            .undone = defects_forbid_call,
                                             .close = seats_note_close,
                                             .may_map = seats_may_take,
                                             .unmapped = seats_give_back};

@@ -10,10 +10,12 @@
 #include "objects/core/history.h"
 #include "objects/core/threads.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/isolation.h"
 #include "objects/linux/entry/registers.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
+#include "objects/linux/memory/vdso.h"
 #include "objects/linux/misc/random.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/turns.h"
@@ -23,6 +25,8 @@
 #include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/web/port_web.h"
+#include "objects/world/defects.h"
+#include "objects/world/health.h"
 #include "objects/world/port/renew.h"
 #include "objects/world/port/run.h"
 #include "objects/world/python/desktop.h"
@@ -39,25 +43,27 @@ uintptr_t __stack_chk_guard;
 
 _Noreturn void __stack_chk_fail(void)
 {
-    world_stop("a buffer on a stack of the world was overrun");
+    world_defect("a buffer on a stack of the world was overrun");
 }
 
 /* For libsodium's assertions; the C library's own would print. */
 _Noreturn void __assert_func(const char *file, int line, const char *function, const char *claim)
 {
     (void)file, (void)line, (void)function;
-    world_stop(claim);
+    world_defect(claim);
 }
 
 /* What port 7000 offers; the first one is for who says nothing. */
 extern const struct port_service port_greeting, port_program, port_plain, port_system,
     port_more_files, port_tar, port_session, port_terminal, port_exec, port_calls, port_trace,
-    port_renew, port_sessions, port_new_session, port_system_files, port_no_exec, port_user;
+    port_renew, port_sessions, port_new_session, port_system_files, port_no_exec, port_user,
+    port_settings;
 const struct port_service *const port_services[] = {
     &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
     &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
     &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
-    &port_ssh,          &port_no_exec, &port_web,      &port_user,     NULL};
+    &port_ssh,          &port_no_exec, &port_web,      &port_user,     &port_settings,
+    NULL};
 
 static bool poll_is_due(void)
 {
@@ -73,6 +79,8 @@ static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
 
 static uint64_t poll(uint64_t now_ns)
 {
+    defects_poll();
+    isolation_poll();
     turns_poll(now_ns);
     renewal_poll();
     renewals_tell();
@@ -91,6 +99,7 @@ static uint64_t poll(uint64_t now_ns)
     python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);
+    health_poll();
     if (poll_is_due())
         return now_ns;
     return earlier(earlier(signals_due_ns, network_due_ns), earlier(port_due_ns, python_due_ns));
@@ -116,6 +125,9 @@ void world_tell_places(void)
     if (abi_call(ABI_CALL_FOREIGN, (uint64_t)&entry_call, (uint64_t)&world_code_first,
                  (uint64_t)&world_code_end) != 0)
         world_stop("this kernel cannot run Linux programs");
+    vdso_update();
+    isolation_start();
+    defects_start();
 }
 
 /* A kernel that lets programs use AVX says so by this bit; then its registers are kept, too. */
@@ -125,7 +137,6 @@ static void look_at_processor(void)
     __asm__("cpuid" : "+a"(a), "=b"(b), "+c"(c), "=d"(d));
     if ((c & (1u << 27)) != 0)
         entry_xsave = XSAVE_BYTES_MAX;
-    entry_keys = abi_call(ABI_CALL_LEAVE, 0, 0, 0) == 1;
 }
 
 __attribute__((no_stack_protector)) _Noreturn void world_main(void)

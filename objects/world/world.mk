@@ -17,9 +17,9 @@ linux_library_sources := $(sort $(wildcard $(addsuffix /*.c,objects/core objects
 $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(linux_library_sources) $(linux_session_sources))))
 
 # Functions that tell programs the time without a call, as a library that each finds in its memory.
-$(build)/linux/vdso.so: objects/linux/memory/vdso.S objects/linux/memory/vdso.ld
+$(build)/linux/vdso.so: objects/linux/memory/vdso.S objects/linux/memory/vdso.ld include/abi_isolation.h
 	@mkdir -p $(@D)
-	$(quiet)$(CC) -shared -nostdlib -Wl,--hash-style=both -Wl,-soname=linux-vdso.so.1 -Wl,--build-id=none \
+	$(quiet)$(CC) -I. -shared -nostdlib -Wl,--hash-style=both -Wl,-soname=linux-vdso.so.1 -Wl,--build-id=none \
 		-Wl,-T,objects/linux/memory/vdso.ld $< -o $@
 	$(quiet)strip -s $@
 
@@ -108,3 +108,8 @@ flags_tests/linux/next_form.c.o = -DNEXT_FORM=$$(($$(wc -l <objects/world/update
 $(linux_next_object): objects/world/update/forms/digests
 $(linux_next): private link_flags := -Wl,--wrap=calls_tell
 $(eval $(call linux_rule,$(linux_next),$(linux_next_object)))
+
+# The same code with planted defects.
+linux_planted := $(build)/tests/linux_planted.elf
+$(linux_planted): private link_flags := -Wl,--wrap=linux_rename -Wl,--wrap=tcp_update_rcv_ann_wnd
+$(eval $(call linux_rule,$(linux_planted),$(call objects_of,linux,tests/linux/planted.c)))

@@ -5,7 +5,10 @@
 #include <asm/unistd.h>
 #include <stdio.h>
 
+#include "include/abi_defects.h"
+#include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/process/turns.h"
 
@@ -24,7 +27,7 @@ static void take_turns(void)
         thread_yield();
 }
 
-static const char *name_of(uint64_t number)
+const char *calls_name(uint64_t number)
 {
     return number < CALLS && calls[number].name != NULL ? calls[number].name : "(unknown)";
 }
@@ -33,8 +36,9 @@ static void trace(const struct task *task, uint64_t number, const struct registe
                   int64_t result)
 {
     char line[200];
-    (void)snprintf(line, sizeof line, "%d %s(%lx, %lx, %lx, %lx) = %ld", task->id, name_of(number),
-                   registers->rdi, registers->rsi, registers->rdx, registers->r10, result);
+    (void)snprintf(line, sizeof line, "%d %s(%lx, %lx, %lx, %lx) = %ld", task->id,
+                   calls_name(number), registers->rdi, registers->rsi, registers->rdx,
+                   registers->r10, result);
     console_log(line);
 }
 
@@ -44,7 +48,7 @@ static void count(const struct task *task, uint64_t number)
         return;
     char line[360];
     (void)snprintf(line, sizeof line, "%s called %s (system call %lu), which is not implemented",
-                   task->process->program, name_of(number), number);
+                   task->process->program, calls_name(number), number);
     console_log(line);
 }
 
@@ -52,6 +56,14 @@ static int64_t answer(linux_call *call, const struct registers *registers)
 {
     return call(registers->rdi, registers->rsi, registers->rdx, registers->r10, registers->r8,
                 registers->r9);
+}
+
+/* The vDSO's calls come here on an older kernel. */
+static int64_t answer_missing(uint64_t number)
+{
+    if (number == ABI_PROGRAM_CLOCK || number == ABI_PROGRAM_WALL_CLOCK)
+        return abi_call(number == ABI_PROGRAM_CLOCK ? ABI_CALL_CLOCK : ABI_CALL_WALL_CLOCK, 0, 0, 0);
+    return -ENOSYS;
 }
 
 /* Once. task->record.again: new code wanted to take over, and did not; the call begins again. */
@@ -63,9 +75,15 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
         *record = (struct call_record){0};
     record->passed = 0;
     record->taken_back = false;
-    int64_t result = call == NULL ? -ENOSYS : answer(call, registers);
+    record->call = number + 1;
+    entry_progress++;
+    if (entry_undos_seen != *(const volatile uint64_t *)ABI_UNDO_ADDRESS &&
+        syscall_hooks.undone(number))
+        call = NULL;
+    int64_t result = call == NULL ? answer_missing(number) : answer(call, registers);
     task_drop_scratch(task);
     files_let_go(task);
+    record->call = 0;
     record->again = record->taken_back &&
                     (result == -EINTR || result == -ERESTARTSYS || result == -ERESTARTNOHAND);
     return result;
@@ -103,7 +121,7 @@ void calls_tell(void)
     for (unsigned i = 0; i < CALLS; i++) {
         if (calls_made[i] == 0)
             continue;
-        (void)snprintf(line, sizeof line, "call %u %s%s: %u", i, name_of(i),
+        (void)snprintf(line, sizeof line, "call %u %s%s: %u", i, calls_name(i),
                        calls[i].answer == NULL ? " (missing)" : "", calls_made[i]);
         console_log(line);
     }

@@ -30,6 +30,8 @@ extern const struct call {
 
 /* Write to the log how often each call was made, and each that is missing. */
 void calls_tell(void);
+/* The name of a system call, for any number. */
+const char *calls_name(uint64_t number);
 /* Each call is written to the log. */
 extern bool calls_traced;
 

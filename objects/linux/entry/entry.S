@@ -1,8 +1,11 @@
 /* The way from a Linux program to the personality and back (registers.h). */
+#include "include/abi_isolation.h"
+
 #define XSAVE_PARTS 0xe7 /* x87, SSE, AVX, AVX-512 */
 #define ABI_WORLD_BASE_VALUE 0x10000000
 #define RED_ZONE 128
-#define CALL_LEAVE 18
+#define RETURNS_ISOLATED 2 /* ENTRY_RETURNS_ISOLATED */
+#define FAULT_ERROR 24     /* in struct abi_fault; its sign is ABI_FAULT_OWN */
 #define ENOSYS 38
 /* struct registers */
 #define RCX 88
@@ -71,11 +74,13 @@ entry_call:
 entry_tick:
     enter entry_tick_words, entry_tick_words+8, 1, entry_on_tick
 entry_fault:
+    cmpq $0, entry_fault_words+FAULT_ERROR
+    js 2f
     cmpq $world_code_first, %rcx
     jb 1f
     cmpq $world_code_end, %rcx
     jae 1f
-    cmpq $ABI_WORLD_BASE_VALUE, %rsp /* a program asks for the time by vdso.S, on its own stack */
+2:  cmpq $ABI_WORLD_BASE_VALUE, %rsp /* the direct return ends on the program's stack */
     jb 1f
     cmpq entry_memory_end, %rsp
     ja 1f
@@ -114,17 +119,24 @@ entry_again: /* a task that rested is taken up here: rbx, r12 and rsp are as bef
     jmp 4f
 3:  fxrstor64 (%rsp)
 4:  movq %rbx, %rdi
+    cmpq $entry_on_own_fault, %r12 /* back to our own code, which is no program */
+    je 6f
 
-/* With protection keys the kernel loads all registers, as a program cannot read them here. That
- * returns only from a kernel that does not know how. */
+/* With isolation the kernel loads all registers, as a program cannot read them here. That returns
+ * only from a kernel that does not know how. */
 entry_go:
     cmpq $0, entry_keys
     je 6f
-    movl $CALL_LEAVE, %eax
-    syscall
+    movl $ABI_CALL_LEAVE, %eax
+    xorl %esi, %esi
+    cmpq $RETURNS_ISOLATED, entry_keys
+    jne 7f
+    movabsq $ABI_FLUSH_PAGE, %rsi
+    movb (%rsi), %cl
+7:  syscall
     cmpq $-ENOSYS, %rax
     je 6f
-    movl $CALL_LEAVE, %edi
+    movl $ABI_CALL_LEAVE, %edi
     movq %rax, %rsi
     andq $-16, %rsp
     call abi_call_refused
@@ -152,7 +164,7 @@ entry_go:
     jmp *%rcx
 
     .section .bss.foreign_entry, "aw", @nobits
-    .globl entry_stack, entry_memory_end, entry_xsave, entry_keys
+    .globl entry_stack, entry_memory_end, entry_xsave, entry_keys, entry_progress, entry_undos_seen
     .globl entry_tick_words, entry_fault_words
     .balign 64
 program_rsp: .skip 8
@@ -160,7 +172,9 @@ entry_stack: .skip 8
 entry_memory_end: .skip 8
 entry_xsave: .skip 8
 entry_tick_words: .skip 16
-entry_keys: .skip 32 /* the rest is free */
+entry_keys: .skip 32 /* the last word is free */
+    entry_progress = entry_keys + 8
+    entry_undos_seen = entry_keys + 16
 entry_fault_words: .skip 48
 
     .section .note.GNU-stack, "", @progbits

@@ -19,6 +19,9 @@ struct syscall_hooks {
     bool (*prctl)(int option, const uint64_t arguments[4], int64_t *result);
     /* True if connect(2) to this TCP port of a local address needs CAP_SYS_ADMIN. */
     bool (*is_admin_port)(unsigned port);
+    /* An epoch was undone after a defect (entry_undos_seen), and the call `number` is next. True: the
+     * process has been killed, and the call is not made. */
+    bool (*undone)(uint64_t number);
 
     /* The rest is called only in processes that have `is_builtin` set. */
 

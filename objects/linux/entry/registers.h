@@ -42,9 +42,15 @@ extern uint64_t entry_stack;
 extern uint64_t entry_memory_end;
 /* Bytes of xsave's area; 0: the processor, or its kernel, has only fxsave's registers. */
 extern uint64_t entry_xsave;
-/* 1: programs cannot touch the world's own memory (ABI_CALL_LEAVE). As it was at the world's birth,
- * since what is mapped into programs goes by it (memory/vdso.S). */
+/* How programs are resumed (isolation.h): ENTRY_RETURNS_*. */
 extern uint64_t entry_keys;
+#define ENTRY_RETURNS_DIRECTLY 0
+#define ENTRY_RETURNS_BY_KERNEL 1 /* by ABI_CALL_LEAVE */
+#define ENTRY_RETURNS_ISOLATED 2  /* ... on its fast path */
+/* For the watchdog: changes with each system call and each round of the scheduler. */
+extern uint64_t entry_progress;
+/* While it differs from the count in struct abi_undo, system calls ask the hook `undone`. */
+extern uint64_t entry_undos_seen;
 
 /* The current task's x87, SSE and AVX registers become those of a new program. For a task that has
  * not begun, they are loaded into the processor: call entry_go next. (process/handlers.c) */
@@ -57,7 +63,7 @@ _Noreturn void entry_go(struct registers *registers);
 void entry_on_call(struct registers *registers);
 void entry_on_tick(struct registers *registers);
 void entry_on_fault(struct registers *registers);
-/* The personality itself touched a page of a program that is not there yet, or never will be. */
+/* A fault of the personality itself, or the watchdog. */
 void entry_on_own_fault(struct registers *registers);
 
 #endif

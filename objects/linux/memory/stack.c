@@ -6,41 +6,14 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/vdso.h"
 
-#define VDSO_ENTRIES 0x800 /* vdso.ld */
 #define TICKS_A_SECOND 100
 #define PLATFORM "x86_64"
-
-extern const uint8_t vdso_image[], vdso_image_end[];
-
-GATE(070, linux_clock_gettime);
-GATE(071, linux_gettimeofday);
-GATE(072, linux_time);
-GATE(073, linux_clock_getres);
-
-/* One page for all programs. Returns where it stands in this space; 0: there is no memory. */
-static uint64_t map_vdso(struct space *space)
-{
-    static struct node vdso_node;
-    const uint64_t entries[] = {(uint64_t)gate_linux_clock_gettime,
-                                (uint64_t)gate_linux_gettimeofday, (uint64_t)gate_linux_time,
-                                (uint64_t)gate_linux_clock_getres};
-    const size_t bytes = (size_t)(vdso_image_end - vdso_image);
-    const size_t entries_bytes = entry_keys != 0 ? 0 : sizeof entries;
-    if (vdso_node.opened == 0 &&
-        (node_write(&vdso_node, 0, vdso_image, bytes) < bytes ||
-         node_write(&vdso_node, VDSO_ENTRIES, entries, entries_bytes) < entries_bytes))
-        return 0;
-    vdso_node.opened += vdso_node.opened == 0;
-    const struct region what = {.node = &vdso_node, .rights = PROT_READ | PROT_EXEC};
-    int64_t at = space_map(space, 0, PAGE_BYTES, false, &what);
-    return at < 0 ? 0 : (uint64_t)at;
-}
 
 static uint64_t features(void)
 {
@@ -97,7 +70,7 @@ int64_t stack_make(struct process *process, const struct start *start)
 {
     const struct region stack = {.rights = PROT_READ | PROT_WRITE};
     const struct identity *identity = &process->identity;
-    uint64_t vdso = map_vdso(process->space);
+    uint64_t vdso = vdso_map(process->space);
     if (vdso == 0 ||
         space_map(process->space, STACK_END - STACK_BYTES, STACK_BYTES, true, &stack) < 0)
         return -ENOMEM;

@@ -1,11 +1,13 @@
 /* Faults: of programs, which become signals unless a page was just missing, and of the personality. */
 #include <stdio.h>
 
+#include "include/abi_defects.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/vdso.h"
 #include "objects/linux/process/signal_numbers.h"
 
 #define DEBUG_TRAP 1
@@ -20,6 +22,7 @@ static struct abi_fault fault_take(void)
 {
     struct abi_fault fault = entry_fault_words;
     entry_fault_words.open = 0;
+    fault.error &= ~ABI_FAULT_OWN;
     return fault;
 }
 
@@ -30,24 +33,32 @@ static bool bring_page(const struct abi_fault *fault)
                        (fault->error & FAULT_EXECUTES) != 0);
 }
 
-/* A page may be missing where entry.S leaves a program its way back. All else was brought before anybody
- * touched it (program_memory.h), so a fault there is a defect here. It costs one program, as a defect of
- * Linux does, if it is that one's memory. */
+/* A page may be missing where entry.S leaves a program its way back, and an older kernel has no
+ * ABI_FLUSH_PAGE. All else was brought before anybody touched it (program_memory.h), so any other
+ * fault is a defect. */
 void entry_on_own_fault(struct registers *registers)
 {
     const struct abi_fault fault = fault_take();
-    if (bring_page(&fault))
+    char line[80];
+    if (fault.vector == ABI_FAULT_WATCHDOG) {
+        (void)snprintf(line, sizeof line, "it does not return, at %lx", registers->rip);
+        world_overdue(line);
         return;
-    struct task *task = task_current();
-    char line[120];
-    (void)snprintf(line, sizeof line, "the personality touched %lx at %lx", fault.address,
-                   registers->rip);
-    bool is_programs = fault.address < ABI_WORLD_BASE || fault.address >= ABI_OWN_END;
-    if (task == NULL || fault.vector != PAGE_FAULT || !is_programs)
-        world_stop(line);
-    console_log(line);
-    process_end(task->process, SIGSEGV);
-    task_exit();
+    }
+    if (fault.address == ABI_FLUSH_PAGE && entry_keys == ENTRY_RETURNS_ISOLATED) {
+        entry_keys = ENTRY_RETURNS_BY_KERNEL;
+        registers->rip = (uint64_t)entry_go;
+        return;
+    }
+    if ((fault.error & FAULT_EXECUTES) == 0 && bring_page(&fault))
+        return;
+    if (fault.vector == PAGE_FAULT)
+        (void)snprintf(line, sizeof line, "the Linux layer touched %lx at %lx", fault.address,
+                       registers->rip);
+    else
+        (void)snprintf(line, sizeof line, "exception %lu in the Linux layer at %lx", fault.vector,
+                       registers->rip);
+    world_defect(line);
 }
 
 /* Old programs ask for the time at these addresses, and for the processor. */
@@ -72,13 +83,15 @@ static bool answer_old_call(uint64_t call, uint64_t first, uint64_t second, uint
     }
 }
 
-static bool old_call(struct registers *registers)
+static bool old_call(struct registers *registers, const struct abi_fault *fault)
 {
     uint64_t at = registers->rip - OLD_CALLS, back, result;
-    if (at != OLD_TIME_OF_DAY && at != OLD_TIME && at != OLD_PROCESSOR)
+    bool is_old = at == OLD_TIME_OF_DAY || at == OLD_TIME || at == OLD_PROCESSOR;
+    if ((!is_old && (fault->error & FAULT_EXECUTES) == 0) ||
+        !program_take(&back, registers->rsp, sizeof back))
         return false;
-    if (!program_take(&back, registers->rsp, sizeof back) ||
-        !answer_old_call(at, registers->rdi, registers->rsi, &result))
+    if (!(is_old ? answer_old_call(at, registers->rdi, registers->rsi, &result)
+                 : vdso_answer_jump(fault->address, registers, &result)))
         return false;
     registers->rip = back;
     registers->rsp += sizeof back;
@@ -142,7 +155,7 @@ void entry_on_fault(struct registers *registers)
     struct task *task = task_current();
     struct process *process = task->process;
     task->registers = registers;
-    if (!old_call(registers)) {
+    if (!old_call(registers, &fault)) {
         task->fault = fault;
         const struct signal_info info = fault_info(&fault, registers);
         bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&

@@ -10,6 +10,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/budget.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/turns.h"
 
@@ -253,6 +254,7 @@ _Noreturn void task_exit(void)
     struct task *task = task_current();
     struct process *process = task->process;
     futexes_leave(task);
+    pause_to_free_memory();
     tell_children(task);
     task_drop_scratch(task);
     files_let_go(task);

@@ -1,0 +1,23 @@
+/* The vDSO: one page that all programs map, and by which they read the clocks (vdso.S). */
+#ifndef OBJECTS_LINUX_MEMORY_VDSO_H
+#define OBJECTS_LINUX_MEMORY_VDSO_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct registers;
+struct space;
+
+/* Returns its address in `space`; 0: there is no memory. */
+uint64_t vdso_map(struct space *space);
+
+/* Up to release 0.3.2 the vDSO jumped into the Linux layer's code, which isolation forbids. */
+
+/* When new code has taken over: redirects such a page. No instruction moves, and only the first of
+ * each function changes, so threads may stand anywhere in it. */
+void vdso_update(void);
+/* A thread had loaded the target of that jump before, and has faulted there. If `address` is such a
+ * target, answers the function with the arguments in `registers`. */
+bool vdso_answer_jump(uint64_t address, const struct registers *registers, uint64_t *result);
+
+#endif

@@ -1,0 +1,38 @@
+#include "objects/network/at_work.h"
+
+#include <lwip/ip.h>
+#include <lwip/priv/tcp_priv.h>
+#include <string.h>
+
+#include "objects/core/abi_calls.h"
+
+static struct packet_at_work packet_of(const struct tcp_pcb *pcb)
+{
+    struct packet_at_work packet = {
+        .exists = true, .local_port = pcb->local_port, .remote_port = pcb->remote_port};
+    if (IP_IS_V6(&pcb->remote_ip))
+        memcpy(packet.remote_address, ip_2_ip6(&pcb->remote_ip)->addr, 16);
+    else
+        memcpy(packet.remote_address, &ip_2_ip4(&pcb->remote_ip)->addr, 4);
+    return packet;
+}
+
+struct packet_at_work network_packet_at_work(void)
+{
+    if (tcp_input_pcb != NULL)
+        return packet_of(tcp_input_pcb);
+    return (struct packet_at_work){.exists = ip_current_input_netif() != NULL};
+}
+
+void network_reject_packet(const struct packet_at_work *packet)
+{
+    abi_ring_state()->receive_consumed = abi_receive_info()->produced;
+    for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
+        const struct packet_at_work its = packet_of(pcb);
+        if (its.local_port == packet->local_port && its.remote_port == packet->remote_port &&
+            memcmp(its.remote_address, packet->remote_address, sizeof its.remote_address) == 0) {
+            tcp_abort(pcb);
+            return;
+        }
+    }
+}

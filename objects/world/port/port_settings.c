@@ -1,0 +1,60 @@
+/* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
+ * has seen that the world was damaged (../health.h).
+ *
+ * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
+#include "objects/core/abi_calls.h"
+#include "objects/core/gates.h"
+#include "objects/linux/entry/isolation.h"
+#include "objects/session/port.h"
+#include "objects/world/health.h"
+#include "objects/world/port/answer.h"
+
+static bool matches(struct words words)
+{
+    struct word word;
+    return words_take(&words, &word) && words_end(&words);
+}
+
+/* Returns why not, or NULL. */
+static const char *apply(struct word word)
+{
+    if (word_is(word, "acknowledged")) {
+        health_acknowledge();
+        return NULL;
+    }
+    if (!word_is(word, "isolation-on") && !word_is(word, "isolation-off"))
+        return "the world's code does not know this setting";
+    isolation_switch(word_is(word, "isolation-on"));
+    return isolation_state() == ABI_HEALTH_OLD_KERNEL
+               ? "it takes effect only on nodes of release 0.4.0 or later"
+               : NULL;
+}
+
+static void begin(struct connection *connection, struct words words)
+{
+    struct word word;
+    (void)connection_write_whole(connection, "p 1\n", 4);
+    const char *refusal = words_take(&words, &word) ? apply(word) : "no setting was named";
+    health_poll();
+    if (refusal != NULL)
+        way_refusal(connection, refusal);
+    else
+        (void)connection_write_whole(connection, "x 0\n", 4);
+    connection_close(connection);
+}
+
+static void nothing(struct connection *connection)
+{
+    (void)connection;
+}
+
+extern const struct port_service port_settings;
+
+KEPT(036)
+const struct port_service port_settings = {.word = "set",
+                                           .matches = matches,
+                                           .begin = begin,
+                                           .say = way_refusal,
+                                           .arrived = nothing,
+                                           .writable = nothing,
+                                           .gone = nothing};
