@@ -21,7 +21,7 @@ static const struct scenario {
     const char *name, *faults;
     uint64_t interval_ms;
     unsigned pause_ms;
-    bool heavy, late_rot, programs, moments;
+    bool heavy, late_rot, programs, moments, defects;
     bool plain; /* what a user's node would write: see struct sim */
 } scenarios[] = {
     {.name = "mix", .faults = "all"},
@@ -42,6 +42,7 @@ static const struct scenario {
     {.name = "flips", .faults = "flip,move,loss", .interval_ms = 1500, .pause_ms = 300},
     {.name = "late-rot", .faults = "rot,crash,loss", .interval_ms = 1000, .pause_ms = 300, .late_rot = true},
     {.name = "half-dead", .faults = "hung-disk,slow-disk,freeze,loss", .interval_ms = 4000, .pause_ms = 500},
+    {.name = "defects", .faults = "cut,one-way,crash,move,loss", .interval_ms = 1200, .pause_ms = 200, .programs = true, .defects = true},
     {.name = "programs", .faults = "cut,one-way,crash,move,loss", .interval_ms = 1200, .pause_ms = 200, .programs = true},
     {.name = "moments", .faults = "crash,power,disk-loss,old-disk,one-way,freeze,move,aimed,slow-disk,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
     {.name = "bad-moments", .faults = "rot,lying-flush,disk-error,full-disk,hung-disk,crash,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
@@ -256,6 +257,7 @@ static int run_seed(const struct options *options, uint64_t seed)
     sim.heavy = scenario->heavy;
     sim.late_rot = scenario->late_rot;
     sim.programs = scenario->programs;
+    sim.defects = scenario->defects;
     sim.plain = scenario->plain;
     sim.moments = scenario->moments;
     sim.faults = options->faults;

@@ -238,6 +238,7 @@ struct sim {
     uint64_t fault_interval_ms;      /* mean */
     unsigned pause_ms;               /* between bursts of a client, at most */
     bool heavy;                      /* requests change much memory */
+    bool defects;                    /* with `programs`: the world now and then damages itself, and has its open epoch undone */
     bool programs;                   /* the world's memory is used through address spaces, as programs beside its own code do */
     bool moments;                    /* moments are kept, and gone back to */
     struct sim_past past;

@@ -7,6 +7,7 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "include/abi.h"
+#include "include/abi_defects.h"
 #include "include/check.h"
 #include "include/hash64.h"
 #include "kernel/space.h"
@@ -429,6 +430,23 @@ static bool step(struct sim_node *node, struct program *program)
     }
 }
 
+enum { DEFECT_ONE_OF = 300 }; /* steps */
+
+/* A defect overwrites the state, and asks for the undo. If the kernel refuses, it repairs the state. */
+static void suffer_defect(struct sim_node *node)
+{
+    const uint64_t heap = heap_of(node), arguments[4] = {heap, 8, 0, 0}, garbage = sim_below(node->sim, 1u << 30) | 1ull << 40;
+    const uint64_t place = heap + offsetof(struct sim_state, sequence);
+    uint64_t sound, result;
+    if (heap == 0 || !world_read(node, place, &sound, sizeof sound) || !sim_world_put(node, place, &garbage, sizeof garbage)) {
+        return;
+    }
+    if (node_world_call(node->node, ABI_CALL_UNDO, arguments, &result)) {
+        CHECK(result == (uint64_t)-ABI_EAGAIN);
+        memcpy(frame_at(node, place) + place % 4096, &sound, sizeof sound);
+    }
+}
+
 uint64_t sim_world_run(struct sim_node *node)
 {
     unsigned done = 0;
@@ -436,7 +454,9 @@ uint64_t sim_world_run(struct sim_node *node)
     while (done < limit && node->sim->failed == 0 && !node->restart_asked && node_world_runnable(node->node)) {
         struct program *program = (struct program *)(void *)node_world_registers(node->node);
         done++;
-        if (!step(node, program)) {
+        if (node->sim->defects && sim_below(node->sim, DEFECT_ONE_OF) == 0) {
+            suffer_defect(node);
+        } else if (!step(node, program)) {
             break;
         }
     }
