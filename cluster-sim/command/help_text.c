@@ -102,9 +102,7 @@ const struct help_topic help_topics[] = {
           "small"},
          {"--env NAME=VALUE", "environment variable for the world's programs; may be repeated",
           "none"},
-         {"--protection-keys",
-          "keep a program that corrupts memory from crashing the world; system calls are slower",
-          NULL},
+         {"--protection-keys", "not needed: processes are always isolated", NULL},
          PLACE_OPTIONS),
      .example = "create demo --system debian --world-memory 2048"},
     {.name = "deploy",
@@ -238,6 +236,14 @@ const struct help_topic help_topics[] = {
      .details = "Restarts one node at a time. A world cannot shrink.",
      .options = OPTIONS({"--world-memory MIB", "the new size, at most 4096 (required)", NULL}),
      .example = "resize demo --world-memory 512"},
+    {.name = "world isolation",
+     .details = "Isolation is on by default. Without it system calls are faster, but every program "
+                "can read and change all memory of the world. It takes effect at once.",
+     .example = "world isolation demo off"},
+    {.name = "world acknowledge",
+     .details = "A world counts as damaged after a system call was abandoned half done. This "
+                "repairs nothing: it only lets `status` report `ok` again.",
+     .example = "world acknowledge demo"},
     {.name = "world reset",
      .details = "Deletes all files and programs of the old world. It is refused unless `status` "
                 "shows the world as stopped.",

@@ -43,6 +43,7 @@
 #include "cluster-sim/command/verbs/restore_command.h"
 #include "cluster-sim/command/verbs/status.h"
 #include "cluster-sim/command/verbs/upgrade.h"
+#include "cluster-sim/command/verbs/world_settings.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 
@@ -347,6 +348,10 @@ const struct command commands[] = {
     {"upgrade", "DIR [--to KERNEL]", "upgrade a running cluster to this command's release",
      .with = upgrade},
     {"resize", "DIR --world-memory MIB", "give a running world more memory", .with = resize},
+    {"world isolation", "DIR on|off", "switch the isolation of processes on or off",
+     .with = command_world_isolation},
+    {"world acknowledge", "DIR", "continue with a world that `status` reports as damaged",
+     .ask_cluster = command_world_acknowledge},
     {"world reset", "DIR", "replace a crashed world with a new one", .ask_cluster = reset},
     {"world renew", "DIR [--system small] [--memory MIB] [--yes] [--back]",
      "migrate a MicroPython world to this release", .with = renew},

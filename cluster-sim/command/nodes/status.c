@@ -90,6 +90,17 @@ static void parse_behind(struct node_status *node, const char *line)
     node->start_all = get_number(line, "of");
 }
 
+static void parse_health(struct world_health *health, const char *line)
+{
+    const char *names = strstr(line, " exhausted ");
+    names = names == NULL ? "-" : names + strlen(" exhausted ");
+    get_word(line, "isolation", health->isolation);
+    health->stalled_ms = get_number(line, "stalled_ms");
+    health->damaged_ms = get_number(line, "damaged_ms");
+    snprintf(health->exhausted, sizeof health->exhausted, "%.*s",
+             names[0] == '-' ? 0 : (int)strcspn(names, " "), names);
+}
+
 static void parse_notice(struct node_status *node, const char *line)
 {
     if (node->notice_count < ABI_NOTICES_MAX) {
@@ -139,6 +150,8 @@ static void parse_line(struct node_status *node, const char *line)
         parse_peer(node, line);
     } else if (strncmp(line, "world ", 6) == 0 && node->world_name[0] == 0) {
         parse_world(node, line);
+    } else if (strncmp(line, "health ", 7) == 0) {
+        parse_health(&node->health, line);
     } else if (strncmp(line, "notice ", 7) == 0) {
         parse_notice(node, line);
     } else if (strncmp(line, "move ", 5) == 0) {

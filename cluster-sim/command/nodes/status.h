@@ -53,6 +53,12 @@ struct world_notice {                        /* struct abi_notice, as its node t
     char text[ABI_NOTICE_TEXT_BYTES + 1];
 };
 
+struct world_health {                        /* include/management.h, `health` */
+    char isolation[STATUS_WORD_BYTES];       /* empty: an older release, or it does not run the world */
+    uint64_t stalled_ms, damaged_ms;
+    char exhausted[STATUS_REASON_BYTES];     /* empty: nothing */
+};
+
 struct node_status {
     enum node_state state;
     enum node_need need;
@@ -102,6 +108,7 @@ struct node_status {
     char move_reason[STATUS_REASON_BYTES];
     char last_words[STATUS_REASON_BYTES];
     struct node_past past;
+    struct world_health health;
     unsigned notice_count;
     struct world_notice notices[ABI_NOTICES_MAX];
 };

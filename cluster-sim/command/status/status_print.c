@@ -8,6 +8,7 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "cluster-sim/command/status/status_control.h"
+#include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "include/boot_config.h"
 #include "include/release.h"
@@ -155,6 +156,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     print_releases(cluster, status);
     print_time(cluster, status);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
+        status_print_isolation(cluster, status);
         print_linux(cluster, status);
     }
     if (defaults_of(cluster)->has_prompt) {
@@ -164,6 +166,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
         status_print_control(cluster, &status->nodes[status->host]);
     }
     status_advise(cluster, status, stdout);
+    status_advise_health(cluster, status);
 }
 
 /* --- JSON --- */
@@ -214,6 +217,7 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     json_string_field("address", world_address(cluster), true);
     json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);
     system_look_print_json(&status->system);
+    status_print_health_json(status);
     char attach[32];
     snprintf(attach, sizeof attach, "127.0.0.1:%u", status->attach_port);
     json_string_field("attach", attach, status->attach_port != 0);

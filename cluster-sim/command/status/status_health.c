@@ -1,0 +1,85 @@
+#include "cluster-sim/command/status/status_health.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/moment.h"
+
+/* The world's own code has computed for so long without progress. The watchdog waits longer. */
+enum { HANGS_MS = 2000 };
+
+/* All zeros if no node runs the world. */
+static const struct world_health *health_of(const struct cluster_status *status)
+{
+    return &status->nodes[status->host].health;
+}
+
+static bool is_isolated(const struct world_health *health)
+{
+    return strcmp(health->isolation, "roots") == 0 || strcmp(health->isolation, "flush") == 0;
+}
+
+void status_judge_health(struct cluster_status *status)
+{
+    const struct world_health *health = health_of(status);
+    if (status->state == CLUSTER_OK &&
+        (health->stalled_ms >= HANGS_MS || health->damaged_ms != 0 || health->exhausted[0] != 0)) {
+        status->state = CLUSTER_DEGRADED;
+    }
+}
+
+void status_print_isolation(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const struct world_health *health = health_of(status);
+    if (status->host == 0 || strcmp(status->world_state, "running") != 0 || is_isolated(health)) {
+        return;
+    }
+    if (strcmp(health->isolation, "off") == 0) {
+        printf("isolation: off, so every program can change all memory of the world; to switch it "
+               "on: %s world isolation %s on\n",
+               command_name(), cluster->shown);
+    } else {
+        printf("isolation: none, as that needs release 0.4.0 on the nodes and in the world: %s "
+               "upgrade %s\n",
+               command_name(), cluster->shown);
+    }
+}
+
+void status_advise_health(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const struct world_health *health = health_of(status);
+    const char *name = command_name(), *shown = cluster->shown;
+    char when[MOMENT_BYTES];
+    if (health->stalled_ms >= HANGS_MS) {
+        printf("  the world hangs: no program has run for %llu s of computing\n"
+               "    a watchdog ends a system call after 10 s; if it lasts longer, roll back to a "
+               "restore point: %s history %s\n",
+               (unsigned long long)(health->stalled_ms / 1000), name, shown);
+    }
+    if (health->exhausted[0] != 0) {
+        printf("  the world has run out of: %s\n"
+               "    root has a reserve; end the program or remove the files that use it up: %s "
+               "shell %s\n",
+               health->exhausted, name, shown);
+    }
+    if (health->damaged_ms != 0) {
+        printf("  the world may be damaged: a system call was abandoned half done (%s)\n"
+               "    see which one, and please report it: %s events %s\n"
+               "    roll back to an earlier restore point: %s history %s\n"
+               "    or continue as it is: %s world acknowledge %s\n",
+               moment_text(health->damaged_ms / 1000, when), name, shown, name, shown, name, shown);
+    }
+}
+
+void status_print_health_json(const struct cluster_status *status)
+{
+    const struct world_health *health = health_of(status);
+    const bool is_known = health->isolation[0] != 0;
+    const char *isolation = strcmp(health->isolation, "off") == 0 ? "off" : "none";
+    json_string_field("isolation", is_isolated(health) ? "on" : isolation, status->host != 0);
+    json_string_field("isolation_method", health->isolation, is_isolated(health));
+    printf(",\"hangs\":%s", !is_known ? "null" : health->stalled_ms >= HANGS_MS ? "true" : "false");
+    json_string_field("exhausted", health->exhausted, is_known);
+    json_number_field("damaged_ms", health->damaged_ms, health->damaged_ms != 0);
+}

@@ -1,0 +1,19 @@
+/* What `eidolon status` says of a world that hangs, is out of a resource, was damaged, or does not
+ * isolate its programs. The node that runs the world reports that (include/management.h). */
+#ifndef EIDOLON_COMMAND_STATUS_HEALTH_H
+#define EIDOLON_COMMAND_STATUS_HEALTH_H
+
+#include "cluster-sim/command/nodes/status.h"
+
+/* Such a cluster is degraded, unless only isolation is missing. Other commands do not ask: they
+ * wait for healthy nodes, and must work on such a world. */
+void status_judge_health(struct cluster_status *status);
+
+/* A line if programs are not isolated. */
+void status_print_isolation(const struct cluster *cluster, const struct cluster_status *status);
+/* What is wrong and what to do, as further lines of status_advise. */
+void status_advise_health(const struct cluster *cluster, const struct cluster_status *status);
+/* Further members of the world's object. */
+void status_print_health_json(const struct cluster_status *status);
+
+#endif

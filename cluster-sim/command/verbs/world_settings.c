@@ -1,0 +1,71 @@
+#include "cluster-sim/command/verbs/world_settings.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/nodes/status.h"
+
+/* Older code would take the request for input to a prompt, so the node is asked first. */
+static enum outcome require_new_code(const struct cluster *cluster, const char *what)
+{
+    static struct cluster_status status;
+    enum outcome outcome = status_await_world(cluster, &status, what, 0);
+    const char *isolation = status.nodes[status.host].health.isolation;
+    if (outcome != OUTCOME_OK || (isolation[0] != 0 && strcmp(isolation, "old-code") != 0)) {
+        return outcome;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "`%s` needs release 0.4.0 or later on the leader and in the world; to get "
+                        "it: %s upgrade %s",
+                        what, command_name(), cluster->shown);
+}
+
+static enum outcome ask(const struct cluster *cluster, const char *what, const char *request)
+{
+    static struct remote remote;
+    char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES] = "";
+    enum outcome outcome = require_new_code(cluster, what);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
+    if (outcome == OUTCOME_OK) {
+        outcome = system_read_end(&remote, line, refusal);
+    }
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    if (outcome == OUTCOME_OK && refusal[0] != 0) {
+        return outcome_fail(OUTCOME_FAILED, "%s failed: %s; try: %s upgrade %s", what, refusal,
+                            command_name(), cluster->shown);
+    }
+    return outcome;
+}
+
+enum outcome command_world_isolation(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *wanted = arguments_word(arguments, 1);
+    const bool on = strcmp(wanted, "on") == 0;
+    if (!on && strcmp(wanted, "off") != 0) {
+        return outcome_fail(OUTCOME_USAGE, "isolation is `on` or `off`, not `%s`", wanted);
+    }
+    enum outcome outcome =
+        ask(cluster, "world isolation", on ? "set isolation-on\n" : "set isolation-off\n");
+    if (outcome == OUTCOME_OK) {
+        printf(on ? "process isolation is on\n"
+                  : "process isolation is off: every program can read and change all memory of "
+                    "the world\n");
+    }
+    return outcome;
+}
+
+enum outcome command_world_acknowledge(const struct cluster *cluster)
+{
+    enum outcome outcome = ask(cluster, "world acknowledge", "set acknowledged\n");
+    if (outcome == OUTCOME_OK) {
+        printf("the world no longer counts as damaged\n");
+    }
+    return outcome;
+}

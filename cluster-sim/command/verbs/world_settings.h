@@ -1,0 +1,12 @@
+/* `eidolon world isolation` and `eidolon world acknowledge`. Every failure is reported. */
+#ifndef EIDOLON_COMMAND_VERBS_WORLD_SETTINGS_H
+#define EIDOLON_COMMAND_VERBS_WORLD_SETTINGS_H
+
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/state/cluster.h"
+
+MUST_CHECK enum outcome command_world_isolation(struct cluster *cluster,
+                                                const struct arguments *arguments);
+MUST_CHECK enum outcome command_world_acknowledge(const struct cluster *cluster);
+
+#endif
