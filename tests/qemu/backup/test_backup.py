@@ -102,6 +102,7 @@ class Backup(TestCase):
         first.stop()
         second = self.restore("second")
         second.start()
+        second.command("world", "isolation", "off")
         second.try_command("exec", programs.CORRUPT)
         wait_until(lambda: second.status()["worlds"][0]["state"] == "stopped", "it is stopped")
         second.command("world", "reset")

@@ -304,6 +304,7 @@ class OneNode(Moments):
         cluster = self.cluster
         cluster.execute("root.kept = 7")
         cluster.command("history", "keep", "well")
+        cluster.command("world", "isolation", "off")
         faulty = self.begin("exec", "DIR", programs.CORRUPT)
         wait_until(lambda: cluster.status()["worlds"][0]["state"] == "stopped", "the fault")
         faulty.kill()

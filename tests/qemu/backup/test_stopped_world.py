@@ -15,6 +15,7 @@ class StoppedWorld(Scenario):
     def test_stopped_world_says_why_on_every_node_and_is_replaced(self):
         cluster = self.cluster
         cluster.execute("before = 1")
+        cluster.command("world", "isolation", "off")
         self.assertNotEqual(cluster.try_command("exec", CORRUPT).returncode, 0)
         wait_until(lambda: all(world["state"] == "stopped" for node in cluster.status()["nodes"] for world in node["worlds"]),
                    "every node knows that the world was stopped")

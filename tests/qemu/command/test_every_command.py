@@ -229,10 +229,29 @@ class OneNode(Commands):
         self.cluster.wait_ok()
         self.assertEqual(self.cluster.evaluate("before_disc"), 42)
 
+    @covers("world isolation")
+    def test_isolation_is_on_until_it_is_switched_off_and_status_says_so(self):
+        reads = "import ctypes; print(ctypes.string_at(0x10000000, 8))"
+        for wanted in ("off", "on"):
+            self.cluster.command("world", "isolation", wanted)
+            self.assertEqual(self.cluster.status()["worlds"][0]["isolation"], wanted)
+            self.assertEqual("isolation: off" in self.cluster.command("status"), wanted == "off")
+            result = self.cluster.try_command("shell", "--", "python3", "-c", reads)
+            self.assertEqual((result.returncode, result.stdout),
+                             (OK, "b'1EIDOLON'\n") if wanted == "off" else (139, ""))
+        self.assertExit(self.cluster.try_command("world", "isolation", "half"), 2, "`on` or `off`")
+
+    @covers("world acknowledge")
+    def test_acknowledge_leaves_a_sound_world_as_it_is(self):
+        """test_defects has a damaged one."""
+        self.assertIn("no longer counts as damaged", self.cluster.command("world", "acknowledge"))
+        self.assertIsNone(self.cluster.status()["worlds"][0]["damaged_ms"])
+
     @covers("world reset")
     def test_world_that_corrupts_itself_leaves_its_node_running_and_is_reset(self):
         """RING."""
         self.cluster.execute("before_reset = 1")
+        self.cluster.command("world", "isolation", "off")
         before = self.cluster.node(1)
         self.assertNotEqual(self.cluster.try_command("exec", programs.CORRUPT).returncode, OK)
         wait_until(lambda: self.cluster.status()["worlds"][0]["state"] == "stopped", "it stops")

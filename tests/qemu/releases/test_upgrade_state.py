@@ -7,9 +7,13 @@ import subprocess
 import compat
 from lab import TestCase
 
-ECHO = """import socket
+ECHO = """import socket, threading, time
 server = socket.create_server(("", 8000))
 print("up", flush=True)
+def read_clock():  # while the vDSO is replaced
+    while time.monotonic() > 0:
+        pass
+threading.Thread(target=read_clock).start()
 connection, _ = server.accept()
 while data := connection.recv(100):
     connection.sendall(data)
@@ -40,7 +44,11 @@ class UpgradeState(TestCase):
         before = self.sessions(cluster)["echo"]
         self.assertIn("echo.py", before["runs"])
 
+        self.assertEqual(cluster.status()["worlds"][0]["isolation"], "none")
         cluster.command("upgrade", timeout_s=600)
+        self.assertEqual(cluster.status()["worlds"][0]["isolation"], "on")
+        stray = "import ctypes; ctypes.string_at(0x10400000, 1)"
+        self.assertExit(cluster.try_command("shell", "--", "python3", "-c", stray), 139)
         self.assertIn("newer code has taken over", cluster.log(1))
         # What a session runs, and since when, are members of struct thread that have moved.
         self.assertEqual(self.sessions(cluster)["echo"], before)

@@ -85,8 +85,8 @@ def serve_echo(listener):
 {serve("serve_echo", ECHO_PORT)}
 """
 
-# Without protection keys a program reaches the state of its world.
-CORRUPT = "import ctypes; ctypes.memset(0x10400000, 255, 1 << 20)"
+# With isolation off: the count of sent frames becomes impossible, so the kernel stops the world.
+CORRUPT = "import ctypes; ctypes.memset(0x10002000, 127, 4)"
 
 # A thread that counts with nobody attached.
 TICKER = """

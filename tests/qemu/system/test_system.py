@@ -144,8 +144,8 @@ class System(TestCase):
             cluster.wait_ok()
         self.assertIsNone(command.poll())
 
-    def test_a_restored_world_has_the_protection_keys_of_the_first(self):
-        first, place = self.linux_cluster(nodes=1, protection_keys=True), self.folder()
+    def test_a_restored_world_isolates_its_programs(self):
+        first, place = self.linux_cluster(nodes=1), self.folder()
         secret, saved = os.path.join(place, "secret"), os.path.join(place, "saved")
         with open(secret, "w") as file:
             file.write("correct horse battery\n")

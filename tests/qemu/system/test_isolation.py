@@ -1,0 +1,54 @@
+"""No program reaches the Linux layer's memory, by either method of kernel/isolation.h."""
+
+import os
+
+import programs
+from lab import ROOT, TestCase, altered_hardware
+
+STRAYS = os.path.join(ROOT, "build", "tests", "linux-alone", "strays")
+# A node that does not know that it is emulated switches roots, as under KVM.
+AS_UNDER_KVM = altered_hardware((r"(-cpu\n.*)", r"\1,tcg-cpuid=off"))
+
+
+class Strays(TestCase):
+    def assert_isolated(self, cluster, method):
+        self.assertEqual(cluster.command("shell", "--", "/tmp/strays"), "done\n")
+        self.assertEqual(cluster.status()["worlds"][0]["isolation_method"], method)
+
+
+class OneNode(Strays):
+    def test_strays_end_alone_with_each_method(self):
+        cluster = self.cluster(nodes=1, system="small")
+        cluster.command("put", STRAYS, "/tmp/strays")
+        self.assert_isolated(cluster, "flush")
+        cluster.stop()
+        cluster.environment = AS_UNDER_KVM
+        cluster.start()
+        self.assert_isolated(cluster, "roots")
+
+
+class Failover(Strays):
+    def test_strays_end_alone_while_the_world_moves_between_methods(self):
+        cluster = self.cluster(system="small")
+        cluster.command("put", STRAYS, "/tmp/strays")
+        cluster.execute(programs.ECHO)
+        echo = self.connect(cluster.forward(programs.ECHO_PORT))
+        cluster.command("node", "stop", 3)
+        usual, cluster.environment = cluster.environment, AS_UNDER_KVM
+        cluster.start_node(3)
+        cluster.environment = usual
+        cluster.wait_ok()
+        cluster.command("shell", "--", "sh", "-c",
+                        "(while [ ! -e /end ]; do /tmp/strays; done >/said; touch /ended) "
+                        ">/dev/null 2>&1 &")
+        for node, method in (3, "roots"), (1, "flush"), (3, "roots"):
+            cluster.command("move", node)
+            self.assert_isolated(cluster, method)
+        cluster.kill(3)
+        cluster.wait_host(other_than=3)
+        self.assert_isolated(cluster, "flush")
+        said = cluster.command("shell", "--", "sh", "-c",
+                               "touch /end; until [ -e /ended ]; do sleep 0.1; done; sort -u /said")
+        self.assertEqual(said, "done\n")
+        echo.send("still here\n")
+        echo.wait_for("still here\n")
