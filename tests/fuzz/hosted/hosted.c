@@ -110,12 +110,16 @@ int64_t hosted_kernel(uint64_t a, uint64_t b, uint64_t c, uint64_t number)
     }
 }
 
-/* A failed check is a finding, whatever a world would do to survive it. */
-_Noreturn void __wrap_world_check_failed(const char *condition, const char *file, int line);
-_Noreturn void __wrap_world_check_failed(const char *condition, const char *file, int line)
+/* A defect is a finding, whatever a world would do to survive it. */
+_Noreturn void world_defect(const char *reason)
 {
-    (void)fprintf(stderr, "%s:%d: CHECK(%s) failed\n", file, line, condition);
+    (void)fprintf(stderr, "defect: %s\n", reason);
     abort();
+}
+
+void world_overdue(const char *reason)
+{
+    world_defect(reason);
 }
 
 static void release_output(void)

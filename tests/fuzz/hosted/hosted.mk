@@ -39,7 +39,7 @@ flags_tests/fuzz/hosted/script.c.o := $(sanitizers) -fsanitize-address-use-after
 flags_tests/fuzz/fuzz_frames.c.o := $(sanitizers)
 $(build)/fuzz/tests/fuzz/fuzz_calls.c.o: tests/fuzz/calls.grammar
 
-hosted_wraps := entry_go thread_switch_stacks world_check_failed frames_take frames_take_some \
+hosted_wraps := entry_go thread_switch_stacks frames_take frames_take_some \
 	$(addprefix hosted_,malloc calloc realloc free) heap_take heap_take_zeros heap_give_back \
 	memp_malloc memp_free ethernet_input linux_shmget linux_semget linux_msgget
 # Programs take the low addresses (places.h).

@@ -19,7 +19,7 @@ class Strays(TestCase):
 class OneNode(Strays):
     def test_strays_end_alone_with_each_method(self):
         cluster = self.cluster(nodes=1, system="small")
-        cluster.command("put", STRAYS, "/tmp/strays")
+        cluster.command("put", STRAYS, "--to", "/tmp/strays")
         self.assert_isolated(cluster, "flush")
         cluster.stop()
         cluster.environment = AS_UNDER_KVM
@@ -30,7 +30,7 @@ class OneNode(Strays):
 class Failover(Strays):
     def test_strays_end_alone_while_the_world_moves_between_methods(self):
         cluster = self.cluster(system="small")
-        cluster.command("put", STRAYS, "/tmp/strays")
+        cluster.command("put", STRAYS, "--to", "/tmp/strays")
         cluster.execute(programs.ECHO)
         echo = self.connect(cluster.forward(programs.ECHO_PORT))
         cluster.command("node", "stop", 3)
