@@ -7,13 +7,18 @@
 
 #include "include/abi.h"
 
-/* rdi: address of an aligned 64-bit word that the world changes whenever it makes progress, or 0;
- * rsi: ns (ABI_WATCH_NS_MIN or more). From then on:
+/* rdi: address of an aligned struct abi_watch, or 0; rsi: ns (ABI_WATCH_NS_MIN or more). From then on:
  *   - Every fault of the world's own code leads to its fault handler, with ABI_FAULT_OWN in `error`.
- *   - The kernel counts how long the world's own code computes while the word stays the same. Each
+ *   - The kernel counts how long the world's own code computes while `progress` stays the same. Each
  *     time that this passes a multiple of rsi, the handler gets the vector ABI_FAULT_WATCHDOG.
  * Returns 0; -ABI_EINVAL: a bad address or time. */
 #define ABI_CALL_WATCH 21
+
+struct abi_watch {
+    uint32_t progress;       /* the world changes it */
+    uint32_t tick_is_due;    /* the kernel sets it when a tick has to wait for the world's own code */
+    uint64_t quiet_until_ns; /* before this time of ABI_CALL_CLOCK, a tick needs a waiting frame */
+};
 
 #define ABI_WATCH_NS_MIN 100000000ull
 #define ABI_FAULT_OWN (1ull << 63)

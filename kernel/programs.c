@@ -348,21 +348,26 @@ uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t n
                                                         : TICK_RETRY_NS);
 }
 
-/* The watchdog of ABI_CALL_WATCH. */
-static void watch(struct node *node, struct user_registers *registers, uint64_t took_ns)
+/* `data` stays as it is if the page was never written. */
+static void take_own(const struct node *node, uint64_t address, void *data, size_t bytes)
 {
     const struct user_registers own = {.space = 0};
     const struct heap_pages heap = heap_of(node);
+    (void)take(&heap, &own, address, data, bytes);
+}
+
+/* The watchdog of ABI_CALL_WATCH. */
+static void watch(struct node *node, struct user_registers *registers, uint32_t progress,
+                  uint64_t took_ns)
+{
     const uint64_t before_ns = registers->watch_used_ns;
-    uint64_t progress = 0;
-    (void)take(&heap, &own, registers->watch_at, &progress, sizeof progress);
     if (progress != registers->watch_seen || user_is_foreign(registers)) {
         registers->watch_seen = progress;
         registers->watch_used_ns = 0;
     } else {
         registers->watch_used_ns += took_ns < WATCH_TURN_NS_MAX ? took_ns : WATCH_TURN_NS_MAX;
     }
-    node_world_stalls(node, registers->watch_used_ns);
+    node_world_stalls(node, registers->watch_used_ns, registers->rip);
     /* A record from a disk or a peer may say anything. */
     if (registers->fault_handler == 0 || registers->watch_ns < ABI_WATCH_NS_MIN ||
         registers->watch_used_ns / registers->watch_ns <= before_ns / registers->watch_ns) {
@@ -376,21 +381,53 @@ static void watch(struct node *node, struct user_registers *registers, uint64_t 
     }
 }
 
+/* A tick costs a program its TLB. */
+static bool tick_is_needed(struct node *node, const struct abi_watch *watched)
+{
+    const uint64_t none[4] = {0};
+    struct abi_receive_info receive = {0};
+    struct abi_ring_state rings = {0};
+    uint64_t now_ns = 0;
+    if (watched->quiet_until_ns == 0 || !node_world_call(node, ABI_CALL_CLOCK, none, &now_ns)) {
+        return true;
+    }
+    take_own(node, ABI_RECEIVE_INFO_ADDRESS, &receive, sizeof receive);
+    take_own(node, ABI_RING_STATE_ADDRESS, &rings, sizeof rings);
+    return now_ns >= watched->quiet_until_ns || receive.produced != rings.receive_consumed;
+}
+
+/* What finds no room in the epoch is tried again after the next turn. */
+static void tick(struct node *node, struct user_registers *registers,
+                 const struct abi_watch *watched)
+{
+    const uint64_t words[2] = {registers->rcx, registers->r11};
+    const uint32_t is_due = 1;
+    if (!user_is_foreign(registers)) {
+        if (registers->watch_at != 0 && watched->tick_is_due == 0) {
+            (void)node_world_give(node, registers->watch_at + offsetof(struct abi_watch, tick_is_due),
+                                  &is_due, sizeof is_due);
+        }
+    } else if (!tick_is_needed(node, watched)) {
+        registers->tick_used_ns = 0;
+    } else if (node_world_give(node, registers->tick_at, words, sizeof words)) {
+        user_divert(registers, registers->tick_handler);
+        registers->tick_used_ns = 0;
+    }
+}
+
 void programs_count_time(struct node *node, struct user_registers *registers, uint64_t took_ns)
 {
+    struct abi_watch watched = {0};
     if (registers->watch_at != 0) {
-        watch(node, registers, took_ns);
+        take_own(node, registers->watch_at, &watched, sizeof watched);
+        watch(node, registers, watched.progress, took_ns);
     }
-    const uint64_t words[2] = {registers->rcx, registers->r11};
     if (registers->tick_handler == 0) {
         return;
     }
     registers->tick_used_ns += took_ns;
-    if (registers->tick_used_ns >= registers->tick_ns && user_is_foreign(registers) &&
-        node_world_runnable(node) &&
-        node_world_give(node, registers->tick_at, words, sizeof words)) {
-        user_divert(registers, registers->tick_handler);
-        registers->tick_used_ns = 0;
+    if (registers->tick_used_ns >= registers->tick_ns && node_world_runnable(node)) {
+        tick(node, registers, &watched);
     }
 }
 

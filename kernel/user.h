@@ -25,7 +25,7 @@ struct user_registers {
     uint64_t keys;                /* USER_KEYS_CLOSED: a program runs that ABI_CALL_LEAVE started */
     uint64_t isolated;            /* ABI_CALL_ISOLATE */
     uint64_t watch_at, watch_ns;  /* ABI_CALL_WATCH */
-    uint64_t watch_seen, watch_used_ns; /* the word's last value; what was computed since */
+    uint64_t watch_seen, watch_used_ns; /* the last `progress`; what was computed since */
     uint64_t reserved[28];
     uint8_t fpu[512];             /* as fxsave64 leaves it */
 };

@@ -8,9 +8,11 @@
 #include "objects/core/state.h"
 #include "objects/core/threads_before.h"
 
-/* At the low end of each stack: overwritten by a thread that went past it. */
+/* The lowest page of each stack is a guard. It has a canary in every 64 bytes, which is cheap enough
+ * to check after each turn. Earlier releases expect eight more at its start. */
 #define STACK_CANARY 0x5afe57ac5afe57acull
-#define STACK_CANARY_WORDS 8
+#define STACK_CANARY_STEP 8
+#define STACK_GUARD_WORDS (ABI_PAGE_BYTES / sizeof(uint64_t))
 
 void thread_switch_stacks(uintptr_t *save, uintptr_t load);
 extern const char thread_first_steps;
@@ -219,7 +221,7 @@ void thread_begin_again(struct thread *thread)
 static void write_canary(struct thread *thread)
 {
     uint64_t *canary = (uint64_t *)(void *)thread->stack;
-    for (unsigned i = 0; i < STACK_CANARY_WORDS; i++)
+    for (unsigned i = 0; i < STACK_GUARD_WORDS; i += i < STACK_CANARY_STEP ? 1 : STACK_CANARY_STEP)
         canary[i] = STACK_CANARY;
 }
 
@@ -289,18 +291,24 @@ struct thread *thread_current(void)
     return running;
 }
 
-static void check_canary(const struct thread *thread)
+/* On the thread's own stack, so that its call can be abandoned. */
+static void check_canary(struct thread *thread)
 {
     const uint64_t *canary = (const uint64_t *)(const void *)thread->stack;
-    for (unsigned i = 0; i < STACK_CANARY_WORDS; i++) {
-        if (canary[i] != STACK_CANARY)
-            world_defect("a thread of the world went past the end of its stack");
+    uint64_t changed = 0;
+#pragma GCC unroll 64
+    for (unsigned i = 0; i < STACK_GUARD_WORDS; i += STACK_CANARY_STEP)
+        changed |= canary[i] ^ STACK_CANARY;
+    if (changed != 0) {
+        write_canary(thread);
+        world_defect("a thread of the world went past the end of its stack");
     }
 }
 
 /* From the running thread back to the scheduler. */
 static void to_scheduler(struct thread *thread)
 {
+    check_canary(thread);
     thread_switch_stacks(&thread->stack_pointer, scheduler_stack_pointer);
 }
 
@@ -316,6 +324,11 @@ bool thread_yield_is_due(void)
     if (urgent.first != NULL || others.first != NULL || abi_frame_waits() || abi_info()->resumed != resumed_seen || hooks->poll_is_due())
         return true;
     return threads_commit_epoch != 0 || (next_deadline_ns != ABI_NEVER && abi_clock() >= next_deadline_ns);
+}
+
+uint64_t threads_idle_until_ns(void)
+{
+    return thread_yield_is_due() || abi_transmit_room() < ABI_FRAME_SLOTS_LOW ? 0 : next_deadline_ns;
 }
 
 bool thread_park(const void *awaited, uint64_t deadline_ns)
@@ -420,9 +433,14 @@ void threads_let_others_lead(bool lead)
         urgent_turns = turns;
 }
 
+struct thread *threads_first_waiting(void)
+{
+    return others.first;
+}
+
 void thread_run_next(struct thread *thread)
 {
-    struct thread *before = others.first;
+    struct thread *before = others.first == thread ? NULL : others.first;
     while (before != NULL && before->next != thread)
         before = before->next;
     if (before == NULL)
@@ -505,7 +523,6 @@ static void run(struct thread *thread)
     threads_turns += thread != threads_observer;
     hooks->enter(thread);
     thread_switch_stacks(&scheduler_stack_pointer, thread->stack_pointer);
-    check_canary(thread);
     hooks->leave(thread);
     running = NULL;
 }
@@ -593,6 +610,8 @@ void threads_take_over(const struct threads_hooks *threads_hooks)
     running = NULL;
     threads_rest = false;
     next_deadline_ns = 0;
+    for (struct thread *thread = threads_next(NULL); thread != NULL; thread = threads_next(thread))
+        write_canary(thread);
 }
 
 void thread_take_up(struct thread *thread, uintptr_t *stack, uintptr_t address, uintptr_t rbx, uintptr_t r12)

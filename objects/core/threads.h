@@ -104,6 +104,10 @@ void thread_yield(void);
 /* Would a yield be of use to anybody now: another thread, a frame, a deadline that has come, output to send? Cheap. */
 bool thread_yield_is_due(void);
 
+/* Until when the scheduler has nothing to do but to run the running thread, unless a frame arrives;
+ * 0: it has something to do now. */
+uint64_t threads_idle_until_ns(void);
+
 /* Park the running thread until thread_wake, threads_wake_all of `awaited`, or the deadline (ABI_NEVER: none). True: woken. May return
  * early: the caller looks at its condition again. Only from a thread. */
 bool thread_park(const void *awaited, uint64_t deadline_ns);
@@ -130,6 +134,9 @@ bool threads_first_can_run(void);
 
 /* For a poll hook that shares out time, not turns: who gets the next one, where both kinds can run. */
 void threads_let_others_lead(bool lead);
+
+/* The run queue of those that do not come first, linked by `next`. */
+struct thread *threads_first_waiting(void);
 
 /* Of those that do not come first this one runs next, if it can run. */
 void thread_run_next(struct thread *thread);

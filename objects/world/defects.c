@@ -53,7 +53,7 @@ static const struct defect_note *last_note(void)
 void defects_start(void)
 {
     entry_undos_seen = STATE(undos_reported) = last_undo()->count;
-    const int64_t result = abi_call(ABI_CALL_WATCH, (uint64_t)&entry_progress, WATCHDOG_NS, 0);
+    const int64_t result = abi_call(ABI_CALL_WATCH, (uint64_t)&entry_watch, WATCHDOG_NS, 0);
     if (result < 0 && result != -ABI_ENOSYS)
         abi_call_refused(ABI_CALL_WATCH, result);
 }
@@ -178,7 +178,6 @@ static void follow_note(void)
 
 void defects_poll(void)
 {
-    entry_progress++;
     if (entry_undos_seen != last_undo()->count)
         follow_note();
 }

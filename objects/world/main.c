@@ -17,6 +17,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/misc/random.h"
+#include "objects/linux/process/shares.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/turns.h"
 #include "objects/network/network.h"
@@ -99,6 +100,7 @@ static uint64_t poll(uint64_t now_ns)
     python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);
+    shares_poll(now_ns);
     health_poll();
     if (poll_is_due())
         return now_ns;

@@ -586,9 +586,9 @@ bool node_world_give(struct node *node, uint64_t address, const void *data, size
     return world_give(node->world, address, data, bytes);
 }
 
-void node_world_stalls(struct node *node, uint64_t for_ns)
+void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address)
 {
-    world_stalls(node->world, for_ns);
+    world_stalls(node->world, for_ns, address);
 }
 
 void node_world_wait_for_room(struct node *node)

@@ -73,8 +73,9 @@ bool node_world_allows(const struct node *node, uint64_t address, bool write, bo
 bool node_world_give(struct node *node, uint64_t address, const void *data, size_t bytes);
 /* The world stands still until its epoch has ended. */
 void node_world_wait_for_room(struct node *node);
-/* For `status`: the world's own code has computed for so long without progress (ABI_CALL_WATCH). */
-void node_world_stalls(struct node *node, uint64_t for_ns);
+/* For `status`: the world's own code has computed for so long without progress (ABI_CALL_WATCH),
+ * and is at `address` now. */
+void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address);
 /* A frame for the world's address arrived. Dropped (counted) if this node does not run the world or the bounded queue is full. */
 void node_world_frame_received(struct node *node, const void *frame, size_t bytes);
 

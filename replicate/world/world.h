@@ -141,7 +141,7 @@ void world_heap(const struct world *world, uint32_t *first, uint32_t *end);
 bool world_allows(const struct world *world, uint64_t address, bool write, bool execute);
 bool world_give(struct world *world, uint64_t address, const void *data, size_t bytes);
 void world_wait_for_room(struct world *world);
-void world_stalls(struct world *world, uint64_t for_ns);
+void world_stalls(struct world *world, uint64_t for_ns, uint64_t address);
 
 /* -- facts -- */
 struct world_facts {

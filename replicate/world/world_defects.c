@@ -3,9 +3,12 @@
 
 #include "include/abi_defects.h"
 #include "include/check.h"
+#include "include/machine_log.h"
 #include "replicate/world/world_internal.h"
 
 #define MINUTE_NS 60000000000ull
+#define STALL_LOGGED_NS 100000000ull
+#define STALL_LOG_PAUSE_NS 1000000000ull
 
 enum { UNDO_OFFSET = ABI_UNDO_ADDRESS - ABI_INFO_ADDRESS };
 
@@ -104,7 +107,23 @@ uint64_t world_report(struct world *world, const uint64_t arguments[4])
     return 0;
 }
 
-void world_stalls(struct world *world, uint64_t for_ns)
+static void log_stall(struct world *world)
 {
+    const uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    if (now_ns - world->stall_logged_ns < STALL_LOG_PAUSE_NS) {
+        return;
+    }
+    world->stall_logged_ns = now_ns;
+    machine_log(world->machine, LOG_INFO, "no program ran for %llu ms: the world computed at %llx",
+                (unsigned long long)(world->stalled_ns / 1000000),
+                (unsigned long long)world->stalled_at);
+}
+
+void world_stalls(struct world *world, uint64_t for_ns, uint64_t address)
+{
+    if (for_ns == 0 && world->stalled_ns >= STALL_LOGGED_NS) {
+        log_stall(world);
+    }
     world->stalled_ns = for_ns;
+    world->stalled_at = address;
 }

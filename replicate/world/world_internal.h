@@ -73,7 +73,9 @@ struct world {
     uint32_t progress_written;       /* transmit_released as the ABI page says */
     uint32_t console_progress_written;
     uint32_t receive_produced;
-    uint64_t stalled_ns;             /* world_stalls */
+    uint64_t stalled_ns;             /* world_stalls, */
+    uint64_t stalled_at;             /* ... and its address */
+    uint64_t stall_logged_ns;        /* when the last long one was logged */
     uint64_t undo_epoch;             /* ABI_CALL_UNDO last went back to its end, */
     uint32_t undo_repeats;           /* ... so many times */
     uint64_t reports_since_ns;       /* ABI_CALL_REPORT: the current minute began then, */

@@ -186,7 +186,7 @@ int64_t world_rules_check_programs_call(const struct heap_pages *heap, uint64_t 
     case ABI_CALL_FAULT:
         return invalid_unless(is_handler(a, b));
     case ABI_CALL_WATCH:
-        return invalid_unless(a == 0 || (a >= ABI_WORLD_BASE && a % sizeof(uint64_t) == 0 &&
+        return invalid_unless(a == 0 || (a >= ABI_WORLD_BASE && a % sizeof(struct abi_watch) == 0 &&
                                          (a - ABI_WORLD_BASE) / ABI_PAGE_BYTES < heap->end &&
                                          b >= ABI_WATCH_NS_MIN));
     case ABI_CALL_ISOLATE:

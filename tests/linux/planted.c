@@ -7,6 +7,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
+#include "objects/core/threads.h"
 #include "objects/linux/memory/program_memory.h"
 
 #define PLANTED_PORT 8001
@@ -43,6 +44,10 @@ int64_t __wrap_linux_rename(uint64_t from, uint64_t to)
         __builtin_trap();
     if (strcmp(name, "/undo-jump") == 0)
         __asm__ volatile("call *%0" : : "r"(8ull) : "memory");
+    if (strcmp(name, "/undo-stack") == 0) {
+        memset(thread_current()->stack + ABI_PAGE_BYTES - 64, 0, 64);
+        thread_yield();
+    }
     if (strcmp(name, "/committed") == 0) {
         wait_for_commit();
         write_to(8);

@@ -31,6 +31,13 @@ def abuse_test(program, case):
     return test
 
 
+class Shares(unittest.TestCase):
+    def test_root_does_not_wait_for_all_threads_of_another_user(self):
+        machine = LinuxWorld({"/tests/shares": str(PROGRAMS.parent / "linux-alone" / "shares")})
+        self.addCleanup(machine.stop)
+        self.assertEqual(machine.run("/tests/shares users"), "done\n")
+
+
 def class_of(source):
     cases = re.findall(r"ABUSE_CASE\((\w+)\)", source.read_text())
     tests = {f"test_{case}": abuse_test(source.stem, case) for case in cases}

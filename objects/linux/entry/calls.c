@@ -23,7 +23,8 @@ bool calls_traced;
 static void take_turns(void)
 {
     static unsigned calls_in_turn;
-    if ((++calls_in_turn % CALLS_A_TURN == 0 && thread_yield_is_due()) || turns_is_over())
+    const bool has_had_turn = ++calls_in_turn % CALLS_A_TURN == 0 || entry_watch.tick_is_due;
+    if ((has_had_turn && thread_yield_is_due()) || turns_is_over())
         thread_yield();
 }
 
@@ -76,7 +77,7 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     record->passed = 0;
     record->taken_back = false;
     record->call = number + 1;
-    entry_progress++;
+    entry_note_progress();
     if (entry_undos_seen != *(const volatile uint64_t *)ABI_UNDO_ADDRESS &&
         syscall_hooks.undone(number))
         call = NULL;

@@ -164,7 +164,7 @@ entry_go:
     jmp *%rcx
 
     .section .bss.foreign_entry, "aw", @nobits
-    .globl entry_stack, entry_memory_end, entry_xsave, entry_keys, entry_progress, entry_undos_seen
+    .globl entry_stack, entry_memory_end, entry_xsave, entry_keys, entry_undos_seen, entry_watch
     .globl entry_tick_words, entry_fault_words
     .balign 64
 program_rsp: .skip 8
@@ -172,9 +172,9 @@ entry_stack: .skip 8
 entry_memory_end: .skip 8
 entry_xsave: .skip 8
 entry_tick_words: .skip 16
-entry_keys: .skip 32 /* the last word is free */
-    entry_progress = entry_keys + 8
-    entry_undos_seen = entry_keys + 16
+entry_keys: .skip 32
+    entry_undos_seen = entry_keys + 8
+    entry_watch = entry_keys + 16
 entry_fault_words: .skip 48
 
     .section .note.GNU-stack, "", @progbits

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "include/abi.h"
+#include "include/abi_defects.h"
 
 /* In the order in which entry.S pops them. */
 struct registers {
@@ -47,10 +48,18 @@ extern uint64_t entry_keys;
 #define ENTRY_RETURNS_DIRECTLY 0
 #define ENTRY_RETURNS_BY_KERNEL 1 /* by ABI_CALL_LEAVE */
 #define ENTRY_RETURNS_ISOLATED 2  /* ... on its fast path */
-/* For the watchdog: changes with each system call and each round of the scheduler. */
-extern uint64_t entry_progress;
+/* Shared with the kernel. */
+extern volatile struct abi_watch entry_watch;
 /* While it differs from the count in struct abi_undo, system calls ask the hook `undone`. */
 extern uint64_t entry_undos_seen;
+
+/* At each system call, each fault and each round of the scheduler. Any of them may give another
+ * thread work, so ticks are needed again. */
+static inline void entry_note_progress(void)
+{
+    entry_watch.progress++;
+    entry_watch.quiet_until_ns = 0;
+}
 
 /* The current task's x87, SSE and AVX registers become those of a new program. For a task that has
  * not begun, they are loaded into the processor: call entry_go next. (process/handlers.c) */

@@ -147,9 +147,12 @@ static void log_end(const struct process *process, int number, const struct regi
 void entry_on_fault(struct registers *registers)
 {
     const struct abi_fault fault = fault_take();
+    entry_note_progress();
     if (bring_page(&fault)) {
         if (!registers_have_way_back(registers))
             signals_deliver(registers, -1); /* which ends it */
+        else if (entry_watch.tick_is_due && thread_yield_is_due())
+            entry_on_tick(registers);
         return;
     }
     struct task *task = task_current();

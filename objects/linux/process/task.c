@@ -12,6 +12,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
 
 static struct task tasks[THREADS_PROGRAM_MAX];
@@ -57,6 +58,7 @@ void task_enter(struct thread *thread)
 {
     struct task *task = thread->language_state;
     entry_stack = ((uint64_t)thread->stack + thread->stack_bytes) & ~63ull;
+    shares_note_turn(thread);
     if (task == NULL)
         return;
     entered_ns = abi_clock();
@@ -107,10 +109,14 @@ uint64_t task_cpu_ns(const struct task *task)
 
 void entry_on_tick(struct registers *registers)
 {
-    task_current()->registers = registers;
+    struct task *task = task_current();
+    task->registers = registers;
+    task->ticks++;
     thread_yield(); /* also when nobody else waits: alarms and frames are looked at then */
     signals_deliver(registers, -1);
     task_rest(registers);
+    if (!timers_count_computing(task->process))
+        turns_omit_ticks();
 }
 
 /* --- Waiting ---------------------------------------------------------------------------------- */

@@ -183,7 +183,8 @@ struct task {
     struct abi_fault fault; /* the last one that is a signal's */
     char name[16];
     struct seat seat;
-    uint64_t reserved[4];
+    uint64_t ticks; /* how often it was preempted */
+    uint64_t reserved[3];
     struct registers begins; /* what it starts with */
 };
 

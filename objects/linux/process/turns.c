@@ -30,6 +30,8 @@ void turns_init(void)
 
 void turns_poll(uint64_t now_ns)
 {
+    entry_note_progress();
+    entry_watch.tick_is_due = 0;
     if (turns.others_lead != (now_ns < turns.others_until_ns))
         turns.others_lead = !turns.others_lead;
     threads_let_others_lead(turns.others_lead);
@@ -79,6 +81,15 @@ void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns
         turns.ahead_ns = 2 * TURN_NS;
     if (turns.ahead_ns >= TURN_NS)
         turns.others_until_ns = now_ns + turns.ahead_ns / THREAD_FIRST_TURNS_MAX;
+}
+
+void turns_omit_ticks(void)
+{
+    const uint64_t until_ns = threads_idle_until_ns();
+    if (until_ns == 0 || threads_first_due_ns() != ABI_NEVER)
+        return;
+    const uint64_t latest_ns = abi_clock() + TURN_ALONE_NS;
+    entry_watch.quiet_until_ns = until_ns < latest_ns ? until_ns : latest_ns;
 }
 
 bool turns_is_over(void)

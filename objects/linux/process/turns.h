@@ -24,6 +24,10 @@ void turns_poll(uint64_t now_ns);
 void turns_begin(const struct thread *thread, uint64_t now_ns);
 void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns);
 
+/* The running task goes on computing. If no other thread can run, it gets no tick before the next
+ * deadline or frame, for at most TURN_ALONE_NS. */
+void turns_omit_ticks(void);
+
 /* Is the running thread to make way for one that comes first? Cheap. */
 bool turns_is_over(void);
 

@@ -182,9 +182,11 @@ static int64_t fill_status(struct text *text, const struct node *node)
         add_memory(text, process);
     text_add(text, "Threads:\t%u\n", process->ended ? 1 : process->tasks);
     add_signals(text, process, task);
-    text_add(text, "Seccomp:\t0\nCpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t1\n"
-                   "Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t0\n"
-                   "nonvoluntary_ctxt_switches:\t0\n");
+    text_add(text,
+             "Seccomp:\t0\nCpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t1\n"
+             "Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t0\n"
+             "nonvoluntary_ctxt_switches:\t%lu\n",
+             task == NULL ? 0 : task->ticks);
     return 0;
 }
 

@@ -41,6 +41,8 @@ int64_t linux_timer_getoverrun(int number);
 int64_t linux_timer_delete(int number);
 /* The process has computed: what counts that may be due. */
 void timers_note_computing(struct process *process);
+/* May it have a timer or a limit that counts its CPU time? */
+bool timers_count_computing(const struct process *process);
 /* A task of the process takes this signal. If its timer was put off, that goes on, and `info` gets
  * the overruns since. */
 struct signal_info;

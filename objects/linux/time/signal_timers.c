@@ -265,6 +265,14 @@ void timers_note_computing(struct process *process)
         look_at_cpu_timers(process);
 }
 
+bool timers_count_computing(const struct process *process)
+{
+    return process->alarms[ITIMER_VIRTUAL].next_ns != 0 ||
+           process->alarms[ITIMER_PROF].next_ns != 0 ||
+           process->limits[RLIMIT_CPU][0] != UINT64_MAX ||
+           (computing_count > 0 && !process->has_no_cpu_timers);
+}
+
 static struct signal_timer *timer_of(int number)
 {
     struct signal_timer *timer = timers;

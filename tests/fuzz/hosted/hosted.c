@@ -22,6 +22,7 @@
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/network/network.h"
@@ -203,6 +204,7 @@ static uint64_t poll(uint64_t now_ns)
     }
     budget_poll();
     network_poll(now_ns);
+    shares_poll(now_ns);
     uint64_t due_ns = signals_poll(now_ns);
     due_ns = earlier(due_ns, network_plan(now_ns));
     release_output();

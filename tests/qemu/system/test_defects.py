@@ -52,7 +52,7 @@ class OneNode(Planted):
     def test_a_failing_call_is_undone_and_its_process_is_killed(self):
         cluster = self.begin(nodes=1)
         reasons = {"check": "does not hold", "null": "touched 8 at", "code": "touched 10200000 at",
-                   "trap": "exception 6", "jump": "touched 8 at 8"}
+                   "trap": "exception 6", "jump": "touched 8 at 8", "stack": "end of its stack"}
         undone = 0
         for name, reason in reasons.items():
             undone += self.assert_undone_or_reported("/undo-" + name)

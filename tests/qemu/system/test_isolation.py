@@ -21,6 +21,8 @@ class OneNode(Strays):
         cluster = self.cluster(nodes=1, system="small")
         cluster.command("put", STRAYS, "--to", "/tmp/strays")
         self.assert_isolated(cluster, "flush")
+        cluster.command("put", STRAYS.replace("strays", "shares"), "--to", "/tmp/shares")
+        self.assertEqual(cluster.command("shell", "--", "/tmp/shares", "alone"), "done\n")
         cluster.stop()
         cluster.environment = AS_UNDER_KVM
         cluster.start()

@@ -91,9 +91,9 @@ void node_world_wait_for_room(struct node *node)
     waiting = true;
 }
 
-void node_world_stalls(struct node *node, uint64_t for_ns)
+void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address)
 {
-    (void)node;
+    (void)node, (void)address;
     world_stalled_ns = for_ns;
 }
 

@@ -320,6 +320,48 @@ static void test_programs_watchdog_counts_only_while_there_is_no_progress(void *
     assert_true(told()->vector == ABI_FAULT_WATCHDOG && told()->error == ABI_FAULT_OWN);
 }
 
+static struct abi_watch *watch_and_tick(void)
+{
+    const uint64_t at = ABI_WORLD_BASE + (DATA + 1) * ABI_PAGE_BYTES;
+    struct abi_watch *watch = programs_world_page(DATA + 1);
+    assert_true(call(ABI_CALL_WATCH, at, ABI_WATCH_NS_MIN, 0) == 0);
+    assert_true(call(ABI_CALL_TICK, OWN_ADDRESS + 64, ABI_TICK_NS_MIN, at + sizeof *watch) == 0);
+    return watch;
+}
+
+static void test_programs_own_code_learns_that_a_tick_waits_for_it(void **state)
+{
+    (void)state;
+    const struct abi_watch *watch = watch_and_tick();
+    world_registers.rip = OWN_ADDRESS;
+    programs_count_time(NULL, &world_registers, ABI_TICK_NS_MIN - 1);
+    assert_int_equal(watch->tick_is_due, 0);
+    programs_count_time(NULL, &world_registers, 1);
+    assert_int_equal(watch->tick_is_due, 1);
+    assert_true(world_registers.rip == OWN_ADDRESS);
+}
+
+static bool ticks(void)
+{
+    (void)leave();
+    programs_count_time(NULL, &world_registers, ABI_TICK_NS_MIN);
+    return world_registers.rip == world_registers.tick_handler;
+}
+
+static void test_programs_are_not_ticked_before_a_deadline_or_a_frame(void **state)
+{
+    (void)state;
+    struct abi_watch *watch = watch_and_tick();
+    struct abi_receive_info *receive =
+        programs_world_page((ABI_RECEIVE_INFO_ADDRESS - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
+    watch->quiet_until_ns = call(ABI_PROGRAM_CLOCK, 0, 0, 0);
+    assert_true(ticks());
+    watch->quiet_until_ns++;
+    assert_false(ticks());
+    receive->produced++;
+    assert_true(ticks());
+}
+
 /* Whether that page is there, and has been written to, is nothing that a program may find out. */
 static void test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys(void **state)
 {
@@ -462,6 +504,8 @@ int main(void)
         TEST(test_programs_read_the_clock_and_stay_programs),
         TEST(test_programs_get_no_own_memory_from_the_kernel),
         TEST(test_programs_watchdog_counts_only_while_there_is_no_progress),
+        TEST(test_programs_own_code_learns_that_a_tick_waits_for_it),
+        TEST(test_programs_are_not_ticked_before_a_deadline_or_a_frame),
         TEST(test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys),
         TEST(test_programs_that_stray_into_own_code_are_still_programs),
         TEST(test_programs_counter_is_the_worlds_clock),

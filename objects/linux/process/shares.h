@@ -1,0 +1,20 @@
+/* Users share the processor equally, however many threads each has.
+ *
+ * Threads run in the order of the run queue, but those of a user who has computed more than another
+ * waiting user are passed over. So a thread waits for its own user's threads, and for about one
+ * turn of each other user. The real user id counts; the world's own threads count as root's. Threads
+ * that come first (turns.h) are outside of this. */
+#ifndef OBJECTS_LINUX_PROCESS_SHARES_H
+#define OBJECTS_LINUX_PROCESS_SHARES_H
+
+#include <stdint.h>
+
+struct thread;
+
+/* In each round of the scheduler, before it chooses. O(runnable threads). It writes nothing while
+ * only one user has runnable threads. */
+void shares_poll(uint64_t now_ns);
+/* Before `thread` runs. */
+void shares_note_turn(const struct thread *thread);
+
+#endif
