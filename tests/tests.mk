@@ -228,7 +228,7 @@ test-qemu: $(products) $(processor_checks)
 	@tests/qemu/run
 
 # A cluster under KVM, inside an emulated Linux machine (tests/kvm/README.md). Not part of `test-all`.
-test-kvm: $(products) $(processor_checks)
+test-kvm: $(products) $(processor_checks) $(build)/tests/linux-alone/strays
 	@tests/kvm/run $(build)
 
 # What takes minutes and more of its kind than `test` has.
