@@ -168,6 +168,13 @@ static void base_nowhere(void)
     _exit(syscall(SYS_arch_prctl, 0x1001 /* ARCH_SET_GS */, NOT_CANONICAL) == -1);
 }
 
+/* With a base of 0 this reads address 0, not the thread-local data of whatever runs the program. */
+static void base_zero(void)
+{
+    (void)syscall(SYS_arch_prctl, 0x1002 /* ARCH_SET_FS */, 0ul);
+    __asm__ volatile("mov %%fs:0, %%rax" : : : "rax");
+}
+
 static void return_within(void)
 {
     __asm__ volatile("mov %%rsp, %%rdx; sub $256, %%rsp; mov %%ss, %%eax; push %%rax; push %%rdx;"
@@ -281,6 +288,7 @@ int main(void)
     ENDED(return_bad_mxcsr);
     ENDED(handler_nowhere);
     ENDED(base_nowhere);
+    ENDED(base_zero);
     ENDED(return_within);
     ENDED(counter);
     ENDED(avx);
