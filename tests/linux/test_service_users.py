@@ -81,6 +81,34 @@ class DynamicUsers(Starting):
         self.assertEqual(self.sh("stat -c %u /etc /etc/passwd"), "0\n0")
 
 
+class HostileUsers(Starting):
+    def test_a_user_sees_a_service_but_cannot_hold_its_locks(self):
+        self.begin(*unit("kept", "ExecStart=sleep 1000"),
+                   *unit("look", "Type=oneshot", "User=nobody",
+                         "ExecStart=sh -c 'systemctl is-active kept; "
+                         "cat /run/eidolon/kept.service.lock 2>/dev/null || echo refused'"))
+        self.sh("systemctl start kept")
+        self.assertEqual(self.said("look"), "active\nrefused")
+        self.sh("systemctl stop kept")
+        self.assertEqual(self.said("look"), "inactive\nrefused")
+
+    def test_a_keepers_name_hides_no_process_from_a_stop(self):
+        self.begin(member("tmp/service-keeper", b"#!/bin/sh\necho $$ >/tmp/pid; sleep 1000; :"),
+                   *unit("hides", "User=nobody",
+                         "ExecStart=sh -c 'sh /tmp/service-keeper & exec sleep 1000'"))
+        self.sh("sed -i '1a printf service-keeper >/proc/$$/comm' /tmp/service-keeper; "
+                "systemctl start hides")
+        self.wait_for("cat /proc/$(cat /tmp/pid)/comm", "service-keeper")
+        self.sh("systemctl stop hides; ! grep -s State:.S /proc/$(cat /tmp/pid)/status")
+
+    def test_the_working_directory_is_entered_as_the_user(self):
+        self.begin(*unit("in", *ID, "User=nobody", "WorkingDirectory=/private/open"))
+        self.sh("mkdir -p /private/open; chmod 700 /private")
+        self.assertEqual(self.run_sh("systemctl start in")[2], 1)
+        self.sh("chmod 755 /private")
+        self.assertEqual(self.said("in"), NOBODY)
+
+
 class StaticUsers(Starting):
     def test_the_user_is_found_wherever_systemd_finds_it(self):
         user = b"[Service]\nUser=nobody\n"

@@ -1,13 +1,15 @@
 #include "objects/programs/systemctl/directories.h"
 
+#include <dirent.h>
 #include <errno.h>
-#include <ftw.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define OPEN_DIRECTORIES_MAX 8 /* of nftw(3) */
+#define DEPTH_MAX 500 /* of a tree that changes its owner: each level takes a descriptor */
 
 static const struct kind {
     const char *key, *below, *variable;
@@ -20,39 +22,82 @@ static const struct kind {
              {"ConfigurationDirectory", "/etc", "CONFIGURATION_DIRECTORY", false, false}};
 #define KINDS (sizeof kinds / sizeof *kinds)
 
-static const struct user *new_owner; /* nftw(3) passes no argument */
+/* The service's processes may rename anything in its directories meanwhile, so all that follows
+ * works through descriptors, and looks up each name once. */
 
-static int give_file(const char *path, const struct stat *facts, int type, struct FTW *place)
+static void close_quietly(int descriptor)
 {
-    (void)facts, (void)type, (void)place;
-    return lchown(path, new_owner->id, new_owner->group);
+    const int error = errno;
+    close(descriptor);
+    errno = error;
 }
 
 /* The directory itself comes last, so the next start completes a change that was interrupted. */
-static bool give_tree(const char *path, const struct user *user)
+// NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds it
+static bool give_tree(int parent, const char *name, const struct user *user, unsigned depth)
 {
-    struct stat facts;
-    if (stat(path, &facts) != 0)
+    const int directory = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (directory < 0)
+        return (errno == ENOTDIR || errno == ELOOP) &&
+               fchownat(parent, name, user->id, user->group, AT_SYMLINK_NOFOLLOW) == 0;
+    errno = ENAMETOOLONG;
+    DIR *list = depth < DEPTH_MAX ? fdopendir(directory) : NULL;
+    if (list == NULL) {
+        close_quietly(directory);
         return false;
-    if (facts.st_uid == user->id && facts.st_gid == user->group)
-        return true;
-    new_owner = user;
-    int result = nftw(text_of("%s/.", path), give_file, OPEN_DIRECTORIES_MAX, FTW_PHYS | FTW_DEPTH);
-    new_owner = NULL;
-    return result == 0;
+    }
+    bool given = true;
+    for (const struct dirent *entry; given && (entry = readdir(list)) != NULL;) {
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+            given = give_tree(directory, entry->d_name, user, depth + 1);
+    }
+    given = given && fchown(directory, user->id, user->group) == 0;
+    const int error = errno;
+    closedir(list);
+    errno = error;
+    return given;
 }
 
-/* Root follows only its own links: a service could otherwise have any directory given to it. */
-static bool passes_users_link(const char *path)
+/* Root follows only its own links: a service could otherwise have any directory given to it. Fails
+ * with ELOOP at another link. */
+static int open_or_make(int parent, const char *name)
 {
-    char *part = text_of("%s/", path);
+    char target[PATH_MAX] = "";
     struct stat facts;
-    for (char *slash = part; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {
-        *slash = 0;
-        if (lstat(part, &facts) == 0 && S_ISLNK(facts.st_mode) && facts.st_uid != 0)
-            return true;
+    (void)mkdirat(parent, name, 0755);
+    const int found = openat(parent, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (found < 0)
+        return -1;
+    int opened = -1;
+    errno = ELOOP;
+    if (fstat(found, &facts) != 0 || !S_ISLNK(facts.st_mode))
+        opened = openat(found, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    else if (facts.st_uid == 0 && readlinkat(found, "", target, sizeof target - 1) > 0)
+        opened = openat(parent, target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    close_quietly(found);
+    return opened;
+}
+
+static int open_or_make_all(const char *path)
+{
+    char *rest = text_of("%s", path);
+    int directory = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (const char *name; directory >= 0 && (name = strsep(&rest, "/")) != NULL;) {
+        const int parent = directory;
+        directory = open_or_make(parent, *name == 0 ? "." : name);
+        close_quietly(parent);
     }
-    return false;
+    return directory;
+}
+
+/* `user` NULL: the owner stays. */
+static bool set_up(int directory, const struct user *user, mode_t mode)
+{
+    struct stat facts;
+    if (fstat(directory, &facts) != 0)
+        return false;
+    const bool stays = user == NULL || (facts.st_uid == user->id && facts.st_gid == user->group);
+    return (stays || give_tree(directory, ".", user, 0)) && fchmod(directory, mode) == 0;
 }
 
 static const char *make(const struct unit *unit, const struct user *user, const struct kind *kind,
@@ -63,13 +108,14 @@ static const char *make(const struct unit *unit, const struct user *user, const 
                                   kind->is_private && user->is_dynamic ? "700" : "755");
     if (name[strspn(name, "./")] == 0 || strstr(text_of("/%s/", name), "/../") != NULL)
         return text_of("%s=%s names no directory below %s", kind->key, name, kind->below);
-    if (passes_users_link(path))
+    const int directory = open_or_make_all(path);
+    if (directory < 0 && errno == ELOOP)
         return text_of("%s leads through a symbolic link that is not root's", path);
-    path_make_folders(path);
-    if ((kind->is_users && !give_tree(path, user)) ||
-        chmod(path, (mode_t)strtoul(mode, NULL, 8)) != 0)
-        return text_of("cannot set up the directory %s: %s", path, strerror(errno));
-    return NULL;
+    const bool is_ready = directory >= 0 && set_up(directory, kind->is_users ? user : NULL,
+                                                   (mode_t)strtoul(mode, NULL, 8));
+    if (directory >= 0)
+        close_quietly(directory);
+    return is_ready ? NULL : text_of("cannot set up the directory %s: %s", path, strerror(errno));
 }
 
 const char *directories_make(const struct unit *unit, const struct user *user)

@@ -13,6 +13,15 @@ static struct {
     pid_t id, parent;
 } all[FAMILY_MAX];
 
+/* Any process can take a keeper's name. */
+static bool is_keeper(const char *directory, const char *facts)
+{
+    if (strstr(facts, " (" SERVICES_KEEPER ") ") == NULL)
+        return false;
+    const char *status = text_of_file(text_of("%s/status", directory));
+    return status == NULL || strstr(status, "\nUid:\t0\t") != NULL;
+}
+
 static size_t read_all(void)
 {
     size_t count = 0, mark = pool_mark();
@@ -22,7 +31,7 @@ static size_t read_all(void)
         const char *end = text == NULL ? NULL : strrchr(text, ')');
         char state;
         if (end != NULL && sscanf(end, ") %c %d", &state, &all[count].parent) == 2 &&
-            state != 'Z' && strstr(text, " (" SERVICES_KEEPER ") ") == NULL)
+            state != 'Z' && !is_keeper(paths.items[i], text))
             all[count++].id = (pid_t)strtol(text, NULL, 10);
     }
     pool_back_to(mark);

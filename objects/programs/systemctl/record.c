@@ -37,6 +37,12 @@ static pid_t find_keeper(int locks)
     return keeper != 0 ? keeper : lock(locks, F_GETLK, F_RDLCK, LOCK_KEEPER);
 }
 
+static bool is_keeper(pid_t process)
+{
+    const char *name = text_of_file(text_of("/proc/%d/comm", process));
+    return name != NULL && strncmp(name, SERVICES_KEEPER, strlen(SERVICES_KEEPER)) == 0;
+}
+
 struct record record_read(const char *name)
 {
     struct record record = {.phase = PHASE_DEAD};
@@ -44,15 +50,18 @@ struct record record_read(const char *name)
     long since = 0;
     /* The keeper first: what one wrote last that has gone is there by then. */
     int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
-    pid_t keeper = locks < 0 ? 0 : find_keeper(locks);
+    const bool is_refused = locks < 0 && errno == EACCES;
+    pid_t keeper = locks < 0 ? 0 : find_keeper(locks), writer = 0;
     if (locks >= 0)
         close(locks);
     const char *text = text_of_file(record_path(name, "state"));
     if (text != NULL)
-        (void)sscanf(text, "%u %u %d %u %ld", &phase, &failed, &record.main, &record.restarts,
-                     &since);
+        (void)sscanf(text, "%u %u %d %u %ld %d", &phase, &failed, &record.main, &record.restarts,
+                     &since, &writer);
     else if (keeper > 0) /* it has just begun */
         phase = PHASE_STARTS;
+    if (is_refused && phase != PHASE_DEAD && is_keeper(writer))
+        keeper = writer;
     record.keeper = keeper > 0 ? keeper : 0;
     record.phase = keeper > 0 && phase <= PHASE_PAUSES ? (enum phase)phase : PHASE_DEAD;
     record.failed = failed != 0 || record.phase != phase;
@@ -114,8 +123,9 @@ bool record_claim(const char *name)
 {
     path_make_folders(SERVICES_STATE);
     path_make_folders(SERVICES_LOGS);
-    own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-    return own_locks >= 0 && lock(own_locks, F_SETLK, F_WRLCK, LOCK_KEEPER) == 0 &&
+    own_locks = open(record_path(name, SERVICES_LOCK), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    return own_locks >= 0 && fchmod(own_locks, 0600) == 0 && /* earlier releases made it 0644 */
+           lock(own_locks, F_SETLK, F_WRLCK, LOCK_KEEPER) == 0 &&
            lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START) == 0;
 }
 
@@ -137,8 +147,8 @@ void record_write(const char *name, struct record *record, enum phase phase)
         (void)lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START);
     int file = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (file >= 0) {
-        if (dprintf(file, "%u %d %d %u %ld\n", phase, record->failed, record->main,
-                    record->restarts, (long)record->since) > 0)
+        if (dprintf(file, "%u %d %d %u %ld %d\n", phase, record->failed, record->main,
+                    record->restarts, (long)record->since, getpid()) > 0)
             (void)rename(next, record_path(name, "state"));
         close(file);
     }

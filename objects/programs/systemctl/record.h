@@ -2,6 +2,7 @@
  *
  * Only its keeper writes both. That one holds a lock for as long as it lives, and a second one while
  * the service starts: so nobody believes a keeper that was killed, and waiting needs no polling.
+ * Only root can open the locks, as a reader could hold them; others go by the keeper's pid.
  * Keepers of earlier releases run beside this program after `upgrade`: files and locks stay as
  * they are. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_RECORD_H
