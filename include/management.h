@@ -108,7 +108,7 @@
  *   past started_ms N takeovers N last_ms N waited_ms N from N
  *                 when this node started (ms since 1970; 0: it had no time of day); how often it took the world over from one that fell silent, since
  *                 then; when it did so last, how long clients waited, and from which node
- *   health isolation roots|flush|off|old-code|old-kernel stalled_ms N damaged_ms N exhausted NAMES|-
+ *   health isolation roots|flush|off|emulator|old-code|old-kernel stalled_ms N damaged_ms N exhausted NAMES|-
  *                 (of the node that runs a world of programs; since release 0.4) stalled_ms: the world's
  *                 own code has computed for so long without progress. The rest: struct abi_notices
  *   notice overdue 0|1 reason TEXT

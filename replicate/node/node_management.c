@@ -202,6 +202,8 @@ static const char *isolation_word(uint32_t isolation)
         return "roots";
     case ABI_ISOLATION_FLUSH:
         return "flush";
+    case ABI_ISOLATION_UNSAFE:
+        return "emulator";
     case ABI_HEALTH_SWITCHED_OFF:
         return "off";
     case ABI_HEALTH_OLD_KERNEL:

@@ -39,6 +39,10 @@ void status_print_isolation(const struct cluster *cluster, const struct cluster_
         printf("isolation: off, so every program can change all memory of the world; to switch it "
                "on: %s world isolation %s on\n",
                command_name(), cluster->shown);
+    } else if (strcmp(health->isolation, "emulator") == 0) {
+        printf("isolation: none, as the QEMU of node %u lets programs reach all of its memory; use "
+               "KVM or Eidolon's QEMU\n",
+               status->host);
     } else {
         printf("isolation: none, as that needs release 0.4.0 on the nodes and in the world: %s "
                "upgrade %s\n",

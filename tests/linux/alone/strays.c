@@ -16,6 +16,7 @@
 #define CODE 0x10300000ull
 #define STATE 0x10400000ull
 #define FLUSH_PAGE 0xfffe00000ull
+#define KERNEL_IMAGE 0xffffffff82010000ull /* within it: kernel/layout.h */
 
 static sigjmp_buf again;
 
@@ -82,6 +83,26 @@ static void iretq_from_own_memory(void)
     __asm__ volatile("movq %0, %%rsp; iretq" : : "r"(WORLD));
 }
 
+static void expect_page_fault(int number, siginfo_t *info, void *context)
+{
+    (void)context;
+    if (((uint64_t)info->si_addr ^ KERNEL_IMAGE) >= 4096)
+        _exit(1);
+    (void)signal(number, SIG_DFL);
+}
+
+/* An emulator that reads the stack all the same finds no selector there, which is another fault. */
+static void far_return_from_kernel_memory(void)
+{
+    static char stack[65536];
+    sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL);
+    sigaction(
+        SIGSEGV,
+        &(struct sigaction){.sa_sigaction = expect_page_fault, .sa_flags = SA_SIGINFO | SA_ONSTACK},
+        NULL);
+    __asm__ volatile("movq %0, %%rsp; lretq" : : "r"(KERNEL_IMAGE));
+}
+
 int main(void)
 {
     static const struct {
@@ -91,7 +112,8 @@ int main(void)
                 {"store", store},
                 {"jump_on_own_stack", jump_on_own_stack},
                 {"sigreturn_into_own_code", sigreturn_into_own_code},
-                {"iretq_from_own_memory", iretq_from_own_memory}};
+                {"iretq_from_own_memory", iretq_from_own_memory},
+                {"far_return_from_kernel_memory", far_return_from_kernel_memory}};
     struct utsname system;
     if (uname(&system) != 0 || strstr(system.version, "Eidolon") == NULL)
         return 2;

@@ -44,11 +44,18 @@ class Emulator(lab.TestCase):
                 self.assertEqual((result.stdout, result.returncode), (expected, OK), result.stderr)
         self.assertEqual(executable_of(cluster), os.path.realpath(QEMU))
         self.assertNotIn(DEFECT, printed + cluster.log(1))
+        self.assertEqual(cluster.status()["worlds"][0]["isolation"], "on")
 
     def test_other_qemu_works_and_both_command_and_node_warn(self):
         cluster, printed = self.start(EIDOLON_QEMU=OTHER_QEMU)
         self.assertRegex(printed, f"warning: {OTHER_QEMU} is not .*{DEFECT}.*unset EIDOLON_QEMU")
         self.assertRegex(cluster.log(1), f"warn.* boot: .*{DEFECT}")
+        lets_programs_out = "read and write the node's memory" in cluster.log(1)
+        self.assertEqual("isolation: none" in cluster.command("status"), lets_programs_out)
+        strays = os.path.join(BUILD, "tests", "linux-alone", "strays")
+        cluster.command("put", strays, "--to", "/tmp/")
+        self.assertEqual("far_return" in cluster.command("shell", "--", "/tmp/strays"),
+                         lets_programs_out)
         # The warning is true, and the checks can fail.
         for name in ALL_RIGHT:
             with self.subTest(name):
