@@ -77,7 +77,7 @@ size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions,
         thread->stack_bytes = THREAD_PROGRAM_STACK_BYTES;
         at += thread->stack_bytes;
     }
-    /* Places without a stack count as taken. Of the free ones the first is given, so none of them ever is. */
+    /* Places without a stack count as taken. */
     kind_count[THREAD_SESSION] = lacking;
     kind_count[THREAD_PROGRAM] = THREADS_PROGRAM_MAX - programs;
     hooks = threads_hooks;
@@ -87,7 +87,10 @@ size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions,
 
 bool threads_lack_stack(void)
 {
-    return threads[THREADS_MAX - 1].stack == NULL;
+    unsigned end = THREADS_MAX;
+    while (end > THREADS_SESSION_MAX + THREADS_EXEC_MAX && threads[end - 1].stack != NULL)
+        end--;
+    return end > THREADS_SESSION_MAX + THREADS_EXEC_MAX;
 }
 
 bool threads_lack_session_stack(void)
@@ -109,6 +112,15 @@ void threads_give_stack(uint8_t *stack)
 {
     CHECK(threads_lack_stack());
     give_stack(&threads[THREADS_SESSION_MAX + THREADS_EXEC_MAX], THREAD_PROGRAM, stack);
+}
+
+uint8_t *threads_take_stack(struct thread *thread)
+{
+    uint8_t *stack = thread->stack;
+    CHECK(thread->state == THREAD_FREE && thread->place == THREAD_PROGRAM);
+    thread->stack = NULL;
+    kind_count[THREAD_PROGRAM]++;
+    return stack;
 }
 
 void threads_give_session_stack(uint8_t *stack)
@@ -192,7 +204,7 @@ static struct thread *free_slot(enum thread_kind kind)
     unsigned first = kind == THREAD_PROGRAM ? THREADS_SESSION_MAX + THREADS_EXEC_MAX : 0;
     unsigned end = kind == THREAD_PROGRAM ? THREADS_MAX : THREADS_SESSION_MAX + THREADS_EXEC_MAX;
     for (unsigned i = first; i < end; i++) {
-        if (threads[i].state != THREAD_FREE)
+        if (threads[i].state != THREAD_FREE || threads[i].stack == NULL)
             continue;
         threads_used = i >= threads_used ? i + 1 : threads_used;
         return &threads[i];

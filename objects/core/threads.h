@@ -73,9 +73,11 @@ size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *hoo
 /* In its place, for a world that has no room for all stacks: only so many threads of programs, and
  * those of sessions if it `has_sessions`. All have the smaller stacks. */
 size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions, const struct threads_hooks *hooks);
-/* Could programs have more threads, with more stacks? One more: THREAD_PROGRAM_STACK_BYTES, for ever. */
+/* Could programs have more threads, with more stacks? One more: THREAD_PROGRAM_STACK_BYTES. */
 bool threads_lack_stack(void);
 void threads_give_stack(uint8_t *stack);
+/* From the scheduler: returns the stack of a program's thread that has ended. */
+uint8_t *threads_take_stack(struct thread *thread);
 /* Likewise for sessions. */
 bool threads_lack_session_stack(void);
 void threads_give_session_stack(uint8_t *stack);

@@ -1,6 +1,7 @@
 #include "objects/network/at_work.h"
 
 #include <lwip/ip.h>
+#include <lwip/netif.h>
 #include <lwip/priv/tcp_priv.h>
 #include <string.h>
 
@@ -24,8 +25,22 @@ struct packet_at_work network_packet_at_work(void)
     return (struct packet_at_work){.exists = ip_current_input_netif() != NULL};
 }
 
+/* The packets of a queue form one chain. */
+static void drop_loopback_packets(void)
+{
+    for (struct netif *netif = netif_list; netif != NULL; netif = netif->next) {
+        if (netif->loop_first != NULL)
+            (void)pbuf_free(netif->loop_first);
+        netif->loop_first = netif->loop_last = NULL;
+#if LWIP_LOOPBACK_MAX_PBUFS
+        netif->loop_cnt_current = 0;
+#endif
+    }
+}
+
 void network_reject_packet(const struct packet_at_work *packet)
 {
+    drop_loopback_packets();
     abi_ring_state()->receive_consumed = abi_receive_info()->produced;
     for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
         const struct packet_at_work its = packet_of(pcb);

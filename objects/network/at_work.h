@@ -14,7 +14,7 @@ struct packet_at_work {
 
 struct packet_at_work network_packet_at_work(void);
 
-/* From the scheduler: drops the frames that wait, and resets the packet's connection, whose peer
+/* From the scheduler: drops the packets that wait, and resets the packet's connection, whose peer
  * would otherwise send it again. */
 void network_reject_packet(const struct packet_at_work *packet);
 

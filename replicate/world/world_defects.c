@@ -124,6 +124,8 @@ void world_stalls(struct world *world, uint64_t for_ns, uint64_t address)
     if (for_ns == 0 && world->stalled_ns >= STALL_LOGGED_NS) {
         log_stall(world);
     }
+    if (world->stalled_ns < STALL_LOGGED_NS / 2) { /* then it is likely in the midst of it */
+        world->stalled_at = address;
+    }
     world->stalled_ns = for_ns;
-    world->stalled_at = address;
 }

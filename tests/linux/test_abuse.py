@@ -38,6 +38,23 @@ class Shares(unittest.TestCase):
         self.assertEqual(machine.run("/tests/shares users"), "done\n")
 
 
+class Stacks(unittest.TestCase):
+    def test_the_stacks_of_ended_threads_are_free_memory_again(self):
+        machine = LinuxWorld({"/tests/abuse": str(PROGRAMS / "processes"),
+                              "/tests/free": str(PROGRAMS.parent / "linux-alone" / "free")},
+                             memory_mib=256)
+        self.addCleanup(machine.stop)
+        before_mib = int(machine.run("/tests/free"))
+        for _ in range(2):
+            abuser = machine.start("/tests/abuse many_threads")
+            self.addCleanup(abuser.close)
+            abuser.expect("done\n")
+            self.assertLess(int(machine.run("/tests/free")), before_mib - 64)
+            self.assertEqual(machine.run("/tests/abuse --clean"), "ok\n")
+            abuser.wait_end()
+            self.assertGreater(int(machine.run("/tests/free")), before_mib - 16)
+
+
 def class_of(source):
     cases = re.findall(r"ABUSE_CASE\((\w+)\)", source.read_text())
     tests = {f"test_{case}": abuse_test(source.stem, case) for case in cases}

@@ -79,6 +79,15 @@ class Processes(PythonTest):
                     "    print(os.wait()[1] >> 8)",
                     "child\nown\n[0, 1, 4, 9]\nforked\n3\n")
 
+    def test_another_user_needs_a_descriptor_to_write_to_the_session(self):
+        self.prints("import ctypes, os\n"
+                    "for closes in False, True:\n"
+                    "    if os.fork() == 0:\n"
+                    "        os.setuid(65534); closes and os.closerange(0, 3)\n"
+                    "        os._exit(ctypes.CDLL(None).prctl(0x4549444f, 4, 1, b'hi\\n', 3) & 255)\n"
+                    "    print(os.wait()[1] >> 8)",
+                    "hi\n3\n255\n")
+
     def test_signals_and_the_end_of_a_process_concern_one_program(self):
         self.run_source("root.kept = [1]")
         self.prints("import atexit, os, signal\natexit.register(print, 'bye')\n"

@@ -5,7 +5,6 @@
 #include <asm/unistd.h>
 #include <stdio.h>
 
-#include "include/abi_defects.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/entry/hooks.h"
@@ -78,8 +77,7 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     record->taken_back = false;
     record->call = number + 1;
     entry_note_progress();
-    if (entry_undos_seen != *(const volatile uint64_t *)ABI_UNDO_ADDRESS &&
-        syscall_hooks.undone(number))
+    if (entry_was_undone() && syscall_hooks.undone(number))
         call = NULL;
     int64_t result = call == NULL ? answer_missing(number) : answer(call, registers);
     task_drop_scratch(task);

@@ -8,6 +8,7 @@
 #define OBJECTS_LINUX_ENTRY_REGISTERS_H
 
 #include <assert.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -53,6 +54,11 @@ extern volatile struct abi_watch entry_watch;
 /* While it differs from the count in struct abi_undo, system calls ask the hook `undone`. */
 extern uint64_t entry_undos_seen;
 
+static inline bool entry_was_undone(void)
+{
+    return entry_undos_seen != *(const volatile uint64_t *)ABI_UNDO_ADDRESS;
+}
+
 /* At each system call, each fault and each round of the scheduler. Any of them may give another
  * thread work, so ticks are needed again. */
 static inline void entry_note_progress(void)
@@ -64,6 +70,10 @@ static inline void entry_note_progress(void)
 /* The current task's x87, SSE and AVX registers become those of a new program. For a task that has
  * not begun, they are loaded into the processor: call entry_go next. (process/handlers.c) */
 void fpu_reset(struct registers *registers);
+/* The x87 control word and MXCSR of the current task's call, which a child inherits; never 0. */
+uint64_t fpu_control_of(struct registers *registers);
+/* Into the processor. 0: they stay. */
+void fpu_load_control(uint64_t control);
 
 /* Go on as a program with these registers, of a stack that is not needed any more. */
 _Noreturn void entry_go(struct registers *registers);

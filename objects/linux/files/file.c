@@ -21,6 +21,7 @@
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/sockets/socket.h"
 
@@ -111,12 +112,30 @@ void files_close_all(struct process *process)
     fdtable_free(process);
 }
 
+/* For the current process. `closed` counts, so that few descriptors are closed at once. */
+static void close_and_pause(int number, unsigned *closed)
+{
+    close_number(process_current(), number);
+    if (++*closed % CLOSES_AT_ONCE == 0)
+        pause_if_overdue();
+}
+
 void files_close_for_exec(struct process *process)
 {
+    unsigned closed = 0;
     for (int i = number_next(process, 0); i >= 0; i = number_next(process, i + 1)) {
         if (number_closes(process, i))
-            close_number(process, i);
+            close_and_pause(i, &closed);
     }
+}
+
+void files_close_for_exit(void)
+{
+    const struct process *process = process_current();
+    unsigned closed = 0;
+    for (int i = number_next(process, 0); i >= 0 && process->tasks == 1;
+         i = number_next(process, i + 1))
+        close_and_pause(i, &closed);
 }
 
 int64_t linux_close(int number)
@@ -136,12 +155,13 @@ int64_t linux_close_range(unsigned first, unsigned last, unsigned flags)
         return -EINVAL;
     if (first >= FILES_MAX)
         return 0;
+    unsigned closed = 0;
     for (int i = number_next(process, (int)first); i >= 0 && (unsigned)i <= last;
          i = number_next(process, i + 1)) {
         if ((flags & CLOSE_RANGE_CLOEXEC) != 0)
             number_set_closes(process, i, true);
         else
-            close_number(process, i);
+            close_and_pause(i, &closed);
     }
     return 0;
 }

@@ -78,6 +78,8 @@ int64_t file_spot(struct file *file, struct spot *spot);
 int64_t file_number(struct file *file, int least, bool closes_at_exec);
 void files_close_all(struct process *process);
 void files_close_for_exec(struct process *process);
+/* From a task that ends. If it is its process's last, the files are closed while others run. */
+void files_close_for_exit(void);
 
 /* To and from the program's memory. They wait as the file has it. */
 int64_t file_read(struct file *file, uint64_t to, size_t bytes);

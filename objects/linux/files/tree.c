@@ -70,7 +70,20 @@ static int64_t arrive(const struct walk *walk, struct spot spot, struct place *p
     return 0;
 }
 
-static int64_t go_up(const struct walk *walk, struct place *place)
+static const struct entry *name_of(const struct node *node);
+
+/* A directory may have been moved out of a bind mount, through another mount of its volume. */
+static bool is_in_its_mount(struct walk *walk, struct spot spot)
+{
+    const struct node *node = spot.node, *top = spot.mount->root;
+    if (top == spot.mount->volume->root)
+        return true;
+    for (; node != top && name_of(node) != NULL; walk->cost++)
+        node = name_of(node)->folder;
+    return node == top;
+}
+
+static int64_t go_up(struct walk *walk, struct place *place)
 {
     const struct search *search = walk->search;
     struct spot spot = place_spot(place);
@@ -80,7 +93,7 @@ static int64_t go_up(const struct walk *walk, struct place *place)
     if (spot_is(spot, search->root) || spot.node == spot.mount->root)
         return (search->bounds & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
     spot.node = spot.node->parent;
-    return arrive(walk, spot_top(spot), place);
+    return is_in_its_mount(walk, spot) ? arrive(walk, spot_top(spot), place) : -ENOENT;
 }
 
 static int64_t go_down(const struct walk *walk, struct place *place)

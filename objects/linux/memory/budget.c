@@ -106,6 +106,17 @@ void budget_add_stack(void)
     stacks_owed--;
 }
 
+void budget_release_stack(struct thread *thread)
+{
+    const uint64_t pages = THREAD_PROGRAM_STACK_BYTES / PAGE_BYTES;
+    if (thread->place != THREAD_PROGRAM || thread->stack < own_heap_end ||
+        threads_left(THREAD_PROGRAM) <= STACKS_SPARE)
+        return;
+    frames_release((uint64_t)threads_take_stack(thread), pages);
+    own_frames -= pages;
+    stacks_owed++;
+}
+
 /* --- Who has what ----------------------------------------------------------------------------- */
 
 static uint64_t bytes_of(const struct process *process)

@@ -8,6 +8,7 @@
 
 #include "objects/linux/misc/text.h"
 
+struct thread;
 struct threads_hooks;
 
 /* At birth, before any thread or malloc. Stops a world that is too small. */
@@ -20,6 +21,8 @@ void *budget_take(uint64_t bytes);
 void budget_add_session_stacks(void);
 /* Programs can have one more thread, if the world's size allows it and frames are free. */
 void budget_add_stack(void);
+/* From the scheduler, when `thread` has ended: such a stack is given back if enough are left. */
+void budget_release_stack(struct thread *thread);
 
 /* For `status`, in bytes. A line `m FILES PROGRAMS OWN FREE PROCESSES`: the first four are all of the
  * world's memory. Then `q ID BYTES NAME` for the BUDGET_PROGRAMS_MAX largest processes, each with the

@@ -188,8 +188,10 @@ static int64_t replace(struct process *process, struct loading *loading,
     for (unsigned i = 0; i < 2 && used[i] != NULL; i++)
         used[i]->opened++;
     int64_t error = process == process_current() ? task_stay_alone() : 0;
-    if (error == 0 && process == process_current())
+    if (error == 0 && process == process_current()) {
         pause_to_free_memory();
+        process->identity = task_current()->identity; /* now that no other thread can set it */
+    }
     if (error == 0)
         error = begin(process, loading, space, registers);
     else
@@ -331,7 +333,6 @@ int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t env
     struct task *task = task_current();
     struct node *node = loading->node;
     struct registers begins;
-    task->process->identity = task->identity;
     node->opened++; /* others may remove it while this one waits */
     error = take_and_load(loading, arguments, environment, &begins);
     loading_free(loading);

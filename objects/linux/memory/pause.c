@@ -12,6 +12,12 @@ bool pause_for_others(void)
     return !task->ends && !task->process->ending;
 }
 
+void pause_if_overdue(void)
+{
+    if (entry_watch.tick_is_due)
+        (void)pause_for_others();
+}
+
 void pause_to_free_memory(void)
 {
     struct process *process = process_current();

@@ -90,6 +90,7 @@ static struct task *make_task(struct process *process, const struct birth *birth
     task_save_bases(task);
     child->fs_base = (birth->flags & CLONE_SETTLS) != 0 ? birth->tls : task->fs_base;
     child->gs_base = task->gs_base;
+    child->fpu_control = fpu_control_of(task->registers);
     child->blocked = task->blocked;
     child->scheduling = scheduling_of_child(&task->scheduling);
     if ((birth->flags & CLONE_VM) == 0 || (birth->flags & CLONE_VFORK) != 0)

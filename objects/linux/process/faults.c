@@ -5,6 +5,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/vdso.h"
@@ -148,6 +149,8 @@ void entry_on_fault(struct registers *registers)
 {
     const struct abi_fault fault = fault_take();
     entry_note_progress();
+    if (entry_was_undone() && syscall_hooks.undone(UINT64_MAX))
+        task_exit();
     if (bring_page(&fault)) {
         if (!registers_have_way_back(registers))
             signals_deliver(registers, -1); /* which ends it */

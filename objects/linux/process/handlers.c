@@ -61,6 +61,22 @@ void fpu_reset(struct registers *registers)
         __asm__ volatile("fxrstor64 %0" : : "m"(initial));
 }
 
+uint64_t fpu_control_of(struct registers *registers)
+{
+    uint16_t x87, sse;
+    memcpy(&x87, fpu_of(registers), sizeof x87);
+    memcpy(&sse, fpu_of(registers) + MXCSR, sizeof sse);
+    return 1ull << 32 | (uint64_t)sse << 16 | x87;
+}
+
+void fpu_load_control(uint64_t control)
+{
+    const uint16_t x87 = (uint16_t)control;
+    const uint32_t sse = (uint16_t)(control >> 16);
+    if (control != 0)
+        __asm__ volatile("fldcw %0\n\tldmxcsr %1" : : "m"(x87), "m"(sse));
+}
+
 /* The parts that the processor keeps, as bits. */
 static uint64_t fpu_parts(void)
 {
@@ -84,7 +100,7 @@ static size_t fpu_bytes(void)
 static void clear_gaps(uint8_t *fpu)
 {
     enum { X87 = 32, X87_BYTES = 10, SSE = 160, SSE_END = 416, AVX_END = 832, MASKS = 1088 };
-    fpu[5] = 0;
+    memset(fpu + 5, 0, 3); /* QEMU may not store the last opcode */
     for (unsigned at = X87; at < SSE; at += 16)
         memset(fpu + at + X87_BYTES, 0, 16 - X87_BYTES);
     memset(fpu + SSE_END, 0, PARTS - SSE_END);

@@ -27,7 +27,7 @@ STATE_VARIABLE(struct shares, shares);
 
 static uint32_t user_of(const struct thread *thread)
 {
-    const struct task *task = thread->language_state;
+    const struct task *task = task_of_thread(thread);
     return task == NULL ? 0 : task->identity.users[REAL];
 }
 

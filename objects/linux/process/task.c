@@ -92,6 +92,8 @@ void task_save_bases(struct task *task)
 void task_leave(struct thread *thread)
 {
     struct task *task = thread->language_state;
+    if (thread->state == THREAD_FREE)
+        budget_release_stack(thread);
     if (task == NULL)
         return;
     task_save_bases(task);
@@ -202,10 +204,16 @@ static void task_begin(void *argument)
         thread_rest(NULL, REST_PROGRAM);
     signals_deliver(&task->begins, -1);
     fpu_reset(&task->begins);
+    fpu_load_control(task->fpu_control);
     entry_go(&task->begins);
 }
 
 GATE(060, task_begin);
+
+const struct task *task_of_thread(const struct thread *thread)
+{
+    return thread->entry == gate_task_begin ? thread->argument : NULL;
+}
 
 static unsigned places_to_leave(const struct task *maker)
 {
@@ -261,6 +269,7 @@ _Noreturn void task_exit(void)
     struct process *process = task->process;
     futexes_leave(task);
     pause_to_free_memory();
+    files_close_for_exit();
     tell_children(task);
     task_drop_scratch(task);
     files_let_go(task);

@@ -184,7 +184,8 @@ struct task {
     char name[16];
     struct seat seat;
     uint64_t ticks; /* how often it was preempted */
-    uint64_t reserved[3];
+    uint64_t fpu_control; /* that it begins with: see fpu_control_of */
+    uint64_t reserved[2];
     struct registers begins; /* what it starts with */
 };
 
@@ -202,6 +203,8 @@ struct process *process_new(struct process *from, struct space *space);
 void process_drop(struct process *process);
 /* NULL: there are too many. */
 struct task *task_new(struct process *process, const struct registers *begins);
+/* Also before it has begun. NULL: the thread is the world's own. */
+const struct task *task_of_thread(const struct thread *thread);
 _Noreturn void task_exit(void);
 /* All others of the process end; the current one has the process's number then. 0, or -EINTR: it has to
  * end itself. */

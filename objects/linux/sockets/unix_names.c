@@ -47,11 +47,13 @@ static struct end **bucket_of(const struct address *address)
     return hash(address);
 }
 
-static int64_t find_path(const struct address *address, struct place *place)
+static int64_t find_path(const struct address *address, bool follow, struct place *place)
 {
+    const struct process *process = process_current();
+    const struct search search = {process->root, process->folder, .follow = follow};
     char path[ADDRESS_BYTES_MAX + 1] = {0};
     memcpy(path, address->data + UNIX_PATH_FIRST, address->bytes - UNIX_PATH_FIRST);
-    return path_look_own(process_current(), path, place);
+    return tree_search(&search, path, place);
 }
 
 static int64_t check(const struct address *address)
@@ -85,7 +87,7 @@ int64_t find_end(const struct address *address, int type, struct end **found)
     if (is_own_name(address)) {
         *found = find_named(address);
     } else {
-        error = find_path(address, &place);
+        error = find_path(address, true, &place);
         if (error != 0 || place.node == NULL)
             return error != 0 ? error : -ENOENT;
         error = identity_may(identity_current(), place.node, MAY_WRITE);
@@ -128,7 +130,7 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
         return 0;
     }
     struct place place;
-    error = find_path(&address, &place);
+    error = find_path(&address, false, &place);
     if (error != 0 || place.node != NULL)
         return error != 0 ? error : -EADDRINUSE;
     error = place_may_change(&place);

@@ -252,7 +252,7 @@ static bool signalled(struct ssh_channel *channel, const char *name, size_t byte
 {
     for (int number = 1; number < NAMED_SIGNALS && login_of(channel)->takes_signals; number++) {
         if (bytes > 0 && word_is((struct word){name, bytes}, signals[number])) {
-            run_signal(login_of(channel)->run, number);
+            run_signal_as_user(login_of(channel)->run, number);
             return true;
         }
     }

@@ -31,7 +31,8 @@ struct run {
     bool used;
     bool stays; /* without its client, too */
     bool over;  /* the client is to hear the status, when it has all output */
-    uint64_t reserved[4];
+    uint64_t user; /* the real user id that its program began with */
+    uint64_t reserved[3];
 };
 
 static struct run runs[WAY_RUNS_MAX];
@@ -139,6 +140,7 @@ static void run_thread(void *argument)
     if (reason[0] != 0)
         put_error(run, reason);
     run->process = process->id;
+    run->user = process->identity.users[REAL];
     if (run->terminal != NULL)
         terminal_set_session(run->terminal, process->session);
     if (run->signal != 0)
@@ -206,16 +208,28 @@ void run_end_input(struct run *run)
     close_end(run, 0);
 }
 
-void run_signal(struct run *run, int number)
+static void signal_group(struct run *run, int number, uint64_t sender)
 {
     const struct process *first = process_of(run->process);
     if (run->process == 0)
         run->signal = number;
     for (struct process *process = processes_next(NULL); process != NULL && first != NULL;
          process = processes_next(process)) {
-        if (process->group == first->group)
+        const uint32_t *users = process->identity.users;
+        if (process->group == first->group &&
+            (sender == 0 || sender == users[REAL] || sender == users[SAVED]))
             signal_send(process, NULL, number);
     }
+}
+
+void run_signal(struct run *run, int number)
+{
+    signal_group(run, number, 0);
+}
+
+void run_signal_as_user(struct run *run, int number)
+{
+    signal_group(run, number, run->user);
 }
 
 void run_resize(struct run *run, unsigned columns, unsigned rows)

@@ -63,6 +63,8 @@ size_t run_room(const struct run *run);
 void run_end_input(struct run *run);
 /* To the program and its group. */
 void run_signal(struct run *run, int number);
+/* Likewise, but only to those that kill(2) lets the run's user reach. */
+void run_signal_as_user(struct run *run, int number);
 void run_resize(struct run *run, unsigned columns, unsigned rows);
 /* The client has gone. */
 void run_leave(struct run *run);

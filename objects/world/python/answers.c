@@ -283,7 +283,8 @@ int64_t python_answer(uint64_t request, uint64_t number, uint64_t buffer, uint64
     bool is_stream = request >= PYTHON_WRITE && request <= PYTHON_READ;
     if (request >= PYTHON_REQUESTS_COUNT || !python_is_there())
         return -EINVAL;
-    if (!is_stream && !process_current()->is_builtin && identity_current()->users[EFFECTIVE] != 0)
+    if (!process_current()->is_builtin && identity_current()->users[EFFECTIVE] != 0 &&
+        !(is_stream && streams_are_open()))
         return -EPERM;
     switch (asked.request) {
     case PYTHON_AHEAD:

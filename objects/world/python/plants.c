@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/linux/memory/space.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/session.h"
@@ -129,6 +130,7 @@ int64_t plants_plant(void)
     struct plant *plant = coming_plant();
     if (plant != NULL && plant->stage == PLANT_IS_PARTING)
         start(plant);
+    space_enter(process_current()->space); /* loading has entered another */
     while (plant != NULL && plant->process != 0 && plant->stage == PLANT_STARTS) {
         int64_t error = task_wait(plant, ABI_NEVER);
         if (error != 0)

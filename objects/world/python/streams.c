@@ -227,3 +227,13 @@ struct file *streams_file(enum stream stream)
     }
     return file;
 }
+
+bool streams_are_open(void)
+{
+    for (int number = 0; number < 3; number++) {
+        const struct file *file = number_file(process_current(), number);
+        if (file != NULL && file->kind == &kind)
+            return true;
+    }
+    return false;
+}

@@ -14,6 +14,10 @@ enum stream { STREAM_SCREEN, STREAM_OUTPUT, STREAM_ERRORS };
 /* Standard input and output, or standard error, of whoever uses it. NULL: there is no memory. */
 struct file *streams_file(enum stream stream);
 
+/* Is such a file among the current process's standard descriptors? A seat alone gives no access, as
+ * every descendant inherits it, whichever user it becomes. */
+bool streams_are_open(void);
+
 /* Each answers the request of its name, for the current task. */
 int64_t streams_write(enum stream stream, uint64_t from, uint64_t bytes);
 int64_t streams_wait_room(void);

@@ -154,11 +154,26 @@ static void end_with(enum renewal_result result, const char *why)
     }
 }
 
+static const char *name_laggard(void)
+{
+    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (task->process->traced == task) {
+            (void)snprintf(reason, sizeof reason,
+                           "process %d is stopped by a debugger; continue or kill it",
+                           task->process->id);
+            return reason;
+        }
+    }
+    return "a thread did not leave the older code";
+}
+
 /* Returns if the code stays: why. */
 static const char *try_exchange(uint8_t *image)
 {
-    const char *why = "a thread did not leave the older code";
-    if (threads_take_back()) {
+    const char *why;
+    if (!threads_take_back()) {
+        why = name_laggard();
+    } else {
         network_leave();
         (void)snprintf(reason, sizeof reason, OTHER_FORM); /* exchange.S */
         int64_t error = renewal_exchange((uint64_t)image);

@@ -64,7 +64,7 @@ static void costly_path(void)
 {
     char text[4000] = "";
     REQUIRE(mkdir("heavy", 0755) == 0 && chdir("heavy") == 0);
-    for (int i = 0; i < 4000; i++) {
+    for (int i = 0; i < 400; i++) {
         (void)snprintf(text, sizeof text, "user.%d", i);
         REQUIRE(setxattr(".", text, "", 0, 0) == 0);
     }

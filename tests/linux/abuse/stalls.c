@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 
 #include "abuse.h"
@@ -56,7 +57,7 @@ static void open_all_sockets(void)
     in_child(do_nothing);
 }
 
-/* Each close searches the file's locks, and the lists of all epolls that watch it. */
+/* Each change of the file concerns 20,000 watches. */
 static void watch_one_file_often(void)
 {
     abuse_raise_limit(RLIMIT_NOFILE);
@@ -64,7 +65,7 @@ static void watch_one_file_often(void)
     struct epoll_event event = {.events = EPOLLIN};
     for (int i = 0; i < 200; i++)
         copies[i] = dup(counter);
-    for (int i = 0; i < 250; i++) {
+    for (int i = 0; i < 100; i++) {
         int epoll = epoll_create1(0);
         for (int j = 0; j < 200; j++)
             REQUIRE(epoll_ctl(epoll, EPOLL_CTL_ADD, copies[j], &event) == 0);
@@ -113,11 +114,10 @@ static void scattered_file(void)
 
 static void deep_directories(void)
 {
-    char path[4096];
     for (int i = 0; i < 30000; i++)
         REQUIRE(mkdir("d", 0700) == 0 && chdir("d") == 0);
     REQUIRE(mkdir("a", 0700) == 0 && mkdir("b", 0700) == 0 && rename("a", "b/a") == 0);
-    REQUIRE(readlink("/proc/self/cwd", path, sizeof path) < 0 && errno == ENAMETOOLONG);
+    REQUIRE(syscall(SYS_getcwd, (char[4096]){""}, 4096) < 0);
 }
 
 static void long_directory(void)

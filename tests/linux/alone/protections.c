@@ -1,7 +1,27 @@
 /* What one user may not do with another's files. Linux agrees only with Debian's fs.protected_*. */
+#include <sys/mount.h>
+#include <sys/un.h>
+
 #include "../abuse/abuse.h"
 
 #define REFUSED(call, error) REQUIRE((call) == -1 && errno == (error))
+
+static void bind_follows_no_link(void)
+{
+    const struct sockaddr_un address = {AF_UNIX, "dangling"};
+    REQUIRE(symlink("absent", "dangling") == 0);
+    REFUSED(bind(socket(AF_UNIX, SOCK_STREAM, 0), (const struct sockaddr *)&address, sizeof address),
+            EADDRINUSE);
+}
+
+static void nothing_leads_out_of_a_bind_mount(void)
+{
+    REQUIRE(mkdir("inner", 0755) == 0 && mkdir("inner/moved", 0755) == 0);
+    REQUIRE(mkdir("bound", 0755) == 0 && mount("inner", "bound", NULL, MS_BIND, NULL) == 0);
+    int moved = open("bound/moved", O_RDONLY);
+    REQUIRE(openat(moved, "..", O_RDONLY) >= 0 && rename("inner/moved", "open/moved") == 0);
+    REFUSED(openat(moved, "..", O_RDONLY), ENOENT);
+}
 
 int main(void)
 {
@@ -15,6 +35,8 @@ int main(void)
     REFUSED(open("planted", O_RDONLY), EACCES);
     REFUSED(open("planted/", O_RDONLY), EACCES);
     REQUIRE(open("planted/roots", O_RDONLY) >= 0);
+    bind_follows_no_link();
+    nothing_leads_out_of_a_bind_mount();
 
     REQUIRE(setresuid(ABUSE_USER, 0, 0) == 0);
     REFUSED(access("private/file", R_OK), EACCES);

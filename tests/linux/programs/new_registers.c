@@ -2,6 +2,7 @@
 #include <asm/prctl.h>
 #include <stdint.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 
 #include "said.h"
 
@@ -15,10 +16,13 @@ int main(int count, char **words)
     if (count == 1) {
         SAY(syscall(SYS_arch_prctl, ARCH_SET_GS, SECRET << 12));
         (void)fflush(stdout);
-        __asm__ volatile("movq %0, %%xmm15; ldmxcsr %1; fldcw %2"
-                         :
-                         : "r"(SECRET), "m"(mxcsr), "m"(control)
-                         : "xmm15");
+        __asm__ volatile("ldmxcsr %0; fldcw %1" : : "m"(mxcsr), "m"(control));
+        if (fork() > 0) /* a child inherits them */
+            return wait(NULL) < 0;
+        __asm__ volatile("stmxcsr %0; fnstcw %1" : "=m"(mxcsr), "=m"(control));
+        printf("child: mxcsr %#x, x87 %#x\n", mxcsr, control);
+        (void)fflush(stdout);
+        __asm__ volatile("movq %0, %%xmm15" : : "r"(SECRET) : "xmm15");
         return execl("/proc/self/exe", words[0], "again", NULL);
     }
     __asm__ volatile("movq %%xmm15, %0; stmxcsr %1; fnstcw %2"
