@@ -218,7 +218,7 @@ void sim_boot(struct sim_node *node)
         .log = node_log_line,
         .restart = node_restart_asked,
         .reserve = node_reserve,
-        .world_elf = sim_world_elf,
+        .world_elf = sim_world_elf(node->sim),
         .world_elf_bytes = sim_world_elf_bytes(),
     };
     sim_disk_attach(node);

@@ -377,7 +377,7 @@ struct sim_state {
     uint64_t last_previous[SIM_CLIENTS];
     uint64_t keys[SIM_KEYS];         /* the sequence that wrote each key last */
 };
-extern const uint8_t sim_world_elf[];
+const uint8_t *sim_world_elf(const struct sim *sim);
 size_t sim_world_elf_bytes(void);
 void sim_world_attach(struct sim_node *node);
 /* Run the program for a bounded number of steps. Returns the virtual time that it took. */

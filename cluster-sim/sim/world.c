@@ -21,19 +21,31 @@ enum work_kind { WORK_PLACES, WORK_SILENT, WORK_WHOLE };
 
 /* -- an ELF that only lays out memory -- */
 
-const uint8_t sim_world_elf[2 * 4096] = {
-    [0] = 0x7f, 'E', 'L', 'F', 2, 1, 1, [16] = 2, [18] = 62, [20] = 1,
-    [25] = 0x00, [26] = 0x20, [27] = 0x10,       /* entry 0x10200000 */
-    [32] = 64, [54] = 56, [56] = 1,              /* one program header at 64 */
-    [64] = 1, [68] = 5, [73] = 0x10,             /* loadable, read and execute, file offset 4096 */
-    [82] = 0x20, [83] = 0x10,                    /* address 0x10200000 */
-    [97] = 0x10, [105] = 0x10, [113] = 0x10,     /* 4096 bytes in file and memory, aligned to 4096 */
-    [4096] = 0xf4,
+#define ELF_WITH(headers) \
+    [0] = 0x7f, 'E', 'L', 'F', 2, 1, 1, [16] = 2, [18] = 62, [20] = 1, \
+    [25] = 0x00, [26] = 0x20, [27] = 0x10,       /* entry 0x10200000 */ \
+    [32] = 64, [54] = 56, [56] = (headers),      /* program headers at 64 */ \
+    [64] = 1, [68] = 5, [73] = 0x10,             /* loadable, read and execute, file offset 4096 */ \
+    [82] = 0x20, [83] = 0x10,                    /* address 0x10200000 */ \
+    [97] = 0x10, [105] = 0x10, [113] = 0x10,     /* 4096 bytes in file and memory, aligned to 4096 */ \
+    [4096] = 0xf4
+
+static const uint8_t elf_of_version_1[2 * 4096] = {ELF_WITH(1)};
+static const uint8_t elf_of_version_2[2 * 4096] = {
+    ELF_WITH(2),
+    [120] = 4, [129] = 1, [152] = 24,            /* a note of 24 bytes at 256 */
+    [256] = 8, [260] = 4, [264] = ABI_NOTE_VERSION,
+    [268] = 'E', 'i', 'd', 'o', 'l', 'o', 'n', 0, ABI_VERSION_PROGRAMS,
 };
+
+const uint8_t *sim_world_elf(const struct sim *sim)
+{
+    return sim->defects ? elf_of_version_2 : elf_of_version_1;
+}
 
 size_t sim_world_elf_bytes(void)
 {
-    return sizeof sim_world_elf;
+    return sizeof elf_of_version_1;
 }
 
 /* The program's registers: what the kernel would keep of ring 3. */

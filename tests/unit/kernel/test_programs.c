@@ -343,6 +343,7 @@ static void test_programs_own_code_learns_that_a_tick_waits_for_it(void **state)
 
 static bool ticks(void)
 {
+    world_registers.keys = 0; /* as in a handler */
     (void)leave();
     programs_count_time(NULL, &world_registers, ABI_TICK_NS_MIN);
     return world_registers.rip == world_registers.tick_handler;
