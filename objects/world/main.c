@@ -12,6 +12,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/entry/registers.h"
+#include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
@@ -70,7 +71,8 @@ static bool poll_is_due(void)
 {
     return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() ||
            port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
-           dues_poll_is_due() || desktop_poll_is_due() || renewal_poll_is_due();
+           dues_poll_is_due() || desktop_poll_is_due() || renewal_poll_is_due() ||
+           dropping_is_due();
 }
 
 static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
@@ -91,6 +93,7 @@ static uint64_t poll(uint64_t now_ns)
         history_take();
     }
     budget_poll();
+    dropping_poll();
     arrival_poll();
     network_poll(now_ns);
     runs_poll();

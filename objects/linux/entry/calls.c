@@ -8,6 +8,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/entry/hooks.h"
+#include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/process/turns.h"
 
@@ -82,6 +83,7 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     int64_t result = call == NULL ? answer_missing(number) : answer(call, registers);
     task_drop_scratch(task);
     files_let_go(task);
+    dropping_finish();
     record->call = 0;
     record->again = record->taken_back &&
                     (result == -EINTR || result == -ERESTARTSYS || result == -ERESTARTNOHAND);

@@ -12,12 +12,14 @@
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 
@@ -304,6 +306,18 @@ int64_t file_set_bytes(struct node *node, uint64_t bytes)
     return 0;
 }
 
+/* Nothing is left to do in pieces for a length of 0. */
+static int64_t truncate_in_pieces(struct node *node, uint64_t bytes)
+{
+    node->opened++; /* others may remove it meanwhile */
+    if (bytes > 0)
+        dropping_shrink(node, bytes);
+    const int64_t result = file_set_bytes(node, bytes);
+    node->opened--;
+    node_release(node);
+    return result;
+}
+
 int64_t linux_truncate(uint64_t path, uint64_t bytes)
 {
     struct place place;
@@ -322,7 +336,7 @@ int64_t linux_truncate(uint64_t path, uint64_t bytes)
         return 0;
     if (error == 0 && place.node->device != NULL)
         error = -EINVAL;
-    return error != 0 ? error : file_set_bytes(place.node, bytes);
+    return error != 0 ? error : truncate_in_pieces(place.node, bytes);
 }
 
 int64_t linux_ftruncate(int number, uint64_t bytes)
@@ -330,7 +344,7 @@ int64_t linux_ftruncate(int number, uint64_t bytes)
     const struct file *file = with_content(number);
     if (file == NULL || (int64_t)bytes < 0 || (file->flags & O_ACCMODE) == O_RDONLY)
         return file_of(number) == NULL ? -EBADF : -EINVAL;
-    return file_set_bytes(file->node, bytes);
+    return truncate_in_pieces(file->node, bytes);
 }
 
 /* Pages for all of it, so that writing there does not fail later. What is known not to fit takes
@@ -339,15 +353,20 @@ static int64_t reserve(struct node *node, uint64_t first, uint64_t end)
 {
     uint64_t number = first / PAGE_BYTES, after = PAGE_UP(end) / PAGE_BYTES, lacks = after - number;
     for (uint64_t at = pages_next(&node->pages, number); at < after;
-         at = pages_next(&node->pages, at + 1))
-        lacks--;
+         at = pages_next(&node->pages, at + 1)) {
+        if (--lacks % DROP_PIECE_PAGES == 0)
+            pause_if_overdue();
+    }
     const struct volume *volume = volume_of(node);
     if (lacks > frames_free() ||
         (lacks > 0 && volume->pages_max != 0 && volume->pages + lacks > volume->pages_max))
         return -ENOSPC;
-    uint64_t own = PAGE_UP(node->bytes) / PAGE_BYTES, from = number > own ? number : own;
-    while (number < after && node_page(node, number, true) != 0)
-        number++;
+    const uint64_t lowest = number;
+    while (number < after && node_page(node, number, true) != 0) {
+        if (++number % DROP_PIECE_PAGES == 0)
+            pause_if_overdue();
+    }
+    uint64_t own = PAGE_UP(node->bytes) / PAGE_BYTES, from = lowest > own ? lowest : own;
     if (number < after && from < number)
         node_drop_pages(node, from, number);
     return number < after ? -ENOSPC : 0;
@@ -361,6 +380,8 @@ static void zero(struct node *node, uint64_t first, uint64_t end)
         next = PAGE_UP(at + 1) < end ? PAGE_UP(at + 1) : end;
         if (frame != 0)
             memset((char *)frame + at % PAGE_BYTES, 0, next - at);
+        if (next < end)
+            pause_if_overdue();
     }
 }
 
@@ -371,8 +392,10 @@ static void punch(struct node *node, uint64_t first, uint64_t end)
     zero(node, first, from < end ? from : end);
     if (from <= to)
         zero(node, to, end);
-    if (from < to)
+    if (from < to) {
+        dropping_punch(node, from / PAGE_BYTES, to / PAGE_BYTES);
         node_drop_pages(node, from / PAGE_BYTES, to / PAGE_BYTES);
+    }
 }
 
 static int64_t check_allocation(const struct file *file, int mode, int64_t offset, int64_t bytes)
@@ -394,10 +417,11 @@ static int64_t check_allocation(const struct file *file, int mode, int64_t offse
 
 int64_t linux_fallocate(int number, int mode, int64_t offset, int64_t bytes)
 {
-    const struct file *file = file_of(number);
+    struct file *file = file_of(number);
     int64_t error = check_allocation(file, mode, offset, bytes);
     if (error != 0)
         return error;
+    file_hold(file);
     struct node *node = file->node;
     uint64_t first = (uint64_t)offset, end = first + (uint64_t)bytes;
     bool punches = (mode & FALLOC_FL_PUNCH_HOLE) != 0, zeroes = (mode & FALLOC_FL_ZERO_RANGE) != 0;
@@ -414,7 +438,7 @@ int64_t linux_fallocate(int number, int mode, int64_t offset, int64_t bytes)
         punch(node, first, end);
     if (zeroes)
         zero(node, first, end);
-    if (grows)
+    if (grows && end > node->bytes && (node->seals & F_SEAL_GROW) == 0) /* others may have run */
         (void)node_resize(node, end);
     written(node);
     inotify_notify(node, IN_MODIFY);

@@ -303,7 +303,11 @@ int64_t file_wait_for_change(struct file *file, uint64_t deadline_ns)
 bool file_pause(struct file *file, uint64_t done, uint64_t moved)
 {
     const struct task *task = task_current();
-    if (done / READ_PIECE_BYTES == (done - moved) / READ_PIECE_BYTES || !thread_yield_is_due())
+    /* A key at a terminal can cost as much as a page of a file. Short writes stay whole. */
+    const bool is_overdue =
+        entry_watch.tick_is_due && S_ISCHR(file->kind->mode) && done > PIPE_WHOLE_BYTES;
+    if ((done / READ_PIECE_BYTES == (done - moved) / READ_PIECE_BYTES && !is_overdue) ||
+        !thread_yield_is_due())
         return true;
     file_hold(file);
     thread_yield();

@@ -88,6 +88,7 @@ static int64_t list_folder(int number, uint64_t at, unsigned bytes, bool old)
         return -ENOENT;
     if (node_operations_of(folder)->list != NULL)
         node_operations_of(folder)->list(folder);
+    bytes = bytes < LISTED_BYTES_MAX ? bytes : LISTED_BYTES_MAX;
     struct list list = {.at = at, .room = bytes, .old = old};
     put_all(&list, file);
     node_note_access(folder);

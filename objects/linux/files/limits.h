@@ -22,6 +22,8 @@
 #define CALL_BYTES_MAX 0x7ffff000u  /* that one call reads or writes, as on Linux */
 #define PIECES_MAX 1024             /* of memory that one call names, likewise */
 #define READ_PIECE_BYTES (1u << 20) /* between two of them others run; a pipe has no more */
+#define DROP_PIECE_PAGES 1024u      /* of a file, that are given back before others may run */
+#define LISTED_BYTES_MAX (128u << 10) /* of a directory, that one call returns */
 #define CLOSES_AT_ONCE 64           /* of descriptors, before others may run */
 #define PIPE_BYTES 65536u           /* as Linux has it, */
 #define PIPE_BYTES_MAX 1048576u     /* ... and so much for who has no special right */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
@@ -46,7 +47,8 @@ void node_note_access(struct node *node)
 static void drop_pages(struct node *node, uint64_t first, uint64_t end)
 {
     uint64_t before = node->pages.count;
-    pages_drop(&node->pages, first, end);
+    if (first != 0 || end != PAGES_NONE || !dropping_defer(&node->pages))
+        pages_drop(&node->pages, first, end);
     if (node->volume != NULL)
         node->volume->pages -= before - node->pages.count;
 }

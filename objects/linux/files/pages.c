@@ -101,6 +101,8 @@ static void drop(struct pages *pages, uint64_t *slot, uint32_t level, uint64_t f
     uint64_t *table = (uint64_t *)*slot, below = level == 0 ? 1 : pages_below(level - 1);
     bool is_used = false;
     for (uint64_t i = 0; i < SLOTS && level > 0; i++) {
+        if (table[i] == 0)
+            continue;
         uint64_t begins = i * below, from = first > begins ? first - begins : 0;
         if (from < below && end > begins)
             drop(pages, &table[i], level - 1, from, end - begins < below ? end - begins : below,
@@ -124,6 +126,27 @@ void pages_drop(struct pages *pages, uint64_t first, uint64_t end)
         frames_release(run.first, run.count);
     if (pages->root == 0)
         pages->levels = 0;
+}
+
+/* As pages_tail, below `slot`; PAGES_NONE: *count is not used up. It calls itself once a level. */
+// NOLINTNEXTLINE(misc-no-recursion)
+static uint64_t find_tail(uint64_t slot, uint32_t level, uint64_t *count)
+{
+    const uint64_t *table = (const uint64_t *)slot;
+    for (uint64_t i = level == 0 ? 0 : SLOTS; i-- > 0;) {
+        const uint64_t found = table[i] == 0 ? PAGES_NONE : find_tail(table[i], level - 1, count);
+        if (found != PAGES_NONE)
+            return i * pages_below(level - 1) + found;
+    }
+    return --*count == 0 ? 0 : PAGES_NONE;
+}
+
+uint64_t pages_tail(const struct pages *pages, uint64_t count)
+{
+    if (pages->root == 0 || pages->levels <= 1)
+        return 0;
+    const uint64_t found = find_tail(pages->root, pages->levels, &count);
+    return found == PAGES_NONE ? 0 : found;
 }
 
 uint64_t pages_next(const struct pages *pages, uint64_t number)

@@ -26,6 +26,9 @@ uint64_t pages_take(struct pages *pages, uint64_t number);
 void pages_drop(struct pages *pages, uint64_t first, uint64_t end);
 /* The first page from `number` on that is there. PAGES_NONE: there is none. */
 uint64_t pages_next(const struct pages *pages, uint64_t number);
+/* The number of the `count`th page from the end, where a table counts as a page too. 0: there are
+ * no more than that, or all fit one table. */
+uint64_t pages_tail(const struct pages *pages, uint64_t count);
 /* How many are there. */
 uint64_t pages_of_all_files(void);
 

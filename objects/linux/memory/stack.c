@@ -26,6 +26,8 @@ static uint64_t features(void)
 struct writer {
     uint64_t at;
     bool failed;
+    unsigned word_count; /* gathered, as each copy to a program has a cost of its own */
+    uint64_t words[128];
 };
 
 static uint64_t put(struct writer *writer, const void *from, size_t bytes)
@@ -36,10 +38,19 @@ static uint64_t put(struct writer *writer, const void *from, size_t bytes)
 }
 
 /* From here on upwards. */
+static void flush_words(struct writer *writer)
+{
+    const size_t bytes = writer->word_count * sizeof *writer->words;
+    writer->failed = !program_give(writer->at, writer->words, bytes) || writer->failed;
+    writer->at += bytes;
+    writer->word_count = 0;
+}
+
 static void put_word(struct writer *writer, uint64_t word)
 {
-    writer->failed = !program_give(writer->at, &word, sizeof word) || writer->failed;
-    writer->at += sizeof word;
+    if (writer->word_count == sizeof writer->words / sizeof *writer->words)
+        flush_words(writer);
+    writer->words[writer->word_count++] = word;
 }
 
 /* Addresses of the texts, which stand from `at` on; a zero behind the arguments and behind all. */
@@ -108,6 +119,7 @@ int64_t stack_make(struct process *process, const struct start *start)
     uint64_t first = (writer.at - words * sizeof words - sizeof facts) & ~15ull;
     writer.at = first;
     put_addresses(&writer, start, texts);
+    flush_words(&writer);
     process->facts[0] = writer.at;
     process->facts[1] = writer.at + sizeof facts;
     writer.failed = !program_give(writer.at, facts, sizeof facts) || writer.failed;

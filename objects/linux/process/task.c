@@ -8,6 +8,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/pause.h"
@@ -270,6 +271,8 @@ _Noreturn void task_exit(void)
     futexes_leave(task);
     pause_to_free_memory();
     files_close_for_exit();
+    if (process->tasks == 1)
+        dropping_finish();
     tell_children(task);
     task_drop_scratch(task);
     files_let_go(task);

@@ -15,6 +15,7 @@
 #include "objects/core/history.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/entry/hooks.h"
+#include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
@@ -203,6 +204,8 @@ static uint64_t poll(uint64_t now_ns)
         threads_let_go_on();
     }
     budget_poll();
+    while (dropping_is_due())
+        dropping_poll();
     network_poll(now_ns);
     shares_poll(now_ns);
     uint64_t due_ns = signals_poll(now_ns);
@@ -412,6 +415,8 @@ static void remove_all(void)
     CHECK(processes_next(NULL) == NULL);
     remove_files();
     remove_keyed();
+    while (dropping_is_due())
+        dropping_poll();
 }
 
 void hosted_keep(void)

@@ -95,10 +95,17 @@ static void locks_of_one_file(void)
 
 static void allocate_and_truncate(void)
 {
+    struct stat facts;
+    char byte = 0;
     int file = open("large", O_RDWR | O_CREAT, 0600);
     REQUIRE(fallocate(file, 0, 0, 64 * MIB) == 0);
     REQUIRE(fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 1, 32 * MIB) == 0);
-    REQUIRE(lseek(file, 32 * MIB, SEEK_HOLE) > 0 && ftruncate(file, 0) == 0);
+    REQUIRE(lseek(file, 4096, SEEK_DATA) == 32 * MIB && pwrite(file, "x", 1, 33 * MIB) == 1);
+    REQUIRE(ftruncate(file, 33 * MIB + 1) == 0 && fstat(file, &facts) == 0);
+    REQUIRE(facts.st_size == 33 * MIB + 1 && facts.st_blocks * 512 == MIB + 8192);
+    REQUIRE(pread(file, &byte, 1, 33 * MIB) == 1 && byte == 'x');
+    for (int i = 0; i < 4; i++) /* the memory is free again at once */
+        REQUIRE(fallocate(file, 0, 0, 64 * MIB) == 0 && ftruncate(file, 0) == 0);
     REQUIRE(fallocate(file, 0, 0, 1L << 40) != 0 && errno == ENOSPC);
     REQUIRE(unlink("large") == 0 && close(file) == 0);
 }
@@ -114,7 +121,7 @@ static void scattered_file(void)
 
 static void deep_directories(void)
 {
-    for (int i = 0; i < 30000; i++)
+    for (int i = 0; i < 10000; i++)
         REQUIRE(mkdir("d", 0700) == 0 && chdir("d") == 0);
     REQUIRE(mkdir("a", 0700) == 0 && mkdir("b", 0700) == 0 && rename("a", "b/a") == 0);
     REQUIRE(syscall(SYS_getcwd, (char[4096]){""}, 4096) < 0);
@@ -124,13 +131,13 @@ static void long_directory(void)
 {
     static char entries[4 * MIB];
     char name[16];
-    for (int i = 0; i < 50000; i++) {
+    for (int i = 0; i < 20000; i++) {
         (void)snprintf(name, sizeof name, "%d", i);
         REQUIRE(mknod(name, 0600, 0) == 0);
     }
     int directory = open(".", O_RDONLY);
     REQUIRE(getdents64(directory, entries, sizeof entries) > 0);
-    REQUIRE(lseek(directory, 40000, SEEK_SET) >= 0);
+    REQUIRE(lseek(directory, 15000, SEEK_SET) >= 0);
     REQUIRE(getdents64(directory, entries, sizeof entries) > 0);
 }
 

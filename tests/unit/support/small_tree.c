@@ -8,6 +8,7 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
@@ -75,6 +76,12 @@ uint64_t node_now_ns(void)
 void spaces_forget_file(const struct node *node)
 {
     (void)node;
+}
+
+bool dropping_defer(struct pages *pages)
+{
+    (void)pages;
+    return false;
 }
 
 void inotify_end_node(const struct node *node)

@@ -1,0 +1,26 @@
+/* Gives back the pages of large files in pieces, so that other threads run meanwhile. */
+#ifndef OBJECTS_LINUX_FILES_DROPPING_H
+#define OBJECTS_LINUX_FILES_DROPPING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct node;
+struct pages;
+
+/* For a caller that cannot pause: takes all of `pages`, which is empty afterwards. False: they are
+ * few, or there is no memory to note them; they stay as they are. */
+bool dropping_defer(struct pages *pages);
+/* In each round of the scheduler: gives back one piece of what was deferred. */
+void dropping_poll(void);
+bool dropping_is_due(void);
+/* From a task that may pause, at the end of a system call or of the task: gives back what it has
+ * deferred, so that its next call finds the memory free. */
+void dropping_finish(void);
+
+/* These pause, and the caller holds `node`. Each does all but the last piece of the work: of
+ * shrinking the file to `bytes`, and of making holes of the pages from `first` to before `end`. */
+void dropping_shrink(struct node *node, uint64_t bytes);
+void dropping_punch(struct node *node, uint64_t first, uint64_t end);
+
+#endif
