@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stddef.h>
 
+#include "drivers/processor.h"
 #include "include/abi.h"
 #include "kernel/space.h"
 #include "kernel/world_memory.h"
@@ -15,7 +16,9 @@ static_assert(offsetof(struct isolation_switch, closed) == SWITCH_CLOSED &&
                   offsetof(struct isolation_switch, to_close) == SWITCH_TO_CLOSE &&
                   offsetof(struct isolation_switch, frames) == SWITCH_FRAMES &&
                   offsetof(struct isolation_switch, entries) == SWITCH_ENTRIES &&
-                  offsetof(struct isolation_switch, offset_max) == SWITCH_OFFSET_MAX,
+                  offsetof(struct isolation_switch, offset_max) == SWITCH_OFFSET_MAX &&
+                  offsetof(struct isolation_switch, has_two_tlbs) == SWITCH_HAS_TWO_TLBS &&
+                  offsetof(struct isolation_switch, closing_address) == SWITCH_CLOSING_ADDRESS,
               "kernel/trap.S");
 static_assert(sizeof(struct abi_program) == 152 && offsetof(struct abi_program, rip) == 128,
               "kernel/trap.S");
@@ -33,6 +36,9 @@ void isolation_enter(const struct user_registers *registers, bool has_programs)
     /* Ring 3 may stand between its read of ABI_FLUSH_PAGE and the call, with a TLB that has lost
      * that page since. */
     to->is_fast = space != 0 && registers->isolated != 0 && registers->rax != ABI_CALL_LEAVE;
+    if (to->has_two_tlbs) {
+        invalidate_page(to->closed ? TLB_OF_PROGRAMS : TLB_OF_OWN_CODE);
+    }
     if (!to->flushes) {
         to->to_open = roots.open;
         to->to_close = roots.closed;
@@ -45,7 +51,7 @@ void isolation_enter(const struct user_registers *registers, bool has_programs)
     if (to->closed) {
         *to->first_entry = to->to_close;
     }
-    world_memory_settle(roots.open, to->closed && was_open);
+    world_memory_settle(roots.open, to->closed && was_open && !to->has_two_tlbs);
 }
 
 bool isolation_leave(void)

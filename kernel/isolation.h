@@ -4,12 +4,13 @@
  * Each address space has open and closed upper tables (kernel/space.h). A node switches between them
  * by one of two methods:
  *   - ABI_ISOLATION_ROOTS writes CR3. That is correct on every processor.
- *   - ABI_ISOLATION_FLUSH changes the first entry of the open root, and closing also executes
- *     `invlpg` of ABI_FLUSH_PAGE. QEMU then empties the TLB of ring 3, but keeps the kernel's and
- *     its jump cache. It is used only after isolation_choose has seen it work.
+ *   - ABI_ISOLATION_FLUSH changes the first entry of the open root, and executes `invlpg`. Our QEMU
+ *     then selects one of its two TLBs for ring 3 (TLB_OF_*). For another QEMU, closing invalidates
+ *     ABI_FLUSH_PAGE, which empties the TLB of ring 3, but keeps the kernel's and the jump cache.
+ *     Each is used only after isolation_choose has seen it work.
  *
  * Invariants:
- *   1. While `closed` is set, neither the tables nor the TLB map a page of the world's own memory.
+ *   1. While `closed` is set, neither the tables nor the TLB in use map a page of the world's own memory.
  *   2. Outside of user_enter, every root has its usual first entry.
  *
  * kernel/trap.S switches without leaving user_enter, so this file is also included by assembly. */
@@ -20,12 +21,18 @@
 #define SWITCH_CLOSED 0
 #define SWITCH_FLUSHES 1
 #define SWITCH_IS_FAST 2
+#define SWITCH_HAS_TWO_TLBS 3
 #define SWITCH_FIRST_ENTRY 8
 #define SWITCH_TO_OPEN 16
 #define SWITCH_TO_CLOSE 24
 #define SWITCH_FRAMES 32
 #define SWITCH_ENTRIES 40
 #define SWITCH_OFFSET_MAX 48
+#define SWITCH_CLOSING_ADDRESS 56
+
+/* Addresses for `invlpg` (cluster-sim/qemu-*.patch). */
+#define TLB_OF_PROGRAMS 0x4549444f00000000
+#define TLB_OF_OWN_CODE 0x4549444f00000001
 
 #ifndef __ASSEMBLER__
 
@@ -39,11 +46,13 @@ struct isolation_switch {
     bool closed;                    /* a program runs */
     bool flushes;                   /* the method is ABI_ISOLATION_FLUSH */
     bool is_fast;                   /* ABI_CALL_LEAVE may take its fast path */
+    bool has_two_tlbs;              /* one of them is filled only while `closed` is set */
     volatile uint64_t *first_entry; /* of the open root */
     uint64_t to_open, to_close;     /* values for that entry if `flushes`, otherwise for CR3 */
     const uint8_t *frames;          /* struct world_memory_map */
     const volatile uint64_t *entries;
     uint64_t offset_max; /* of a struct abi_program in the world's memory */
+    uint64_t closing_address; /* for `invlpg`, if `flushes` */
 };
 
 extern struct isolation_switch isolation_switch;

@@ -1,5 +1,5 @@
 /* Which method of kernel/isolation.h this node uses. The faster one relies on how QEMU's software
- * TLB treats large pages, which no manual promises, so it is tested at each boot. */
+ * TLB behaves, which no manual promises, so it is tested at each boot. */
 #include <string.h>
 
 #include "drivers/processor.h"
@@ -58,17 +58,20 @@ static bool far_returns_are_checked(void)
 }
 
 /* The pages are unmapped behind the back of world_memory.c, which would invalidate each of them. */
-static bool flush_works(volatile uint64_t *entries)
+static bool closing_works(volatile uint64_t *entries, uint64_t address)
 {
     bool works = true;
+    isolation_switch.closing_address = address;
+    invalidate_page(address == TLB_OF_PROGRAMS ? TLB_OF_OWN_CODE : address);
     for (uint32_t page = 1; page <= DATA_PAGES; page++) {
+        entries[page] |= ENTRY_PRESENT;
         works = works && ring_3_can_read(address_of(page));
     }
     works = works && ring_3_can_read(ABI_FLUSH_PAGE);
     for (uint32_t page = 1; page <= DATA_PAGES; page++) {
         entries[page] &= ~ENTRY_PRESENT;
     }
-    invalidate_page(ABI_FLUSH_PAGE);
+    invalidate_page(address);
     for (uint32_t page = 1; page <= DATA_PAGES; page++) {
         works = works && !ring_3_can_read(address_of(page));
     }
@@ -85,8 +88,11 @@ static unsigned try_emulator(const struct world_memory_map *map)
     memcpy(world_memory_page_frame(NULL, CODE_PAGE), code, sizeof code);
     unsigned method = ABI_ISOLATION_UNSAFE;
     if (far_returns_are_checked()) {
-        method = map->has_flush_page && flush_works(map->entries) ? ABI_ISOLATION_FLUSH
-                                                                  : ABI_ISOLATION_ROOTS;
+        const bool has_two = map->has_flush_page && closing_works(map->entries, TLB_OF_PROGRAMS);
+        const bool flushes =
+            has_two || (map->has_flush_page && closing_works(map->entries, ABI_FLUSH_PAGE));
+        isolation_switch.has_two_tlbs = has_two;
+        method = flushes ? ABI_ISOLATION_FLUSH : ABI_ISOLATION_ROOTS;
     }
     for (uint32_t page = 0; page <= DATA_PAGES; page++) {
         world_memory_page_remove(NULL, page);

@@ -144,7 +144,7 @@ syscall_leave:
     je 1f
     movq SWITCH(FIRST_ENTRY), %rax
     movq %rdx, (%rax)
-    movabsq $ABI_FLUSH_PAGE, %rax
+    movq SWITCH(CLOSING_ADDRESS), %rax
     invlpg (%rax)
     jmp 2f
 1:  movq %rdx, %cr3
@@ -180,6 +180,10 @@ syscall_foreign:
     movq SWITCH(FIRST_ENTRY), %rax  /* no TLB holds an absent entry, so opening needs no flush */
     pushq SWITCH(TO_OPEN)
     popq (%rax)
+    cmpb $0, SWITCH(HAS_TWO_TLBS)
+    je 2f
+    movabsq $TLB_OF_OWN_CODE, %rax
+    invlpg (%rax)
     jmp 2f
 1:  movq SWITCH(TO_OPEN), %rax
     movq %rax, %cr3
