@@ -243,7 +243,9 @@ int64_t linux_select(int count, uint64_t readable, uint64_t writable, uint64_t o
             return -EFAULT;
         if (time.s < 0 || time.ns < 0)
             return -EINVAL;
-        time = (struct linux_time){.s = time.s + time.ns / 1000000, .ns = time.ns % 1000000 * 1000};
+        if (__builtin_add_overflow(time.s, time.ns / 1000000, &time.s))
+            time.s = INT64_MAX;
+        time.ns = time.ns % 1000000 * 1000;
         deadline_ns = deadline_after(&time);
     }
     int64_t ready = select_until(count, (const uint64_t[]){readable, writable, odd}, deadline_ns);

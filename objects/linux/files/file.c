@@ -401,7 +401,7 @@ static int64_t write_all(struct file *file, const char *own, uint64_t from, size
             done += (size_t)taken;
             record->done += (size_t)taken;
             record->passed += (size_t)taken;
-            if (done >= bytes || !file_pause(file, done, (size_t)taken))
+            if (done >= bytes || taken == 0 || !file_pause(file, done, (size_t)taken))
                 return (int64_t)done;
             continue;
         }

@@ -11,9 +11,11 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
 
+/* The scheduler asks, too, for signal-driven I/O. It has no signals. */
 static uint64_t told_by(const struct file *file)
 {
-    return signals_waiting(task_current()) & *(const uint64_t *)file->state;
+    const struct task *task = task_current();
+    return task == NULL ? 0 : signals_waiting(task) & *(const uint64_t *)file->state;
 }
 
 /* As signalfd has it: number, error, code, process, user, number of a file, ... */

@@ -1,7 +1,8 @@
 /* Included before each source of the world that is compiled for the host (hosted.mk).
  *
  * The sources are unchanged. The instructions that would reach the host's kernel or change its
- * thread pointer become assembler macros, so no `syscall` instruction is left in them. */
+ * thread pointer or floating-point modes become assembler macros, so no `syscall` instruction is
+ * left in them. */
 #ifndef TESTS_FUZZ_HOSTED_SEAMS_H
 #define TESTS_FUZZ_HOSTED_SEAMS_H
 
@@ -20,7 +21,9 @@ __asm__(".macro syscall\n call hosted_syscall\n.endm\n"
         ".macro wrfsbase from\n movq \\from, hosted_bases(%rip)\n.endm\n"
         ".macro wrgsbase from\n movq \\from, hosted_bases+8(%rip)\n.endm\n"
         ".macro rdfsbase to\n movq hosted_bases(%rip), \\to\n.endm\n"
-        ".macro rdgsbase to\n movq hosted_bases+8(%rip), \\to\n.endm\n");
+        ".macro rdgsbase to\n movq hosted_bases+8(%rip), \\to\n.endm\n"
+        ".macro fldcw from\n.endm\n"
+        ".macro ldmxcsr from\n.endm\n");
 
 #undef __unused /* the C library's macro is a member's name in <asm/stat.h> */
 
