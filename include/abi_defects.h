@@ -15,8 +15,8 @@
 #define ABI_CALL_WATCH 21
 
 struct abi_watch {
-    uint32_t progress;       /* the world changes it */
-    uint32_t tick_is_due;    /* the kernel sets it when a tick has to wait for the world's own code */
+    uint32_t progress;    /* the world changes it */
+    uint32_t tick_is_due; /* the kernel sets it when a tick has to wait for the world's own code */
     uint64_t quiet_until_ns; /* before this time of ABI_CALL_CLOCK, a tick needs a waiting frame */
 };
 

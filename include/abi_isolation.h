@@ -25,7 +25,8 @@
 
 #define ABI_ISOLATION_ROOTS 1 /* two sets of page tables, and a write of CR3 each way */
 #define ABI_ISOLATION_FLUSH 2 /* one entry is changed; QEMU's TLB is switched or flushed */
-#define ABI_ISOLATION_UNSAFE 3 /* as ROOTS, but the emulator lets ring 3 reach the kernel's memory */
+#define ABI_ISOLATION_UNSAFE \
+    3 /* as ROOTS, but the emulator lets ring 3 reach the kernel's memory */
 
 /* A read-only large page that only the world's own code can read; its content means nothing. Once
  * QEMU's TLB of ring 3 has held it, `invlpg` of it empties that TLB and no other. On an older kernel

@@ -51,7 +51,7 @@ struct isolation_switch {
     uint64_t to_open, to_close;     /* values for that entry if `flushes`, otherwise for CR3 */
     const uint8_t *frames;          /* struct world_memory_map */
     const volatile uint64_t *entries;
-    uint64_t offset_max; /* of a struct abi_program in the world's memory */
+    uint64_t offset_max;      /* of a struct abi_program in the world's memory */
     uint64_t closing_address; /* for `invlpg`, if `flushes` */
 };
 

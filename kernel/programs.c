@@ -404,7 +404,8 @@ static void tick(struct node *node, struct user_registers *registers,
     const uint32_t is_due = 1;
     if (!user_is_foreign(registers)) {
         if (registers->watch_at != 0 && watched->tick_is_due == 0) {
-            (void)node_world_give(node, registers->watch_at + offsetof(struct abi_watch, tick_is_due),
+            (void)node_world_give(node,
+                                  registers->watch_at + offsetof(struct abi_watch, tick_is_due),
                                   &is_due, sizeof is_due);
         }
     } else if (!tick_is_needed(node, watched)) {

@@ -20,8 +20,8 @@
 
 enum {
     ENTRIES = 512,
-    NONE = 0,         /* in lists: entry 0 is not used */
-    LEVELS = 3,       /* tables above the last one */
+    NONE = 0,                  /* in lists: entry 0 is not used */
+    LEVELS = 3,                /* tables above the last one */
     TABLES_FIXED = 2 * LEVELS, /* that each space begins with */
     SPACE_HINTS = 1021,
     /* What one instruction can touch must fit beside the fixed ones: eight pages in eight places. */
@@ -31,10 +31,10 @@ enum {
 static_assert(SPACE_TABLES_MIN >= TABLES_LEAST + 1, "each instruction comes to its end");
 
 struct space {
-    uint64_t root;  /* in the world; meaningless if `first` is NONE */
-    uint64_t used;  /* the higher, the later it was entered */
-    uint32_t life;  /* grows when it is dropped */
-    uint32_t first; /* its tables; NONE: there is no such space */
+    uint64_t root;                         /* in the world; meaningless if `first` is NONE */
+    uint64_t used;                         /* the higher, the later it was entered */
+    uint32_t life;                         /* grows when it is dropped */
+    uint32_t first;                        /* its tables; NONE: there is no such space */
     uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
 };
 

@@ -102,8 +102,7 @@ const struct help_topic help_topics[] = {
           "small"},
          {"--env NAME=VALUE", "environment variable for the world's programs; may be repeated",
           "none"},
-         {"--protection-keys", "not needed: processes are always isolated", NULL},
-         PLACE_OPTIONS),
+         {"--protection-keys", "not needed: processes are always isolated", NULL}, PLACE_OPTIONS),
      .example = "create demo --system debian --world-memory 2048"},
     {.name = "deploy",
      .details = "For a cluster that was created with --hosts. Runs `node install` on each HOST, or "

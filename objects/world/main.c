@@ -61,11 +61,13 @@ extern const struct port_service port_greeting, port_program, port_plain, port_s
     port_renew, port_sessions, port_new_session, port_system_files, port_no_exec, port_user,
     port_settings;
 const struct port_service *const port_services[] = {
-    &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
-    &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
-    &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
-    &port_ssh,          &port_no_exec, &port_web,      &port_user,     &port_settings,
-    NULL};
+    &port_greeting,    &port_program,      &port_plain,
+    &port_system,      &port_more_files,   &port_tar,
+    &port_session,     &port_terminal,     &port_sessions,
+    &port_new_session, &port_system_files, &port_exec,
+    &port_calls,       &port_trace,        &port_renew,
+    &port_ssh,         &port_no_exec,      &port_web,
+    &port_user,        &port_settings,     NULL};
 
 static bool poll_is_due(void)
 {

@@ -84,7 +84,7 @@ class Processes(PythonTest):
                     "for closes in False, True:\n"
                     "    if os.fork() == 0:\n"
                     "        os.setuid(65534); closes and os.closerange(0, 3)\n"
-                    "        os._exit(ctypes.CDLL(None).prctl(0x4549444f, 4, 1, b'hi\\n', 3) & 255)\n"
+                    "        os._exit(ctypes.CDLL(None).prctl(0x4549444f, 4, 1, b'hi\\n', 3))\n"
                     "    print(os.wait()[1] >> 8)",
                     "hi\n3\n255\n")
 

@@ -63,7 +63,8 @@ static int64_t answer(linux_call *call, const struct registers *registers)
 static int64_t answer_missing(uint64_t number)
 {
     if (number == ABI_PROGRAM_CLOCK || number == ABI_PROGRAM_WALL_CLOCK)
-        return abi_call(number == ABI_PROGRAM_CLOCK ? ABI_CALL_CLOCK : ABI_CALL_WALL_CLOCK, 0, 0, 0);
+        return abi_call(number == ABI_PROGRAM_CLOCK ? ABI_CALL_CLOCK : ABI_CALL_WALL_CLOCK, 0, 0,
+                        0);
     return -ENOSYS;
 }
 

@@ -19,15 +19,15 @@
 #define CIRCLE_MAX 10 /* processes that wait for each other's locks; Linux looks as far */
 
 /* Of open files; processes have their numbers in process/limits.h. */
-#define CALL_BYTES_MAX 0x7ffff000u  /* that one call reads or writes, as on Linux */
-#define PIECES_MAX 1024             /* of memory that one call names, likewise */
-#define READ_PIECE_BYTES (1u << 20) /* between two of them others run; a pipe has no more */
-#define DROP_PIECE_PAGES 1024u      /* of a file, that are given back before others may run */
+#define CALL_BYTES_MAX 0x7ffff000u    /* that one call reads or writes, as on Linux */
+#define PIECES_MAX 1024               /* of memory that one call names, likewise */
+#define READ_PIECE_BYTES (1u << 20)   /* between two of them others run; a pipe has no more */
+#define DROP_PIECE_PAGES 1024u        /* of a file, that are given back before others may run */
 #define LISTED_BYTES_MAX (128u << 10) /* of a directory, that one call returns */
-#define CLOSES_AT_ONCE 64           /* of descriptors, before others may run */
-#define PIPE_BYTES 65536u           /* as Linux has it, */
-#define PIPE_BYTES_MAX 1048576u     /* ... and so much for who has no special right */
-#define PIPE_WHOLE_BYTES 4096u      /* what others write never stands within so much */
-#define AIO_RESULTS_MAX 65536u      /* that all contexts of io_setup have room for, likewise */
+#define CLOSES_AT_ONCE 64             /* of descriptors, before others may run */
+#define PIPE_BYTES 65536u             /* as Linux has it, */
+#define PIPE_BYTES_MAX 1048576u       /* ... and so much for who has no special right */
+#define PIPE_WHOLE_BYTES 4096u        /* what others write never stands within so much */
+#define AIO_RESULTS_MAX 65536u        /* that all contexts of io_setup have room for, likewise */
 
 #endif

@@ -51,8 +51,8 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits
 #define SESSIONS_HEAP_BYTES_MIN \
     (48ull << 20) /* of such a one that has sessions: their stacks take 3 */
 #define FEW_THREADS_FIRST \
-    32u /* ... it has so many stacks at once, the others when they are needed */
-#define STACKS_SPARE 64          /* more unused ones go back to the free frames */
+    32u                 /* ... it has so many stacks at once, the others when they are needed */
+#define STACKS_SPARE 64 /* more unused ones go back to the free frames */
 #define SSH_BYTES (2u << 20)     /* for its clients: some thirty connections of one ssh */
 #define SCREENS_BYTES (2u << 20) /* for pictures of sessions' screens: up to 300x90 */
 #define BUDGET_PROGRAMS_MAX 16   /* that `status` names: they fit a screen */

@@ -23,12 +23,12 @@
  * others do, as the C library's threads depend on them. */
 #define SIGNALS_ALL_MAX 32768
 #define SIGNALS_SURE 8
-#define SIGNALS_A_TURN 32     /* that a task takes at once: each is a search of its queue */
-#define COPY_PAGES_A_TURN 256 /* of another process's memory */
-#define GROUPS_MAX 32         /* of a task, besides its own: they are copied with each fork */
-#define ROBUST_LOCKS_MAX 2048 /* that an ended thread held: Linux looks at so many, too */
-#define SHARES_MAX 64         /* users whose use of the processor is remembered at a time */
-#define TURN_NS 10000000ull   /* for which a task computes while others want to */
+#define SIGNALS_A_TURN 32          /* that a task takes at once: each is a search of its queue */
+#define COPY_PAGES_A_TURN 256      /* of another process's memory */
+#define GROUPS_MAX 32              /* of a task, besides its own: they are copied with each fork */
+#define ROBUST_LOCKS_MAX 2048      /* that an ended thread held: Linux looks at so many, too */
+#define SHARES_MAX 64              /* users whose use of the processor is remembered at a time */
+#define TURN_NS 10000000ull        /* for which a task computes while others want to */
 #define TURN_ALONE_NS 100000000ull /* ... while none does */
 /* Others have computed for half of what the kernel allows an epoch; closing one may take a pause. */
 #define TURN_EPOCH_NS 50000000ull

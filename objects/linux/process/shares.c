@@ -14,10 +14,10 @@ struct share {
 };
 
 struct shares {
-    bool is_contended;   /* several users waited in the last round, */
-    bool is_charged;     /* ... and a thread of `turn_user` ran then */
+    bool is_contended; /* several users waited in the last round, */
+    bool is_charged;   /* ... and a thread of `turn_user` ran then */
     uint32_t turn_user;
-    uint32_t used;       /* no entry behind so many has a lead */
+    uint32_t used; /* no entry behind so many has a lead */
     uint64_t round_ns;
     struct share entries[SHARES_MAX];
     uint64_t reserved[4];

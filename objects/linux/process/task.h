@@ -140,7 +140,7 @@ struct call_record {
     uint64_t done;        /* bytes that it has taken or given */
     uint64_t passed;      /* ... of them those that the call, made again, has skipped */
     uint32_t proc_listed, proc_removed; /* work spent on directories of /proc (procfs/limits.h) */
-    uint64_t call;        /* its number plus 1; 0: the task is in none */
+    uint64_t call;                      /* its number plus 1; 0: the task is in none */
     uint64_t reserved[6];
 };
 
@@ -183,7 +183,7 @@ struct task {
     struct abi_fault fault; /* the last one that is a signal's */
     char name[16];
     struct seat seat;
-    uint64_t ticks; /* how often it was preempted */
+    uint64_t ticks;       /* how often it was preempted */
     uint64_t fpu_control; /* that it begins with: see fpu_control_of */
     uint64_t reserved[2];
     struct registers begins; /* what it starts with */

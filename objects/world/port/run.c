@@ -29,8 +29,8 @@ struct run {
     int signal;           /* came before it began; 0: none */
     int status;           /* as wait4 tells it, when it is over */
     bool used;
-    bool stays; /* without its client, too */
-    bool over;  /* the client is to hear the status, when it has all output */
+    bool stays;    /* without its client, too */
+    bool over;     /* the client is to hear the status, when it has all output */
     uint64_t user; /* the real user id that its program began with */
     uint64_t reserved[3];
 };

@@ -10,8 +10,9 @@ static void bind_follows_no_link(void)
 {
     const struct sockaddr_un address = {AF_UNIX, "dangling"};
     REQUIRE(symlink("absent", "dangling") == 0);
-    REFUSED(bind(socket(AF_UNIX, SOCK_STREAM, 0), (const struct sockaddr *)&address, sizeof address),
-            EADDRINUSE);
+    REFUSED(
+        bind(socket(AF_UNIX, SOCK_STREAM, 0), (const struct sockaddr *)&address, sizeof address),
+        EADDRINUSE);
 }
 
 static void nothing_leads_out_of_a_bind_mount(void)

@@ -18,7 +18,7 @@ enum { SPINNERS = 40, ROOT_TURNS = 10 };
 static volatile struct {
     int last;   /* the spinner that ran last */
     long turns; /* of all spinners */
-} *shared;
+} * shared;
 
 static _Noreturn void spin(int number)
 {

@@ -4,8 +4,8 @@ Redis has one connection for the whole time, and every answer is checked. While 
 place, root logs in, and for every eighth case the leader is killed.
 
 EIDOLON_ABUSE_KILLS=1 kills it in every case. EIDOLON_ABUSE=REGEX selects cases, and
-EIDOLON_ABUSE_NODES=1 runs them on one node. Each line of output ends with the longest time for which
-no program ran, if the nodes logged one of 100 ms or more.
+EIDOLON_ABUSE_NODES=1 runs them on one node. Each line of output ends with the longest time for
+which no program ran, if the nodes logged one of 100 ms or more.
 """
 
 import os
