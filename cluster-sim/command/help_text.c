@@ -236,8 +236,9 @@ const struct help_topic help_topics[] = {
      .options = OPTIONS({"--world-memory MIB", "the new size, at most 4096 (required)", NULL}),
      .example = "resize demo --world-memory 512"},
     {.name = "world isolation",
-     .details = "Isolation is on by default. Without it system calls are faster, but every program "
-                "can read and change all memory of the world. It takes effect at once.",
+     .details =
+         "Isolation is on by default. Without it system calls are a little faster, but every "
+         "program can read and change all memory of the world. It takes effect at once.",
      .example = "world isolation demo off"},
     {.name = "world acknowledge",
      .details = "A world counts as damaged after a system call was abandoned half done. This "

@@ -148,6 +148,10 @@ static enum outcome check_value(const char *what, size_t what_bytes, const char 
                                 const char *kind, size_t kind_bytes)
 {
     if (is_choice(kind, kind_bytes)) {
+        if (what == kind) { /* a word, which has no name but its choices */
+            what = "this command";
+            what_bytes = strlen(what);
+        }
         return is_one_of(text, kind, kind_bytes)
                    ? OUTCOME_OK
                    : outcome_fail(OUTCOME_USAGE, "%.*s takes %.*s, not `%s`", (int)what_bytes, what,

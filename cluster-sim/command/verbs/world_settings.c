@@ -46,11 +46,7 @@ static enum outcome ask(const struct cluster *cluster, const char *what, const c
 
 enum outcome command_world_isolation(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *wanted = arguments_word(arguments, 1);
-    const bool on = strcmp(wanted, "on") == 0;
-    if (!on && strcmp(wanted, "off") != 0) {
-        return outcome_fail(OUTCOME_USAGE, "isolation is `on` or `off`, not `%s`", wanted);
-    }
+    const bool on = strcmp(arguments_word(arguments, 1), "on") == 0;
     enum outcome outcome =
         ask(cluster, "world isolation", on ? "set isolation-on\n" : "set isolation-off\n");
     if (outcome == OUTCOME_OK) {

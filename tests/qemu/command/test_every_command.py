@@ -239,7 +239,7 @@ class OneNode(Commands):
             result = self.cluster.try_command("shell", "--", "python3", "-c", reads)
             self.assertEqual((result.returncode, result.stdout),
                              (OK, "b'1EIDOLON'\n") if wanted == "off" else (139, ""))
-        self.assertExit(self.cluster.try_command("world", "isolation", "half"), 2, "`on` or `off`")
+        self.assertExit(self.cluster.try_command("world", "isolation", "half"), 2, "takes on|off")
 
     @covers("world acknowledge")
     def test_acknowledge_leaves_a_sound_world_as_it_is(self):
