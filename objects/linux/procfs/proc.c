@@ -352,8 +352,11 @@ void proc_add_files(struct node *folder, enum proc_table table, unsigned first, 
                     int owner, int item)
 {
     const struct process *process = process_of(owner);
-    for (unsigned i = first; i < end && (owner == 0 || process != NULL); i++)
-        (void)add(folder, tables[table][i].name, table, i, process, item);
+    for (unsigned i = first; i < end; i++) {
+        struct node *node = add(folder, tables[table][i].name, table, i, process, item);
+        if (node != NULL && node->owner != owner)
+            node->owner = owner; /* it is gone, which its files report as ESRCH */
+    }
 }
 
 struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what,
