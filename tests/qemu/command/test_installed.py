@@ -93,7 +93,7 @@ class TestPackage(lab.TestCase):
             for words, offered in (
                 ([""], sorted({form.split()[0] for form in forms})),
                 (["sta"], ["start", "status"]),
-                (["world", ""], ["renew", "reset"]),
+                (["world", ""], ["acknowledge", "isolation", "renew", "reset"]),
                 (["history", "k"], ["keep"]),
                 (["history", "cl"], ["cluster/"]),
                 (["history", "keep", "cl"], ["cluster/"]),

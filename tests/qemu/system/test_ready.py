@@ -61,6 +61,7 @@ class Ready(TestCase):
         drawn = []
         for cluster, name, zone in zip(clusters, zones, ("JST", "UTC")):
             cluster.start()
+            cluster.command("world", "isolation", "off")  # it reads the Linux layer's secrets
             secrets, now, process, *own = json.loads(cluster.command("exec", source))
             self.assertEqual(own, [name, zone, None, f"NAME={name}\n"])
             self.assertGreater(now, os.path.getmtime(f"{cluster.directory}/cluster") - 1)
