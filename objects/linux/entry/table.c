@@ -93,7 +93,7 @@ const struct call calls[CALLS] = {
                         "pass), `SO_RCVLOWAT`, `SO_MARK`, `TCP_MAXSEG`, `TCP_CONGESTION` and "
                         "`TCP_FASTOPEN`. `TCP_USER_TIMEOUT` applies only while connecting."),
     PARTIAL(getsockopt, "Of `TCP_INFO` only the state is real; the other fields are constants. "
-                        "No `SO_PEERSEC` or `SO_PEERGROUPS`."),
+                        "No `SO_PEERSEC`."),
     PARTIAL(clone, "No namespaces: `CLONE_NEWUSER` only drops capabilities, `CLONE_NEWCGROUP` is "
                    "ignored, the others fail. `CLONE_FILES`, `CLONE_FS` and `CLONE_SIGHAND` "
                    "follow `CLONE_THREAD`: threads always share these, processes never do."),

@@ -140,6 +140,23 @@ static int64_t take_control(const struct socket *socket, uint64_t told, uint64_t
 
 /* --- What a program gets beside the bytes ----------------------------------------------------- */
 
+bool socket_wants_stamps(const struct socket *socket)
+{
+    return option_value(socket, SOL_SOCKET, SO_TIMESTAMP) != 0 ||
+           option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0;
+}
+
+void letter_add_stamp(const struct socket *socket, uint64_t wall_ns, struct letter *letter)
+{
+    int64_t time[2] = {(int64_t)(wall_ns / 1000000000u), (int64_t)(wall_ns % 1000000000u)};
+    if (option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0) {
+        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMPNS, time, sizeof time);
+    } else if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) != 0) {
+        time[1] /= 1000;
+        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMP, time, sizeof time);
+    }
+}
+
 struct control_room {
     uint64_t at, left;
 };
@@ -192,12 +209,14 @@ static bool tell_files(struct control_room *room, struct letter *letter, bool cl
 /* Returns whether all had room; what there was of it is left in `room`. */
 static bool tell_all(struct control_room *room, struct letter *letter, bool closes)
 {
-    bool fits = !letter->has_sender || tell_control(room, SOL_SOCKET, SCM_CREDENTIALS,
-                                                    &letter->sender, sizeof letter->sender);
+    bool fits = true;
     for (unsigned i = 0; i < letter->note_count; i++) {
         const struct note *note = &letter->notes[i];
         fits = tell_control(room, note->level, note->type, note->data, note->bytes) && fits;
     }
+    if (letter->has_sender &&
+        !tell_control(room, SOL_SOCKET, SCM_CREDENTIALS, &letter->sender, sizeof letter->sender))
+        fits = false;
     if (letter->file_count > 0)
         fits = tell_files(room, letter, closes) && fits;
     return fits;

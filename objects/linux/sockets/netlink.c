@@ -318,7 +318,8 @@ int64_t netlink_socket_new(int type, int protocol, struct socket **socket)
 {
     if (type != SOCK_RAW && type != SOCK_DGRAM)
         return -ESOCKTNOSUPPORT;
-    if (protocol != NETLINK_ROUTE && protocol != NETLINK_SOCK_DIAG)
+    if (protocol != NETLINK_ROUTE && protocol != NETLINK_SOCK_DIAG &&
+        protocol != NETLINK_KOBJECT_UEVENT)
         return -EPROTONOSUPPORT;
     struct netlink_socket *netlink = calloc(1, sizeof *netlink);
     if (netlink == NULL)

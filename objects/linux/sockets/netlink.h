@@ -4,6 +4,7 @@
  * Each request is answered while it is sent, and each message of an answer is a datagram. One that
  * would change something gets EPERM, as in a container. Groups can be joined, and tell nothing.
  * Questions about sockets get ENOENT, as from a kernel without those modules: `ss` reads /proc then.
+ * NETLINK_KOBJECT_UEVENT is silent, because no device ever comes or goes.
  *
  * Bound: NETLINK_QUEUED_BYTES_MAX wait in a socket. More is lost, and the next read says ENOBUFS. */
 #ifndef OBJECTS_LINUX_SOCKETS_NETLINK_H

@@ -7,6 +7,7 @@
 #include <linux/fcntl.h>
 #include <linux/sockios.h>
 #include <linux/stat.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
@@ -136,6 +137,7 @@ const struct socket *sockets_next(const struct socket *previous)
 
 void socket_end(struct socket *socket)
 {
+    free(socket->peer_groups);
     socket_count -= socket_count > 0;
     shortage_released(SHORTAGE_SOCKETS, socket_count, SOCKETS_MAX);
     *socket->link = socket->next;
@@ -242,7 +244,11 @@ int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbe
         kind_of(one)->close(one);
         return -ENOMEM;
     }
-    unix_sockets_join(one, other);
+    if (!unix_sockets_pair(one, other)) {
+        kind_of(one)->close(one);
+        kind_of(other)->close(other);
+        return -ENOMEM;
+    }
     int64_t first = socket_number(one, type), second = socket_number(other, type);
     const int32_t told[2] = {(int32_t)first, (int32_t)second};
     error = first < 0 ? first : second < 0 ? second : give(numbers, told, sizeof told);

@@ -64,6 +64,12 @@ struct credentials {
     uint32_t user, group;
 };
 
+/* Supplementary groups, for SO_PEERGROUPS. */
+struct peer_groups {
+    uint32_t count;
+    uint32_t ids[];
+};
+
 /* A control message, as programs read it. */
 struct note {
     int32_t level, type;
@@ -130,7 +136,8 @@ struct socket {
     struct credentials peer; /* as they were when it was connected */
     int32_t values[OPTIONS_MAX];
     int32_t linger[2];
-    uint64_t reserved[4];
+    struct peer_groups *peer_groups; /* owned; NULL: the peer has none */
+    uint64_t reserved[3];
 };
 
 const struct socket_kind *kind_of(const struct socket *socket);
@@ -159,6 +166,12 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
 void letter_drop_files(struct letter *letter);
 /* One of the same kind is replaced. */
 void letter_add_note(struct letter *letter, int level, int type, const void *data, uint32_t bytes);
+
+/* -- messages.c -- */
+
+/* Whether SO_TIMESTAMP or SO_TIMESTAMPNS is set; and the control message for it, if so. */
+bool socket_wants_stamps(const struct socket *socket);
+void letter_add_stamp(const struct socket *socket, uint64_t wall_ns, struct letter *letter);
 
 /* -- sockopt.c -- */
 

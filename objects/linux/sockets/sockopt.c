@@ -310,8 +310,6 @@ int64_t linux_setsockopt(int number, int level, int option, uint64_t told, uint3
 
 static int64_t tell(const void *told, uint32_t told_bytes, void *value, uint32_t *bytes)
 {
-    if ((int32_t)*bytes < 0)
-        return -EINVAL;
     *bytes = *bytes < told_bytes ? *bytes : told_bytes;
     memcpy(value, told, *bytes);
     return 0;
@@ -406,6 +404,21 @@ static int64_t tell_any(struct socket *socket, int level, int option, void *valu
                                : unknown(socket, level);
 }
 
+/* With too little room the program learns how much it needs. */
+static int64_t give_peer_groups(const struct socket *socket, uint64_t to, uint32_t room,
+                                uint64_t room_at)
+{
+    const struct peer_groups *groups = socket->peer_groups;
+    const uint32_t bytes = groups == NULL ? 0 : groups->count * (uint32_t)sizeof *groups->ids;
+    if (socket->peer.user == UINT32_MAX)
+        return -ENODATA;
+    if (!program_give(room_at, &bytes, sizeof bytes))
+        return -EFAULT;
+    if (room < bytes)
+        return -ERANGE;
+    return bytes == 0 || program_give(to, groups->ids, bytes) ? 0 : -EFAULT;
+}
+
 int64_t linux_getsockopt(int number, int level, int option, uint64_t told, uint64_t room_at)
 {
     int64_t error;
@@ -415,6 +428,10 @@ int64_t linux_getsockopt(int number, int level, int option, uint64_t told, uint6
         return error;
     if (!program_take(&bytes, room_at, sizeof bytes))
         return -EFAULT;
+    if ((int32_t)bytes < 0)
+        return -EINVAL;
+    if (level == SOL_SOCKET && option == SO_PEERGROUPS)
+        return give_peer_groups(socket, told, bytes, room_at);
     error = tell_any(socket, level, option, value, &bytes);
     if (error != 0)
         return error;

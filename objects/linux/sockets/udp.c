@@ -139,17 +139,6 @@ static int64_t udp_send(struct socket *socket, const void *data, size_t bytes,
 
 /* --- Receiving -------------------------------------------------------------------------------- */
 
-static void add_stamp(const struct socket *socket, uint64_t wall_ns, struct letter *letter)
-{
-    int64_t time[2] = {(int64_t)(wall_ns / 1000000000u), (int64_t)(wall_ns % 1000000000u)};
-    if (option_value(socket, SOL_SOCKET, SO_TIMESTAMPNS) != 0) {
-        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMPNS, time, sizeof time);
-    } else if (option_value(socket, SOL_SOCKET, SO_TIMESTAMP) != 0) {
-        time[1] /= 1000;
-        letter_add_note(letter, SOL_SOCKET, SO_TIMESTAMP, time, sizeof time);
-    }
-}
-
 static void note_if(const struct socket *socket, int level, int option, struct letter *letter,
                     int type, const void *data, uint32_t bytes)
 {
@@ -165,7 +154,7 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
     const uint32_t link = endpoint_is_loopback(&facts->to) ? LINK_LOOP : LINK_WIRE;
     uint32_t place[3] = {link}, place6[5] = {0, 0, 0, 0, link};
     struct address to;
-    add_stamp(socket, facts->wall_ns, letter);
+    letter_add_stamp(socket, facts->wall_ns, letter);
     address_of_endpoint(&facts->to, AF_INET6, &to);
     memcpy(place6, to.data + 8, sizeof facts->to.address6);
     note_if(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, letter, IPV6_PKTINFO, place6, sizeof place6);

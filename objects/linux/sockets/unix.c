@@ -49,11 +49,47 @@ static size_t unix_unread(const struct socket *socket)
 
 /* --- Connections ------------------------------------------------------------------------------ */
 
-void unix_sockets_join(struct socket *one, struct socket *other)
+/* False: there is no memory, and nothing has changed. */
+static bool set_credentials(struct socket *socket, struct credentials peer, const uint32_t *ids,
+                            uint32_t count)
+{
+    struct peer_groups *groups = NULL;
+    if (count > 0) {
+        groups = malloc(sizeof *groups + count * sizeof *ids);
+        if (groups == NULL)
+            return false;
+        groups->count = count;
+        memcpy(groups->ids, ids, count * sizeof *ids);
+    }
+    free(socket->peer_groups);
+    socket->peer_groups = groups;
+    socket->peer = peer;
+    return true;
+}
+
+static bool set_own_credentials(struct socket *socket)
+{
+    const struct identity *own = identity_current();
+    return set_credentials(socket, credentials_own(), own->more, own->more_count);
+}
+
+static bool copy_credentials(struct socket *socket, const struct socket *listener)
+{
+    const struct peer_groups *groups = listener->peer_groups;
+    return groups == NULL ? set_credentials(socket, listener->peer, NULL, 0)
+                          : set_credentials(socket, listener->peer, groups->ids, groups->count);
+}
+
+static void join(struct socket *one, struct socket *other)
 {
     set_peer(end_of(one), end_of(other));
     set_peer(end_of(other), end_of(one));
-    one->peer = other->peer = credentials_own();
+}
+
+bool unix_sockets_pair(struct socket *one, struct socket *other)
+{
+    join(one, other);
+    return set_own_credentials(one) && set_own_credentials(other);
 }
 
 static int64_t unix_listen(struct socket *socket, int backlog)
@@ -63,8 +99,9 @@ static int64_t unix_listen(struct socket *socket, int backlog)
         return -EOPNOTSUPP;
     if (end->name.bytes == 0 || end->peer != NULL)
         return -EINVAL;
+    if (!set_own_credentials(socket))
+        return -ENOMEM;
     end->backlog = (unsigned)backlog < BACKLOG_MAX ? (unsigned)backlog : BACKLOG_MAX;
-    socket->peer = credentials_own();
     task_event(end);
     return 0;
 }
@@ -105,9 +142,11 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
     struct socket *other = sockets_admit() ? unix_socket_new(socket->type) : NULL;
     if (other == NULL)
         return -ENOMEM;
-    struct credentials theirs = listener->socket.peer;
-    unix_sockets_join(socket, other);
-    socket->peer = theirs;
+    if (!set_own_credentials(other) || !copy_credentials(socket, &listener->socket)) {
+        unix_kind.close(other);
+        return -ENOMEM;
+    }
+    join(socket, other);
     memcpy(other->values, listener->socket.values, sizeof other->values);
     struct end *accepted = end_of(other);
     accepted->name = end->peer_name = listener->name;

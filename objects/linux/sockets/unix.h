@@ -14,6 +14,7 @@ struct packet {
     struct packet *next;
     struct address from;
     bool has_sender;
+    bool has_stamp; /* the wall clock at which it was sent follows `data`, in 8 bytes */
     struct credentials sender;
     unsigned file_count;
     struct file **files; /* each with a reference */
@@ -44,7 +45,8 @@ struct end {
 
 /* NULL: there is no memory. */
 struct socket *unix_socket_new(int type);
-void unix_sockets_join(struct socket *one, struct socket *other);
+/* As socketpair. False: there is no memory. */
+bool unix_sockets_pair(struct socket *one, struct socket *other);
 
 /* -- within these files -- */
 

@@ -78,11 +78,21 @@ void drop_packets(struct end *end)
     task_event(room_of(end));
 }
 
+/* One that was sent before its receiver asked for timestamps gets the present time, as on Linux. */
+static uint64_t stamp_of(const struct packet *packet)
+{
+    uint64_t wall_ns;
+    if (!packet->has_stamp)
+        return (uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0);
+    memcpy(&wall_ns, packet->data + packet->bytes, sizeof wall_ns);
+    return wall_ns;
+}
+
 /* Takes the letter's files. */
 static struct packet *make_packet(const struct end *end, const struct end *to, const void *data,
                                   size_t bytes, struct letter *letter)
 {
-    struct packet *packet = malloc(sizeof *packet + bytes);
+    struct packet *packet = malloc(sizeof *packet + bytes + sizeof(uint64_t));
     struct file **files = NULL;
     unsigned count = letter == NULL ? 0 : letter->file_count;
     if (packet != NULL && count > 0 && (files = malloc(count * sizeof(struct file *))) == NULL) {
@@ -110,6 +120,11 @@ static struct packet *make_packet(const struct end *end, const struct end *to, c
         letter->file_count = 0;
     }
     memcpy(packet->data, data, bytes);
+    if (to->socket.type != SOCK_STREAM && socket_wants_stamps(&to->socket)) {
+        const uint64_t wall_ns = stamp_of(packet);
+        memcpy(packet->data + bytes, &wall_ns, sizeof wall_ns);
+        packet->has_stamp = true;
+    }
     return packet;
 }
 
@@ -287,6 +302,8 @@ static int64_t take_datagram(struct end *end, uint8_t *buffer, size_t bytes, int
         letter->address = packet->from;
         if (option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0)
             tell_sender(packet, letter);
+        if (socket_wants_stamps(&end->socket))
+            letter_add_stamp(&end->socket, stamp_of(packet), letter);
         tell_files(packet, (flags & MSG_PEEK) != 0, letter);
     }
     if ((flags & MSG_PEEK) == 0)
