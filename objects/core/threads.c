@@ -517,11 +517,13 @@ static void wake_committed(void)
 
 /* Wait in the kernel until there is something to do; `crowded`: that includes room in the transmit ring. Everything is held in registers: a
  * wake that brings nothing leaves no trace in memory. */
-static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint64_t resumed, uint64_t commit_epoch, bool crowded)
+static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint64_t resumed, uint64_t off_ns,
+                                                     uint64_t commit_epoch, bool crowded)
 {
     do {
         abi_require(ABI_CALL_WAIT, deadline_ns, resumed, commit_epoch);
     } while (!abi_frame_waits() && abi_info()->resumed == resumed && !(crowded && abi_transmit_room() >= ABI_FRAME_SLOTS_LOW)
+             && abi_info()->off_ns == off_ns
              && (commit_epoch == 0 || abi_call(ABI_CALL_COMMIT, commit_epoch, 0, 0) == 0)
              && (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns));
 }
@@ -547,7 +549,7 @@ _Noreturn void threads_run(void)
             threads_wake_all(&threads_resume_event);
         }
         bool crowded = abi_transmit_room() < ABI_FRAME_SLOTS_LOW;
-        uint64_t now_ns = abi_clock();
+        uint64_t now_ns = abi_clock(), off_ns = abi_info()->off_ns;
         uint64_t poll_due_ns = hooks->poll(now_ns);
         crowded = crowded || abi_transmit_room() < ABI_FRAME_SLOTS_LOW; /* the poll itself may have filled the ring */
         wake_committed();
@@ -559,7 +561,7 @@ _Noreturn void threads_run(void)
         if (thread != NULL)
             run(thread);
         else
-            wait_in_kernel(due_ns, resumed_seen, threads_commit_epoch, crowded);
+            wait_in_kernel(due_ns, resumed_seen, off_ns, threads_commit_epoch, crowded);
     }
 }
 

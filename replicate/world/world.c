@@ -511,6 +511,7 @@ void world_real_time(struct world *world, uint64_t real_ns)
         off_ns += set_ns;
         enum status status = world_write(world, place, &off_ns, sizeof off_ns);
         CHECK(status == STATUS_OK); /* there is room */
+        world->wake = true;         /* timers of the wall clock may be overdue */
     }
 }
 

@@ -274,18 +274,15 @@ const struct call calls[CALLS] = {
     ABSENT(restart_syscall),
     FULL(semtimedop),
     FULL(fadvise64),
-    PARTIAL(timer_create, "A CPU clock from `clock_getcpuclockid` or `pthread_getcpuclockid` "
-                          "counts elapsed time."),
-    PARTIAL(timer_settime, "Absolute times of `CLOCK_TAI` and `CLOCK_REALTIME_ALARM` are read as "
-                           "`CLOCK_MONOTONIC`."),
+    FULL(timer_create),
+    FULL(timer_settime),
     FULL(timer_gettime),
     FULL(timer_getoverrun),
     FULL(timer_delete),
     PARTIAL(clock_settime, "Always fails with `EPERM`."),
     FULL(clock_gettime),
     FULL(clock_getres),
-    PARTIAL(clock_nanosleep, "CPU clocks count elapsed time. Absolute times of all clocks but "
-                             "`CLOCK_REALTIME` are read as `CLOCK_MONOTONIC`."),
+    FULL(clock_nanosleep),
     FULL(exit_group),
     FULL(epoll_wait),
     FULL(epoll_ctl),
@@ -345,7 +342,7 @@ const struct call calls[CALLS] = {
     FULL(eventfd),
     PARTIAL(fallocate, "No `FALLOC_FL_COLLAPSE_RANGE`, `FALLOC_FL_INSERT_RANGE` or "
                        "`FALLOC_FL_UNSHARE_RANGE`."),
-    PARTIAL(timerfd_settime, "`TFD_TIMER_CANCEL_ON_SET` is ignored."),
+    FULL(timerfd_settime),
     FULL(timerfd_gettime),
     FULL(accept4),
     PARTIAL(signalfd4, "As `signalfd`."),

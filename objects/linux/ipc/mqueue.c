@@ -212,9 +212,9 @@ static int64_t await_ready(struct file *file, unsigned wanted, uint64_t deadline
 {
     int64_t error = 0;
     while (error == 0 && (queue_ready(file) & wanted) == 0) {
-        error = (file->flags & O_NONBLOCK) != 0 ? -EAGAIN
-                : abi_clock() >= deadline_ns    ? -ETIMEDOUT
-                                                : file_wait(file, file->state, deadline_ns);
+        error = (file->flags & O_NONBLOCK) != 0      ? -EAGAIN
+                : deadline_left_ns(deadline_ns) == 0 ? -ETIMEDOUT
+                                                     : file_wait(file, file->state, deadline_ns);
     }
     return error;
 }

@@ -53,7 +53,7 @@ int64_t linux_setdomainname(uint64_t name, int bytes)
 
 int64_t linux_sysinfo(uint64_t told)
 {
-    struct sysinfo info = {.uptime = (int64_t)(abi_clock() / 1000000000u),
+    struct sysinfo info = {.uptime = (int64_t)(timeline_now_ns(TIMELINE_BOOT) / 1000000000u),
                            .totalram = abi_info()->heap_bytes,
                            .freeram = frames_free() * PAGE_BYTES,
                            .mem_unit = 1};

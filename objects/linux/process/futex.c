@@ -72,9 +72,7 @@ static int64_t wait(const struct futex_key *key, uint64_t deadline_ns, uint32_t 
     task->futex_bits = bits;
     enter(task, key);
     while (task->futex.where != NULL && error == 0)
-        error = deadline_ns != ABI_NEVER && abi_clock() >= deadline_ns
-                    ? -ETIMEDOUT
-                    : task_wait(task, deadline_ns);
+        error = deadline_left_ns(deadline_ns) == 0 ? -ETIMEDOUT : task_wait(task, deadline_ns);
     if (task->futex.where == NULL)
         return 0;
     leave(task);

@@ -133,7 +133,7 @@ static int64_t wait(const void *what, uint64_t deadline_ns, bool (*is_over)(cons
 {
     struct task *task = task_current();
     if (!is_over(task) && !threads_rest)
-        (void)thread_park(what, deadline_ns);
+        (void)thread_park(what, deadline_wake_ns(deadline_ns));
     if (is_over(task))
         return -EINTR;
     task->record.taken_back = threads_rest;

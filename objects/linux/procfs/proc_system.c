@@ -60,7 +60,8 @@ static uint64_t computed_ns(void)
 static int64_t fill_uptime(struct text *text, const struct node *node)
 {
     (void)node;
-    uint64_t ns = abi_clock(), cpu_ns = computed_ns(), idle_ns = ns > cpu_ns ? ns - cpu_ns : 0;
+    uint64_t ns = timeline_now_ns(TIMELINE_BOOT), cpu_ns = computed_ns(),
+             idle_ns = ns > cpu_ns ? ns - cpu_ns : 0;
     text_add(text, "%lu.%02lu %lu.%02lu\n", ns / NS_PER_S, ns % NS_PER_S / NS_A_TICK,
              idle_ns / NS_PER_S, idle_ns % NS_PER_S / NS_A_TICK);
     return 0;
@@ -69,7 +70,7 @@ static int64_t fill_uptime(struct text *text, const struct node *node)
 static int64_t fill_times(struct text *text, const struct node *node)
 {
     (void)node;
-    uint64_t wall_ns = (uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0), ns = abi_clock();
+    uint64_t ns = abi_clock();
     uint64_t cpu_ns = computed_ns(), idle_ns = ns > cpu_ns ? ns - cpu_ns : 0;
     static const char *const names[] = {"cpu ", "cpu0"};
     for (unsigned i = 0; i < 2; i++)
@@ -78,7 +79,7 @@ static int64_t fill_times(struct text *text, const struct node *node)
     text_add(text,
              "intr 0 0 0 0 0 0 0 0 0 0 0 0 0\nctxt 0\nbtime %lu\nprocesses 0\nprocs_running 1\n"
              "procs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0\n",
-             (wall_ns - ns) / NS_PER_S);
+             timelines_boot_s());
     return 0;
 }
 

@@ -52,24 +52,13 @@ uint64_t deadline_after(const struct linux_time *time)
 
 uint64_t deadline_at(const struct linux_time *time, bool by_wall_clock)
 {
-    uint64_t ns = ns_of(time);
-    if (!by_wall_clock)
-        return ns;
-    uint64_t wall_ns = (uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0);
-    return keep(abi_clock() + (ns > wall_ns ? ns - wall_ns : 0));
+    return deadline_on(by_wall_clock ? TIMELINE_WALL : TIMELINE_MONOTONIC, ns_of(time));
 }
 
-uint64_t timer_start(const struct linux_time *time, bool absolute, bool by_wall_clock)
+uint64_t timer_start(const struct linux_time *time, bool absolute, enum timeline timeline)
 {
-    uint64_t ns = ns_of(time), now_ns = abi_clock();
-    if (ns == 0)
-        return 0;
-    if (!absolute)
-        return now_ns + ns;
-    if (!by_wall_clock)
-        return ns;
-    uint64_t begin_ns = (uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0) - now_ns;
-    return ns > begin_ns ? ns - begin_ns : 1;
+    const uint64_t ns = ns_of(time);
+    return ns == 0 || absolute ? ns : timeline_now_ns(timeline) + ns;
 }
 
 uint64_t deadline_ms(int timeout_ms)
@@ -79,34 +68,50 @@ uint64_t deadline_ms(int timeout_ms)
 }
 
 enum { CLOCKS = CLOCK_TAI + 1 };
-enum { CPUCLOCK_SCHED = 2 }; /* of a process that is named */
+/* A negative clock has the complement of an id above these bits; 0 stands for the caller's. */
+enum { CPUCLOCK_SCHED = 2, CPUCLOCK_CLOCK_MASK = 3, CPUCLOCK_PERTHREAD_MASK = 4 };
 
-/* Of a negative clock: the process or task whose computing it tells. -1: there is none. */
-static int64_t named_cpu_ns(int clock)
+bool clock_counts_cpu(int clock, int *process, int *task)
 {
-    int id = ~(clock >> 3);
-    if ((clock & 3) > CPUCLOCK_SCHED)
-        return -1;
-    if ((clock & 4) != 0) {
-        const struct task *task = id == 0 ? task_current() : task_of(id);
-        return task == NULL || task->process != process_current() ? -1 : (int64_t)task_cpu_ns(task);
-    }
-    const struct process *process = id == 0 ? process_current() : process_of(id);
-    return process == NULL ? -1 : (int64_t)process_cpu_ns(process);
+    if (clock < 0 ? (clock & CPUCLOCK_CLOCK_MASK) > CPUCLOCK_SCHED
+                  : clock != CLOCK_PROCESS_CPUTIME_ID && clock != CLOCK_THREAD_CPUTIME_ID)
+        return false;
+    const int id = clock < 0 ? ~(clock >> 3) : 0;
+    *process = process_current()->id;
+    *task = 0;
+    if (clock < 0 ? (clock & CPUCLOCK_PERTHREAD_MASK) != 0 : clock == CLOCK_THREAD_CPUTIME_ID)
+        *task = id != 0 ? id : task_current()->id;
+    else if (id != 0 && id != task_current()->id)
+        *process = id;
+    return true;
 }
 
 /* -1: there is no such clock. */
 static int64_t clock_ns(int clock)
 {
-    if (clock < 0 || clock >= CLOCKS || clock == CLOCK_SGI_CYCLE)
-        return clock < 0 ? named_cpu_ns(clock) : -1;
-    if (clock == CLOCK_PROCESS_CPUTIME_ID)
-        return (int64_t)process_cpu_ns(process_current());
-    if (clock == CLOCK_THREAD_CPUTIME_ID)
-        return (int64_t)task_cpu_ns(task_current());
-    bool by_wall_clock = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
-                         clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
-    return abi_call(by_wall_clock ? ABI_CALL_WALL_CLOCK : ABI_CALL_CLOCK, 0, 0, 0);
+    int process_id, task_id;
+    if (!clock_counts_cpu(clock, &process_id, &task_id)) {
+        if (clock < 0 || clock >= CLOCKS || clock == CLOCK_SGI_CYCLE)
+            return -1;
+        return (int64_t)timeline_now_ns(timeline_of_clock(clock, true));
+    }
+    if (task_id != 0) {
+        const struct task *task = clock > 0 ? task_current() : task_of(task_id);
+        return task == NULL || task->process->id != process_id ? -1 : (int64_t)task_cpu_ns(task);
+    }
+    const struct process *process = clock > 0 ? process_current() : process_of(process_id);
+    return process == NULL ? -1 : (int64_t)process_cpu_ns(process);
+}
+
+int64_t clock_check_for_timer(int clock)
+{
+    if (clock == CLOCK_REALTIME || clock == CLOCK_MONOTONIC)
+        return 0;
+    if (clock >= CLOCK_MONOTONIC_RAW && clock <= CLOCK_MONOTONIC_COARSE)
+        return -EOPNOTSUPP;
+    if (clock == CLOCK_REALTIME_ALARM || clock == CLOCK_BOOTTIME_ALARM)
+        return identity_can(identity_current(), CAP_WAKE_ALARM) ? 0 : -EPERM;
+    return clock_exists(clock) ? 0 : -EINVAL;
 }
 
 bool clock_exists(int clock)
@@ -189,20 +194,31 @@ int64_t linux_adjtimex(uint64_t at)
 }
 
 /* `left` 0: the program does not want to know. */
-static int64_t sleep_until(uint64_t deadline_ns, uint64_t left)
+static int64_t interrupt_sleep(uint64_t left_ns, uint64_t left)
 {
-    if (abi_clock() >= deadline_ns)
+    if (left != 0 && !task_current()->record.taken_back && tell_time(left, left_ns) != 0)
+        return -EFAULT;
+    return -ERESTARTNOHAND;
+}
+
+static int64_t sleep_until(uint64_t deadline, uint64_t left)
+{
+    if (deadline_left_ns(deadline) == 0)
         thread_yield(); /* the shortest sleep lets others run, and timers */
-    while (abi_clock() < deadline_ns) {
-        if (task_wait(task_current(), deadline_ns) == 0)
-            continue;
-        uint64_t now_ns = abi_clock();
-        if (left != 0 && !task_current()->record.taken_back &&
-            tell_time(left, deadline_ns > now_ns ? deadline_ns - now_ns : 0) != 0)
-            return -EFAULT;
-        return -ERESTARTNOHAND;
+    while (deadline_left_ns(deadline) != 0) {
+        if (task_wait(task_current(), deadline) != 0)
+            return interrupt_sleep(deadline_left_ns(deadline), left);
     }
     return 0;
+}
+
+static int64_t sleep_for_cpu(int clock, uint64_t until_ns, uint64_t left)
+{
+    const int64_t error = timers_wait_for_cpu(clock, until_ns);
+    if (error != -EINTR)
+        return error;
+    const uint64_t now_ns = (uint64_t)clock_ns(clock);
+    return interrupt_sleep(until_ns > now_ns ? until_ns - now_ns : 0, left);
 }
 
 int64_t linux_nanosleep(uint64_t time_at, uint64_t left)
@@ -217,14 +233,25 @@ int64_t linux_clock_nanosleep(int clock, int flags, uint64_t time_at, uint64_t l
 {
     struct linux_time time;
     bool absolute = (flags & TIMER_ABSTIME) != 0;
-    if (clock == CLOCK_THREAD_CPUTIME_ID || !clock_exists(clock))
-        return -EINVAL;
+    const int64_t error = clock_check_for_timer(clock);
+    if (error != 0)
+        return error;
     if (!program_take(&time, time_at, sizeof time))
         return -EFAULT;
     if (!time_is_valid(&time))
         return -EINVAL;
-    return absolute ? sleep_until(deadline_at(&time, clock == CLOCK_REALTIME), 0)
-                    : sleep_until(deadline_after(&time), left);
+    int process, task;
+    const uint64_t ns = ns_of(&time);
+    if (clock_counts_cpu(clock, &process, &task)) {
+        if (task == task_current()->id)
+            return -EINVAL;
+        return absolute ? sleep_for_cpu(clock, ns, 0)
+                        : sleep_for_cpu(clock, keep((uint64_t)clock_ns(clock) + ns), left);
+    }
+    const enum timeline timeline = timeline_of_clock(clock, absolute);
+    if (absolute)
+        return sleep_until(deadline_on(timeline, ns), 0);
+    return sleep_until(keep(deadline_on(timeline, timeline_now_ns(timeline) + ns)), left);
 }
 
 /* --- What was computed ------------------------------------------------------------------------ */

@@ -1,5 +1,5 @@
-/* The timers form a radix heap. List 0 has those that were due at `base_ns`. List n has those whose
- * time differs from `base_ns` in bit n - 1 and in no higher one, so a lower list is due earlier.
+/* The timers of each timeline form a radix heap. List 0 has those that were due at `base_ns`. List n
+ * has those whose time differs from it in bit n - 1 and no higher one: a lower list is due earlier.
  * When the time of the lowest list comes, it becomes the base, and its timers move to lower lists.
  * The other lists stay right, as the higher bits of the base have not changed. */
 #include "objects/linux/time/due.h"
@@ -23,6 +23,16 @@ STATE_VARIABLE(struct dues, dues);
 static struct due *first; /* of those that have yet to move to their lists */
 static bool first_is_new; /* one is due before the time that dues_poll has told */
 
+/* The same for each timeline but the monotonic one. */
+struct other_dues {
+    struct dues heap;
+    struct due *first;
+    uint64_t wake_ns; /* monotonic: until then its clock need not be read */
+    uint64_t reserved[2];
+};
+
+STATE_VARIABLE(struct other_dues[TIMELINES - 1], other_dues);
+
 static void unlink_due(const struct due *due)
 {
     *due->link = due->next;
@@ -30,9 +40,8 @@ static void unlink_due(const struct due *due)
         due->next->link = due->link;
 }
 
-static void link_due(struct due *due)
+static void link_due(struct dues *all, struct due *due)
 {
-    struct dues *all = &STATE(dues);
     uint64_t at_ns = due->at_ns < INT64_MAX ? due->at_ns : INT64_MAX;
     unsigned list =
         at_ns <= all->base_ns ? 0 : 64 - (unsigned)__builtin_clzll(at_ns ^ all->base_ns);
@@ -48,15 +57,26 @@ static void link_due(struct due *due)
 
 void due_set(struct due *due, enum due_kind kind, uint64_t at_ns)
 {
+    due_set_on(due, kind, TIMELINE_MONOTONIC, at_ns);
+}
+
+void due_set_on(struct due *due, enum due_kind kind, enum timeline timeline, uint64_t at_ns)
+{
+    const bool is_other = timeline != TIMELINE_MONOTONIC;
+    struct dues *all = is_other ? &STATE(other_dues)[timeline - 1].heap : &STATE(dues);
     if (due->at_ns != 0)
         unlink_due(due);
     *due = (struct due){.kind = kind};
     if (at_ns == 0 || at_ns == ABI_NEVER)
         return;
     /* One that is set to the past again and again must not overtake those that wait in list 0. */
-    due->at_ns = at_ns > STATE(dues).base_ns ? at_ns : STATE(dues).base_ns + 1;
-    link_due(due);
-    first_is_new = first_is_new || at_ns < STATE(dues).told_ns;
+    due->at_ns = at_ns > all->base_ns ? at_ns : all->base_ns + 1;
+    link_due(all, due);
+    if (at_ns >= all->told_ns)
+        return;
+    first_is_new = true;
+    if (is_other)
+        STATE(other_dues)[timeline - 1].wake_ns = 0;
 }
 
 bool dues_poll_is_due(void)
@@ -89,13 +109,13 @@ static unsigned lowest_list(struct dues *all)
     return all->used == 0 ? LISTS : (unsigned)__builtin_ctzll(all->used);
 }
 
-static uint64_t work(struct dues *all, uint64_t now_ns)
+static uint64_t work(struct dues *all, struct due **moving, uint64_t now_ns)
 {
     for (unsigned expired = 0, moved = 0; expired < DUES_A_ROUND && moved < DUE_MOVES_A_ROUND;) {
-        if (first != NULL) {
-            struct due *due = first;
+        if (*moving != NULL) {
+            struct due *due = *moving;
             unlink_due(due);
-            link_due(due);
+            link_due(all, due);
             moved++;
             continue;
         }
@@ -107,20 +127,37 @@ static uint64_t work(struct dues *all, uint64_t now_ns)
             expired++;
         } else {
             all->base_ns = all->earliest_ns[list];
-            first = all->lists[list];
-            first->link = &first;
+            *moving = all->lists[list];
+            (*moving)->link = moving;
             all->lists[list] = NULL;
         }
     }
     return now_ns;
 }
 
+static uint64_t poll_other(enum timeline timeline, bool has_stepped, uint64_t now_ns)
+{
+    struct other_dues *other = &STATE(other_dues)[timeline - 1];
+    /* No wake for a list whose timers were all cancelled. */
+    const uint64_t used = other->heap.used;
+    (void)lowest_list(&other->heap);
+    if (has_stepped || now_ns >= other->wake_ns || other->heap.used != used) {
+        other->heap.told_ns = work(&other->heap, &other->first, timeline_now_ns(timeline));
+        other->wake_ns = timeline_wake_ns(timeline, other->heap.told_ns);
+    }
+    return other->wake_ns;
+}
+
 uint64_t dues_poll(uint64_t now_ns)
 {
-    uint64_t next_ns = work(&STATE(dues), now_ns);
+    const bool has_stepped = timelines_poll();
+    const uint64_t wall_ns = poll_other(TIMELINE_WALL, has_stepped, now_ns);
+    const uint64_t boot_ns = poll_other(TIMELINE_BOOT, has_stepped, now_ns);
+    const uint64_t others_ns = wall_ns < boot_ns ? wall_ns : boot_ns;
+    uint64_t next_ns = work(&STATE(dues), &first, now_ns);
     if (first_is_new) /* no page is written for nothing */
         first_is_new = false;
     if (STATE(dues).told_ns != next_ns)
         STATE(dues).told_ns = next_ns;
-    return next_ns;
+    return next_ns < others_ns ? next_ns : others_ns;
 }

@@ -10,6 +10,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/time/due.h"
 #include "objects/linux/time/limits.h"
@@ -44,11 +45,19 @@ struct alarm_setting {
     int64_t interval_s, interval_us, value_s, value_us;
 };
 
+/* The first expiry after `now_ns` of one that is due. A late signal does not shift the later ones. */
+static uint64_t next_expiry(const struct interval_timer *alarm, uint64_t now_ns)
+{
+    if (alarm->interval_ns == 0)
+        return 0;
+    return now_ns + alarm->interval_ns - (now_ns - alarm->next_ns) % alarm->interval_ns;
+}
+
 void alarm_is_due(struct due *due, uint64_t now_ns)
 {
     struct interval_timer *alarm = (struct interval_timer *)due;
     struct process *process = process_of(alarm->process);
-    alarm->next_ns = alarm->interval_ns == 0 ? 0 : now_ns + alarm->interval_ns;
+    alarm->next_ns = next_expiry(alarm, now_ns);
     if (process == NULL)
         return;
     unsigned queued = process->pending.queued;
@@ -63,7 +72,7 @@ static void resume_alarm(struct interval_timer *alarm)
         return;
     uint64_t now_ns = abi_clock();
     if (alarm->next_ns <= now_ns)
-        alarm->next_ns = now_ns + alarm->interval_ns;
+        alarm->next_ns = next_expiry(alarm, now_ns);
     due_set(&alarm->due, DUE_ALARM, alarm->next_ns);
 }
 
@@ -97,6 +106,8 @@ static void set_alarm(struct process *process, int which, const struct alarm_set
     alarm->process = process->id;
     alarm->interval_ns = ns_of_us(wanted->interval_s, wanted->interval_us);
     alarm->next_ns = value_ns == 0 ? 0 : now_ns + value_ns;
+    if (which == ITIMER_REAL && value_ns == 0)
+        alarm->interval_ns = 0;
     if (which == ITIMER_REAL)
         due_set(&alarm->due, DUE_ALARM, alarm->next_ns);
 }
@@ -137,6 +148,16 @@ int64_t linux_alarm(unsigned seconds)
            (before.value_us >= US_PER_S / 2 || (before.value_s == 0 && before.value_us > 0));
 }
 
+/* A profiler wants the signal in the thread that has computed. */
+static void send_for_cpu(int number)
+{
+    struct task *task = task_current();
+    const struct signal_info info = {.number = number, .code = SI_KERNEL};
+    const bool takes_it = task->process->tasks > 1 && task->thread->state == THREAD_RUNNABLE &&
+                          (task->blocked & SIGNAL_BIT(number)) == 0;
+    (void)signal_send_info(task->process, takes_it ? task : NULL, &info);
+}
+
 /* Who computes longer than it may gets a signal each second, and ends at last. */
 static void look_at_limit(struct process *process)
 {
@@ -144,7 +165,7 @@ static void look_at_limit(struct process *process)
     if (s >= limits[1]) {
         signal_send(process, NULL, SIGKILL);
     } else if (s >= limits[0]) {
-        signal_send(process, NULL, SIGXCPU);
+        send_for_cpu(SIGXCPU);
         limits[0] = s + 1;
     }
 }
@@ -157,6 +178,8 @@ struct timer_event {
     uint8_t rest[44]; /* of what programs give */
 };
 
+enum { NUMBER_OF_SLEEP = -1 }; /* such a timer wakes its task, and lasts for one call */
+
 struct signal_timer {
     struct due due; /* first; off where it counts what somebody computes */
     struct signal_timer *next;
@@ -166,6 +189,8 @@ struct signal_timer {
     int32_t signal, task;
     uint64_t value;
     int missed;
+    unsigned timeline : 2;         /* of next_ns, unless it counts computing */
+    unsigned counted_process : 30; /* whose computing it counts; 0: its own process's */
     uint64_t lost;                 /* since the last signal that came */
     uint64_t next_ns, interval_ns; /* next 0: it is off */
 };
@@ -178,21 +203,36 @@ static bool counts_computing(const struct signal_timer *timer)
     return timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->clock == CLOCK_THREAD_CPUTIME_ID;
 }
 
-/* Of a timer of the current process. */
+static int counted_process(const struct signal_timer *timer)
+{
+    return timer->counted_process != 0 ? (int)timer->counted_process : timer->process;
+}
+
 static uint64_t counted_ns(const struct signal_timer *timer)
 {
     if (!counts_computing(timer))
-        return abi_clock();
+        return timeline_now_ns(timer->timeline);
+    const struct process *process = process_of(counted_process(timer));
     if (timer->counted == 0)
-        return process_cpu_ns(process_current());
+        return process == NULL ? 0 : process_cpu_ns(process);
     const struct task *task = task_of(timer->counted);
-    return task != NULL && task->process == process_current() ? task_cpu_ns(task) : 0;
+    return task != NULL && task->process == process ? task_cpu_ns(task) : 0;
 }
 
 static void set_timer(struct signal_timer *timer, uint64_t next_ns)
 {
     timer->next_ns = next_ns;
-    due_set(&timer->due, DUE_SIGNAL, counts_computing(timer) ? 0 : next_ns);
+    due_set_on(&timer->due, DUE_SIGNAL, timer->timeline, counts_computing(timer) ? 0 : next_ns);
+    struct process *counted = counts_computing(timer) ? process_of(counted_process(timer)) : NULL;
+    if (counted != NULL)
+        counted->has_no_cpu_timers = false;
+}
+
+static void put_timer_off(struct signal_timer *timer, uint64_t now_ns)
+{
+    const uint64_t ahead_ns = timer->timeline == TIMELINE_MONOTONIC ? 0 : now_ns - abi_clock();
+    due_set_on(&timer->due, DUE_SIGNAL, timer->timeline,
+               put_off(timer->next_ns - ahead_ns, now_ns - ahead_ns) + ahead_ns);
 }
 
 static void send(struct signal_timer *timer, uint64_t now_ns)
@@ -217,8 +257,10 @@ static void send(struct signal_timer *timer, uint64_t now_ns)
         timer->lost = signal_send_info(process, task, &info) == 0 ? 0 : told + 1;
         is_new = pending->queued > queued;
     }
-    if (!is_new && !counts_computing(timer))
-        due_set(&timer->due, DUE_SIGNAL, put_off(timer->next_ns, now_ns));
+    if (timer->number == NUMBER_OF_SLEEP)
+        task_event(timer);
+    if (!is_new && !counts_computing(timer) && timer->next_ns != 0)
+        put_timer_off(timer, now_ns);
 }
 
 void signal_timer_is_due(struct due *due, uint64_t now_ns)
@@ -235,7 +277,8 @@ static void look_at_cpu_timers(struct process *process)
     bool has_one = false;
     for (struct signal_timer *timer = timers; timer != NULL && sent < DUES_A_ROUND;
          timer = timer->next) {
-        if (timer->process != process->id || !counts_computing(timer) || timer->next_ns == 0)
+        if (counted_process(timer) != process->id || !counts_computing(timer) ||
+            timer->next_ns == 0)
             continue;
         has_one = true;
         uint64_t now_ns = timer->counted == 0          ? process_ns
@@ -256,8 +299,8 @@ void timers_note_computing(struct process *process)
         uint64_t now_ns = alarm->next_ns == 0 ? 0 : process_cpu_ns(process);
         if (alarm->next_ns == 0 || alarm->next_ns > now_ns)
             continue;
-        alarm->next_ns = alarm->interval_ns == 0 ? 0 : now_ns + alarm->interval_ns;
-        signal_send(process, NULL, alarm_signals[i]);
+        alarm->next_ns = next_expiry(alarm, now_ns);
+        send_for_cpu(alarm_signals[i]);
     }
     if (process->limits[RLIMIT_CPU][0] != UINT64_MAX && !process->ended)
         look_at_limit(process);
@@ -275,7 +318,7 @@ bool timers_count_computing(const struct process *process)
 
 static struct signal_timer *timer_of(int number)
 {
-    struct signal_timer *timer = timers;
+    struct signal_timer *timer = number == NUMBER_OF_SLEEP ? NULL : timers;
     int process = process_current()->id;
     while (timer != NULL && (timer->number != number || timer->process != process))
         timer = timer->next;
@@ -289,7 +332,7 @@ void timers_note_taken(struct process *process, struct signal_info *info)
     struct signal_timer *timer = info->code == SI_TIMER ? timer_of((int)info->words[0]) : NULL;
     if (timer == NULL || timer->due.at_ns <= timer->next_ns || timer->interval_ns == 0)
         return;
-    uint64_t now_ns = abi_clock();
+    uint64_t now_ns = counted_ns(timer);
     uint64_t more =
         now_ns < timer->next_ns ? 0 : (now_ns - timer->next_ns) / timer->interval_ns + 1;
     uint64_t missed = (info->words[0] >> 32) + more;
@@ -304,7 +347,7 @@ static int free_number(void)
     uint64_t used[TIMERS_MAX / 64] = {0};
     int process = process_current()->id, number = 0;
     for (const struct signal_timer *timer = timers; timer != NULL; timer = timer->next) {
-        if (timer->process == process)
+        if (timer->process == process && timer->number != NUMBER_OF_SLEEP)
             used[timer->number / 64] |= 1ull << timer->number % 64;
     }
     while ((used[number / 64] >> number % 64 & 1) != 0)
@@ -325,37 +368,47 @@ static int64_t check_event(const struct timer_event *event)
     return task != NULL && task->process == process_current() ? 0 : -EINVAL;
 }
 
+/* It is off, and sends no signal. NULL: there is no memory. */
+static struct signal_timer *add_timer(int clock, int number)
+{
+    struct signal_timer *timer = calloc(1, sizeof *timer);
+    int process = 0, task = 0;
+    if (timer == NULL)
+        return NULL;
+    if (clock_counts_cpu(clock, &process, &task))
+        clock = task != 0 ? CLOCK_THREAD_CPUTIME_ID : CLOCK_PROCESS_CPUTIME_ID;
+    *timer = (struct signal_timer){.next = timers,
+                                   .process = process_current()->id,
+                                   .number = number,
+                                   .clock = clock,
+                                   .counted = task,
+                                   .counted_process = (unsigned)process & 0x3fffffffu};
+    timers = timer;
+    timer_count++;
+    computing_count += counts_computing(timer);
+    return timer;
+}
+
 int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
 {
     struct timer_event event = {.signal = SIGALRM};
     if (event_at != 0 && !program_take(&event, event_at, sizeof event))
         return -EFAULT;
-    int64_t error = clock_exists(clock) ? check_event(&event) : -EINVAL;
+    int64_t error = clock_check_for_timer(clock);
+    error = error != 0 ? error : check_event(&event);
     if (error != 0)
         return error;
     if (!shortage_admits(SHORTAGE_TIMERS, timer_count, TIMERS_MAX))
         return -EAGAIN;
-    struct signal_timer *timer = calloc(1, sizeof *timer);
+    int number = free_number();
+    if (!program_give(number_at, &number, sizeof number))
+        return -EFAULT;
+    struct signal_timer *timer = add_timer(clock, number);
     if (timer == NULL)
         return -EAGAIN;
-    int number = free_number();
-    *timer = (struct signal_timer){
-        .next = timers,
-        .process = process_current()->id,
-        .number = number,
-        .clock = clock,
-        .counted = clock == CLOCK_THREAD_CPUTIME_ID ? task_current()->id : 0,
-        .signal = event.notify == SIGEV_NONE ? 0 : event.signal,
-        .task = event.notify == SIGEV_THREAD_ID ? event.task : 0,
-        .value = event_at != 0 ? event.value : (uint64_t)number,
-    };
-    if (!program_give(number_at, &number, sizeof number)) {
-        free(timer);
-        return -EFAULT;
-    }
-    timers = timer;
-    timer_count++;
-    computing_count += counts_computing(timer);
+    timer->signal = event.notify == SIGEV_NONE ? 0 : event.signal;
+    timer->task = event.notify == SIGEV_THREAD_ID ? event.task : 0;
+    timer->value = event_at != 0 ? event.value : (uint64_t)number;
     return 0;
 }
 
@@ -391,13 +444,13 @@ int64_t linux_timer_settime(int number, int flags, uint64_t new, uint64_t old)
     const struct linux_timer_setting before = told_of(timer);
     bool absolute = (flags & TIMER_ABSTIME) != 0;
     timer->missed = 0;
-    timer->interval_ns = ns_of(&wanted.interval);
     uint64_t value_ns = ns_of(&wanted.value);
-    process_current()->has_no_cpu_timers &= !counts_computing(timer);
-    if (counts_computing(timer))
-        set_timer(timer, value_ns == 0 || absolute ? value_ns : counted_ns(timer) + value_ns);
-    else
-        set_timer(timer, timer_start(&wanted.value, absolute, timer->clock == CLOCK_REALTIME));
+    timer->interval_ns = value_ns == 0 ? 0 : ns_of(&wanted.interval);
+    timer->timeline = timeline_of_clock(timer->clock, absolute) & 3u;
+    const uint64_t now_ns = counted_ns(timer);
+    set_timer(timer, value_ns == 0 || absolute ? value_ns : now_ns + value_ns);
+    if (counts_computing(timer) && value_ns != 0 && timer->next_ns <= now_ns)
+        send(timer, now_ns); /* its clock may never advance again */
     return old != 0 && !program_give(old, &before, sizeof before) ? -EFAULT : 0;
 }
 
@@ -417,15 +470,35 @@ static void remove_timer(struct signal_timer **link)
     free(timer);
 }
 
-int64_t linux_timer_delete(int number)
+static void delete_timer(const struct signal_timer *timer)
 {
-    struct signal_timer **link = &timers, *timer = timer_of(number);
-    if (timer == NULL)
-        return -EINVAL;
+    struct signal_timer **link = &timers;
     while (*link != timer)
         link = &(*link)->next;
     remove_timer(link);
+}
+
+int64_t linux_timer_delete(int number)
+{
+    const struct signal_timer *timer = timer_of(number);
+    if (timer == NULL)
+        return -EINVAL;
+    delete_timer(timer);
     return 0;
+}
+
+int64_t timers_wait_for_cpu(int clock, uint64_t until_ns)
+{
+    struct signal_timer *timer = add_timer(clock, NUMBER_OF_SLEEP);
+    int64_t error = 0;
+    if (timer == NULL)
+        return -ENOMEM;
+    if (until_ns > counted_ns(timer))
+        set_timer(timer, until_ns);
+    while (timer->next_ns != 0 && error == 0)
+        error = task_wait(timer, ABI_NEVER);
+    delete_timer(timer);
+    return error;
 }
 
 void alarms_end(struct process *process)

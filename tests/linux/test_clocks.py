@@ -1,0 +1,55 @@
+"""Clocks, sleeps and timers when no node was on for a while."""
+
+import os
+import unittest
+
+from linux_world import LinuxWorld
+from puppet import PuppetWorld
+from world import BUILD
+
+DAY_MS = 86400 * 1000
+
+
+class Outage(unittest.TestCase):
+    def test_each_wait_ends_by_its_own_clock(self):
+        world = LinuxWorld({"/outage": os.path.join(BUILD, "tests", "linux-alone", "outage")})
+        self.addCleanup(world.stop)
+        program = world.start("/outage")
+        self.addCleanup(program.close)
+
+        def ended(count):
+            """Nothing but the clock wakes the world for the first `count`."""
+            names = [program.expect(r"(\S+)\n").group(1).decode() for _ in range(count)]
+            world.rest()
+            program.send("?")
+            names += program.expect(r"([^.]*)[.]\n").group(1).decode().split()
+            world.rest()
+            return set(names)
+
+        self.assertEqual(ended(0), set())
+        world.command(f"off {DAY_MS // 2}")
+        self.assertEqual(ended(2), {"cancelled-read", "cancelled-epoll"})
+        world.renew()
+        self.assertEqual(ended(0), set())
+        world.command(f"off {DAY_MS // 2}")
+        self.assertEqual(ended(10), {
+            "wall-sleep", "wall-epoll", "wall-signal", "wall-futex", "wall-queue", "tai-sleep",
+            "alarm-signal", "boot-sleep", "boot-read", "boot-signal"})
+        world.command(f"forward {DAY_MS}")
+        self.assertEqual(ended(4), {"relative-sleep", "relative-read", "monotonic-read",
+                                    "monotonic-futex"})
+
+    def test_uptime_counts_it_and_the_boot_time_stays(self):
+        world = PuppetWorld()
+        self.addCleanup(world.stop)
+        btime = "[line for line in open('/proc/stat') if 'btime' in line]"
+        before = world.do(btime)
+        world.command(f"off {DAY_MS}")
+        self.assertEqual(world.do(btime), before)
+        self.assertEqual(world.do("import time\ntime.monotonic() // 86400"), 0)
+        self.assertEqual(world.do("time.clock_gettime(time.CLOCK_BOOTTIME) // 86400"), 1)
+        self.assertEqual(world.do("float(open('/proc/uptime').read().split()[0]) // 86400"), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
