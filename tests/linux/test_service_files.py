@@ -31,7 +31,8 @@ class Files(Starting):
                    *unit("s", *COPY, "Environment=A=0", "EnvironmentFile=/e",
                          "EnvironmentFile=/d/*.env", "EnvironmentFile=-/nowhere/*.env"))
         found = self.environment("s")
-        for name in ("PATH", "HOME", "LANG", "USER", "LOGNAME", "SHELL"):
+        for name in ("PATH", "HOME", "LANG", "USER", "LOGNAME", "SHELL", "INVOCATION_ID",
+                     "SYSTEMCTL_SKIP_REDIRECT"):
             del found[name]
         self.assertEqual(found, {**{f"V{at}": value for at, (_, value) in enumerate(VALUES)},
                                  "SPACED": "1", "CR": "2", "OPEN": "to the end\n",

@@ -67,7 +67,7 @@ class Services(System):
             link("etc/rc2.d/S01old", "../init.d/old")), "running")
         self.assertEqual(self.sh("cat /order").split("\n"), ["c", "b", "a", "d", "old start"])
         self.assertEqual(self.run_sh("systemctl is-active server a")[::2],
-                         ("active\ninactive\n", 3))
+                         ("active\ninactive\n", 0))
         self.world.pass_time(lambda: self.world.rest() is None, "nothing is due any more")
 
     def test_a_daemon_that_ended_starts_again_without_what_it_left(self):

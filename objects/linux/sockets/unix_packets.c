@@ -8,6 +8,7 @@
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
+#include "objects/linux/sockets/unix_sink.h"
 
 static size_t all_queued;
 static unsigned files_under_way, sockets_under_way;
@@ -209,6 +210,8 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
         return -EPIPE;
     if (is_stream && bytes == 0)
         return 0;
+    if (unix_sink_take(to, data, bytes))
+        return (int64_t)bytes;
     if (letter != NULL && letter->file_count > 0 &&
         !shortage_admits(SHORTAGE_FILES_IN_FLIGHT, files_under_way + letter->file_count - 1,
                          FILES_UNDER_WAY_MAX))

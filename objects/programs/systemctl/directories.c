@@ -9,7 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DEPTH_MAX 500 /* of a tree that changes its owner: each level takes a descriptor */
+#include "objects/programs/systemctl/words.h"
+
+#define DEPTH_MAX 500 /* of a tree that is walked: each level takes a descriptor */
 
 static const struct kind {
     const char *key, *below, *variable;
@@ -60,11 +62,10 @@ static bool give_tree(int parent, const char *name, const struct user *user, uns
 
 /* Root follows only its own links: a service could otherwise have any directory given to it. Fails
  * with ELOOP at another link. */
-static int open_or_make(int parent, const char *name)
+static int open_below(int parent, const char *name)
 {
     char target[PATH_MAX] = "";
     struct stat facts;
-    (void)mkdirat(parent, name, 0755);
     const int found = openat(parent, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
     if (found < 0)
         return -1;
@@ -78,13 +79,15 @@ static int open_or_make(int parent, const char *name)
     return opened;
 }
 
-static int open_or_make_all(const char *path)
+static int open_path(const char *path, bool makes)
 {
     char *rest = text_of("%s", path);
     int directory = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     for (const char *name; directory >= 0 && (name = strsep(&rest, "/")) != NULL;) {
         const int parent = directory;
-        directory = open_or_make(parent, *name == 0 ? "." : name);
+        if (makes)
+            (void)mkdirat(parent, name, 0755);
+        directory = open_below(parent, *name == 0 ? "." : name);
         close_quietly(parent);
     }
     return directory;
@@ -100,15 +103,33 @@ static bool set_up(int directory, const struct user *user, mode_t mode)
     return (stays || give_tree(directory, ".", user, 0)) && fchmod(directory, mode) == 0;
 }
 
+static bool is_below(const char *name)
+{
+    return name[strspn(name, "./")] != 0 && strstr(text_of("/%s/", name), "/../") == NULL;
+}
+
+/* Without the symbolic link that may follow a colon, and without a last slash. */
+static struct list names_of(const struct unit *unit, const struct kind *kind)
+{
+    struct list names = unit_words(unit, kind->key);
+    for (size_t i = 0; i < names.count; i++) {
+        size_t bytes = strcspn(names.items[i], ":");
+        while (bytes > 1 && names.items[i][bytes - 1] == '/')
+            bytes--;
+        names.items[i][bytes] = 0;
+    }
+    return names;
+}
+
 static const char *make(const struct unit *unit, const struct user *user, const struct kind *kind,
                         const char *name)
 {
     const char *path = text_of("%s/%s", kind->below, name);
     const char *mode = unit_value(unit, text_of("%sMode", kind->key),
                                   kind->is_private && user->is_dynamic ? "700" : "755");
-    if (name[strspn(name, "./")] == 0 || strstr(text_of("/%s/", name), "/../") != NULL)
+    if (!is_below(name))
         return text_of("%s=%s names no directory below %s", kind->key, name, kind->below);
-    const int directory = open_or_make_all(path);
+    const int directory = open_path(path, true);
     if (directory < 0 && errno == ELOOP)
         return text_of("%s leads through a symbolic link that is not root's", path);
     const bool is_ready = directory >= 0 && set_up(directory, kind->is_users ? user : NULL,
@@ -122,7 +143,7 @@ const char *directories_make(const struct unit *unit, const struct user *user)
 {
     const char *fault = NULL;
     for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
-        struct list names = unit_words(unit, kind->key);
+        struct list names = names_of(unit, kind);
         for (size_t i = 0; i < names.count && fault == NULL; i++)
             fault = make(unit, user, kind, names.items[i]);
     }
@@ -132,8 +153,51 @@ const char *directories_make(const struct unit *unit, const struct user *user)
 void directories_add_variables(const struct unit *unit, struct list *environment)
 {
     for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
-        struct list names = unit_words(unit, kind->key);
+        struct list names = names_of(unit, kind);
+        for (size_t i = 0; i < names.count; i++)
+            names.items[i] = text_of("%s/%s", kind->below, names.items[i]);
         if (names.count > 0)
-            list_add(environment, text_of("%s=%s/%s", kind->variable, kind->below, names.items[0]));
+            list_add(environment, text_of("%s=%s", kind->variable, list_join(&names, ":")));
+    }
+}
+
+/* Follows no link, and enters no mount point: removing one fails with EBUSY. */
+// NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds it
+static void remove_tree(int parent, const char *name, unsigned depth)
+{
+    if (unlinkat(parent, name, 0) == 0 || unlinkat(parent, name, AT_REMOVEDIR) == 0 ||
+        errno != ENOTEMPTY || depth == DEPTH_MAX)
+        return;
+    const int directory = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (directory < 0)
+        return;
+    DIR *list = fdopendir(directory);
+    if (list == NULL) {
+        close(directory);
+        return;
+    }
+    for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+            remove_tree(directory, entry->d_name, depth + 1);
+    }
+    closedir(list);
+    (void)unlinkat(parent, name, AT_REMOVEDIR);
+}
+
+void directories_remove(const struct unit *unit, bool may_restart)
+{
+    const char *preserve = unit_value(unit, "RuntimeDirectoryPreserve", "no");
+    if (words_say_yes(preserve) || (may_restart && strcmp(preserve, "restart") == 0))
+        return;
+    const struct kind *runtime = &kinds[0];
+    struct list names = names_of(unit, runtime);
+    for (size_t i = 0; i < names.count; i++) {
+        const char *name = names.items[i], *last = path_name(name);
+        const char *above = text_of("%s/%.*s", runtime->below, (int)(last - name), name);
+        const int parent = is_below(name) ? open_path(above, false) : -1;
+        if (parent >= 0) {
+            remove_tree(parent, last, 0);
+            close(parent);
+        }
     }
 }

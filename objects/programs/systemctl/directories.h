@@ -9,6 +9,10 @@
  * all that is in it. Returns NULL, or a sentence why the service cannot start. */
 const char *directories_make(const struct unit *unit, const struct user *user);
 
+/* Remove those of RuntimeDirectory= with all that is in them, unless RuntimeDirectoryPreserve= keeps
+ * them. `may_restart`: this stop may be a part of a restart. */
+void directories_remove(const struct unit *unit, bool may_restart);
+
 /* Add RUNTIME_DIRECTORY= and its like. */
 void directories_add_variables(const struct unit *unit, struct list *environment);
 

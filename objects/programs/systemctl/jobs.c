@@ -1,16 +1,22 @@
 #include "objects/programs/systemctl/jobs.h"
 
 #include <ftw.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "objects/programs/systemctl/conditions.h"
+#include "objects/programs/systemctl/crontab.h"
+#include "objects/programs/systemctl/directories.h"
 #include "objects/programs/systemctl/family.h"
 #include "objects/programs/systemctl/keeper.h"
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/unit_support.h"
+#include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
 
 /* Units that start together. Recursion ends as each is entered once. */
@@ -38,7 +44,21 @@ static int refuse(const struct unit *unit)
                        unit->name);
         return JOB_NO_SUCH_UNIT;
     }
+    if (text_ends(unit->name, ".timer") && unit_is_packaged(unit))
+        return complain("%s cannot run without systemd; while it is enabled, cron starts its "
+                        "service if cron is installed: see " CRONTAB,
+                        unit->name);
     return complain("%s is no service, and only services run here", unit->name);
+}
+
+/* Each alias becomes the name of its unit. */
+static struct list resolved(struct list names)
+{
+    for (size_t i = 0; i < names.count; i++) {
+        if (text_ends(names.items[i], ".service") && unit_name(names.items[i]) != NULL)
+            names.items[i] = text_of("%s", unit_read(names.items[i]).name);
+    }
+    return names;
 }
 
 /* --- Starting ----------------------------------------------------------------------------------- */
@@ -55,12 +75,29 @@ static void plan_others(struct plan *plan, const struct list *names)
 {
     for (size_t i = 0; i < names->count; i++) {
         const char *name = unit_name(names->items[i]);
+        if (name == NULL || is_for_machines(name) || record_is_boot_target(name))
+            continue;
+        struct unit unit = unit_read(name);
+        bool runs = unit_is_service(&unit) || text_ends(name, ".target");
+        if (runs && (unit.load == UNIT_LOADED || unit.load == UNIT_BAD))
+            plan_unit(plan, &unit);
+    }
+}
+
+/* Fails if a service that the step requires is missing or masked. */
+static int check_required(const struct step *step)
+{
+    for (size_t i = 0; i < step->required.count; i++) {
+        const char *name = unit_name(step->required.items[i]);
         if (name == NULL || !text_ends(name, ".service") || is_for_machines(name))
             continue;
         struct unit unit = unit_read(name);
-        if (unit.load == UNIT_LOADED || unit.load == UNIT_BAD)
-            plan_unit(plan, &unit);
+        if (unit.load == UNIT_NOT_FOUND || unit.load == UNIT_MASKED) {
+            (void)complain("%s is not started: it requires %s", step->unit.name, name);
+            return refuse(&unit);
+        }
     }
+    return 0;
 }
 
 static void plan_unit(struct plan *plan, const struct unit *unit)
@@ -76,9 +113,10 @@ static void plan_unit(struct plan *plan, const struct unit *unit)
     struct step *step = &plan->steps[plan->count++];
     struct list wanted = unit_others(unit, "Wants", "wants");
     *step = (struct step){.unit = *unit,
-                          .after = unit_words(unit, "After"),
-                          .before = unit_words(unit, "Before"),
-                          .required = unit_others(unit, "Requires", "requires")};
+                          .after = resolved(unit_words(unit, "After")),
+                          .before = resolved(unit_words(unit, "Before")),
+                          .required = resolved(unit_others(unit, "Requires", "requires"))};
+    step->result = check_required(step);
     plan_others(plan, &step->required);
     plan_others(plan, &wanted);
 }
@@ -87,7 +125,7 @@ static int start_service(const struct unit *unit)
 {
     if (unit->load == UNIT_BAD)
         return refuse(unit);
-    const char *unmet = unit_unmet(unit);
+    const char *unmet = conditions_unmet(unit);
     struct record record = record_read(unit->name);
     if (record_is_active(&record))
         return 0;
@@ -101,8 +139,9 @@ static int start_service(const struct unit *unit)
         return complain("%s cannot start: the world has too many processes, or no memory",
                         unit->name);
     record_await_start(unit->name);
-    for (size_t i = 0; i < unit->warnings.count; i++)
-        (void)complain("%s", unit->warnings.items[i]);
+    const struct list warnings = unit_warnings(unit);
+    for (size_t i = 0; i < warnings.count; i++)
+        (void)complain("warning: %s", warnings.items[i]);
     if (!record_read(unit->name).failed)
         return 0;
     (void)complain("%s has failed; the last that it said:", unit->name);
@@ -126,14 +165,17 @@ static void take_step(struct plan *plan, struct step *step)
     }
     if (step->result == 0 && unit_is_service(&step->unit))
         step->result = start_service(&step->unit);
+    else if (step->result == 0)
+        record_set_target(step->unit.name, true);
 }
 
 static int start_with(const char *name, const struct list *more)
 {
     static struct plan plan;
     struct unit unit = unit_read(name);
-    if (unit.load == UNIT_BAD ||
-        (!text_ends(name, ".target") && (unit.load != UNIT_LOADED || !unit_is_service(&unit))))
+    const bool exists =
+        unit.load == UNIT_LOADED || (unit.load != UNIT_BAD && record_is_boot_target(name));
+    if (!exists || (!unit_is_service(&unit) && !text_ends(name, ".target")))
         return refuse(&unit);
     plan.count = 0;
     plan_unit(&plan, &unit);
@@ -158,7 +200,7 @@ static struct list that_name(const char *name, const char *key)
         if (record_read(names.items[i]).keeper == 0)
             continue;
         struct unit unit = unit_read(names.items[i]);
-        struct list named = unit_words(&unit, key);
+        struct list named = resolved(unit_words(&unit, key));
         if (list_has(&named, name))
             list_add(&found, names.items[i]);
     }
@@ -178,6 +220,7 @@ static void stop_with_parts(const char *name, struct list *stopped)
             stop_with_parts(parts.items[i], stopped);
     }
     keeper_end(name);
+    record_set_target(name, false);
 }
 
 int job_stop(const char *name)
@@ -186,7 +229,14 @@ int job_stop(const char *name)
     struct unit unit = unit_read(name);
     if (unit.load == UNIT_NOT_FOUND && record_read(name).keeper == 0)
         return refuse(&unit);
+    const bool ran = record_read(unit.name).keeper != 0;
     stop_with_parts(unit.name, &stopped);
+    /* A keeper cannot tell a stop from a restart. */
+    for (size_t i = ran ? 0 : 1; i < stopped.count; i++) {
+        struct unit part = unit_read(stopped.items[i]);
+        if (strcmp(unit_value(&part, "RuntimeDirectoryPreserve", ""), "restart") == 0)
+            directories_remove(&part, false);
+    }
     return 0;
 }
 
@@ -215,16 +265,23 @@ static void report(const char *sentence)
 static int reload_service(const struct unit *unit)
 {
     struct record record = record_read(unit->name);
-    struct list lines = unit_values(unit, "ExecReload");
+    struct list lines = unit_commands(unit, "ExecReload");
     if (unit->load == UNIT_BAD)
         return refuse(unit);
     if (!record_is_active(&record))
         return complain("%s is not active, so it cannot reload", unit->name);
-    if (lines.count == 0)
+    if (!unit_can_reload(unit))
         return complain("%s has no ExecReload=; try: systemctl restart %s", unit->name, unit->name);
+    const int number = words_signal(unit_value(unit, "ReloadSignal", ""));
+    if (strcmp(unit_type(unit), "notify-reload") == 0 && record.main != 0)
+        (void)kill(record.main, number == 0 ? SIGHUP : number);
     for (size_t i = 0; i < lines.count; i++) {
-        const struct launch wish = {unit,        "ExecReload",  lines.items[i],
-                                    record.main, STDERR_FILENO, report};
+        const struct launch wish = {.unit = unit,
+                                    .key = "ExecReload",
+                                    .line = lines.items[i],
+                                    .main = record.main,
+                                    .output = STDERR_FILENO,
+                                    .report = report};
         pid_t process = launch_command(&wish);
         if (process == 0 || (!ends_well(process) && !launch_may_fail(lines.items[i])))
             return complain("%s could not reload, and goes on as it was", unit->name);
@@ -282,6 +339,7 @@ int job_generate(void)
         if (!is_for_machines(path_name(generators.items[i])))
             run_program(generators.items[i], UNIT_GENERATED);
     }
+    crontab_update();
     return 0;
 }
 
@@ -300,6 +358,8 @@ int job_boot(const char *name)
             if (unit_is_script(&unit))
                 list_add(&scripts, script);
         }
+    } else {
+        crontab_update(); /* an image's program may run cron */
     }
     int result = start_with(name, &scripts);
     (void)unlink(SERVICES_STARTING);

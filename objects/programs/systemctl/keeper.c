@@ -4,43 +4,39 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/random.h>
 #include <sys/signalfd.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "objects/programs/systemctl/directories.h"
+#include "objects/programs/systemctl/exit_status.h"
 #include "objects/programs/systemctl/family.h"
 #include "objects/programs/systemctl/handover.h"
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/limits.h"
+#include "objects/programs/systemctl/notify.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
-
-enum { CLAIMED = 3 }; /* the descriptor that a keeper closes when the service has one */
-
-/* How a start, or the run behind it, ended. */
-enum end { END_WELL, END_CODE, END_ASKED_SIGNAL, END_SIGNAL, END_TIMEOUT };
 
 static struct {
     const char *name;
     struct unit unit;
     struct record record;
-    int signals, output[2], notices;
-    pid_t command;      /* that is waited for, beside the main process; 0: none */
-    int command_status; /* as waitpid tells it */
-    int main_status;
+    int signals, output[2], notices, executed;
+    pid_t command;        /* that is waited for, beside the main process; 0: none */
+    int command_status;   /* as waitpid tells it */
+    bool main_ended;      /* since this start began */
+    uint64_t extended_ms; /* the service has asked for time until then */
+    unsigned long long invocation[2];
     bool ready;       /* the service has said so */
     bool child_ended; /* since somebody looked */
     bool asked_to_stop;
-    enum end end;
 } keeper;
 
 /* --- Waiting ------------------------------------------------------------------------------------ */
@@ -54,15 +50,23 @@ static uint64_t now_ms(void)
 
 static bool is_type(const char *types)
 {
-    bool has_command = unit_values(&keeper.unit, "ExecStart").count > 0;
-    return text_is_one_of(unit_value(&keeper.unit, "Type", has_command ? "simple" : "oneshot"),
-                          types);
+    return text_is_one_of(unit_type(&keeper.unit), types);
 }
 
-static uint64_t deadline_of(const char *key, uint64_t otherwise_ms)
+static bool is_off(const char *key)
 {
+    return words_say_no(unit_value(&keeper.unit, key, ""));
+}
+
+/* Each step of a start or a stop has the whole timeout. */
+static uint64_t begin_step(void)
+{
+    const bool stops = keeper.record.phase == PHASE_STOPS;
     const char *both = unit_value(&keeper.unit, "TimeoutSec", "");
-    uint64_t ms = words_ms(unit_value(&keeper.unit, key, both), otherwise_ms);
+    uint64_t ms =
+        words_ms(unit_value(&keeper.unit, stops ? "TimeoutStopSec" : "TimeoutStartSec", both),
+                 !stops && is_type("oneshot") ? NEVER : TIMEOUT_MS);
+    keeper.extended_ms = 0;
     return ms == 0 || ms == NEVER ? NEVER : now_ms() + ms;
 }
 
@@ -93,19 +97,40 @@ static void take_signals(void)
             keeper.command_status = status;
         } else if (ended == keeper.record.main) {
             keeper.record.main = 0;
-            keeper.main_status = status;
+            keeper.record.main_status = status;
+            keeper.main_ended = true;
         }
     }
 }
 
-/* sd_notify(3) */
-static void take_notice(void)
+static bool may_notify(const struct notice *notice)
 {
-    char text[1024] = "", *rest = text;
-    if (recv(keeper.notices, text, sizeof text - 1, MSG_DONTWAIT) <= 0)
-        return;
-    while (rest != NULL)
-        keeper.ready = strcmp(strsep(&rest, "\n"), "READY=1") == 0 || keeper.ready;
+    struct stat output; /* belongs to the service's user */
+    const char *access = notify_access(&keeper.unit);
+    if (access == NULL || notice->sender <= 0)
+        return false;
+    if (strcmp(access, "all") != 0)
+        return notice->sender == keeper.record.main ||
+               (notice->sender == keeper.command && strcmp(access, "exec") == 0);
+    /* A helper may have ended before its message is read. */
+    return (fstat(keeper.output[1], &output) == 0 && notice->user == output.st_uid) ||
+           family_has(getpid(), notice->sender);
+}
+
+static void take_notices(void)
+{
+    struct notice notice;
+    const size_t mark = pool_mark();
+    for (int i = 0; i < NOTICES_AT_ONCE && notify_receive(keeper.notices, &notice);
+         i++, pool_back_to(mark)) {
+        if (!may_notify(&notice))
+            continue;
+        keeper.ready = keeper.ready || notice.is_ready;
+        if (notice.extend_ms != 0)
+            keeper.extended_ms = now_ms() + notice.extend_ms;
+        if (notice.main > 0 && family_has(getpid(), notice.main))
+            keeper.record.main = notice.main;
+    }
 }
 
 /* Until something has happened. False: the deadline has come. */
@@ -113,42 +138,63 @@ static bool await(uint64_t deadline_ms)
 {
     struct pollfd waits[] = {{.fd = keeper.output[0], .events = POLLIN},
                              {.fd = keeper.notices, .events = POLLIN},
-                             {.fd = keeper.signals, .events = POLLIN}};
+                             {.fd = keeper.signals, .events = POLLIN},
+                             {.fd = keeper.executed, .events = POLLIN}};
     uint64_t now = now_ms();
     if (now >= deadline_ms)
         return false;
     int left_ms = deadline_ms - now > INT_MAX ? INT_MAX : (int)(deadline_ms - now);
-    (void)poll(waits, 3, deadline_ms == NEVER ? -1 : left_ms);
+    (void)poll(waits, sizeof waits / sizeof *waits, deadline_ms == NEVER ? -1 : left_ms);
     if (waits[0].revents != 0)
         take_output();
     if (waits[1].revents != 0)
-        take_notice();
+        take_notices();
     if (waits[2].revents != 0)
         take_signals();
     return true;
 }
 
+/* Likewise, for a deadline of begin_step, which the service may extend. */
+static bool await_step(uint64_t deadline_ms)
+{
+    return await(keeper.extended_ms > deadline_ms ? keeper.extended_ms : deadline_ms);
+}
+
 /* --- Commands ----------------------------------------------------------------------------------- */
 
-static enum end judge(const char *what, int status)
+static enum end judge(const char *what, int status, bool is_main)
 {
-    struct list good = unit_words(&keeper.unit, "SuccessExitStatus");
-    if (WIFEXITED(status)) {
-        if (status != 0)
-            note(text_of("%s ended with code %d", what, WEXITSTATUS(status)));
-        bool is_good = status == 0 || list_has(&good, text_of("%d", WEXITSTATUS(status)));
-        return is_good ? END_WELL : END_CODE;
-    }
+    if (status == 0)
+        return END_WELL;
     int number = WTERMSIG(status);
-    note(text_of("%s was ended by signal %d", what, number));
+    note(WIFEXITED(status) ? text_of("%s ended with code %d", what, WEXITSTATUS(status))
+                           : text_of("%s was ended by signal %d", what, number));
+    if (is_main && exit_status_is_listed(&keeper.unit, "SuccessExitStatus", status))
+        return END_WELL;
+    if (WIFEXITED(status))
+        return END_CODE;
     bool is_asked = number == SIGHUP || number == SIGINT || number == SIGTERM || number == SIGPIPE;
     return is_asked ? END_ASKED_SIGNAL : END_SIGNAL;
 }
 
-static pid_t launch(const char *key, const char *line)
+/* `failure`: as in struct launch. */
+static pid_t launch(const char *key, const char *line, int failure)
 {
-    const struct launch wish = {&keeper.unit,     key, line, keeper.record.main,
-                                keeper.output[1], note};
+    struct launch wish = {.unit = &keeper.unit,
+                          .key = key,
+                          .line = line,
+                          .main = keeper.record.main,
+                          .output = keeper.output[1],
+                          .report = note,
+                          .failure = failure};
+    if (strcmp(keeper.name, SERVICES_MAIN) != 0)
+        list_add(&wish.variables, text_of("INVOCATION_ID=%016llx%016llx", keeper.invocation[0],
+                                          keeper.invocation[1]));
+    if (keeper.record.phase == PHASE_STOPS) {
+        list_add(&wish.variables, text_of("SERVICE_RESULT=%s", record_result(&keeper.record)));
+        if (keeper.main_ended)
+            exit_status_add_variables(keeper.record.main_status, &wish.variables);
+    }
     return launch_command(&wish);
 }
 
@@ -159,37 +205,60 @@ static enum end timed_out(const char *what)
     return END_TIMEOUT;
 }
 
-/* All lines of `key`, one after the other, up to one that fails. */
-static enum end run_commands(const char *key, uint64_t deadline_ms)
+static enum end run_command(const char *key, const char *line)
 {
-    struct list lines = unit_values(&keeper.unit, key);
-    bool stops = keeper.record.phase == PHASE_STOPS;
-    for (size_t i = 0; i < lines.count; i++) {
-        keeper.command = launch(key, lines.items[i]);
-        if (keeper.command == 0)
-            return END_CODE;
-        while (keeper.command != 0 && (stops || !keeper.asked_to_stop) && await(deadline_ms)) {
-        }
-        if (keeper.command != 0) {
-            (void)kill(keeper.command, SIGKILL);
-            return timed_out(key);
-        }
-        enum end end =
-            launch_may_fail(lines.items[i]) ? END_WELL : judge(key, keeper.command_status);
-        if (end != END_WELL)
-            return end == END_ASKED_SIGNAL ? END_SIGNAL : end;
+    const bool stops = keeper.record.phase == PHASE_STOPS;
+    const bool is_main = strcmp(key, "ExecStart") == 0 && is_type("oneshot");
+    const bool is_condition = strcmp(key, "ExecCondition") == 0;
+    const uint64_t deadline_ms = begin_step();
+    keeper.command = launch(key, line, 0);
+    if (keeper.command == 0)
+        return END_CODE;
+    while (keeper.command != 0 && (stops || !keeper.asked_to_stop) && await_step(deadline_ms)) {
     }
-    return END_WELL;
+    if (keeper.command != 0) {
+        if (stops) /* otherwise the stop that follows ends it, by KillSignal= */
+            (void)kill(keeper.command, SIGKILL);
+        return timed_out(key);
+    }
+    const int status = keeper.command_status;
+    if (is_main) {
+        keeper.record.main_status = status;
+        keeper.main_ended = true;
+    }
+    enum end end = launch_may_fail(line)
+                       ? END_WELL
+                       : judge(key, status, is_condition || strcmp(key, "ExecStart") == 0);
+    if (is_condition && end == END_CODE && WEXITSTATUS(status) != 255)
+        return END_SKIPPED;
+    return end == END_ASKED_SIGNAL ? END_SIGNAL : end;
+}
+
+/* All commands of `key`, one after the other, up to one that fails. */
+static enum end run_commands(const char *key)
+{
+    struct list lines = unit_commands(&keeper.unit, key);
+    enum end end = END_WELL;
+    for (size_t i = 0, mark = pool_mark(); i < lines.count && end == END_WELL; i++) {
+        end = run_command(key, lines.items[i]);
+        pool_back_to(mark);
+    }
+    return end;
 }
 
 /* --- The start ---------------------------------------------------------------------------------- */
+
+static const char *pid_file(void)
+{
+    const char *path = unit_value(&keeper.unit, "PIDFile", NULL);
+    return path == NULL || *path == '/' ? path : text_of("/run/%s", path);
+}
 
 /* The process that PIDFile= names, if it is one of the service's. */
 static pid_t named_process(void)
 {
     size_t mark = pool_mark();
-    const char *path = unit_value(&keeper.unit, "PIDFile", "");
-    const char *text = text_of_file(*path == '/' ? path : text_of("/run/%s", path));
+    const char *text = text_of_file(pid_file());
     pid_t process = text == NULL ? 0 : (pid_t)strtol(text, NULL, 10);
     pool_back_to(mark);
     return process > 0 && family_has(getpid(), process) ? process : 0;
@@ -198,10 +267,10 @@ static pid_t named_process(void)
 /* Some write that file only when the command that began them has ended. */
 static enum end find_daemon(uint64_t deadline_ms)
 {
-    if (unit_value(&keeper.unit, "PIDFile", NULL) == NULL) {
+    if (pid_file() == NULL) {
         size_t count;
         const pid_t *family = family_of(getpid(), &count);
-        keeper.record.main = count == 1 ? family[0] : 0;
+        keeper.record.main = count == 1 && !is_off("GuessMainPID") ? family[0] : 0;
         return END_WELL;
     }
     while ((keeper.record.main = named_process()) == 0) {
@@ -216,53 +285,71 @@ static enum end find_daemon(uint64_t deadline_ms)
     return END_WELL;
 }
 
-static void open_notices(void)
+/* Type=exec has started when its program is executed, which closes the pipe. */
+static enum end start_executed(const char *line, uint64_t deadline_ms)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s",
-                   record_path(keeper.name, "notify"));
-    (void)unlink(address.sun_path);
-    keeper.notices = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (keeper.notices < 0 ||
-        bind(keeper.notices, (struct sockaddr *)&address, sizeof address) != 0)
-        note("cannot be heard when it is ready");
-    (void)chmod(address.sun_path, 0666);
+    int ends[2];
+    char failed;
+    ssize_t got;
+    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+        return END_CODE;
+    const pid_t process = keeper.record.main = launch("ExecStart", line, ends[1]);
+    close(ends[1]);
+    keeper.executed = ends[0];
+    while ((got = read(ends[0], &failed, 1)) < 0 && !keeper.asked_to_stop &&
+           await_step(deadline_ms)) {
+    }
+    keeper.executed = -1;
+    close(ends[0]);
+    if (got < 0)
+        return timed_out("executing its program");
+    while (got > 0 && keeper.record.main != 0 && await(deadline_ms)) {
+    }
+    return process != 0 && (got == 0 || launch_may_fail(line)) ? END_WELL : END_CODE;
 }
 
-static enum end start_main(uint64_t deadline_ms)
+static enum end start_main(void)
 {
     if (is_type("oneshot forking")) {
-        enum end end = run_commands("ExecStart", deadline_ms);
-        return end == END_WELL && is_type("forking") ? find_daemon(deadline_ms) : end;
+        enum end end = run_commands("ExecStart");
+        return end == END_WELL && is_type("forking") ? find_daemon(begin_step()) : end;
     }
+    const char *line = unit_commands(&keeper.unit, "ExecStart").items[0];
+    const uint64_t deadline_ms = begin_step();
+    if (is_type("exec"))
+        return start_executed(line, deadline_ms);
     keeper.ready = !is_type("notify notify-reload");
-    if (!keeper.ready && keeper.notices < 0)
-        open_notices();
-    keeper.record.main = launch("ExecStart", unit_value(&keeper.unit, "ExecStart", ""));
+    keeper.record.main = launch("ExecStart", line, 0);
     if (keeper.record.main == 0)
         return END_CODE;
     while (!keeper.ready && keeper.record.main != 0) {
-        if (keeper.asked_to_stop || !await(deadline_ms))
+        if (keeper.asked_to_stop || !await_step(deadline_ms))
             return timed_out("getting ready");
     }
     if (keeper.ready)
         return END_WELL;
     note("ended before it was ready");
-    return judge("its program", keeper.main_status) == END_SIGNAL ? END_SIGNAL : END_CODE;
+    enum end end = judge("its program", keeper.record.main_status, true);
+    return end == END_SIGNAL || end == END_CODE ? end : END_PROTOCOL;
 }
 
 static enum end start(void)
 {
-    uint64_t deadline_ms = deadline_of("TimeoutStartSec", is_type("oneshot") ? NEVER : TIMEOUT_MS);
-    keeper.record.failed = false;
-    keeper.main_status = 0;
+    keeper.record.failed = keeper.main_ended = false;
+    keeper.record.end = END_WELL;
+    keeper.record.main_status = 0;
+    (void)!getrandom(keeper.invocation, sizeof keeper.invocation, 0);
     record_write(keeper.name, &keeper.record, PHASE_STARTS);
     note("starts");
     if (!launch_prepare(&keeper.unit, keeper.output[1], note))
         return END_CODE;
-    enum end end = run_commands("ExecStartPre", deadline_ms);
-    end = end == END_WELL ? start_main(deadline_ms) : end;
-    return end == END_WELL ? run_commands("ExecStartPost", deadline_ms) : end;
+    if (notify_access(&keeper.unit) != NULL && keeper.notices < 0 &&
+        (keeper.notices = notify_open(keeper.name)) < 0)
+        note("cannot be heard when it is ready");
+    enum end end = run_commands("ExecCondition");
+    end = end == END_WELL ? run_commands("ExecStartPre") : end;
+    end = end == END_WELL ? start_main() : end;
+    return end == END_WELL ? run_commands("ExecStartPost") : end;
 }
 
 /* --- The run, and its end ----------------------------------------------------------------------- */
@@ -275,8 +362,8 @@ static bool lives(void)
     keeper.record.main = 0;
     if (!is_type("forking"))
         return false;
-    if (unit_value(&keeper.unit, "PIDFile", NULL) == NULL)
-        return keeper.main_status == 0 && family_signal(getpid(), 0) > 0;
+    if (pid_file() == NULL)
+        return keeper.record.main_status == 0 && family_signal(getpid(), 0) > 0;
     keeper.record.main = named_process();
     return keeper.record.main != 0;
 }
@@ -289,13 +376,15 @@ static enum end run(void)
         if (told != keeper.record.main)
             record_write(keeper.name, &keeper.record, PHASE_RUNS);
         told = keeper.record.main;
-        for (keeper.child_ended = false; !keeper.child_ended && !keeper.asked_to_stop;)
+        keeper.child_ended = false;
+        while (!keeper.child_ended && !keeper.asked_to_stop && told == keeper.record.main)
             (void)await(NEVER);
         pool_back_to(mark);
     }
     if (keeper.asked_to_stop)
         return END_WELL;
-    enum end end = judge("its program", keeper.main_status);
+    enum end end =
+        is_type("oneshot") ? END_WELL : judge("its program", keeper.record.main_status, true);
     if (!is_type("forking") && launch_may_fail(unit_value(&keeper.unit, "ExecStart", "")))
         end = END_WELL;
     if (end == END_WELL && unit_says_yes(&keeper.unit, "RemainAfterExit")) {
@@ -310,7 +399,8 @@ static size_t signal_processes(bool all, int number)
 {
     if (all)
         return family_signal(getpid(), number);
-    return keeper.record.main != 0 && kill(keeper.record.main, number) == 0;
+    size_t count = keeper.command != 0 && kill(keeper.command, number) == 0;
+    return count + (keeper.record.main != 0 && kill(keeper.record.main, number) == 0);
 }
 
 /* systemd.kill(5) */
@@ -318,31 +408,49 @@ static void end_processes(void)
 {
     const char *mode = unit_value(&keeper.unit, "KillMode", "control-group");
     int number = words_signal(unit_value(&keeper.unit, "KillSignal", "TERM"));
-    bool all = strcmp(mode, "control-group") == 0;
-    uint64_t deadline_ms = deadline_of("TimeoutStopSec", TIMEOUT_MS);
+    bool all = !text_is_one_of(mode, "mixed process");
+    uint64_t deadline_ms = begin_step();
     if (strcmp(mode, "none") == 0)
         return;
     (void)signal_processes(all, number == 0 ? SIGTERM : number);
     (void)signal_processes(all, SIGCONT);
-    while (signal_processes(all, 0) > 0 && await(deadline_ms)) {
+    if (unit_says_yes(&keeper.unit, "SendSIGHUP"))
+        (void)signal_processes(all, SIGHUP);
+    while (signal_processes(all, 0) > 0 && await_step(deadline_ms)) {
     }
+    if (is_off("SendSIGKILL"))
+        return;
     all = strcmp(mode, "process") != 0;
-    deadline_ms = now_ms() + TIMEOUT_MS;
-    while (signal_processes(all, SIGKILL) > 0 && await(deadline_ms)) {
+    number = words_signal(unit_value(&keeper.unit, "FinalKillSignal", ""));
+    deadline_ms = number == 0 ? now_ms() + TIMEOUT_MS : begin_step();
+    while (signal_processes(all, number == 0 ? SIGKILL : number) > 0 && await(deadline_ms)) {
     }
 }
 
 static void stop(bool has_started)
 {
-    keeper.record.failed = !has_started && !keeper.asked_to_stop;
+    const enum end end = keeper.record.end = keeper.asked_to_stop ? END_WELL : keeper.record.end;
+    keeper.record.failed = !has_started && !keeper.asked_to_stop && end != END_SKIPPED;
     record_write(keeper.name, &keeper.record, PHASE_STOPS);
     if (has_started)
-        (void)run_commands("ExecStop", deadline_of("TimeoutStopSec", TIMEOUT_MS));
+        (void)run_commands("ExecStop");
     end_processes();
+    take_signals(); /* the main process may not be reaped yet */
     keeper.record.main = 0;
-    (void)run_commands("ExecStopPost", deadline_of("TimeoutStopSec", TIMEOUT_MS));
+    (void)run_commands("ExecStopPost");
+    if (unit_values(&keeper.unit, "ExecStopPost").count > 0)
+        end_processes();
+    const char *path = pid_file();
+    if (path != NULL)
+        (void)unlink(path);
+    directories_remove(&keeper.unit, true);
     keeper.record.failed =
-        !keeper.asked_to_stop && keeper.end != END_WELL && keeper.end != END_ASKED_SIGNAL;
+        !keeper.asked_to_stop && end != END_WELL && end != END_ASKED_SIGNAL && end != END_SKIPPED;
+}
+
+static bool main_ended_as(const char *key)
+{
+    return keeper.main_ended && exit_status_is_listed(&keeper.unit, key, keeper.record.main_status);
 }
 
 /* Without Restart= systemd leaves it alone. Here nobody restarts the machine, so a server that has
@@ -353,15 +461,19 @@ static bool starts_again(bool has_ever_started, unsigned quick_failures)
                                            [END_CODE] = "always on-failure",
                                            [END_ASKED_SIGNAL] = "always on-success",
                                            [END_SIGNAL] = "always on-failure on-abnormal on-abort",
-                                           [END_TIMEOUT] = "always on-failure on-abnormal"};
+                                           [END_TIMEOUT] = "always on-failure on-abnormal",
+                                           [END_PROTOCOL] = "always on-failure on-abnormal"};
     const char *policy = unit_value(&keeper.unit, "Restart", NULL);
-    if (keeper.asked_to_stop)
+    if (keeper.asked_to_stop || keeper.record.end == END_SKIPPED ||
+        main_ended_as("RestartPreventExitStatus"))
         return false;
+    if (main_ended_as("RestartForceExitStatus"))
+        return true;
     if (policy != NULL)
-        return text_is_one_of(policy, policies[keeper.end]);
+        return text_is_one_of(policy, policies[keeper.record.end]);
     if (!has_ever_started || is_type("oneshot") || quick_failures >= QUICK_FAILURES_MAX)
         return false;
-    return keeper.end != END_WELL || !is_type("simple exec idle");
+    return keeper.record.end != END_WELL || !is_type("simple exec idle");
 }
 
 static void pause_before_start(unsigned quick_ends)
@@ -396,16 +508,21 @@ static void keep(bool has_ever_started)
         }
         if (keeper.unit.load != UNIT_LOADED)
             break;
-        keeper.end = start();
-        bool has_started = keeper.end == END_WELL;
+        keeper.record.end = start();
+        bool has_started = keeper.record.end == END_WELL;
         has_ever_started = has_ever_started || has_started;
-        keeper.end = has_started ? run() : keeper.end;
+        keeper.record.end = has_started ? run() : keeper.record.end;
         bool is_quick = now_ms() - began_ms < STEADY_MS;
         stop(has_started);
         quick_ends = is_quick ? quick_ends + 1 : 0;
-        quick_failures = is_quick && keeper.end == END_CODE ? quick_failures + 1 : 0;
-        if (!starts_again(has_ever_started, quick_failures))
+        quick_failures =
+            is_quick && (keeper.record.end == END_CODE || keeper.record.end == END_PROTOCOL)
+                ? quick_failures + 1
+                : 0;
+        if (!starts_again(has_ever_started, quick_failures)) {
+            directories_remove(&keeper.unit, keeper.asked_to_stop); /* see job_stop */
             break;
+        }
         pause_before_start(quick_ends);
         if (!keeper.asked_to_stop && handover_is_due(keeper.name))
             hand_over();
@@ -441,69 +558,16 @@ int keeper_main(bool takes_over)
     if (keeper.name == NULL)
         return 1;
     handover_clear(keeper.name);
-    keeper.notices = -1;
+    keeper.notices = keeper.executed = -1;
     keeper.signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
     record_write(keeper.name, &keeper.record, PHASE_STARTS);
     if (takes_over)
         log_note(keeper.name, "passes to the upgraded systemctl");
     else
-        close(CLAIMED);
+        close(KEEPER_CLAIMED);
     if (keeper.signals < 0 || pipe2(keeper.output, O_CLOEXEC) != 0 ||
         fcntl(keeper.output[0], F_SETFL, O_NONBLOCK) != 0)
         return 1;
     keep(takes_over);
     return 0;
-}
-
-/* Its unit is not among its arguments: `pkill -f nginx` shall not meet it. */
-static _Noreturn void become_keeper(const char *name, int claimed)
-{
-    int high = fcntl(claimed, F_DUPFD, CLAIMED + 1), nothing = open("/dev/null", O_RDWR);
-    if (high < 0 || nothing < 0 || fork() != 0)
-        _exit(0);
-    for (int descriptor = 0; descriptor < CLAIMED; descriptor++)
-        (void)dup2(nothing, descriptor);
-    (void)dup2(high, CLAIMED);
-    launch_leave_caller(CLAIMED + 1);
-    execle(SERVICES_PROGRAM, SERVICES_KEEPER, (char *)NULL,
-           (char *[]){text_of("UNIT=%s", name), NULL});
-    _exit(1);
-}
-
-bool keeper_begin(const char *name)
-{
-    int claimed[2];
-    char nothing;
-    if (pipe2(claimed, O_CLOEXEC) != 0)
-        return false;
-    record_forget(name);
-    pid_t between = fork();
-    if (between == 0)
-        become_keeper(name, claimed[1]);
-    close(claimed[1]);
-    (void)!read(claimed[0], &nothing, 1);
-    close(claimed[0]);
-    if (between > 0)
-        (void)waitpid(between, NULL, 0);
-    struct record record = record_read(name);
-    return record.keeper != 0 || record.since != 0;
-}
-
-static void end_keeper(pid_t process)
-{
-    struct pollfd wait = {.fd = process == 0 ? -1 : (int)syscall(SYS_pidfd_open, process, 0),
-                          .events = POLLIN};
-    if (wait.fd < 0)
-        return;
-    if (kill(process, SIGTERM) == 0)
-        (void)poll(&wait, 1, -1);
-    close(wait.fd);
-}
-
-void keeper_end(const char *name)
-{
-    bool may_have_successor = handover_is_due(name);
-    end_keeper(record_read(name).keeper);
-    if (may_have_successor)
-        end_keeper(record_read(name).keeper);
 }

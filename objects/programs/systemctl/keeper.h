@@ -4,7 +4,7 @@
  *
  * | phase   | the keeper                                   | then                                |
  * |---------|----------------------------------------------|-------------------------------------|
- * | STARTS  | runs ExecStartPre, ExecStart, ExecStartPost  | RUNS, EXITED; STOPS if one fails    |
+ * | STARTS  | runs ExecCondition and the ExecStart lines   | RUNS, EXITED; STOPS if one fails    |
  * | RUNS    | waits for the end of the main process        | STOPS; EXITED by RemainAfterExit=   |
  * | EXITED  | waits for SIGTERM                            | STOPS                               |
  * | STOPS   | runs ExecStop, ends the rest, ExecStopPost   | PAUSES if it starts again, or DEAD  |
@@ -13,6 +13,8 @@
 #define OBJECTS_PROGRAMS_SYSTEMCTL_KEEPER_H
 
 #include <stdbool.h>
+
+enum { KEEPER_CLAIMED = 3 }; /* the descriptor that a keeper closes when the service has one */
 
 /* Let the service have a keeper, which is nobody's child. When it returns record_await_start waits
  * for that start. False: there are too many processes. */

@@ -12,7 +12,9 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/directories.h"
+#include "objects/programs/systemctl/notify.h"
 #include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/unit_support.h"
 #include "objects/programs/systemctl/user.h"
 #include "objects/programs/systemctl/variables.h"
 #include "objects/programs/systemctl/words.h"
@@ -20,17 +22,22 @@
 
 #define PREFIXES "-@+!:"
 
+static int failure_pipe; /* in the new process: launch.failure */
+
 static _Noreturn void give_up(const char *what, const char *which)
 {
     (void)complain("cannot %s %s: %s", what, which, strerror(errno));
+    if (failure_pipe != 0)
+        (void)!write(failure_pipe, "", 1);
     _exit(LAUNCH_FAILED);
 }
 
 bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence))
 {
     struct user user;
-    for (size_t i = 0; i < unit->warnings.count; i++)
-        report(unit->warnings.items[i]);
+    const struct list warnings = unit_warnings(unit);
+    for (size_t i = 0; i < warnings.count; i++)
+        report(warnings.items[i]);
     const char *fault = user_of(unit, &user);
     fault = fault != NULL ? fault : directories_make(unit, &user);
     if (fault != NULL) {
@@ -64,9 +71,14 @@ static struct list first_variables(const struct launch *launch, const struct use
         list_add(&environment, text_of("LOGNAME=%s", user->name));
         list_add(&environment, text_of("SHELL=%s", user->shell));
     }
+    /* Debian's init scripts otherwise call systemctl, and so wait for their own start. */
+    if (strcmp(unit->name, SERVICES_MAIN) != 0)
+        list_add(&environment, "SYSTEMCTL_SKIP_REDIRECT=1");
+    for (size_t i = 0; i < launch->variables.count; i++)
+        list_add(&environment, launch->variables.items[i]);
     if (launch->main != 0)
         list_add(&environment, text_of("MAINPID=%d", launch->main));
-    if (text_begins(unit_value(unit, "Type", ""), "notify"))
+    if (notify_access(unit) != NULL)
         list_add(&environment, text_of("NOTIFY_SOCKET=%s", record_path(unit->name, "notify")));
     directories_add_variables(unit, &environment);
     return environment;
@@ -100,12 +112,15 @@ void launch_leave_caller(int first)
     (void)setsid();
 }
 
-static void direct(const struct unit *unit, const char *key, int descriptor)
+/* `descriptor` leads to the log so far. `inherit` means the descriptor before it. */
+static void direct(const char *where, int descriptor)
 {
-    const char *where = unit_value(unit, key, ""), *colon = strchr(where, ':');
-    int file = STDOUT_FILENO;
-    int how = text_begins(where, "truncate:") ? O_TRUNC : O_APPEND;
-    if (strcmp(where, "null") == 0)
+    const char *colon = strchr(where, ':');
+    int file = strcmp(where, "inherit") == 0 ? descriptor - 1 : descriptor;
+    int how = text_begins(where, "truncate:") ? O_TRUNC
+              : text_begins(where, "append:") ? O_APPEND
+                                              : 0;
+    if (strcmp(where, "null") == 0 || file == STDIN_FILENO)
         file = open("/dev/null", O_WRONLY | O_CLOEXEC);
     else if (colon != NULL && colon[1] == '/')
         file = open(colon + 1, O_WRONLY | O_CREAT | O_CLOEXEC | how, 0644);
@@ -113,14 +128,29 @@ static void direct(const struct unit *unit, const char *key, int descriptor)
         give_up("write to", where);
 }
 
+static void set_descriptors(const struct launch *launch)
+{
+    const char *output = unit_value(launch->unit, "StandardOutput", "journal");
+    const char *errors = unit_value(launch->unit, "StandardError", "inherit");
+    int unused = STDERR_FILENO + 1;
+    (void)dup2(launch->output, STDERR_FILENO);
+    (void)dup2(launch->output, STDOUT_FILENO);
+    if (launch->failure != 0) {
+        failure_pipe = dup2(launch->failure, unused++);
+        (void)fcntl(failure_pipe, F_SETFD, FD_CLOEXEC);
+    }
+    launch_leave_caller(unused); /* first, as opening a file may wait until a stop */
+    direct(output, STDOUT_FILENO);
+    direct(strcmp(errors, output) == 0 ? "inherit" : errors, STDERR_FILENO);
+}
+
 static void set_limits(const struct unit *unit)
 {
-    struct rlimit limit;
-    const char *files = unit_value(unit, "LimitNOFILE", NULL);
-    if (files != NULL && getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-        rlim_t wanted = strtoull(files, NULL, 10); /* 0: `infinity` */
-        limit.rlim_cur = wanted == 0 || wanted > limit.rlim_max ? limit.rlim_max : wanted;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
+    struct rlimit wanted, nearest;
+    if (words_limit(unit_value(unit, "LimitNOFILE", ""), &wanted) &&
+        setrlimit(RLIMIT_NOFILE, &wanted) != 0 && getrlimit(RLIMIT_NOFILE, &nearest) == 0) {
+        nearest.rlim_cur = wanted.rlim_cur < nearest.rlim_max ? wanted.rlim_cur : nearest.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &nearest);
     }
     (void)setpriority(PRIO_PROCESS, 0, (int)strtol(unit_value(unit, "Nice", "0"), NULL, 10));
     umask((mode_t)strtoul(unit_value(unit, "UMask", "022"), NULL, 8));
@@ -149,11 +179,7 @@ static _Noreturn void run(const struct launch *launch, const struct user *user,
 {
     const struct unit *unit = launch->unit;
     const char *line = launch->line;
-    (void)dup2(launch->output, STDERR_FILENO);
-    (void)dup2(launch->output, STDOUT_FILENO);
-    launch_leave_caller(STDERR_FILENO + 1); /* first, as opening a file may wait until a stop */
-    direct(unit, "StandardOutput", STDOUT_FILENO);
-    direct(unit, "StandardError", STDERR_FILENO);
+    set_descriptors(launch);
     struct list words = {0};
     words_add(&words, line + strspn(line, PREFIXES));
     if (!has_prefix(line, ':'))
@@ -161,6 +187,8 @@ static _Noreturn void run(const struct launch *launch, const struct user *user,
     set_limits(unit);
     bool is_exempt = has_prefix(line, '+') || (unit_says_yes(unit, "PermissionsStartOnly") &&
                                                strcmp(launch->key, "ExecStart") != 0);
+    if (!is_exempt && !user_bound_capabilities(unit))
+        give_up("apply", "CapabilityBoundingSet=");
     if (!is_exempt && !launch_stays_root(line) && !user_become(unit, user))
         give_up("become the user", text_of("%u", user->id));
     const char *folder = unit_value(unit, "WorkingDirectory", "/");

@@ -1,5 +1,5 @@
 /* One command of a service becomes a process: with its user, variables, folder and limits
- * (systemd.exec(5)). What is to wall it in, as ProtectSystem=, is passed over. */
+ * (systemd.exec(5)). Sandboxing, such as ProtectSystem=, is not applied. */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_LAUNCH_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_LAUNCH_H
 
@@ -15,10 +15,12 @@ enum { LAUNCH_FAILED = 203 };
 struct launch {
     const struct unit *unit;
     const char *key;                      /* as ExecStart */
-    const char *line;                     /* one of its values */
+    const char *line;                     /* one of its commands */
     pid_t main;                           /* for $MAINPID; 0: there is none */
     int output;                           /* descriptor */
     void (*report)(const char *sentence); /* gets warnings, and why nothing runs */
+    struct list variables;                /* that only the keeper knows */
+    int failure; /* a pipe that gets a byte if the program is not executed; 0: none */
 };
 
 /* Returns the process, or 0: it cannot have its user, its variables or a process; reported. */

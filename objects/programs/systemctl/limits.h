@@ -11,13 +11,15 @@
 #define UNIT_SETTINGS_MAX 16384u /* of a unit with its drop-ins: each look-up reads them all */
 #define VARIABLES_MAX 16384u     /* of a command: each is compared with all before it */
 #define WARNINGS_MAX 8u          /* about one unit or its variables: more would fill the log */
+#define UNSUPPORTED_MAX 128u     /* settings that one warning names: a sandboxed unit has 40 */
+
+#define NOTICE_BYTES_MAX 4096u /* of sd_notify(3), as systemd has it */
+#define NOTICES_AT_ONCE 64     /* then the keeper looks at its other work */
 
 #define GROUPS_MAX 32         /* of a process, as a world has it */
 #define DYNAMIC_ID_MIN 61184u /* the range of DynamicUser=, as systemd.exec(5) has it */
 #define DYNAMIC_ID_MAX 65519u
 
-/* Of what a service said so much is kept at least, and twice as much at most: it is memory. */
-#define LOG_BYTES (256u << 10)
 #define LOG_PIECE_BYTES 16384u
 #define STATUS_LINES 10
 

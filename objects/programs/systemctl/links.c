@@ -64,18 +64,7 @@ static int enable_alone(const char *name)
     return result;
 }
 
-int links_enable(const char *name)
-{
-    struct unit unit = unit_read(name);
-    struct list also = unit_words(&unit, "Also");
-    for (size_t i = 0; i < also.count; i++) {
-        if (unit_name(also.items[i]) != NULL)
-            (void)enable_alone(unit_name(also.items[i]));
-    }
-    return enable_alone(name);
-}
-
-int links_disable(const char *name)
+static int disable_alone(const char *name)
 {
     struct unit unit = unit_read(name);
     struct list paths = paths_of(&unit);
@@ -86,6 +75,28 @@ int links_disable(const char *name)
             return complain("cannot remove %s: %s", paths.items[i], strerror(errno));
     }
     return 0;
+}
+
+/* Change the unit, and those of its Also=. */
+static int change_all(const char *name, int (*change)(const char *name))
+{
+    struct unit unit = unit_read(name);
+    struct list also = unit_words(&unit, "Also");
+    for (size_t i = 0; i < also.count; i++) {
+        if (unit_name(also.items[i]) != NULL)
+            (void)change(unit_name(also.items[i]));
+    }
+    return change(name);
+}
+
+int links_enable(const char *name)
+{
+    return change_all(name, enable_alone);
+}
+
+int links_disable(const char *name)
+{
+    return change_all(name, disable_alone);
 }
 
 int links_mask(const char *name)

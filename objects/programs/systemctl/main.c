@@ -1,12 +1,15 @@
 /* `systemctl` and `journalctl` of a world: what was typed, and who does it. */
+#include <fnmatch.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "objects/programs/systemctl/crontab.h"
 #include "objects/programs/systemctl/jobs.h"
 #include "objects/programs/systemctl/keeper.h"
+#include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/links.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/tell.h"
@@ -17,16 +20,17 @@ static const char help[] =
     "systemctl start|stop|restart|try-restart|reload|reload-or-restart|kill UNIT...\n"
     "systemctl enable|disable [--now] UNIT...      systemctl mask|unmask UNIT...\n"
     "systemctl status|is-active|is-failed|is-enabled|cat|show UNIT...\n"
-    "systemctl list-units|list-unit-files|daemon-reload|reset-failed|is-system-running [--wait]\n"
+    "systemctl list-units|list-unit-files [--all] [--type TYPE] [--state STATE] [PATTERN...]\n"
+    "systemctl daemon-reload|reset-failed|is-system-running [--wait]\n"
     "journalctl -u UNIT [-n LINES]\n"
     "\n" SERVICES_SIGN ", by the units that systemd would read.\n";
 
 static struct {
     struct list properties, units;
-    const char *state;
+    struct selection selection;
     size_t lines;
     int signal;
-    bool now, bare, waits, in_background;
+    bool now, bare, waits, in_background, quiet, has_lines;
 } asked;
 
 /* --- Verbs that are made of others -------------------------------------------------------------- */
@@ -45,7 +49,7 @@ static int try_restart(const char *name)
 static int reload_or_restart(const char *name)
 {
     struct unit unit = unit_read(name);
-    bool reloads = is_active(name) && unit_values(&unit, "ExecReload").count > 0;
+    bool reloads = is_active(name) && unit_can_reload(&unit);
     return reloads ? job_reload(name) : job_restart(name);
 }
 
@@ -90,12 +94,28 @@ static int show(const char *name)
 
 static int print_log(const char *name)
 {
-    return tell_log(name, asked.lines);
+    return tell_log(name, asked.has_lines ? asked.lines : SIZE_MAX);
 }
 
-static int list_services(void)
+static int print_status(const char *name)
 {
-    return tell_services(asked.state);
+    return tell_status(name, asked.has_lines ? asked.lines : STATUS_LINES);
+}
+
+static int list_units(void)
+{
+    return tell_units(&asked.selection);
+}
+
+static int list_files(void)
+{
+    return tell_unit_files(&asked.selection);
+}
+
+static int list_timers(void)
+{
+    (void)complain("no timer runs without systemd; those that cron stands in for are in " CRONTAB);
+    return 0;
 }
 
 static int tell_whole(void)
@@ -111,37 +131,46 @@ static int reset_all(void)
     return 0;
 }
 
+enum {
+    CHANGES = 1, /* only root may */
+    LINKS = 2,   /* it changes which units are enabled, and takes no patterns */
+    TESTS = 4,   /* it succeeds if it does for any unit; --quiet leaves only the exit code */
+    LISTS = 8,   /* its arguments select the lines */
+};
+
 static const struct verb {
     const char *names;
-    bool changes;                  /* only root may */
+    unsigned traits;
     int (*each)(const char *name); /* NULL: it takes no units */
     int (*alone)(void);            /* NULL: it needs some */
 } verbs[] = {
-    {"start", true, job_start, NULL},
-    {"stop", true, job_stop, NULL},
-    {"restart", true, job_restart, NULL},
-    {"try-restart condrestart", true, try_restart, NULL},
-    {"reload", true, job_reload, NULL},
-    {"reload-or-restart", true, reload_or_restart, NULL},
-    {"try-reload-or-restart reload-or-try-restart force-reload", true, try_reload_or_restart, NULL},
-    {"kill", true, send_signal, NULL},
-    {"enable reenable preset", true, enable, NULL},
-    {"disable", true, disable, NULL},
-    {"mask", true, mask, NULL},
-    {"unmask", true, links_unmask, NULL},
-    {"reset-failed", true, reset_failed, reset_all},
-    {"daemon-reload daemon-reexec", true, NULL, job_generate},
-    {"boot", true, job_boot, NULL},
-    {"status", false, tell_status, list_services},
-    {"is-active", false, tell_is_active, NULL},
-    {"is-failed", false, tell_is_failed, NULL},
-    {"is-enabled", false, tell_is_enabled, NULL},
-    {"cat", false, tell_files, NULL},
-    {"show", false, show, NULL},
-    {"log", false, print_log, NULL},
-    {"list-units", false, NULL, list_services},
-    {"list-unit-files", false, NULL, tell_unit_files},
-    {"is-system-running", false, NULL, tell_whole},
+    {"start", CHANGES, job_start, NULL},
+    {"stop", CHANGES, job_stop, NULL},
+    {"restart", CHANGES, job_restart, NULL},
+    {"try-restart condrestart", CHANGES, try_restart, NULL},
+    {"reload", CHANGES, job_reload, NULL},
+    {"reload-or-restart", CHANGES, reload_or_restart, NULL},
+    {"try-reload-or-restart reload-or-try-restart force-reload", CHANGES, try_reload_or_restart,
+     NULL},
+    {"kill", CHANGES, send_signal, NULL},
+    {"enable reenable preset", CHANGES | LINKS, enable, NULL},
+    {"disable", CHANGES | LINKS, disable, NULL},
+    {"mask", CHANGES | LINKS, mask, NULL},
+    {"unmask", CHANGES | LINKS, links_unmask, NULL},
+    {"reset-failed", CHANGES, reset_failed, reset_all},
+    {"daemon-reload daemon-reexec", CHANGES, NULL, job_generate},
+    {"boot", CHANGES, job_boot, NULL},
+    {"status", 0, print_status, list_units},
+    {"is-active", TESTS, tell_is_active, NULL},
+    {"is-failed", TESTS, tell_is_failed, NULL},
+    {"is-enabled", TESTS, tell_is_enabled, NULL},
+    {"cat", 0, tell_files, NULL},
+    {"show", 0, show, NULL},
+    {"log", 0, print_log, NULL},
+    {"list-units", LISTS, NULL, list_units},
+    {"list-unit-files", LISTS, NULL, list_files},
+    {"list-timers", LISTS, NULL, list_timers},
+    {"is-system-running", TESTS, NULL, tell_whole},
 };
 
 /* --- What was typed ----------------------------------------------------------------------------- */
@@ -170,26 +199,51 @@ static const struct option options[] = {{"quiet", 0, NULL, 'q'},
                                         {"no-reload", 0, NULL, 'i'},
                                         {"no-ask-password", 0, NULL, 'i'},
                                         {"full", 0, NULL, 'i'},
-                                        {"all", 0, NULL, 'i'},
+                                        {"all", 0, NULL, 'a'},
                                         {"plain", 0, NULL, 'i'},
                                         {"force", 0, NULL, 'i'},
-                                        {"type", 1, NULL, 'i'},
+                                        {"type", 1, NULL, 't'},
                                         {"job-mode", 1, NULL, 'i'},
                                         {"preset-mode", 1, NULL, 'i'},
-                                        {"output", 1, NULL, 'i'},
+                                        {"output", 1, NULL, 'o'},
                                         {NULL, 0, NULL, 0}};
+
+/* `allowed` NULL: any value is. */
+static void add_values(struct list *list, char *values, const char *option, const char *allowed)
+{
+    while (values != NULL) {
+        const char *value = strsep(&values, ",");
+        if (allowed != NULL && !text_is_one_of(value, allowed))
+            exit(complain("%s=%s is not known here; these are: %s", option, value, allowed));
+        list_add(list, value);
+    }
+}
+
+static size_t read_lines(const char *text)
+{
+    if (strcmp(text, "all") == 0)
+        return SIZE_MAX;
+    if (*text == 0 || text[strspn(text, "0123456789")] != 0)
+        exit(complain("--lines takes a number or `all`, not `%s`", text));
+    return strtoul(text, NULL, 10);
+}
 
 static void take_option(int letter, const char *typed)
 {
     switch (letter) {
     case 'q':
-        (void)!freopen("/dev/null", "w", stdout);
+        asked.quiet = true;
+        break;
+    case 't':
+        add_values(&asked.selection.types, optarg, "--type", UNIT_TYPES);
+        break;
+    case 'o':
+        add_values(&(struct list){0}, optarg, "--output", "short cat");
         break;
     case 'p':
     case 'P':
         asked.bare = asked.bare || letter == 'P';
-        for (char *rest = optarg; rest != NULL;)
-            list_add(&asked.properties, strsep(&rest, ","));
+        add_values(&asked.properties, optarg, "--property", NULL);
         break;
     case 's':
         if ((asked.signal = words_signal(optarg)) == 0)
@@ -199,18 +253,22 @@ static void take_option(int letter, const char *typed)
         list_add(&asked.units, optarg);
         break;
     case 'n':
-        asked.lines = strtoul(optarg, NULL, 10);
+        asked.lines = read_lines(optarg);
+        asked.has_lines = true;
         break;
     case 'S':
+        add_values(&asked.selection.states, optarg, "--state", NULL);
+        break;
     case 'F':
-        asked.state = letter == 'F' ? "failed" : optarg;
+        list_add(&asked.selection.states, "failed");
         break;
     case 'R':
         if (optarg[strspn(optarg, "/")] != 0)
             exit(complain("--root can only be / here"));
         break;
-    case 'h':
     case 'V':
+        exit(puts("Eidolon's service manager, which is not systemd") < 0);
+    case 'h':
         exit(fputs(help, stdout) < 0);
     case 'G': /* packages enable units for users' sessions so, and fail if that does */
         (void)complain("users have no services of their own here: nothing is done");
@@ -220,28 +278,71 @@ static void take_option(int letter, const char *typed)
         exit(complain("%s is not known here; what is: systemctl --help", typed));
     default:
         asked.bare = asked.bare || letter == 'v';
+        asked.selection.with_inactive = asked.selection.with_inactive || letter == 'a';
         asked.now = asked.now || letter == 'N';
         asked.waits = asked.waits || letter == 'w';
         asked.in_background = asked.in_background || letter == 'B';
     }
 }
 
+/* Each pattern becomes the services that match it, of those that were started. */
+static struct list expand_patterns(const struct list *typed)
+{
+    struct list names = {0};
+    for (size_t i = 0; i < typed->count; i++) {
+        const bool is_pattern = strpbrk(typed->items[i], "*?[") != NULL;
+        const struct list started = is_pattern ? record_names() : (struct list){0};
+        if (!is_pattern)
+            list_add(&names, typed->items[i]);
+        for (size_t at = 0; at < started.count; at++) {
+            if (fnmatch(typed->items[i], started.items[at], FNM_NOESCAPE) == 0)
+                list_add(&names, started.items[at]);
+        }
+    }
+    return names;
+}
+
+static int obey_for_each(const struct verb *verb)
+{
+    const bool takes_patterns = (verb->traits & LINKS) == 0 && verb->each != tell_is_enabled;
+    const struct list names = takes_patterns ? expand_patterns(&asked.units) : asked.units;
+    int result = 0;
+    bool any_succeeded = false;
+    for (size_t i = 0; i < names.count; i++) {
+        if (i > 0 && verb->each == show)
+            putchar('\n');
+        const char *name = unit_name(names.items[i]);
+        int one =
+            name != NULL ? verb->each(name) : complain("`%s` is no name of a unit", names.items[i]);
+        result = result == 0 ? one : result;
+        any_succeeded = any_succeeded || one == 0;
+    }
+    if ((verb->traits & LINKS) != 0)
+        crontab_update();
+    if ((verb->traits & TESTS) == 0)
+        return result;
+    if (names.count == 0)
+        return verb->each == tell_is_active ? TELL_NOT_ACTIVE : 1;
+    return any_succeeded ? 0 : result;
+}
+
 static int obey(const struct verb *verb, const char *typed)
 {
-    int result = 0;
-    if (verb->changes && geteuid() != 0)
+    const bool changes = (verb->traits & CHANGES) != 0;
+    if (changes && geteuid() != 0)
         return complain("only root may %s", typed);
-    if (verb->each == NULL || asked.units.count == 0)
+    if (asked.waits && verb->alone != tell_whole)
+        return complain("--wait works only with is-system-running here");
+    if (asked.quiet && (verb->traits & TESTS) != 0)
+        (void)!freopen("/dev/null", "w", stdout);
+    asked.selection.patterns = asked.units;
+    if ((verb->traits & LISTS) != 0 || asked.units.count == 0)
         return verb->alone != NULL ? verb->alone() : complain("%s needs a unit's name", typed);
-    if (asked.in_background && verb->changes && daemon(0, 0) != 0)
+    if (verb->each == NULL)
+        return complain("%s takes no unit's name", typed);
+    if (asked.in_background && changes && daemon(0, 0) != 0)
         return complain("the world has too many processes");
-    for (size_t i = 0; i < asked.units.count; i++) {
-        const char *name = unit_name(asked.units.items[i]);
-        int one = name != NULL ? verb->each(name)
-                               : complain("`%s` is no name of a unit", asked.units.items[i]);
-        result = result == 0 ? one : result;
-    }
-    return result;
+    return obey_for_each(verb);
 }
 
 int main(int count, char **words)
@@ -251,8 +352,10 @@ int main(int count, char **words)
         return keeper_main(count > 1 && strcmp(words[1], SERVICES_HANDOVER_OPTION) == 0);
     asked.signal = words_signal("TERM");
     opterr = 0;
-    for (int letter;
-         (letter = getopt_long(count, words, "qp:P:s:u:n:t:o:halxeb", options, NULL)) > 0;)
+    /* Letters such as -p and -t mean something else to journalctl. */
+    const char *letters =
+        strcmp(called, "journalctl") == 0 ? "qu:n:o:halxeb" : "qp:P:s:u:n:t:o:halxeb";
+    for (int letter; (letter = getopt_long(count, words, letters, options, NULL)) > 0;)
         take_option(letter, words[optind - 1]);
     const char *typed = strcmp(called, "journalctl") == 0 ? "log"
                         : optind < count                  ? words[optind++]

@@ -61,15 +61,20 @@ bool text_ends(const char *text, const char *end)
     return bytes >= end_bytes && strcmp(text + bytes - end_bytes, end) == 0;
 }
 
-bool text_is_one_of(const char *text, const char *words)
+int text_index_in(const char *text, const char *words)
 {
-    while (*words != 0) {
+    for (int index = 0; *words != 0; index++) {
         size_t bytes = strcspn(words, " ");
         if (strlen(text) == bytes && memcmp(text, words, bytes) == 0)
-            return true;
+            return index;
         words += bytes + (words[bytes] == ' ');
     }
-    return false;
+    return -1;
+}
+
+bool text_is_one_of(const char *text, const char *words)
+{
+    return text_index_in(text, words) >= 0;
 }
 
 /* Into a buffer that all calls share, with a zero behind it. NULL: errno says why not. */
@@ -135,6 +140,17 @@ bool list_has(const struct list *list, const char *text)
             return true;
     }
     return false;
+}
+
+char *list_join(const struct list *list, const char *between)
+{
+    size_t bytes = 1;
+    for (size_t i = 0; i < list->count; i++)
+        bytes += strlen(list->items[i]) + strlen(between);
+    char *text = pool_take(bytes), *end = text;
+    for (size_t i = 0; i < list->count; i++)
+        end = stpcpy(stpcpy(end, i == 0 ? "" : between), list->items[i]);
+    return text;
 }
 
 struct list list_of_paths(const char *pattern)

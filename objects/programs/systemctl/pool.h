@@ -23,6 +23,8 @@ bool text_begins(const char *text, const char *begin);
 bool text_ends(const char *text, const char *end);
 /* Is it one of the words, between which stand blanks? */
 bool text_is_one_of(const char *text, const char *words);
+/* Which of them, from 0; -1: none. */
+int text_index_in(const char *text, const char *words);
 /* A whole file. NULL: it cannot be read, or is longer than TEXT_BYTES_MAX. */
 char *text_of_file(const char *path);
 /* A whole configuration file (text_form.h), not in the pool: valid until the next file is read.
@@ -31,6 +33,7 @@ char *text_read(const char *path, const char **fault);
 
 void list_add(struct list *list, const char *text);
 bool list_has(const struct list *list, const char *text);
+char *list_join(const struct list *list, const char *between);
 /* Each path that matches the pattern, in the order of names. */
 struct list list_of_paths(const char *pattern);
 /* Add the names in a directory that have this ending, but not hidden ones nor those that the list

@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/programs/systemctl/limits.h"
 #include "objects/world/services/places.h"
 
 enum { LOCK_KEEPER, LOCK_START, LOCK_HANDOVER }; /* bytes of the file */
@@ -43,11 +42,30 @@ static bool is_keeper(pid_t process)
     return name != NULL && strncmp(name, SERVICES_KEEPER, strlen(SERVICES_KEEPER)) == 0;
 }
 
+bool record_is_boot_target(const char *name)
+{
+    return text_ends(name, ".target") &&
+           text_is_one_of(text_of("%.*s", (int)(strlen(name) - strlen(".target")), name),
+                          "default multi-user basic sysinit local-fs remote-fs network "
+                          "network-online nss-lookup nss-user-lookup");
+}
+
+void record_set_target(const char *name, bool is_active)
+{
+    const char *path = record_path(name, "reached");
+    (void)(is_active ? mknod(path, S_IFREG | 0644, 0) : unlink(path));
+}
+
 struct record record_read(const char *name)
 {
     struct record record = {.phase = PHASE_DEAD};
-    unsigned phase = PHASE_DEAD, failed = 0;
-    long since = 0;
+    unsigned phase = PHASE_DEAD, failed = 0, end = END_WELL;
+    long since = 0, active_since = 0;
+    if (text_ends(name, ".target")) {
+        if (record_is_boot_target(name) || access(record_path(name, "reached"), F_OK) == 0)
+            record.phase = PHASE_EXITED;
+        return record;
+    }
     /* The keeper first: what one wrote last that has gone is there by then. */
     int locks = open(record_path(name, SERVICES_LOCK), O_RDONLY | O_CLOEXEC);
     const bool is_refused = locks < 0 && errno == EACCES;
@@ -56,8 +74,8 @@ struct record record_read(const char *name)
         close(locks);
     const char *text = text_of_file(record_path(name, "state"));
     if (text != NULL)
-        (void)sscanf(text, "%u %u %d %u %ld %d", &phase, &failed, &record.main, &record.restarts,
-                     &since, &writer);
+        (void)sscanf(text, "%u %u %d %u %ld %d %ld %u %d", &phase, &failed, &record.main,
+                     &record.restarts, &since, &writer, &active_since, &end, &record.main_status);
     else if (keeper > 0) /* it has just begun */
         phase = PHASE_STARTS;
     if (is_refused && phase != PHASE_DEAD && is_keeper(writer))
@@ -67,6 +85,8 @@ struct record record_read(const char *name)
     record.failed = failed != 0 || record.phase != phase;
     record.main = keeper > 0 ? record.main : 0;
     record.since = since;
+    record.active_since = active_since == 0 && record_is_active(&record) ? since : active_since;
+    record.end = end <= END_SKIPPED ? (enum end)end : END_CODE;
     return record;
 }
 
@@ -82,6 +102,14 @@ const char *record_substate(const struct record *record)
     static const char *const names[] = {"dead",   "start", "running",
                                         "exited", "stop",  "auto-restart"};
     return record->phase == PHASE_DEAD && record->failed ? "failed" : names[record->phase];
+}
+
+const char *record_result(const struct record *record)
+{
+    static const char *const names[] = {"success", "exit-code", "success",       "signal",
+                                        "timeout", "protocol",  "exec-condition"};
+    /* Keepers of earlier releases store only that it failed. */
+    return names[record->failed && record->end == END_WELL ? END_CODE : record->end];
 }
 
 bool record_is_active(const struct record *record)
@@ -142,13 +170,17 @@ void record_write(const char *name, struct record *record, enum phase phase)
 {
     const char *next = record_path(name, "next");
     record->since = phase == record->phase ? record->since : time(NULL);
+    const bool was_active = record_is_active(record);
     record->phase = phase;
+    if (!was_active && record_is_active(record))
+        record->active_since = record->since;
     if (phase == PHASE_STARTS)
         (void)lock(own_locks, F_SETLKW, F_WRLCK, LOCK_START);
     int file = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (file >= 0) {
-        if (dprintf(file, "%u %d %d %u %ld %d\n", phase, record->failed, record->main,
-                    record->restarts, (long)record->since, getpid()) > 0)
+        if (dprintf(file, "%u %d %d %u %ld %d %ld %u %d\n", phase, record->failed, record->main,
+                    record->restarts, (long)record->since, getpid(), (long)record->active_since,
+                    record->end, record->main_status) > 0)
             (void)rename(next, record_path(name, "state"));
         close(file);
     }
@@ -182,7 +214,8 @@ void log_add(const char *name, const char *text, size_t bytes)
         if (file < 0)
             break;
         size_t there = fstat(file, &facts) == 0 ? (size_t)facts.st_size : 0;
-        size_t room = there < LOG_BYTES ? LOG_BYTES - there : 0, part = bytes < room ? bytes : room;
+        size_t room = there < SERVICES_LOG_BYTES ? SERVICES_LOG_BYTES - there : 0,
+               part = bytes < room ? bytes : room;
         write_all(file, text, part);
         close(file);
         text += part;
@@ -206,7 +239,7 @@ void log_note(const char *name, const char *sentence)
 static size_t read_log(const char *path, char *to)
 {
     int file = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t got = file < 0 ? 0 : read(file, to, LOG_BYTES);
+    ssize_t got = file < 0 ? 0 : read(file, to, SERVICES_LOG_BYTES);
     if (file >= 0)
         close(file);
     return got > 0 ? (size_t)got : 0;
@@ -214,9 +247,10 @@ static size_t read_log(const char *path, char *to)
 
 bool log_print(const char *name, size_t lines, int descriptor)
 {
-    static char text[2 * LOG_BYTES];
-    size_t bytes = read_log(log_path(name, "log.1"), text), from = 0;
+    static char text[2 * SERVICES_LOG_BYTES];
+    size_t bytes = read_log(log_path(name, "log.1"), text);
     bytes += read_log(log_path(name, "log"), text + bytes);
+    size_t from = lines == 0 ? bytes : 0;
     for (size_t at = bytes; lines > 0 && at > 1; at--) {
         if (text[at - 2] == '\n' && --lines == 0)
             from = at - 1;

@@ -1,31 +1,40 @@
 #include "objects/programs/systemctl/tell.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "objects/programs/systemctl/family.h"
 #include "objects/programs/systemctl/handover.h"
 #include "objects/programs/systemctl/launch.h"
-#include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/links.h"
 #include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/unit_support.h"
 #include "objects/programs/systemctl/user.h"
 #include "objects/world/services/places.h"
 
-enum { NOT_ACTIVE = 3, NOT_KNOWN = 4 };
+enum { NOT_KNOWN = 4 };
 
 static const char *const loads[] = {[UNIT_LOADED] = "loaded",
                                     [UNIT_NOT_FOUND] = "not-found",
                                     [UNIT_MASKED] = "masked",
                                     [UNIT_BAD] = "bad-setting"};
 
-/* Targets are where a machine has got to, and a world is past them. */
-static struct record record_of(const struct unit *unit)
+static const char *timestamp(time_t when)
 {
-    return text_ends(unit->name, ".target") ? (struct record){.phase = PHASE_EXITED}
-                                            : record_read(unit->name);
+    char text[48] = "";
+    struct tm parts;
+    if (when != 0)
+        (void)strftime(text, sizeof text, "%a %F %T %Z", localtime_r(&when, &parts));
+    return text_of("%s", text);
+}
+
+static const char *joined(struct list words)
+{
+    return list_join(&words, " ");
 }
 
 static void print_processes(pid_t keeper)
@@ -76,25 +85,23 @@ static void print_warnings(const struct unit *unit, const struct record *record)
         printf("    Warning: %s\n", root);
     else if (record->keeper != 0 && handover_is_due(unit->name))
         printf("     Notice: started before the upgrade, whose fixes apply from its next start\n");
-    for (size_t i = 0; i < unit->warnings.count; i++)
-        printf("    Warning: %s\n", unit->warnings.items[i]);
+    const struct list warnings = unit_warnings(unit);
+    for (size_t i = 0; i < warnings.count; i++)
+        printf("    Warning: %s\n", warnings.items[i]);
 }
 
-int tell_status(const char *name)
+int tell_status(const char *name, size_t lines)
 {
-    char when[48];
-    struct tm parts;
     struct unit unit = unit_read(name);
-    struct record record = record_of(&unit);
+    struct record record = record_read(unit.name);
     if (unit.load == UNIT_NOT_FOUND && record.keeper == 0) {
         (void)complain("there is no unit %s", name);
         return NOT_KNOWN;
     }
-    (void)strftime(when, sizeof when, " since %a %F %T %Z", localtime_r(&record.since, &parts));
     printf("* %s - %s\n", unit.name, unit_value(&unit, "Description", unit.name));
     printf("     Loaded: %s (%s; %s)\n", loads[unit.load], unit.path, links_state(&unit));
     printf("     Active: %s (%s)%s\n", record_state(&record), record_substate(&record),
-           record.since == 0 ? "" : when);
+           record.since == 0 ? "" : text_of(" since %s", timestamp(record.since)));
     print_warnings(&unit, &record);
     if (record.main != 0)
         printf("   Main PID: %d\n", record.main);
@@ -103,22 +110,22 @@ int tell_status(const char *name)
     if (record.keeper != 0)
         print_processes(record.keeper);
     printf("\n");
-    (void)log_print(unit.name, STATUS_LINES, STDOUT_FILENO);
-    return record_is_active(&record) ? 0 : NOT_ACTIVE;
+    (void)log_print(unit.name, lines, STDOUT_FILENO);
+    return record_is_active(&record) ? 0 : TELL_NOT_ACTIVE;
 }
 
 int tell_is_active(const char *name)
 {
     struct unit unit = unit_read(name);
-    struct record record = record_of(&unit);
+    struct record record = record_read(unit.name);
     puts(record_state(&record));
-    return record_is_active(&record) ? 0 : NOT_ACTIVE;
+    return record_is_active(&record) ? 0 : TELL_NOT_ACTIVE;
 }
 
 int tell_is_failed(const char *name)
 {
     struct unit unit = unit_read(name);
-    struct record record = record_of(&unit);
+    struct record record = record_read(unit.name);
     puts(record_state(&record));
     return strcmp(record_state(&record), "failed") == 0 ? 0 : 1;
 }
@@ -145,7 +152,10 @@ int tell_files(const char *name)
 int tell_properties(const char *name, const struct list *wanted, bool bare)
 {
     struct unit unit = unit_read(name);
-    struct record record = record_of(&unit);
+    struct record record = record_read(unit.name);
+    const int status = record.main_status;
+    struct list known = {0};
+    int result = 0;
     const char *const properties[][2] = {
         {"Id", unit.name},
         {"Description", unit_value(&unit, "Description", unit.name)},
@@ -155,18 +165,40 @@ int tell_properties(const char *name, const struct list *wanted, bool bare)
         {"UnitFileState", links_state(&unit)},
         {"FragmentPath", unit.path},
         {"SourcePath", unit_is_script(&unit) ? unit.path : ""},
-        {"Type", unit_value(&unit, "Type", "simple")},
+        {"Type", unit_type(&unit)},
         {"User", unit_value(&unit, "User", "")},
         {"DynamicUser", unit_says_yes(&unit, "DynamicUser") ? "yes" : "no"},
         {"MainPID", text_of("%d", record.main)},
         {"NRestarts", text_of("%u", record.restarts)},
-        {"Result", record.failed ? "exit-code" : "success"},
-        {"CanReload", unit_values(&unit, "ExecReload").count > 0 ? "yes" : "no"}};
+        {"Result", record_result(&record)},
+        {"CanReload", unit_can_reload(&unit) ? "yes" : "no"},
+        {"ExecMainStatus",
+         text_of("%d", WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status))},
+        {"ActiveEnterTimestamp", timestamp(record.active_since)},
+        {"StateChangeTimestamp", timestamp(record.since)},
+        {"Restart", unit_value(&unit, "Restart", "no")},
+        {"RemainAfterExit", unit_says_yes(&unit, "RemainAfterExit") ? "yes" : "no"},
+        {"Group", unit_value(&unit, "Group", "")},
+        {"PIDFile", unit_value(&unit, "PIDFile", "")},
+        {"WorkingDirectory", unit_value(&unit, "WorkingDirectory", "")},
+        {"KillMode", unit_value(&unit, "KillMode", "control-group")},
+        {"Environment", joined(unit_values(&unit, "Environment"))},
+        {"Wants", joined(unit_others(&unit, "Wants", "wants"))},
+        {"Requires", joined(unit_others(&unit, "Requires", "requires"))},
+        {"Triggers", ""},            /* no unit that could trigger another one runs */
+        {"NeedDaemonReload", "no"}}; /* units are read at each use */
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++) {
+        list_add(&known, properties[i][0]);
         if (wanted->count == 0 || list_has(wanted, properties[i][0]))
             printf("%s%s%s\n", bare ? "" : properties[i][0], bare ? "" : "=", properties[i][1]);
     }
-    return 0;
+    for (size_t i = 0; i < wanted->count; i++) {
+        if (!list_has(&known, wanted->items[i]))
+            result = complain("the property %s is not known without systemd; to list those that "
+                              "are: systemctl show %s",
+                              wanted->items[i], name);
+    }
+    return result;
 }
 
 int tell_log(const char *name, size_t lines)
@@ -189,14 +221,40 @@ int tell_log(const char *name, size_t lines)
     return TELL_NO_SUCH_SERVICE;
 }
 
-int tell_services(const char *state)
+static bool selects_name(const struct selection *selection, const char *name)
 {
-    struct list names = record_names();
-    for (size_t i = 0; i < names.count; i++) {
+    bool matches = selection->patterns.count == 0;
+    for (size_t i = 0; i < selection->patterns.count && !matches; i++)
+        matches = fnmatch(selection->patterns.items[i], name, FNM_NOESCAPE) == 0;
+    return matches &&
+           (selection->types.count == 0 || list_has(&selection->types, strrchr(name, '.') + 1));
+}
+
+static bool selects_state(const struct selection *selection, const struct unit *unit,
+                          const struct record *record)
+{
+    const struct list *states = &selection->states;
+    if (states->count == 0)
+        return selection->with_inactive || strcmp(record_state(record), "inactive") != 0;
+    return list_has(states, loads[unit->load]) || list_has(states, record_state(record)) ||
+           list_has(states, record_substate(record));
+}
+
+int tell_units(const struct selection *selection)
+{
+    struct list names = record_names(), files = unit_names();
+    const size_t started = names.count;
+    for (size_t i = 0; i < files.count; i++) {
+        if (strstr(files.items[i], "@.") == NULL && !list_has(&names, files.items[i]))
+            list_add(&names, files.items[i]);
+    }
+    for (size_t i = 0, mark = pool_mark(); i < names.count; i++, pool_back_to(mark)) {
+        if (!selects_name(selection, names.items[i]))
+            continue;
         struct unit unit = unit_read(names.items[i]);
         struct record record = record_read(names.items[i]);
-        if (state == NULL || strcmp(state, record_state(&record)) == 0 ||
-            strcmp(state, record_substate(&record)) == 0)
+        const bool is_alias = i >= started && strcmp(unit.name, names.items[i]) != 0;
+        if (!is_alias && selects_state(selection, &unit, &record))
             printf("%-32s %-9s %-10s %-8s %s\n", names.items[i], loads[unit.load],
                    record_state(&record), record_substate(&record),
                    unit_value(&unit, "Description", ""));
@@ -207,15 +265,21 @@ int tell_services(const char *state)
     return 0;
 }
 
-int tell_unit_files(void)
+int tell_unit_files(const struct selection *selection)
 {
     struct list names = unit_names();
+    bool has_listed = false;
     for (size_t i = 0, mark = pool_mark(); i < names.count; i++, pool_back_to(mark)) {
+        if (!selects_name(selection, names.items[i]))
+            continue;
         struct unit unit = unit_read(names.items[i]);
-        bool is_alias = strcmp(unit.name, names.items[i]) != 0;
-        printf("%-40s %s\n", names.items[i], is_alias ? "alias" : links_state(&unit));
+        const char *state = strcmp(unit.name, names.items[i]) != 0 ? "alias" : links_state(&unit);
+        if (selection->states.count == 0 || list_has(&selection->states, state)) {
+            printf("%-40s %s\n", names.items[i], state);
+            has_listed = true;
+        }
     }
-    return 0;
+    return has_listed || selection->patterns.count == 0 ? 0 : 1;
 }
 
 int tell_system(bool waits)

@@ -6,16 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "objects/programs/systemctl/limits.h"
+#include "objects/programs/systemctl/unit_support.h"
 #include "objects/programs/systemctl/unit_syntax.h"
 #include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
 
 #define SCRIPTS "/etc/init.d/"
-#define YES "1 yes y true t on" /* in any case */
-#define NO "0 no n false f off"
 
 /* The first that has a name counts. */
 static const char *const folders[] = {SERVICES_UNITS,        SERVICES_RUNTIME_UNITS,
@@ -32,8 +32,7 @@ const char *unit_name(const char *name)
     const char *dot = strrchr(name, '.');
     if (bytes == 0 || name[bytes] != 0 || bytes > UNIT_NAME_BYTES_MAX || name[0] == '.')
         return NULL;
-    bool has_kind =
-        dot != NULL && text_is_one_of(dot + 1, "service target timer socket path mount slice");
+    bool has_kind = dot != NULL && text_is_one_of(dot + 1, UNIT_TYPES);
     return has_kind ? name : text_of("%s.service", name);
 }
 
@@ -66,6 +65,11 @@ bool unit_is_script(const struct unit *unit)
     return text_begins(unit->path, SCRIPTS);
 }
 
+bool unit_is_packaged(const struct unit *unit)
+{
+    return text_begins(unit->path, "/lib/") || text_begins(unit->path, "/usr/lib/");
+}
+
 static int compare_texts(const void *one, const void *other)
 {
     return strcmp(*(char *const *)one, *(char *const *)other);
@@ -89,7 +93,12 @@ static struct list names_like(const char *pattern)
 
 struct list unit_names(void)
 {
-    return names_like("*.service");
+    struct list files = names_like("*.*"), names = {0};
+    for (size_t i = 0; i < files.count; i++) {
+        if (unit_name(files.items[i]) == files.items[i])
+            list_add(&names, files.items[i]);
+    }
+    return names;
 }
 
 /* --- Files ------------------------------------------------------------------------------------ */
@@ -217,20 +226,12 @@ static const char *written_value(const struct unit *unit, const char *key)
     return NULL;
 }
 
-static bool is_word_of(const char *value, const char *words)
-{
-    char *lower = text_of("%s", value);
-    for (char *at = lower; *at != 0; at++)
-        *at = (char)tolower((unsigned char)*at);
-    return text_is_one_of(lower, words);
-}
-
-/* Returns NULL, or why systemd would refuse the service, too. */
+/* Returns NULL, or why the service is refused. */
 static const char *check_service(const struct unit *unit)
 {
     static const char *const keys[] = {"User", "Group"};
     const char *dynamic = written_value(unit, "DynamicUser");
-    if (dynamic != NULL && !is_word_of(dynamic, YES " " NO))
+    if (dynamic != NULL && !words_say_yes(dynamic) && !words_say_no(dynamic))
         return text_of("DynamicUser=%.80s is neither yes nor no", dynamic);
     bool is_template = strstr(unit->name, "@.") != NULL;
     for (size_t i = 0; i < sizeof keys / sizeof *keys && !is_template; i++) {
@@ -241,9 +242,14 @@ static const char *check_service(const struct unit *unit)
     bool needs_no_start = strcmp(unit_value(unit, "Type", "oneshot"), "oneshot") == 0 &&
                           (unit_value(unit, "ExecStop", NULL) != NULL ||
                            unit_value(unit, "SuccessAction", NULL) != NULL);
-    if (!needs_no_start && unit_value(unit, "ExecStart", NULL) == NULL)
+    const size_t commands = unit_commands(unit, "ExecStart").count;
+    if (!needs_no_start && commands == 0)
         return text_of("%s has no ExecStart=", unit->path);
-    return NULL;
+    if (commands > 1 && strcmp(unit_type(unit), "oneshot") != 0)
+        return "only Type=oneshot may have several ExecStart= commands; to replace the command in "
+               "a "
+               "drop-in, put an empty ExecStart= before it";
+    return unit_refusal(unit);
 }
 
 struct unit unit_read(const char *name)
@@ -277,35 +283,95 @@ static const char *unescaped(const char *text)
     return words.count == 0 ? "" : words.items[0];
 }
 
-static const char *specified(const struct unit *unit, char letter)
+/* The hexadecimal digits of a file that holds an id. */
+static const char *id_in(const char *path)
+{
+    char *text = text_of_file(path), *to = text;
+    if (text == NULL)
+        return "";
+    for (const char *from = text; *from != 0; from++) {
+        if (isxdigit((unsigned char)*from))
+            *to++ = *from;
+    }
+    *to = 0;
+    return text;
+}
+
+/* NULL: the letter is no specifier that depends on the machine alone. */
+static const char *specified_by_machine(char letter)
 {
     static const char *const fixed[] = {"%%",    "t/run", "S/var/lib", "C/var/cache", "L/var/log",
                                         "E/etc", "T/tmp", "V/var/tmp", "h/root",      "uroot",
-                                        "U0",    "groot", "G0"};
-    char host[HOST_NAME_MAX + 1] = "";
-    const char *stem = stem_of(unit->name);
+                                        "U0",    "groot", "G0",        "s/bin/sh",    "ax86-64"};
+    struct utsname system = {0};
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++) {
         if (fixed[i][0] == letter)
             return fixed[i] + 1;
     }
+    (void)uname(&system);
+    switch (letter) {
+    case 'H':
+        return text_of("%s", system.nodename);
+    case 'l':
+        return text_of("%.*s", (int)strcspn(system.nodename, "."), system.nodename);
+    case 'v':
+        return text_of("%s", system.release);
+    case 'm':
+        return id_in("/etc/machine-id");
+    case 'b':
+        return id_in("/proc/sys/kernel/random/boot_id");
+    default:
+        return NULL;
+    }
+}
+
+/* NULL: the letter is no specifier. */
+static const char *specified(const struct unit *unit, char letter)
+{
+    const char *stem = stem_of(unit->name), *instance = instance_of(unit->name);
+    const char *prefix = text_of("%.*s", (int)strcspn(stem, "@"), stem);
+    const char *dash = strrchr(prefix, '-'), *last = dash == NULL ? prefix : dash + 1;
     switch (letter) {
     case 'n':
         return unit->name;
     case 'N':
         return stem;
     case 'p':
-        return text_of("%.*s", (int)strcspn(stem, "@"), stem);
+        return prefix;
+    case 'P':
+        return unescaped(prefix);
     case 'i':
-        return instance_of(unit->name);
+        return instance;
     case 'I':
-        return unescaped(instance_of(unit->name));
-    case 'H':
-    case 'l':
-        (void)gethostname(host, sizeof host - 1);
-        return text_of("%s", host);
+        return unescaped(instance);
+    case 'j':
+        return last;
+    case 'J':
+        return unescaped(last);
+    case 'f':
+        return strcmp(instance, "-") == 0
+                   ? "/"
+                   : text_of("/%s", unescaped(*instance != 0 ? instance : prefix));
+    case 'd':
+        return text_of("/run/credentials/%s", unit->name);
+    case 'y':
+        return unit->path;
+    case 'Y':
+        return text_of("%.*s", (int)(path_name(unit->path) - unit->path) - 1, unit->path);
     default:
-        return text_of("%%%c", letter);
+        return specified_by_machine(letter);
     }
+}
+
+char unit_unknown_specifier(const char *text)
+{
+    static const struct unit any = {.name = "any.service", .path = "/any.service"};
+    const size_t mark = pool_mark();
+    for (; (text = strchr(text, '%')) != NULL && text[1] != 0; text += 2, pool_back_to(mark)) {
+        if (isalnum((unsigned char)text[1]) && specified(&any, text[1]) == NULL)
+            return text[1];
+    }
+    return 0;
 }
 
 /* Into `made`, unless that is NULL. Returns its bytes. */
@@ -313,9 +379,10 @@ static size_t fill_in(const struct unit *unit, const char *value, char *made)
 {
     size_t bytes = 0;
     while (*value != 0) {
-        bool is_specifier = value[0] == '%' && value[1] != 0;
         size_t mark = pool_mark();
-        const char *piece = is_specifier ? specified(unit, value[1]) : value;
+        const char *meant = value[0] == '%' ? specified(unit, value[1]) : NULL;
+        bool is_specifier = meant != NULL;
+        const char *piece = is_specifier ? meant : value;
         size_t count = is_specifier ? strlen(piece) : 1;
         for (size_t i = 0; i < count && made != NULL; i++)
             made[bytes + i] = piece[i];
@@ -326,6 +393,13 @@ static size_t fill_in(const struct unit *unit, const char *value, char *made)
     return bytes;
 }
 
+char *unit_expand(const struct unit *unit, const char *text)
+{
+    char *made = pool_take(fill_in(unit, text, NULL) + 1);
+    (void)fill_in(unit, text, made);
+    return made;
+}
+
 struct list unit_values(const struct unit *unit, const char *key)
 {
     struct list values = {0};
@@ -334,8 +408,8 @@ struct list unit_values(const struct unit *unit, const char *key)
         const char *setting = unit->settings.items[i];
         if (!text_begins(setting, key) || setting[bytes] != '=')
             continue;
-        char *value = pool_take(fill_in(unit, setting + bytes + 1, NULL) + 1);
-        if (fill_in(unit, setting + bytes + 1, value) == 0)
+        const char *value = unit_expand(unit, setting + bytes + 1);
+        if (*value == 0)
             values = (struct list){0};
         else
             list_add(&values, value);
@@ -351,7 +425,7 @@ const char *unit_value(const struct unit *unit, const char *key, const char *oth
 
 bool unit_says_yes(const struct unit *unit, const char *key)
 {
-    return is_word_of(unit_value(unit, key, "no"), YES);
+    return words_say_yes(unit_value(unit, key, "no"));
 }
 
 struct list unit_words(const struct unit *unit, const char *key)
@@ -371,52 +445,22 @@ struct list unit_others(const struct unit *unit, const char *key, const char *en
     return others;
 }
 
-/* --- Conditions ------------------------------------------------------------------------------- */
-
-/* Of hardware and kernels a world has nothing, as a container; what is not known holds. */
-static bool holds(const char *kind, const char *value)
+struct list unit_commands(const struct unit *unit, const char *key)
 {
-    struct stat facts = {.st_mode = 0};
-    bool is_not = *value == '!';
-    value += is_not;
-    bool is_there = stat(value, &facts) == 0;
-    if (strcmp(kind, "PathExists") == 0)
-        return is_there != is_not;
-    if (strcmp(kind, "PathExistsGlob") == 0)
-        return (list_of_paths(value).count > 0) != is_not;
-    if (strcmp(kind, "PathIsDirectory") == 0)
-        return S_ISDIR(facts.st_mode) != is_not;
-    if (strcmp(kind, "DirectoryNotEmpty") == 0)
-        return (list_of_paths(text_of("%s/*", value)).count > 0) != is_not;
-    if (strcmp(kind, "FileNotEmpty") == 0)
-        return (is_there && facts.st_size > 0) != is_not;
-    if (strcmp(kind, "FileIsExecutable") == 0)
-        return (S_ISREG(facts.st_mode) && (facts.st_mode & 0111) != 0) != is_not;
-    if (strcmp(kind, "Capability") == 0)
-        return text_is_one_of(value, "CAP_SYS_MODULE CAP_SYS_RAWIO CAP_SYS_TIME") == is_not;
-    if (strcmp(kind, "Virtualization") == 0)
-        return text_is_one_of(value, "container yes true") != is_not;
-    return true;
+    struct list lines = unit_values(unit, key), commands = {0};
+    for (size_t i = 0; i < lines.count; i++)
+        words_add_commands(&commands, lines.items[i]);
+    return commands;
 }
 
-const char *unit_unmet(const struct unit *unit)
+const char *unit_type(const struct unit *unit)
 {
-    const char *unmet_choice = NULL; /* of those behind a bar one must hold */
-    bool chosen = false;
-    for (size_t i = 0; i < unit->settings.count; i++) {
-        const char *setting = unit->settings.items[i];
-        const char *key = text_of("%.*s", (int)strcspn(setting, "="), setting);
-        size_t before = text_begins(key, "Condition") ? 9 : text_begins(key, "Assert") ? 6 : 0;
-        struct list values = before == 0 ? (struct list){0} : unit_values(unit, key);
-        for (size_t at = 0; at < values.count; at++) {
-            bool is_choice = values.items[at][0] == '|';
-            if (holds(key + before, values.items[at] + is_choice))
-                chosen = chosen || is_choice;
-            else if (is_choice)
-                unmet_choice = text_of("%s=%s", key, values.items[at]);
-            else
-                return text_of("%s=%s", key, values.items[at]);
-        }
-    }
-    return chosen ? NULL : unmet_choice;
+    return unit_value(unit, "Type",
+                      unit_commands(unit, "ExecStart").count > 0 ? "simple" : "oneshot");
+}
+
+bool unit_can_reload(const struct unit *unit)
+{
+    return unit_values(unit, "ExecReload").count > 0 ||
+           strcmp(unit_type(unit), "notify-reload") == 0;
 }

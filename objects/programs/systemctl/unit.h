@@ -6,6 +6,7 @@
 
 #include "objects/programs/systemctl/pool.h"
 
+#define UNIT_TYPES "service target timer socket path mount automount swap device slice scope"
 #define UNIT_GENERATED "/run/systemd/generator"
 
 enum unit_load { UNIT_LOADED, UNIT_NOT_FOUND, UNIT_MASKED, UNIT_BAD };
@@ -16,7 +17,7 @@ struct unit {
     enum unit_load load;
     struct list files;    /* all that were read */
     struct list settings; /* KEY=VALUE, in their order */
-    struct list warnings; /* sentences about lines that are ignored */
+    struct list warnings; /* sentences about malformed lines */
     const char *fault;    /* a sentence why it is UNIT_BAD */
 };
 
@@ -26,6 +27,8 @@ const char *unit_name(const char *name);
 struct unit unit_read(const char *name);
 bool unit_is_service(const struct unit *unit);
 bool unit_is_script(const struct unit *unit);
+/* Is its file below /lib or /usr/lib? */
+bool unit_is_packaged(const struct unit *unit);
 /* The names of all that have a file. */
 struct list unit_names(void);
 
@@ -38,7 +41,15 @@ struct list unit_words(const struct unit *unit, const char *key);
 /* The words of `key`, and the names in the unit's folders NAME.`ending`. */
 struct list unit_others(const struct unit *unit, const char *key, const char *ending);
 
-/* The first Condition or Assert that does not hold. NULL: all do. */
-const char *unit_unmet(const struct unit *unit);
+/* The commands of all Exec lines with this key. */
+struct list unit_commands(const struct unit *unit, const char *key);
+/* Type=, or its default. */
+const char *unit_type(const struct unit *unit);
+bool unit_can_reload(const struct unit *unit);
+
+/* `text` with its specifiers filled in. */
+char *unit_expand(const struct unit *unit, const char *text);
+/* The letter of the first specifier that is not filled in, or 0. */
+char unit_unknown_specifier(const char *text);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "objects/programs/systemctl/accounts.h"
 #include "objects/programs/systemctl/dynamic_ids.h"
+#include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
 
 #define NO_GROUP 65534 /* nogroup */
@@ -116,7 +117,11 @@ static const char *find_main_group(const struct unit *unit, struct user *user)
 static const char *find_more_groups(const struct unit *unit, struct user *user)
 {
     struct list names = unit_words(unit, "SupplementaryGroups");
-    const char *fault = user->name == NULL ? NULL : account_add_groups(user->name, &names);
+    /* An image's USER:GROUP has that group alone (the OCI's image configuration). */
+    const bool is_exact =
+        strcmp(unit->name, SERVICES_MAIN) == 0 && unit_value(unit, "Group", NULL) != NULL;
+    const char *fault =
+        user->name == NULL || is_exact ? NULL : account_add_groups(user->name, &names);
     user->groups[user->group_count++] = user->group;
     for (size_t i = 0; i < names.count && fault == NULL; i++) {
         gid_t id;
@@ -168,6 +173,49 @@ static bool keep_low_ports(void)
     uint32_t head[2] = {VERSION, 0}, sets[2][3] = {{BIT, BIT, BIT}};
     return syscall(SYS_capset, head, sets) == 0 &&
            prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, BIND_SERVICE, 0, 0) == 0;
+}
+
+static uint64_t capabilities_named(const char *line)
+{
+    static const char names[] = /* in the order of their numbers */
+        "CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP "
+        "LINUX_IMMUTABLE NET_BIND_SERVICE NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER "
+        "SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT SYS_ADMIN SYS_BOOT SYS_NICE "
+        "SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL SETFCAP "
+        "MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM BLOCK_SUSPEND AUDIT_READ PERFMON BPF "
+        "CHECKPOINT_RESTORE";
+    struct list words = {0};
+    uint64_t set = 0;
+    words_add(&words, words_upper(line));
+    for (size_t i = 0; i < words.count; i++) {
+        const char *word = words.items[i];
+        const int number = text_begins(word, "CAP_") ? text_index_in(word + 4, names) : -1;
+        set |= number < 0 ? 0 : UINT64_C(1) << number;
+    }
+    return set;
+}
+
+bool user_bound_capabilities(const struct unit *unit)
+{
+    static const char key[] = "CapabilityBoundingSet=";
+    uint64_t kept = UINT64_MAX;
+    for (size_t i = 0; i < unit->settings.count; i++) {
+        if (!text_begins(unit->settings.items[i], key))
+            continue;
+        const char *line = unit->settings.items[i] + strlen(key);
+        const bool is_inverted = *line == '~';
+        const uint64_t named = capabilities_named(line + is_inverted);
+        if (named == 0 || kept == UINT64_MAX)
+            kept = is_inverted ? ~named : named;
+        else
+            kept = is_inverted ? kept & ~named : kept | named;
+    }
+    for (unsigned long number = 0; number < 64; number++) {
+        if ((kept >> number & 1) == 0 && prctl(PR_CAPBSET_READ, number, 0, 0, 0) > 0 &&
+            prctl(PR_CAPBSET_DROP, number, 0, 0, 0) != 0)
+            return false;
+    }
+    return true;
 }
 
 bool user_become(const struct unit *unit, const struct user *user)

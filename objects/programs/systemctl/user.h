@@ -25,6 +25,9 @@ const char *user_of(const struct unit *unit, struct user *user);
 /* Does the unit ask for another user than root? Allocates nothing. */
 bool user_is_asked_for(const struct unit *unit);
 
+/* Apply CapabilityBoundingSet= to this process, before user_become. False, with errno: it failed. */
+bool user_bound_capabilities(const struct unit *unit);
+
 /* This process becomes the user. False, with errno: it may still be root, and must not go on. */
 bool user_become(const struct unit *unit, const struct user *user);
 

@@ -1,24 +1,54 @@
 #include "objects/programs/systemctl/words.h"
 
+#include <ctype.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define BLANKS " \t\r\n"
 
-/* What stands behind a backslash at *at, which goes on behind it. */
-static char take_escape(const char **at)
+/* As programs of glibc and container engines count; musl's SIGRTMIN is 35. */
+enum { REAL_TIME_FIRST = 34, REAL_TIME_LAST = 64 };
+
+/* From signal 1 on. */
+static const char signal_names[] =
+    "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP "
+    "TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
+
+static size_t put_utf8(unsigned long code, char *to)
+{
+    static const unsigned char first[] = {0, 0, 0xc0, 0xe0, 0xf0};
+    const size_t bytes = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
+    for (size_t i = bytes - 1; i > 0; i--, code >>= 6)
+        to[i] = (char)(0x80 | (code & 0x3f));
+    to[0] = (char)(first[bytes] | code);
+    return bytes;
+}
+
+/* Write what the escape behind a backslash means, and move *at behind it. Returns the bytes
+ * written. The backslash of an unknown escape stays. */
+static size_t take_escape(const char **at, char *to)
 {
     static const char letters[] = "abfnrtvs\\\"' ;", meant[] = "\a\b\f\n\r\t\v \\\"' ;";
     const char *text = *at, *known = *text == 0 ? NULL : strchr(letters, *text);
     if (known != NULL) {
         (*at)++;
-        return meant[known - letters];
+        *to = meant[known - letters];
+        return 1;
     }
-    if (*text != 'x' || strspn(text + 1, "0123456789abcdefABCDEF") < 2)
-        return '\\';
-    *at += 3;
-    return (char)strtol((const char[]){text[1], text[2], 0}, NULL, 16);
+    char digits[9] = "";
+    const size_t count = *text == 'x' ? 2 : *text == 'u' ? 4 : *text == 'U' ? 8 : 3;
+    const bool is_octal = count == 3, is_byte = count <= 3;
+    text += !is_octal;
+    if (strspn(text, is_octal ? "01234567" : "0123456789abcdefABCDEF") >= count)
+        memcpy(digits, text, count);
+    const unsigned long code = strtoul(digits, NULL, is_octal ? 8 : 16);
+    *to = '\\';
+    if (code == 0 || code > (is_byte ? 0xffu : 0x10ffffu))
+        return 1;
+    *at = text + count;
+    *to = (char)code;
+    return is_byte ? 1 : put_utf8(code, to);
 }
 
 void words_add(struct list *words, const char *line)
@@ -30,7 +60,7 @@ void words_add(struct list *words, const char *line)
         while (*line != 0 && (quote != 0 || strchr(BLANKS, *line) == NULL)) {
             char letter = *line++;
             if (letter == '\\')
-                word[bytes++] = take_escape(&line);
+                bytes += take_escape(&line, word + bytes);
             else if (letter == quote)
                 quote = 0;
             else if (quote == 0 && (letter == '"' || letter == '\''))
@@ -41,6 +71,63 @@ void words_add(struct list *words, const char *line)
         word[bytes] = 0;
         list_add(words, word);
     }
+}
+
+void words_add_commands(struct list *commands, const char *line)
+{
+    char quote = 0;
+    bool begins_word = true;
+    for (const char *at = line;; at++) {
+        if (*at == 0 || (begins_word && *at == ';' && strchr(BLANKS, at[1]) != NULL)) {
+            line += strspn(line, BLANKS);
+            if (line < at)
+                list_add(commands, text_of("%.*s", (int)(at - line), line));
+            if (*at == 0)
+                return;
+            line = at + 1;
+        }
+        begins_word = quote == 0 && strchr(BLANKS, *at) != NULL;
+        if (*at == '\\' && at[1] != 0)
+            at++;
+        else if (*at == quote)
+            quote = 0;
+        else if (quote == 0 && (*at == '"' || *at == '\''))
+            quote = *at;
+    }
+}
+
+const char *words_upper(const char *text)
+{
+    char *upper = text_of("%s", text);
+    for (char *at = upper; *at != 0; at++)
+        *at = (char)toupper((unsigned char)*at);
+    return upper;
+}
+
+bool words_say_yes(const char *text)
+{
+    return text_is_one_of(words_upper(text), "1 YES Y TRUE T ON");
+}
+
+bool words_say_no(const char *text)
+{
+    return text_is_one_of(words_upper(text), "0 NO N FALSE F OFF");
+}
+
+static bool read_limit(const char *text, rlim_t *value)
+{
+    const bool is_infinite = strcmp(text, "infinity") == 0;
+    *value = is_infinite ? RLIM_INFINITY : strtoull(text, NULL, 10);
+    return is_infinite || (*text != 0 && text[strspn(text, "0123456789")] == 0);
+}
+
+bool words_limit(const char *text, struct rlimit *limit)
+{
+    char *hard = text_of("%s", text);
+    const char *soft = strsep(&hard, ":");
+    return read_limit(soft, &limit->rlim_cur) &&
+           read_limit(hard == NULL ? soft : hard, &limit->rlim_max) &&
+           limit->rlim_cur <= limit->rlim_max;
 }
 
 size_t words_name_bytes(const char *text)
@@ -119,7 +206,10 @@ uint64_t words_ms(const char *text, uint64_t otherwise)
                  {"us usec", 1e-3},
                  {"m min minute minutes", 6e4},
                  {"h hr hour hours", 36e5},
-                 {"d day days", 864e5}};
+                 {"d day days", 864e5},
+                 {"w week weeks", 6048e5},
+                 {"M month months", 26298e5},
+                 {"y year years", 315576e5}};
     const size_t count = sizeof units / sizeof *units;
     double ms = 0;
     if (strcmp(text, "infinity") == 0)
@@ -130,7 +220,7 @@ uint64_t words_ms(const char *text, uint64_t otherwise)
         if (end == text || !(number >= 0))
             return otherwise;
         text = end + strspn(end, BLANKS);
-        size_t bytes = strspn(text, "abcdefghijklmnopqrstuvwxyz"), i = 0;
+        size_t bytes = strspn(text, "Mabcdefghijklmnopqrstuvwxyz"), i = 0;
         while (i < count && !text_is_one_of(text_of("%.*s", (int)bytes, text), units[i].names))
             i++;
         if (i == count)
@@ -143,19 +233,27 @@ uint64_t words_ms(const char *text, uint64_t otherwise)
 
 int words_signal(const char *text)
 {
-    static const char *const names[] = {
-        [SIGHUP] = "HUP",     [SIGINT] = "INT",   [SIGQUIT] = "QUIT", [SIGABRT] = "ABRT",
-        [SIGKILL] = "KILL",   [SIGUSR1] = "USR1", [SIGUSR2] = "USR2", [SIGPIPE] = "PIPE",
-        [SIGALRM] = "ALRM",   [SIGTERM] = "TERM", [SIGCONT] = "CONT", [SIGSTOP] = "STOP",
-        [SIGWINCH] = "WINCH", [SIGPWR] = "PWR"};
     char *end;
     long number = strtol(text, &end, 10);
     if (*end == 0)
         return number > 0 && number < NSIG ? (int)number : 0;
+    text = words_upper(text);
     text += text_begins(text, "SIG") ? 3 : 0;
-    for (int i = 0; i < (int)(sizeof names / sizeof *names); i++) {
-        if (names[i] != NULL && strcmp(names[i], text) == 0)
-            return i;
-    }
-    return 0;
+    if (!text_begins(text, "RTMIN") && !text_begins(text, "RTMAX"))
+        return text_index_in(text, signal_names) + 1;
+    const int base = text_begins(text, "RTMIN") ? REAL_TIME_FIRST : REAL_TIME_LAST;
+    number = strtol(text + strlen("RTMIN"), &end, 10);
+    const bool is_valid =
+        *end == 0 && number >= REAL_TIME_FIRST - base && number <= REAL_TIME_LAST - base;
+    return is_valid ? base + (int)number : 0;
+}
+
+const char *words_signal_name(int number)
+{
+    struct list names = {0};
+    words_add(&names, signal_names);
+    if (number >= REAL_TIME_FIRST)
+        return text_of("RTMIN+%d", number - REAL_TIME_FIRST);
+    return number > 0 && (size_t)number <= names.count ? names.items[number - 1]
+                                                       : text_of("%d", number);
 }

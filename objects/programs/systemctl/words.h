@@ -3,6 +3,7 @@
 #define OBJECTS_PROGRAMS_SYSTEMCTL_WORDS_H
 
 #include <stdint.h>
+#include <sys/resource.h>
 
 #include "objects/programs/systemctl/pool.h"
 
@@ -10,6 +11,19 @@
 
 /* Add the words of `line`: blanks part them, but in quotes; escapes are those of C. */
 void words_add(struct list *words, const char *line);
+
+/* Add the commands of an Exec line as they are written: a `;` that is a word separates them. */
+void words_add_commands(struct list *commands, const char *line);
+
+/* In capitals. */
+const char *words_upper(const char *text);
+
+/* A text that is no boolean says neither. */
+bool words_say_yes(const char *text);
+bool words_say_no(const char *text);
+
+/* Of `BOTH` or `SOFT:HARD`, each a number or `infinity`. False: it is neither. */
+bool words_limit(const char *text, struct rlimit *limit);
 
 /* How many bytes at its start can be a variable's name. */
 size_t words_name_bytes(const char *text);
@@ -25,7 +39,9 @@ const char *environment_get(const struct list *environment, const char *name);
 /* Of a text as `5`, `100ms` or `1min 30s`; `infinity` is NEVER. `otherwise`: it is none. */
 uint64_t words_ms(const char *text, uint64_t otherwise);
 
-/* Of `TERM`, `SIGTERM` or `15`. 0: it is none. */
+/* Of `TERM`, `SIGTERM`, `SIGRTMIN+3` or `15`. 0: it is none. */
 int words_signal(const char *text);
+/* Without `SIG`. */
+const char *words_signal_name(int number);
 
 #endif

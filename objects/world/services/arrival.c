@@ -23,6 +23,7 @@
 #include "objects/world/services/own_text.h"
 #include "objects/world/services/places.h"
 #include "objects/world/services/program.h"
+#include "objects/world/services/syslog.h"
 #include "objects/world/services/text_form.h"
 #include "objects/world/tar/tar_reader.h"
 
@@ -89,6 +90,7 @@ static void install_program(void)
     own_remove(SERVICES_STATE);
     own_text_write(SERVICES_STARTING, "", 0);
     (void)tree_make("/run/systemd/system", S_IFDIR | 0755, NULL, 0);
+    syslog_listen();
 }
 
 /* False: there is no such setting. */
@@ -273,6 +275,8 @@ char *arrival_environment(unsigned *count, const char **fault)
 
 bool arrival_upgrade(void)
 {
+    if (arrival.stage >= TO_BOOT)
+        syslog_listen();
     return arrival.stage < TO_BOOT || program_upgrade();
 }
 

@@ -1,0 +1,14 @@
+/* Which settings of a unit this manager applies. No other setting is ignored silently: it gives a
+ * warning, or, if it restricts who the service is, keeps the service from starting. */
+#ifndef OBJECTS_PROGRAMS_SYSTEMCTL_UNIT_SUPPORT_H
+#define OBJECTS_PROGRAMS_SYSTEMCTL_UNIT_SUPPORT_H
+
+#include "objects/programs/systemctl/unit.h"
+
+/* Sentences about all lines that are ignored. */
+struct list unit_warnings(const struct unit *unit);
+
+/* Why the service must not start, or NULL. */
+const char *unit_refusal(const struct unit *unit);
+
+#endif
