@@ -47,7 +47,7 @@ class Tools(unittest.TestCase):
             "mkdir: cannot create directory '/b/new': Read-only file system",
             "Filesystem 1K-blocks Used Mounted on", "small 2048 0 /a", "1K-blocks", "3072",
             "umount: /b: target is busy.", "/a is not a mountpoint",
-            "/", "/proc", "/sys", "/dev", "/dev/pts", "/dev/shm", "/dev/mqueue"])
+            "/", "/proc", "/sys", "/dev", "/dev/pts", "/dev/shm", "/dev/mqueue", "/sys/fs/cgroup"])
 
     def test_holes_attributes_and_lists_of_rights_outlive_copies(self):
         with tempfile.TemporaryDirectory() as folder:

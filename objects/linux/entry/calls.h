@@ -12,6 +12,7 @@
 #include "objects/linux/misc/random.h"
 #include "objects/linux/misc/uname.h"
 #include "objects/linux/mounts/calls.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/calls.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/time/calls.h"

@@ -200,7 +200,8 @@ const struct call calls[CALLS] = {
     FULL(munlockall),
     ABSENT(vhangup),
     ABSENT(modify_ldt),
-    ABSENT(pivot_root),
+    PARTIAL(pivot_root, "The world's own root stays, like Linux's rootfs: make a mount "
+                        "namespace first."),
     ABSENT(_sysctl),
     PARTIAL(prctl, "Only the name, parent-death signal, dumpable flag, subreaper, "
                    "`no_new_privs`, capabilities and `PR_GET_TID_ADDRESS`. Timer slack and "

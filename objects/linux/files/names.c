@@ -5,10 +5,12 @@
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/mounts/attach.h"
 
 /* --- Going ------------------------------------------------------------------------------------ */
 
@@ -16,6 +18,7 @@ static void take_away(struct place *place)
 {
     struct node *node = place->node;
     node->opened++;
+    mounts_forget_point(node);
     tree_unlink(place);
     if (!S_ISDIR(node->mode))
         inotify_notify_name(node, NULL, node, IN_ATTRIB, 0);
@@ -44,6 +47,8 @@ int64_t linux_unlinkat(int from, uint64_t path, int flags)
         return strcmp(place.name, ".") == 0 ? -EINVAL : -ENOTEMPTY;
     if (place.is_dot)
         return -EISDIR;
+    if (wants_folder && cgroupfs_group(place.folder) != NULL)
+        return cgroupfs_rmdir(&place);
     error = place_may_remove(&place);
     if (error != 0)
         return error;
@@ -153,6 +158,8 @@ int64_t linux_renameat2(int from, uint64_t path, int to, uint64_t new_path, unsi
         return error != 0 ? error : exchange(&old, &new);
     if (new.node != NULL)
         error = may_replace(&old, &new);
+    if (error == 0 && new.node != NULL)
+        mounts_forget_point(new.node);
     if (error == 0)
         error = tree_move(&old, &new);
     if (error == 0)

@@ -7,6 +7,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/acl.h"
@@ -131,15 +132,18 @@ int64_t place_may_remove(const struct place *place)
     return error != 0 ? error : (place->folder->mode & S_ISVTX) == 0 || own ? 0 : -EPERM;
 }
 
-/* Where something new is to be. */
-static int64_t find_new(int from, uint64_t path, bool is_folder, struct place *place)
+static int64_t may_add(const struct place *place, bool is_folder)
 {
-    int64_t error = path_look_name(from, path, place);
-    if (error != 0)
-        return error;
     if (place->node != NULL)
         return -EEXIST;
     return place->slash && !is_folder ? -ENOENT : place_may_change(place);
+}
+
+/* Where something new is to be that is no folder. */
+static int64_t find_new(int from, uint64_t path, struct place *place)
+{
+    int64_t error = path_look_name(from, path, place);
+    return error != 0 ? error : may_add(place, false);
 }
 
 static int64_t add(const struct place *place, uint32_t mode, struct node **node)
@@ -226,8 +230,14 @@ int64_t linux_mkdirat(int from, uint64_t path, uint32_t mode)
 {
     struct place place;
     struct node *node;
-    int64_t error = find_new(from, path, true, &place);
-    return error != 0 ? error : add(&place, S_IFDIR | (mode & 01777), &node);
+    int64_t error = path_look_name(from, path, &place);
+    if (error != 0)
+        return error;
+    mode = S_IFDIR | (mode & 01777);
+    if (cgroupfs_group(place.folder) != NULL)
+        return cgroupfs_mkdir(&place, folder_mode_for_new(place.folder, mode));
+    error = may_add(&place, true);
+    return error != 0 ? error : add(&place, mode, &node);
 }
 
 int64_t linux_mkdir(uint64_t path, uint32_t mode)
@@ -245,7 +255,7 @@ int64_t linux_mknodat(int from, uint64_t path, uint32_t mode, uint32_t device)
     if (type != S_IFREG && type != S_IFIFO && type != S_IFSOCK && type != S_IFCHR &&
         type != S_IFBLK)
         return -EINVAL;
-    int64_t error = find_new(from, path, false, &place);
+    int64_t error = find_new(from, path, &place);
     if (error == 0 && (type == S_IFCHR || type == S_IFBLK) &&
         !identity_can(identity_current(), CAP_MKNOD))
         error = -EPERM;
@@ -281,7 +291,7 @@ int64_t linux_linkat(int from, uint64_t path, int to, uint64_t new_path, int fla
     int follows = (flags & AT_SYMLINK_FOLLOW) != 0 ? 0 : AT_SYMLINK_NOFOLLOW;
     int64_t error = path_find_flags(from, path, (flags & AT_EMPTY_PATH) | follows, &old);
     if (error == 0)
-        error = find_new(to, new_path, false, &new);
+        error = find_new(to, new_path, &new);
     if (error == 0 && old.mount != new.mount)
         error = -EXDEV;
     if (error == 0 && (S_ISDIR(old.node->mode) || !may_link(old.node)))
@@ -312,7 +322,7 @@ int64_t linux_symlinkat(uint64_t text, int from, uint64_t path)
     int64_t bytes = program_take_text(told, text, sizeof told);
     if (bytes <= 0)
         return bytes == 0 ? -ENOENT : bytes;
-    int64_t error = find_new(from, path, false, &place);
+    int64_t error = find_new(from, path, &place);
     if (error != 0)
         return error;
     node = tree_add(&place, S_IFLNK | 0777);

@@ -226,8 +226,13 @@ int64_t tree_find(struct node *from, const char *path, bool follow, struct place
 
 bool place_is_covered(const struct place *place)
 {
-    return place->node != NULL &&
-           (place->mount != place->folder_mount || place->node->mounts != NULL);
+    if (place->node == NULL || place->mount != place->folder_mount)
+        return place->node != NULL;
+    const struct mount *mount = place->node->mounts;
+    while (mount != NULL && mount_is_attached(place->mount) &&
+           mount->namespace != place->mount->namespace)
+        mount = mount->next_here;
+    return mount != NULL;
 }
 
 /* --- Changing --------------------------------------------------------------------------------- */

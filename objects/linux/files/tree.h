@@ -104,7 +104,7 @@ int64_t tree_find(struct node *from, const char *path, bool follow, struct place
 struct node *tree_add(const struct place *place, uint32_t mode);
 /* Likewise without a name, as if it were made in that folder. */
 struct node *tree_add_unnamed(const struct node *folder, uint32_t mode);
-/* A mount stands on the name, which has to stay. */
+/* A mount of the same namespace stands on the name, which has to stay. */
 bool place_is_covered(const struct place *place);
 /* One more name. 0, -EMLINK or -ENOSPC. */
 int64_t tree_link(const struct place *place, struct node *node);

@@ -26,7 +26,8 @@ static int64_t check(const struct node *node, const char *name, bool writes)
 {
     const struct identity *identity = identity_current();
     bool has_content = S_ISREG(node->mode) || S_ISDIR(node->mode);
-    if (!volume_is_for_programs(volume_of(node)))
+    bool is_for_cgroup = volume_of(node)->type == VOLUME_CGROUPS && !acl_is_name(name);
+    if (!volume_is_for_programs(volume_of(node)) && !is_for_cgroup)
         return -EOPNOTSUPP;
     if (acl_is_name(name))
         return S_ISLNK(node->mode) ? -EOPNOTSUPP : writes && !identity_owns(node) ? -EPERM : 0;

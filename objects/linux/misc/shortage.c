@@ -66,6 +66,7 @@ const char *shortage_name(enum shortage shortage)
         [SHORTAGE_INOTIFY_INSTANCES] = "inotify-instances",
         [SHORTAGE_INOTIFY_WATCHES] = "inotify-watches",
         [SHORTAGE_AIO] = "aio-events",
+        [SHORTAGE_CGROUPS] = "cgroups",
         [SHORTAGE_MOUNTS] = "mounts",
         [SHORTAGE_SOCKETS] = "sockets",
         [SHORTAGE_CONNECTIONS] = "connections",

@@ -42,6 +42,7 @@ enum shortage {
     SHORTAGE_FILES_IN_FLIGHT,
     SHORTAGE_MAPPINGS,
     SHORTAGE_NETWORK_BUFFERS,
+    SHORTAGE_CGROUPS,
 };
 
 /* How much of `limit` ordinary users may fill. */

@@ -31,9 +31,14 @@ struct mount *mount_first(void)
     return &first_mount;
 }
 
+struct mount *mount_root_of(const struct mount_namespace *namespace)
+{
+    return namespace == NULL ? &first_mount : namespace->root;
+}
+
 bool mount_is_attached(const struct mount *mount)
 {
-    return mount != NULL && (mount == &first_mount || mount->point.mount != NULL);
+    return mount != NULL && (mount->point.mount != NULL || mount == mount_root_of(mount->namespace));
 }
 
 bool mount_is_below(const struct mount *mount, const struct mount *top)
@@ -85,7 +90,7 @@ static void let_go(struct node *node)
     node_release(node);
 }
 
-static void free_if_unused(struct mount *mount)
+void mount_free_if_unused(struct mount *mount)
 {
     if (mount->users > 0 || mount_is_attached(mount))
         return;
@@ -107,7 +112,7 @@ void mount_release(struct mount *mount)
     if (mount == NULL || mount == &first_mount)
         return;
     mount->users--;
-    free_if_unused(mount);
+    mount_free_if_unused(mount);
 }
 
 void spot_hold(struct spot spot)
@@ -127,130 +132,21 @@ void spot_set(struct spot *kept, struct spot spot)
     mount_release(before.mount);
 }
 
-/* --- Changing --------------------------------------------------------------------------------- */
-
-/* Not attached yet. */
-static int64_t make(struct node *root, const char *source, uint32_t flags, struct mount **made)
+int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct mount **made)
 {
     size_t bytes = strlen(source) + 1;
-    struct mount *mount = mount_count < MOUNTS_MAX ? malloc(sizeof *mount + bytes) : NULL;
+    struct mount *mount = mount_count < MOUNTS_ALL_MAX ? malloc(sizeof *mount + bytes) : NULL;
     if (mount == NULL)
-        return mount_count < MOUNTS_MAX ? -ENOMEM : -ENOSPC;
+        return mount_count < MOUNTS_ALL_MAX ? -ENOMEM : -ENOSPC;
     *mount = (struct mount){.root = root,
                             .volume = volume_of(root),
                             .number = ++last_mount_number,
                             .flags = flags,
+                            .is_loose = true,
                             .source = memcpy(mount + 1, source, bytes)};
     root->opened++;
     mount->volume->mounts++;
     mount_count++;
     *made = mount;
     return 0;
-}
-
-static void cover(struct mount *mount, struct spot point)
-{
-    mount->point = point;
-    mount->next_here = point.node->mounts;
-    point.node->mounts = mount;
-    point.node->opened++;
-}
-
-static void uncover(struct mount *mount)
-{
-    struct node *node = mount->point.node;
-    struct mount **link = &node->mounts;
-    while (*link != mount)
-        link = &(*link)->next_here;
-    *link = mount->next_here;
-    mount->point = (struct spot){0};
-    let_go(node);
-}
-
-static void append(struct mount *list)
-{
-    struct mount *last = &first_mount;
-    while (last->next != NULL)
-        last = last->next;
-    last->next = list;
-}
-
-/* `top` and all below it leave the list of all, and are one of their own. */
-static void take_out(const struct mount *top)
-{
-    struct mount *taken = NULL, **end = &taken;
-    for (struct mount **link = &first_mount.next; *link != NULL;) {
-        struct mount *mount = *link;
-        if (mount_is_below(mount, top)) {
-            *link = mount->next;
-            *end = mount;
-            end = &mount->next;
-        } else {
-            link = &mount->next;
-        }
-    }
-    *end = NULL;
-}
-
-int64_t mounts_add(struct volume *volume, const char *source, uint32_t flags, struct spot point)
-{
-    struct mount *mount;
-    int64_t error = make(volume->root, source, flags, &mount);
-    if (error != 0)
-        return error;
-    cover(mount, point);
-    append(mount);
-    return 0;
-}
-
-static bool comes_along(const struct mount *mount, struct spot from)
-{
-    const struct mount *parent = mount->point.mount;
-    return parent->copy != NULL && !mount->unbindable &&
-           (parent != from.mount || node_is_within(mount->point.node, from.node));
-}
-
-int64_t mounts_bind(struct spot from, struct spot point, bool all)
-{
-    struct mount *top = from.mount, *copies = NULL, **end = &copies;
-    int64_t error = make(from.node, top->source, top->flags, &top->copy);
-    for (struct mount *mount = top->next; all && error == 0 && mount != NULL; mount = mount->next) {
-        if (comes_along(mount, from))
-            error = make(mount->root, mount->source, mount->flags, &mount->copy);
-    }
-    for (struct mount *mount = top; error == 0 && mount != NULL; mount = mount->next) {
-        if (mount->copy == NULL)
-            continue;
-        cover(mount->copy,
-              mount == top ? point : (struct spot){mount->point.mount->copy, mount->point.node});
-        *end = mount->copy;
-        end = &mount->copy->next;
-    }
-    for (struct mount *mount = top; mount != NULL; mount = mount->next) {
-        if (mount->copy != NULL && error != 0)
-            free_if_unused(mount->copy);
-        mount->copy = NULL;
-    }
-    append(copies);
-    return error;
-}
-
-void mounts_move(struct mount *top, struct spot point)
-{
-    take_out(top);
-    uncover(top);
-    cover(top, point);
-    append(top);
-}
-
-void mounts_take_off(struct mount *top)
-{
-    take_out(top);
-    for (struct mount *mount = top; mount != NULL; mount = mount->next)
-        uncover(mount);
-    for (struct mount *mount = top, *next; mount != NULL; mount = next) {
-        next = mount->next;
-        mount->next = NULL;
-        free_if_unused(mount);
-    }
 }

@@ -1,7 +1,7 @@
 /* Mounts: where a part of a volume is seen, and what may be done with it there.
  *
- * All processes have the same ones, and each is private: what is mounted below it is seen nowhere
- * else. A node knows the mounts that stand on it, so a path pays for them only where it meets one.
+ * Each mount namespace is a tree of mounts, which attach.h changes. A node knows the mounts that
+ * stand on it, in any namespace, so a path pays for them only where it meets one.
  * A mount that is taken off lives on until its last user has gone. */
 #ifndef OBJECTS_LINUX_MOUNTS_MOUNT_H
 #define OBJECTS_LINUX_MOUNTS_MOUNT_H
@@ -30,10 +30,10 @@ enum {
 };
 
 struct mount {
-    struct mount *next;      /* of all that are attached: each stands behind its parent */
+    struct mount *next;      /* of its namespace: each stands behind its parent */
     struct mount *next_here; /* of those on the same node */
-    struct mount *copy;      /* while mounts_bind works */
-    struct spot point;       /* what it covers; zeros: it is the first one, or was taken off */
+    struct mount *copy;      /* scratch of attach.c; otherwise NULL */
+    struct spot point;       /* what it covers; zeros: it is a namespace's root, or was taken off */
     struct node *root;
     struct volume *volume;
     uint32_t number, flags;
@@ -41,17 +41,28 @@ struct mount {
         users; /* open files, and folders of processes; of the first one they are not counted */
     bool unbindable;
     char *source;
-    uint64_t reserved[4];
+    struct mount_namespace *namespace; /* NULL: the first one, or it was taken off */
+    struct peer_group *peers;          /* NULL: it is private */
+    struct mount *next_peer;
+    bool is_loose; /* it is in no namespace's list */
+    uint8_t reserved[7];
+};
+
+/* NULL stands for the first one. */
+struct mount_namespace {
+    struct mount *root;
+    uint64_t reserved[3];
 };
 
 /* The first volume is mounted, with this root. */
 void mounts_init(struct node *root);
-/* The others follow by `next`. */
+/* The root of the first namespace, or of any. Its other mounts follow by `next`. */
 struct mount *mount_first(void);
+struct mount *mount_root_of(const struct mount_namespace *namespace);
 bool mount_is_attached(const struct mount *mount);
 /* Also of `top` itself. */
 bool mount_is_below(const struct mount *mount, const struct mount *top);
-/* The oldest one by which the node can be reached. NULL: there is none. */
+/* The oldest one of the first namespace by which the node can be reached. NULL: there is none. */
 struct mount *mount_of(const struct node *node);
 /* NULL has no flags. A volume that is read-only makes its mounts so. */
 bool mount_has(const struct mount *mount, uint32_t flags);
@@ -72,14 +83,8 @@ struct spot spot_top(struct spot spot);
 void spot_hold(struct spot spot);
 void spot_set(struct spot *kept, struct spot spot);
 
-/* In all of these `point` is one that nothing covers. 0; -ENOSPC: there are MOUNTS_MAX; -ENOMEM;
- * nothing has changed then. */
-int64_t mounts_add(struct volume *volume, const char *source, uint32_t flags, struct spot point);
-/* `from` is seen at `point`, too; if `all`, with what is mounted below it. */
-int64_t mounts_bind(struct spot from, struct spot point, bool all);
-/* With all below it, among which `point` is not. */
-void mounts_move(struct mount *top, struct spot point);
-/* With all below it. Not the first one. */
-void mounts_take_off(struct mount *top);
+/* For attach.c: a private mount that is not attached. 0, -ENOSPC or -ENOMEM. */
+int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct mount **made);
+void mount_free_if_unused(struct mount *mount);
 
 #endif

@@ -28,10 +28,11 @@ struct file_system {
 
 static uint64_t type_of(struct spot spot)
 {
-    static const uint32_t types[VOLUME_TYPES] = {
+    static const uint32_t types[VOLUME_TYPES_ALL] = {
         [VOLUME_MEMORY] = TMPFS_MAGIC,           [VOLUME_PROC] = PROC_SUPER_MAGIC,
         [VOLUME_DEVICES] = TMPFS_MAGIC,          [VOLUME_SYSTEM] = SYSFS_MAGIC,
-        [VOLUME_TERMINALS] = DEVPTS_SUPER_MAGIC, [VOLUME_QUEUES] = MQUEUE_MAGIC};
+        [VOLUME_TERMINALS] = DEVPTS_SUPER_MAGIC, [VOLUME_QUEUES] = MQUEUE_MAGIC,
+        [VOLUME_CGROUPS] = CGROUP2_SUPER_MAGIC};
     uint32_t mode = spot.node->mode;
     if (spot.mount == NULL && (S_ISFIFO(mode) || S_ISSOCK(mode) || (mode & S_IFMT) == 0))
         return S_ISFIFO(mode) ? PIPEFS_MAGIC : S_ISSOCK(mode) ? SOCKFS_MAGIC : ANON_INODE_FS_MAGIC;

@@ -3,34 +3,42 @@
 #include <linux/stat.h>
 #include <stdlib.h>
 
+#include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
 
 static struct volume volumes[VOLUME_TYPES];
 static struct node volume_roots[VOLUME_TYPES]; /* but for the first one's */
 static uint32_t last_volume_number;
+STATE_VARIABLE(struct volume, cgroup_volume);
+STATE_VARIABLE(struct node, cgroup_volume_root);
+
+static void begin(struct volume *volume, enum volume_type type, struct node *root)
+{
+    uint32_t rights = type == VOLUME_QUEUES                                ? 01777
+                      : type == VOLUME_DEVICES || type == VOLUME_TERMINALS ? 0755
+                                                                           : 0555;
+    *volume =
+        (struct volume){.type = type, .number = ++last_volume_number, .root = root, .nodes = 1};
+    *root = (struct node){
+        .mode = S_IFDIR | rights, .number = 1, .links = 1, .parent = root, .volume = volume};
+    node_touch(root);
+}
 
 void volumes_init(struct node *root)
 {
-    for (unsigned type = 0; type < VOLUME_TYPES; type++) {
-        struct volume *volume = &volumes[type];
-        *volume = (struct volume){.type = type, .number = type + 1, .root = root};
-        if (type == VOLUME_MEMORY)
-            continue;
-        struct node *own = volume->root = &volume_roots[type];
-        uint32_t rights = type == VOLUME_QUEUES                          ? 01777
-                          : type == VOLUME_PROC || type == VOLUME_SYSTEM ? 0555
-                                                                         : 0755;
-        *own = (struct node){
-            .mode = S_IFDIR | rights, .number = 1, .links = 1, .parent = own, .volume = volume};
-        node_touch(own);
-        volume->nodes = 1;
-    }
-    last_volume_number = VOLUME_TYPES;
+    volumes[VOLUME_MEMORY] = (struct volume){.number = 1, .root = root};
+    last_volume_number = 1;
+    for (unsigned type = VOLUME_MEMORY + 1; type < VOLUME_TYPES; type++)
+        begin(&volumes[type], type, &volume_roots[type]);
 }
 
 struct volume *volume_of_type(enum volume_type type)
 {
-    return &volumes[type];
+    if (type != VOLUME_CGROUPS)
+        return &volumes[type];
+    if (STATE(cgroup_volume).root == NULL)
+        begin(&STATE(cgroup_volume), type, &STATE(cgroup_volume_root));
+    return &STATE(cgroup_volume);
 }
 
 struct volume *volume_of(const struct node *node)
@@ -40,9 +48,10 @@ struct volume *volume_of(const struct node *node)
 
 const char *volume_type_name(enum volume_type type)
 {
-    static const char *const names[VOLUME_TYPES] = {
+    static const char *const names[VOLUME_TYPES_ALL] = {
         [VOLUME_MEMORY] = "tmpfs", [VOLUME_PROC] = "proc",        [VOLUME_DEVICES] = "devtmpfs",
-        [VOLUME_SYSTEM] = "sysfs", [VOLUME_TERMINALS] = "devpts", [VOLUME_QUEUES] = "mqueue"};
+        [VOLUME_SYSTEM] = "sysfs", [VOLUME_TERMINALS] = "devpts", [VOLUME_QUEUES] = "mqueue",
+        [VOLUME_CGROUPS] = "cgroup2"};
     return names[type];
 }
 
@@ -69,7 +78,7 @@ struct volume *volume_new(void)
 void volume_clear(struct volume *volume)
 {
     struct node *root = volume->root;
-    if (volume == &volumes[volume->type])
+    if (volume == volume_of_type(volume->type))
         return;
     while (root->first != NULL)
         folder_remove(root, root->first->name);

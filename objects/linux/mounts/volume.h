@@ -18,8 +18,11 @@ enum volume_type {
     VOLUME_SYSTEM,
     VOLUME_TERMINALS,
     VOLUME_QUEUES,
-    VOLUME_TYPES
+    VOLUME_TYPES, /* those above are made at birth, the others on first use */
+    VOLUME_CGROUPS = VOLUME_TYPES
 };
+
+#define VOLUME_TYPES_ALL (VOLUME_CGROUPS + 1)
 
 struct volume {
     enum volume_type type;

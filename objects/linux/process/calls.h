@@ -42,10 +42,6 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
 int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, uint64_t fourth);
 int64_t linux_personality(uint32_t wanted);
 int64_t linux_arch_prctl(int what, uint64_t value);
-/* The error for who wants a new one: as of a Linux that was built without them. */
-int64_t name_spaces_refuse(void);
-int64_t linux_setns(int number, int flags);
-int64_t linux_unshare(uint64_t flags);
 int64_t linux_gettid(void);
 int64_t linux_getpid(void);
 int64_t linux_getppid(void);

@@ -4,6 +4,7 @@
 #include <linux/sched.h>
 #include <string.h>
 
+#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
@@ -11,13 +12,13 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/census.h"
 
-#define NEEDS_MORE (CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS)
+#define NEW_NAMESPACES (CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWCGROUP)
 #define FLAGS_MAX 0x3ffffffffull
 
 /* What is wanted; `parent_id`, `child_id`, `pidfd`: where in the program's memory they are told. */
 struct birth {
     uint64_t flags;
-    int end_signal;
+    int end_signal, cgroup;
     uint64_t stack, parent_id, child_id, tls, pidfd;
 };
 
@@ -27,12 +28,15 @@ static int64_t check(const struct birth *birth)
     bool shares = (flags & CLONE_VM) != 0, is_thread = (flags & CLONE_THREAD) != 0;
     if ((is_thread && (flags & CLONE_SIGHAND) == 0) || ((flags & CLONE_SIGHAND) != 0 && !shares) ||
         ((flags & CLONE_CLEAR_SIGHAND) != 0 && (flags & CLONE_SIGHAND) != 0) ||
+        ((flags & CLONE_NEWNS) != 0 && (flags & CLONE_FS) != 0) ||
+        ((flags & CLONE_NEWIPC) != 0 && (flags & CLONE_SYSVSEM) != 0) ||
+        ((flags & NEW_NAMESPACES) != 0 && is_thread) ||
         ((flags & CLONE_PARENT) != 0 && process_current()->parent == 0) ||
         ((flags & CLONE_PIDFD) != 0 && (is_thread || (flags & CLONE_DETACHED) != 0)))
         return -EINVAL;
     if ((flags & CLONE_SETTLS) != 0 && birth->tls >= PROGRAM_END)
         return -EPERM;
-    return (flags & NEEDS_MORE) != 0 ? name_spaces_refuse() : 0;
+    return namespaces_check(flags);
 }
 
 static struct process *make_process(struct process *from, const struct birth *birth)
@@ -127,6 +131,23 @@ static int64_t wait_for_memory(int id)
     }
 }
 
+/* Finds the control group of the new task. Nobody else runs from here until the task exists. */
+static int64_t admit(struct process *process, const struct birth *birth)
+{
+    struct cgroup *group = cgroup_of(process);
+    int64_t error = 0;
+    if ((birth->flags & CLONE_INTO_CGROUP) != 0)
+        error = cgroupfs_find_for_child(birth->cgroup, &group);
+    if (error != 0 || !cgroup_admits_task(group))
+        return error != 0 ? error : -EAGAIN;
+    if (group == cgroup_of(process))
+        return 0;
+    if ((birth->flags & CLONE_THREAD) != 0)
+        return -EOPNOTSUPP;
+    cgroup_move(process, group);
+    return 0;
+}
+
 static int64_t clone(const struct birth *birth)
 {
     struct process *own = process_current(), *process = own;
@@ -138,7 +159,10 @@ static int64_t clone(const struct birth *birth)
     bool is_thread = (birth->flags & CLONE_THREAD) != 0;
     if (!census_admit(is_thread) || (!is_thread && (process = make_process(own, birth)) == NULL))
         return -EAGAIN;
-    if ((birth->flags & CLONE_PIDFD) != 0)
+    error = admit(process, birth);
+    if (error == 0)
+        error = namespaces_create(process, birth->flags);
+    if (error == 0 && (birth->flags & CLONE_PIDFD) != 0)
         error = pidfd = tell_pidfd(process, birth->pidfd);
     const struct task *child = error < 0 ? NULL : make_task(process, birth);
     if (child == NULL) {
@@ -178,7 +202,11 @@ int64_t linux_clone3(uint64_t arguments, uint64_t bytes)
         wanted.exit_signal >= SIGNALS || (threads && wanted.exit_signal != 0) ||
         (wanted.stack == 0) != (wanted.stack_size == 0) || wanted.set_tid_size != 0)
         return -EINVAL;
+    if ((wanted.flags & CLONE_INTO_CGROUP) != 0 &&
+        (wanted.cgroup > INT32_MAX || bytes < CLONE_ARGS_SIZE_VER2))
+        return -EINVAL;
     const struct birth birth = {.flags = wanted.flags,
+                                .cgroup = (int)wanted.cgroup,
                                 .end_signal = (int)wanted.exit_signal,
                                 .stack = wanted.stack + wanted.stack_size,
                                 .parent_id = wanted.parent_tid,

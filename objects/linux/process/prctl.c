@@ -150,42 +150,6 @@ int64_t linux_arch_prctl(int what, uint64_t value)
     return 0;
 }
 
-int64_t name_spaces_refuse(void)
-{
-    return identity_can(identity_current(), CAP_SYS_ADMIN) ? -EINVAL : -EPERM;
-}
-
-#define NAMESPACES                                                                                \
-    (CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER | CLONE_NEWPID | \
-     CLONE_NEWNET | CLONE_NEWTIME)
-
-/* There is one name space of each kind. */
-int64_t linux_setns(int number, int flags)
-{
-    int64_t process = pidfd_process(number);
-    if (file_of(number) == NULL)
-        return -EBADF;
-    if (process < 0 || flags == 0 || (flags & ~NAMESPACES) != 0)
-        return -EINVAL;
-    const struct process *other = process_of((int)process);
-    return other == NULL || other->ended ? -ESRCH : -EPERM;
-}
-
-/* Processes do not share these anyway. */
-#define WITHIN_PROCESS \
-    (CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD | CLONE_SYSVSEM)
-
-/* Who makes users of its own is root among them, and nobody here. */
-int64_t linux_unshare(uint64_t flags)
-{
-    struct identity *identity = &task_current()->identity;
-    if ((flags & ~(uint64_t)(CLONE_NEWUSER | WITHIN_PROCESS)) != 0)
-        return name_spaces_refuse();
-    if ((flags & CLONE_NEWUSER) != 0)
-        identity->effective = identity->permitted = 0;
-    return 0;
-}
-
 /* --- Numbers and ends ------------------------------------------------------------------------- */
 
 int64_t linux_gettid(void)

@@ -8,6 +8,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"
+#include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
@@ -122,6 +123,8 @@ static void leave_tree(struct process *process)
     set_image(process, (struct spot){0});
     spot_set(&process->folder, (struct spot){0});
     spot_set(&process->root, (struct spot){0});
+    namespaces_leave(process);
+    cgroup_note_exit(process);
 }
 
 void process_set_space(struct process *process, struct space *space)
@@ -188,6 +191,8 @@ static bool inherit(struct process *process, const struct process *from)
     process->folder = *process_folder(process_current());
     spot_hold(process->folder);
     spot_hold(process->root);
+    namespaces_inherit(process);
+    cgroup_note_fork(process);
     process->image = (struct spot){0};
     set_image(process, from->image);
     return true;
@@ -223,6 +228,7 @@ void process_drop(struct process *process)
     files_close_all(process);
     process_set_space(process, NULL);
     leave_tree(process);
+    cgroup_note_reap(process);
     *process = (struct process){.id = 0};
     census_note_free_process();
 }
@@ -299,6 +305,7 @@ void process_reap(struct process *process, bool counts)
         if (most > parent->children_most_pages)
             parent->children_most_pages = most;
     }
+    cgroup_note_reap(process);
     *process = (struct process){.id = 0}; /* zeros cost no memory */
     census_note_free_process();
     task_event(processes);

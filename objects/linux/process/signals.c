@@ -4,6 +4,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
+#include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
@@ -249,7 +250,8 @@ void signal_send(struct process *process, struct task *task, int number)
 
 bool signal_is_due(const struct task *task)
 {
-    return task->process->ending || task->ends || (signals_waiting(task) & ~task->blocked) != 0;
+    return task->process->ending || task->ends || (signals_waiting(task) & ~task->blocked) != 0 ||
+           cgroup_freezes(task->process);
 }
 
 uint64_t signals_poll(uint64_t now_ns)
@@ -329,7 +331,7 @@ static int next_handled(struct registers *registers, struct interruption *interr
     for (;;) {
         if (process->ending || task->ends)
             task_exit();
-        if (process->stopped) {
+        if (process->stopped || cgroup_freezes(process)) {
             wait_until_continued(registers, interruption);
             continue;
         }

@@ -120,7 +120,9 @@ struct process {
     bool is_builtin;
     bool tracer_is_privileged; /* it had CAP_SYS_PTRACE when tracing began */
     bool has_no_cpu_timers;    /* none of its timers that count CPU time is armed */
-    uint64_t reserved[8];
+    struct cgroup *cgroup;     /* NULL: the root group */
+    struct namespaces *namespaces; /* NULL: the first of each kind */
+    uint64_t reserved[6];
     struct identity identity;         /* of its first task */
     uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
     struct signal_action actions[SIGNALS];

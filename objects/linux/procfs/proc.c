@@ -12,6 +12,9 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/mounts/attach.h"
+#include "objects/linux/mounts/calls.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/limits.h"
 
@@ -145,6 +148,8 @@ const struct file_kind file_filled = {.seeks = true,
 static int64_t changing_open(struct file *file)
 {
     const uint32_t *changes = proc_file_of(file->node)->changes;
+    if (changes == &mounts_changes)
+        changes = mounts_changes_of(namespace_of(proc_process(file->node), NAMESPACE_MOUNT));
     int64_t error = filled_open(file);
     if (error == 0)
         ((struct filled *)file->state)->changes = *changes;
@@ -157,7 +162,7 @@ static unsigned changing_ready(struct file *file)
 {
     struct filled *filled = file->state;
     uint32_t before = filled->changes;
-    filled->changes = *proc_file_of(file->node)->changes;
+    filled->changes = *(const uint32_t *)file->awaited;
     return POLLIN | (filled->changes != before ? POLLERR | POLLPRI : 0u);
 }
 

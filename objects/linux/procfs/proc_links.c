@@ -6,6 +6,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
 
@@ -116,9 +117,9 @@ struct spot proc_target_root(const struct node *link)
     return process == NULL || process->ended ? (struct spot){0} : process->root;
 }
 
-/* --- Name spaces: there is one of each kind --------------------------------------------------- */
+/* --- Namespaces ------------------------------------------------------------------------------- */
 
-#define FIRST_NUMBER 4026531834u /* as Linux numbers those that it begins with */
+#define USER_NAMESPACE_NUMBER 4026531837u /* as Linux numbers its first one */
 
 int64_t proc_fill_name_space(struct text *text, const struct node *link)
 {
@@ -126,15 +127,26 @@ int64_t proc_fill_name_space(struct text *text, const struct node *link)
     const char *name = proc_file_of(link)->name;
     if (process == NULL || process->ended)
         return process == NULL ? -ESRCH : -ENOENT;
-    text_add(text, "%s:[%u]", name, FIRST_NUMBER + (link->made & 7u));
+    const struct node *node = namespace_node(process, name);
+    text_add(text, "%s:[%lu]", name, node != NULL ? node->number : USER_NAMESPACE_NUMBER);
     return 0;
 }
 
 struct spot proc_target_name_space(const struct node *link)
 {
-    static struct node *all;
-    (void)link;
-    if (all == NULL && (all = node_new(S_IFREG | 0444)) != NULL)
+    static struct node *all; /* the user namespace of all processes */
+    if (link != NULL) {
+        const struct process *process = proc_process(link);
+        if (process == NULL || process->ended)
+            return (struct spot){0};
+        struct node *node = namespace_node(process, proc_file_of(link)->name);
+        if (node != NULL)
+            return (struct spot){NULL, node};
+    }
+    if (all == NULL && (all = node_new(S_IFREG | 0444)) != NULL) {
         all->opened++;
+        all->user = all->group = 0;
+        all->number = USER_NAMESPACE_NUMBER;
+    }
     return (struct spot){NULL, all};
 }

@@ -2,11 +2,14 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
+#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/options.h"
+#include "objects/linux/mounts/peers.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
 
@@ -76,9 +79,17 @@ static void add_long(struct text *text, const struct mount *mount, const char *p
              mount->volume->number);
     size_t bytes =
         spot_path((struct spot){0}, (struct spot){&whole, mount->root}, root, sizeof root);
-    add_word(text, bytes == 0 ? "/" : root);
+    struct text group = {0};
+    if (cgroupfs_group(mount->root) != NULL)
+        cgroupfs_add_path(&group, cgroupfs_group(mount->root));
+    add_word(text, group.at != NULL ? group.at : bytes == 0 ? "/" : root);
+    text_free(&group);
     add_word(text, path);
     add_flags(text, mount, (mount->flags & ST_RDONLY) != 0);
+    if (mount_is_shared(mount))
+        text_add(text, " shared:%u", mount->peers->number);
+    if (mount->peers != NULL && mount->peers->master != NULL)
+        text_add(text, " master:%u", mount->peers->master->number);
     text_add(text, "%s - %s ", mount->unbindable ? " unbindable" : "",
              volume_type_name(mount->volume->type));
     add_word(text, mount->source);
@@ -94,7 +105,8 @@ static int64_t add_all(struct text *text, const struct node *node, bool is_long)
     char path[PATH_BYTES_MAX];
     if (process == NULL || process->ended)
         return process == NULL ? -ESRCH : -EINVAL;
-    for (struct mount *mount = mount_first(); mount != NULL; mount = mount->next) {
+    for (struct mount *mount = mount_root_of(namespace_of(process, NAMESPACE_MOUNT)); mount != NULL;
+         mount = mount->next) {
         struct spot spot = {mount, mount->root};
         if (spot_is_within(spot, process->root) &&
             spot_path(process->root, spot, path, sizeof path) > 0)

@@ -3,6 +3,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
@@ -296,8 +297,12 @@ static int64_t fill_zero(struct text *text, const struct node *node)
 
 static int64_t fill_group(struct text *text, const struct node *node)
 {
-    (void)node;
-    text_add(text, "0::/\n");
+    const struct process *process = proc_process(node);
+    if (process == NULL)
+        return -ESRCH;
+    text_add(text, "0::");
+    cgroupfs_add_path(text, cgroup_of(process));
+    text_add(text, "\n");
     return 0;
 }
 

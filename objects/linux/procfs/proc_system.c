@@ -263,7 +263,7 @@ static int64_t fill_fixed(struct text *text, const struct node *node)
         [COMMAND] = "world\n",
         [DEVICES] = "Character devices:\n  1 mem\n  5 /dev/tty\n136 pts\n\nBlock devices:\n",
         [SYSTEMS] = ("nodev\tproc\nnodev\ttmpfs\nnodev\tsysfs\nnodev\tdevtmpfs\n"
-                     "nodev\tdevpts\nnodev\tmqueue\n"),
+                     "nodev\tdevpts\nnodev\tmqueue\nnodev\tcgroup2\n"),
         [VERSION] = "Linux version 6.1.0 (eidolon) #1 Eidolon\n"};
     text_add(text, "%s", texts[node->made & 255]);
     return 0;

@@ -13,6 +13,7 @@
 #include "objects/core/console.h"
 #include "objects/core/entropy.h"
 #include "objects/core/history.h"
+#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
@@ -22,6 +23,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/exec.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
@@ -376,9 +378,9 @@ static bool all_have_died(void)
 
 static void remove_files(void)
 {
-    while (mount_first()->next != NULL)
-        mounts_take_off(mount_first()->next);
-    for (unsigned type = 0; type < VOLUME_TYPES; type++) {
+    mounts_remove_all();
+    cgroupfs_reset();
+    for (unsigned type = 0; type < VOLUME_TYPES_ALL; type++) {
         struct node *root = volume_of_type(type)->root;
         while (root->first != NULL)
             folder_remove(root, root->first->name);

@@ -12,7 +12,7 @@
 /* On Linux it gets namespaces of its own, which needs root. A world has none, and says EINVAL. */
 static inline void go_apart(void)
 {
-    if (unshare(CLONE_NEWNS | CLONE_NEWIPC) != 0 && errno != EINVAL)
+    if (unshare(CLONE_NEWNS | CLONE_NEWIPC) != 0 && unshare(CLONE_NEWNS) != 0)
         err(1, "unshare");
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
         err(1, "mount");

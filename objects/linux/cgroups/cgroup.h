@@ -1,0 +1,83 @@
+/* Control groups, version 2 (cgroups(7)): the hierarchy, its members, the freezer, and the
+ * controller `pids`. cgroupfs.h shows them as files.
+ *
+ * All threads of a process are in one group. A process in the root group has `cgroup` NULL and
+ * costs nothing here. A removed group stays until nothing refers to it, such as a zombie. */
+#ifndef OBJECTS_LINUX_CGROUPS_CGROUP_H
+#define OBJECTS_LINUX_CGROUPS_CGROUP_H
+
+#include "objects/linux/process/task.h"
+
+#define CGROUP_UNLIMITED UINT64_MAX
+
+enum { CONTROLLER_MEMORY = 1, CONTROLLER_PIDS = 2 };
+#define CONTROLLERS_ALL (CONTROLLER_PIDS)
+
+struct cgroup_pids {
+    uint64_t max, refused;
+    uint64_t reserved[2];
+};
+
+struct cgroup {
+    struct cgroup *parent; /* NULL: it is the root */
+    struct node *folder;   /* whose `bound` leads back here until the group is removed */
+    uint32_t number;       /* below CGROUPS_MAX; 0: the root */
+    uint32_t references;   /* its name, children, processes and namespaces */
+    uint32_t living;       /* processes in and below it; not counted for the root */
+    uint32_t subtree_control;
+    bool is_removed;
+    bool is_frozen; /* `freeze` is set here or above */
+    uint64_t freeze, depth_max, descendants_max, descendants;
+    uint64_t cpu_ns; /* what members had used when they left, less what they had when they came */
+    struct cgroup_pids pids;
+    uint64_t reserved[8];
+};
+
+/* -- The hierarchy -- */
+
+struct cgroup *cgroup_root(void);
+/* All but the root, in no order; begin with NULL. */
+struct cgroup *cgroups_next(const struct cgroup *previous);
+/* Also of `top` itself. */
+bool cgroup_is_within(const struct cgroup *group, const struct cgroup *top);
+/* Those that its parent has enabled. */
+uint32_t cgroup_controllers(const struct cgroup *group);
+
+/* A child, which takes a use of `folder`. 0; -EAGAIN: a limit is reached; -ENOMEM. */
+int64_t cgroup_new(struct cgroup *parent, struct node *folder, struct cgroup **made);
+/* It has no living process and no child. */
+void cgroup_remove(struct cgroup *group);
+void cgroup_hold(struct cgroup *group);
+void cgroup_release(struct cgroup *group);
+/* Controllers that it does not have lose their settings. */
+void cgroup_reset_controllers(struct cgroup *group, uint32_t kept);
+
+/* -- Members -- */
+
+struct cgroup *cgroup_of(const struct process *process);
+/* The living processes in and below `top`; begin with NULL. */
+struct process *cgroup_next_process(const struct cgroup *top, const struct process *previous);
+/* A new process has copied its parent's `cgroup`; it ends; it is reaped. */
+void cgroup_note_fork(const struct process *process);
+void cgroup_note_exit(const struct process *process);
+void cgroup_note_reap(const struct process *process);
+/* A living process, whatever the limits. */
+void cgroup_move(struct process *process, struct cgroup *to);
+
+/* Threads and zombies in and below it. O(processes). */
+uint64_t cgroup_count_tasks(const struct cgroup *group);
+/* Whether pids.max allows one more, here and above. A refusal is counted. */
+bool cgroup_admits_task(struct cgroup *group);
+/* Used in and below it, ever. O(processes). */
+uint64_t cgroup_cpu_ns(const struct cgroup *group);
+
+/* `freeze` has changed. It takes effect at once, as no other task is running. */
+void cgroup_apply_freeze(struct cgroup *top);
+
+/* Its tasks must not go on as programs; they are woken when that changes. */
+static inline bool cgroup_freezes(const struct process *process)
+{
+    return process->cgroup != NULL && process->cgroup->is_frozen;
+}
+
+#endif

@@ -1,0 +1,33 @@
+/* The file system cgroup2: a directory for each control group, with the files of interface.h. */
+#ifndef OBJECTS_LINUX_CGROUPS_CGROUPFS_H
+#define OBJECTS_LINUX_CGROUPS_CGROUPFS_H
+
+#include "objects/linux/cgroups/cgroup.h"
+
+struct place;
+struct text;
+
+/* What a new mount shows: the root of the caller's cgroup namespace. NULL: there is no memory. */
+struct node *cgroupfs_root(void);
+/* The group of a directory. NULL: the node is NULL or something else, or the group was removed. */
+struct cgroup *cgroupfs_group(const struct node *node);
+
+/* mkdir(2) and rmdir(2) in the directory of a group. 0, or a negative error number. */
+int64_t cgroupfs_mkdir(const struct place *place, uint32_t mode);
+int64_t cgroupfs_rmdir(const struct place *place);
+/* Moves all processes to the root group and removes all others. */
+void cgroupfs_reset(void);
+
+/* Whether `who` may move a process between these groups: 0, -EACCES, or -EBUSY: `to` has handed
+ * its memory to its children. */
+int64_t cgroupfs_may_move(const struct identity *who, const struct cgroup *from,
+                          const struct cgroup *to);
+/* The group of a file descriptor, for CLONE_INTO_CGROUP. 0, -EBADF, or as cgroupfs_may_move. */
+int64_t cgroupfs_find_for_child(int number, struct cgroup **group);
+
+/* Appends its path from the root of the caller's cgroup namespace. */
+void cgroupfs_add_path(struct text *text, const struct cgroup *group);
+/* Appends the content of /proc/cgroups. */
+void cgroupfs_add_summary(struct text *text);
+
+#endif

@@ -1,0 +1,429 @@
+#include "objects/linux/cgroups/interface.h"
+
+#include <asm-generic/errno.h>
+#include <asm/signal.h>
+#include <linux/fcntl.h>
+#include <linux/poll.h>
+#include <linux/stat.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/gates.h"
+#include "objects/linux/cgroups/cgroupfs.h"
+#include "objects/linux/cgroups/limits.h"
+#include "objects/linux/events/inotify.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/misc/text.h"
+#include "objects/linux/mounts/attach.h"
+
+#define SPACES " \t\n"
+
+/* One write. */
+struct setting {
+    struct cgroup *group;
+    const struct identity *opener;
+    const char *text; /* without spaces at its ends */
+    uint64_t *value;  /* the member of the group that the file stands for */
+};
+
+struct interface_file {
+    const char *name;
+    void (*show)(struct text *text, const struct cgroup *group);
+    int64_t (*store)(const struct setting *setting);
+    uint16_t value;     /* in place of `show`: the offset of a number in struct cgroup */
+    uint8_t controller; /* 0: it is part of the core */
+    bool is_in_root;
+};
+
+/* Of the node, `item` is the index in `files`, and `births` counts the changes of its content. */
+struct open_interface {
+    struct text text;
+    uint64_t changes_read;
+    struct identity opener; /* decides, so that a privileged program cannot be tricked to write */
+    uint64_t reserved[2];
+};
+
+static const char *const controller_names[] = {"memory", "pids"}; /* by their bits */
+#define CONTROLLERS (sizeof controller_names / sizeof *controller_names)
+
+/* --- Numbers ---------------------------------------------------------------------------------- */
+
+/* 0, -EINVAL or -ERANGE. */
+static int64_t parse_number(const char *text, int64_t most, uint64_t *number)
+{
+    char *end;
+    int64_t value = strtol(text, &end, 0);
+    if (end == text || *end != 0)
+        return -EINVAL;
+    if (value < 0 || value > most)
+        return -ERANGE;
+    *number = (uint64_t)value;
+    return 0;
+}
+
+static int64_t parse_limit(const char *text, int64_t most, uint64_t *limit)
+{
+    if (strcmp(text, "max") != 0)
+        return parse_number(text, most, limit);
+    *limit = CGROUP_UNLIMITED;
+    return 0;
+}
+
+static int64_t store_limit(const struct setting *setting)
+{
+    return parse_limit(setting->text, INT32_MAX, setting->value);
+}
+
+static int64_t store_switch(const struct setting *setting)
+{
+    return parse_number(setting->text, 1, setting->value);
+}
+
+/* --- Members ---------------------------------------------------------------------------------- */
+
+static const struct process *next_member(const struct cgroup *group, const struct process *process)
+{
+    do {
+        process = cgroup_next_process(group, process);
+    } while (process != NULL && cgroup_of(process) != group);
+    return process;
+}
+
+static void show_procs(struct text *text, const struct cgroup *group)
+{
+    for (const struct process *process = NULL; (process = next_member(group, process)) != NULL;)
+        text_add(text, "%d\n", process->id);
+}
+
+static void show_threads(struct text *text, const struct cgroup *group)
+{
+    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
+        if (cgroup_of(task->process) == group)
+            text_add(text, "%d\n", task->id);
+    }
+}
+
+static int64_t move(const struct setting *setting, bool is_whole)
+{
+    uint64_t id;
+    if (parse_number(setting->text, INT32_MAX, &id) != 0)
+        return -EINVAL;
+    const struct task *task = id == 0 ? task_current() : task_of((int)id);
+    struct process *process = task != NULL ? task->process : process_of((int)id);
+    if (process == NULL)
+        return -ESRCH;
+    int64_t error = cgroupfs_may_move(setting->opener, cgroup_of(process), setting->group);
+    if (error != 0 || process->ended || cgroup_of(process) == setting->group)
+        return error;
+    if (!is_whole)
+        return -EOPNOTSUPP;
+    cgroup_move(process, setting->group);
+    return 0;
+}
+
+static int64_t store_procs(const struct setting *setting)
+{
+    return move(setting, true);
+}
+
+static int64_t store_threads(const struct setting *setting)
+{
+    return move(setting, false);
+}
+
+static void show_events(struct text *text, const struct cgroup *group)
+{
+    text_add(text, "populated %d\nfrozen %d\n", group->living > 0, group->is_frozen);
+}
+
+static int64_t store_freeze(const struct setting *setting)
+{
+    int64_t error = store_switch(setting);
+    if (error == 0)
+        cgroup_apply_freeze(setting->group);
+    return error;
+}
+
+static int64_t store_kill(const struct setting *setting)
+{
+    uint64_t number;
+    int64_t error = parse_number(setting->text, 1, &number);
+    if (error != 0 || number != 1)
+        return error != 0 ? error : -ERANGE;
+    for (struct process *process = NULL;
+         (process = cgroup_next_process(setting->group, process)) != NULL;)
+        signal_send(process, NULL, SIGKILL);
+    return 0;
+}
+
+/* --- The hierarchy ---------------------------------------------------------------------------- */
+
+static void show_type(struct text *text, const struct cgroup *group)
+{
+    (void)group;
+    text_add(text, "domain\n");
+}
+
+static int64_t store_type(const struct setting *setting)
+{
+    return strcmp(setting->text, "threaded") == 0 ? -EOPNOTSUPP : -EINVAL;
+}
+
+static void show_stat(struct text *text, const struct cgroup *group)
+{
+    text_add(text, "nr_descendants %lu\n", group->descendants);
+}
+
+static void show_names(struct text *text, uint32_t controllers)
+{
+    for (unsigned i = 0; i < CONTROLLERS; i++) {
+        if ((controllers >> i & 1) != 0)
+            text_add(text, "%s%c", controller_names[i], controllers >> i > 1 ? ' ' : '\n');
+    }
+}
+
+static void show_controllers(struct text *text, const struct cgroup *group)
+{
+    show_names(text, cgroup_controllers(group));
+}
+
+static void show_subtree_control(struct text *text, const struct cgroup *group)
+{
+    show_names(text, group->subtree_control);
+}
+
+/* Applies words such as `+pids -memory` to *controllers. */
+static bool parse_controllers(const char *text, uint32_t *controllers)
+{
+    for (size_t bytes; (bytes = strcspn(text, " ")) > 0;
+         text += bytes + strspn(text + bytes, " ")) {
+        unsigned i = 0;
+        while (i < CONTROLLERS && (strlen(controller_names[i]) != bytes - 1 ||
+                                   memcmp(controller_names[i], text + 1, bytes - 1) != 0))
+            i++;
+        if (i == CONTROLLERS || (*text != '+' && *text != '-'))
+            return false;
+        *controllers = *text == '+' ? *controllers | 1u << i : *controllers & ~(1u << i);
+    }
+    return true;
+}
+
+static int64_t set_subtree_control(struct cgroup *group, uint32_t controllers)
+{
+    int64_t error = 0;
+    if (group->subtree_control == controllers)
+        return 0;
+    group->subtree_control = controllers;
+    for (struct cgroup *child = NULL; error == 0 && (child = cgroups_next(child)) != NULL;) {
+        if (child->parent == group) {
+            cgroup_reset_controllers(child, controllers);
+            error = interface_update(child);
+        }
+    }
+    return error;
+}
+
+static int64_t store_subtree_control(const struct setting *setting)
+{
+    struct cgroup *group = setting->group;
+    uint32_t before = group->subtree_control, wanted = before;
+    if (!parse_controllers(setting->text, &wanted))
+        return -EINVAL;
+    if ((wanted & ~cgroup_controllers(group)) != 0)
+        return -ENOENT;
+    if ((wanted & CONTROLLER_MEMORY) != 0 && group->parent != NULL &&
+        next_member(group, NULL) != NULL)
+        return -EBUSY;
+    for (const struct cgroup *child = NULL; (child = cgroups_next(child)) != NULL;) {
+        if (child->parent == group && (child->subtree_control & ~wanted) != 0)
+            return -EBUSY;
+    }
+    /* Only adding can fail, and taking that back cannot. */
+    int64_t error = set_subtree_control(group, before | wanted);
+    (void)set_subtree_control(group, error == 0 ? wanted : before);
+    return error;
+}
+
+/* --- Controllers ------------------------------------------------------------------------------ */
+
+static void show_cpu_stat(struct text *text, const struct cgroup *group)
+{
+    uint64_t us = cgroup_cpu_ns(group) / 1000;
+    text_add(text, "usage_usec %lu\nuser_usec %lu\nsystem_usec 0\n", us, us);
+}
+
+static void show_pids_current(struct text *text, const struct cgroup *group)
+{
+    text_add(text, "%lu\n", cgroup_count_tasks(group));
+}
+
+static void show_pids_events(struct text *text, const struct cgroup *group)
+{
+    text_add(text, "max %lu\n", group->pids.refused);
+}
+
+static int64_t store_pids_max(const struct setting *setting)
+{
+    return parse_limit(setting->text, CGROUP_PIDS_MAX, setting->value) == 0 ? 0 : -EINVAL;
+}
+
+/* --- The files -------------------------------------------------------------------------------- */
+
+#define VALUE(member) .value = offsetof(struct cgroup, member)
+
+static const struct interface_file files[] = {
+    {"cgroup.procs", show_procs, store_procs, .is_in_root = true},
+    {"cgroup.threads", show_threads, store_threads, .is_in_root = true},
+    {"cgroup.controllers", show_controllers, .is_in_root = true},
+    {"cgroup.subtree_control", show_subtree_control, store_subtree_control, .is_in_root = true},
+    {"cgroup.max.depth", .store = store_limit, VALUE(depth_max), .is_in_root = true},
+    {"cgroup.max.descendants", .store = store_limit, VALUE(descendants_max), .is_in_root = true},
+    {"cgroup.stat", show_stat, .is_in_root = true},
+    {"cpu.stat", show_cpu_stat, .is_in_root = true},
+    {"cgroup.type", show_type, .store = store_type},
+    {"cgroup.events", .show = show_events},
+    {"cgroup.freeze", .store = store_freeze, VALUE(freeze)},
+    {"cgroup.kill", .store = store_kill},
+    {"pids.current", show_pids_current, .controller = CONTROLLER_PIDS},
+    {"pids.events", show_pids_events, .controller = CONTROLLER_PIDS},
+    {"pids.max", .store = store_pids_max, VALUE(pids.max), .controller = CONTROLLER_PIDS},
+};
+
+static uint64_t *value_of(struct cgroup *group, const struct interface_file *row)
+{
+    return (void *)((char *)group + row->value);
+}
+
+static bool is_readable(const struct interface_file *row)
+{
+    return row->show != NULL || row->value != 0;
+}
+
+/* NULL: the file was removed. */
+static struct cgroup *group_of(const struct file *file)
+{
+    return file->node->links == 0 ? NULL : cgroupfs_group(file->node->parent);
+}
+
+static int64_t interface_open(struct file *file)
+{
+    struct open_interface *open = malloc(sizeof *open);
+    if (open == NULL)
+        return -ENOMEM;
+    *open = (struct open_interface){.changes_read = UINT64_MAX, .opener = *identity_current()};
+    file->state = open;
+    file_await(file, file->node, NULL);
+    return 0;
+}
+
+static int64_t interface_read(struct file *file, void *buffer, size_t bytes)
+{
+    const struct interface_file *row = &files[file->node->item];
+    struct open_interface *open = file->state;
+    struct text *text = &open->text;
+    struct cgroup *group = group_of(file);
+    if (group == NULL || !is_readable(row))
+        return group == NULL ? -ENODEV : -EINVAL;
+    if (file->position == 0 || text->at == NULL) {
+        text_free(text);
+        open->changes_read = file->node->births;
+        if (row->show != NULL)
+            row->show(text, group);
+        else if (*value_of(group, row) == CGROUP_UNLIMITED)
+            text_add(text, "max\n");
+        else
+            text_add(text, "%lu\n", *value_of(group, row));
+    }
+    if (text->failed || text->bytes <= file->position)
+        return text->failed ? -ENOMEM : 0;
+    size_t left = text->bytes - file->position, got = bytes < left ? bytes : left;
+    memcpy(buffer, text->at + file->position, got);
+    file->position += got;
+    return (int64_t)got;
+}
+
+static int64_t interface_write(struct file *file, const void *data, size_t bytes)
+{
+    const struct interface_file *row = &files[file->node->item];
+    const struct open_interface *open = file->state;
+    struct cgroup *group = group_of(file);
+    char text[CGROUP_WRITE_BYTES_MAX + 1] = {0};
+    if (group == NULL || row->store == NULL)
+        return group == NULL ? -ENODEV : -EINVAL;
+    if (bytes > CGROUP_WRITE_BYTES_MAX)
+        return -E2BIG;
+    memcpy(text, data, bytes);
+    for (size_t end = strlen(text); end > 0 && strchr(SPACES, text[end - 1]) != NULL;)
+        text[--end] = 0;
+    const struct setting setting = {group, &open->opener, text + strspn(text, SPACES),
+                                    value_of(group, row)};
+    int64_t error = row->store(&setting);
+    return error != 0 ? error : (int64_t)bytes;
+}
+
+static unsigned interface_ready(struct file *file)
+{
+    const struct open_interface *open = file->state;
+    bool has_changed = group_of(file) == NULL || open->changes_read != file->node->births;
+    return POLLIN | POLLOUT | (has_changed ? POLLERR | POLLPRI : 0u);
+}
+
+static void interface_close(struct file *file)
+{
+    struct open_interface *open = file->state;
+    text_free(&open->text);
+    free(open);
+}
+
+KEPT(004)
+static const struct file_kind interface_kind = {.seeks = true,
+                                                .mode = S_IFREG | 0644,
+                                                .open = interface_open,
+                                                .read = interface_read,
+                                                .write = interface_write,
+                                                .ready = interface_ready,
+                                                .close = interface_close};
+
+int64_t interface_update(struct cgroup *group)
+{
+    for (unsigned i = 0; i < sizeof files / sizeof *files; i++) {
+        const struct interface_file *row = &files[i];
+        struct entry *entry = folder_entry(group->folder, row->name);
+        bool exists = entry != NULL && entry->node->device == &interface_kind;
+        bool is_wanted = group->parent == NULL
+                             ? row->is_in_root
+                             : (row->controller & ~cgroup_controllers(group)) == 0;
+        if (exists && !is_wanted)
+            interface_remove(entry);
+        if (exists || !is_wanted)
+            continue;
+        if (entry != NULL)
+            return -EEXIST;
+        uint32_t rights = (is_readable(row) ? 0444u : 0) | (row->store != NULL ? 0200u : 0);
+        struct node *node = folder_add(group->folder, row->name, S_IFREG | rights);
+        if (node == NULL)
+            return -ENOMEM;
+        node->device = &interface_kind;
+        node->item = (int)i;
+    }
+    return 0;
+}
+
+void interface_remove(struct entry *entry)
+{
+    entry->node->births++;
+    task_event(entry->node);
+    mounts_forget_point(entry->node);
+    folder_remove(entry->folder, entry->name);
+}
+
+void interface_notify(const struct cgroup *group, const char *name)
+{
+    const struct entry *entry = folder_entry(group->folder, name);
+    if (entry == NULL)
+        return;
+    entry->node->births++;
+    inotify_notify(entry->node, IN_MODIFY);
+    task_event(entry->node);
+}

@@ -1,0 +1,48 @@
+/* Namespaces (namespaces(7)): which ones a process is in, and how long each lives.
+ *
+ * A namespace is the inode that its links in /proc/PID/ns lead to. So processes and open files keep
+ * it alive in the same way, and it ends with the last of them. The first namespace of each kind
+ * never ends, and what it contains stands in the variables of its owner. */
+#ifndef OBJECTS_LINUX_NAMESPACES_NAMESPACE_H
+#define OBJECTS_LINUX_NAMESPACES_NAMESPACE_H
+
+#include <stdint.h>
+
+struct node;
+struct process;
+
+/* Of PID and network namespaces there is only the first. */
+enum namespace_kind {
+    NAMESPACE_MOUNT,
+    NAMESPACE_UTS,
+    NAMESPACE_IPC,
+    NAMESPACE_CGROUP,
+    NAMESPACE_PID,
+    NAMESPACE_NETWORK,
+};
+
+#define NAMESPACE_KINDS (NAMESPACE_NETWORK + 1)
+
+/* What the process's namespace contains: a struct mount_namespace, uts_namespace, ipc_namespace or
+ * cgroup. NULL: it is the first of its kind, or `process` is NULL. */
+void *namespace_of(const struct process *process, enum namespace_kind kind);
+/* Likewise, of the caller. */
+void *namespace_current(enum namespace_kind kind);
+/* By its name in /proc/PID/ns. NULL: there is no such kind. */
+struct node *namespace_node(const struct process *process, const char *name);
+
+/* A new process has copied its parent's `namespaces`. */
+void namespaces_inherit(const struct process *process);
+/* It is in the first ones from now on. */
+void namespaces_leave(struct process *process);
+
+/* Whether the caller may make the namespaces that CLONE_NEW... in `flags` name: 0 or -EPERM. Absent
+ * kinds are refused as in a container, where service managers warn and go on. */
+int64_t namespaces_check(uint64_t flags);
+/* Makes them and moves the process there. 0, -ENOSPC or -ENOMEM; then nothing has changed. */
+int64_t namespaces_create(struct process *process, uint64_t flags);
+
+int64_t linux_unshare(uint64_t flags);
+int64_t linux_setns(int number, int flags);
+
+#endif

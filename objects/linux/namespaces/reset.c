@@ -1,0 +1,11 @@
+#include "objects/linux/namespaces/reset.h"
+
+#include "objects/linux/cgroups/cgroupfs.h"
+#include "objects/linux/mounts/calls.h"
+
+void namespaces_reset(void)
+{
+    mounts_remove_all();
+    cgroupfs_reset();
+    mounts_add_usual();
+}
