@@ -12,7 +12,7 @@ const char help_overview[] =
     "  shell, ssh                    open a shell or run a command\n"
     "  run, exec, attach, session    run a local file or Python code; manage sessions\n"
     "  put, get                      copy files into or out of the world\n"
-    "  forward, desktop              forward a TCP port; open the browser desktop\n"
+    "  forward, desktop              manage port forwards; open the browser desktop\n"
     "Monitoring\n"
     "  status, events, log           show health, past events or a log\n"
     "  monitor-key                   create a read-only key for a monitor\n"
@@ -211,11 +211,21 @@ const struct help_topic help_topics[] = {
      .details = "The link admits one browser, once, within ten minutes.",
      .options = OPTIONS({"--open", "open the link with xdg-open", NULL}),
      .example = "desktop demo --open"},
+    {.name = "forward list",
+     .details = "A persistent forward is closed while the cluster is stopped, or if its local "
+                "port was taken at `start`.",
+     .options = OPTIONS(OUTPUT_OPTION),
+     .example = "forward list demo"},
+    {.name = "forward remove",
+     .details = "Without LOCAL, removes every forward to PORT. Open connections stay.",
+     .options = OPTIONS({"--node N", "the forward leads to this node", "the world"}),
+     .example = "forward remove demo 8080:80"},
     {.name = "forward",
-     .details = "Prints the address on 127.0.0.1. Every user of this machine can connect to it, "
-                "until the cluster stops.",
+     .details = "Prints the address on 127.0.0.1. Every user of this machine can connect to it. "
+                "With LOCAL the forward is persistent: each `start` opens it again. Without, it "
+                "gets a free port and ends at `stop`. A cluster on hosts forwards only TCP.",
      .options = OPTIONS({"--node N", "forward to a port of this node", "the world"}),
-     .example = "forward demo 80"},
+     .example = "forward demo 8080:80"},
     {.name = "move",
      .details = "NODE is a node's number. Connections stay open.",
      .example = "move demo 2"},
@@ -332,7 +342,8 @@ const struct help_topic help_topics[] = {
      .example = "port demo"},
     {.name = "stop",
      .details =
-         "Files and running programs are kept, and resume at the next `start`. Port forwards end.",
+         "Files and running programs are kept, and resume at the next `start`. Port forwards "
+         "end; those with a chosen local port return then.",
      .example = "stop demo"},
     {.name = "destroy",
      .details =

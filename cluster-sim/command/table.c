@@ -29,6 +29,7 @@
 #include "cluster-sim/command/verbs/deploy.h"
 #include "cluster-sim/command/verbs/destroy.h"
 #include "cluster-sim/command/verbs/events.h"
+#include "cluster-sim/command/verbs/forward.h"
 #include "cluster-sim/command/verbs/history/history.h"
 #include "cluster-sim/command/verbs/history/rewind.h"
 #include "cluster-sim/command/verbs/history/thing.h"
@@ -135,17 +136,6 @@ static enum outcome session_end(struct cluster *cluster, const struct arguments 
 static enum outcome desktop(struct cluster *cluster, const struct arguments *arguments)
 {
     return command_desktop(cluster, arguments_has(arguments, "--open"));
-}
-
-static enum outcome forward(struct cluster *cluster, const struct arguments *arguments)
-{
-    const char *name = arguments_option(arguments, "--node");
-    unsigned node = 0;
-    enum outcome outcome = name == NULL ? OUTCOME_OK : cluster_parse_node(cluster, name, &node);
-    return outcome == OUTCOME_OK
-               ? command_forward(cluster, node,
-                                 (unsigned)strtoul(arguments_word(arguments, 1), NULL, 10))
-               : outcome;
 }
 
 static enum outcome ntp(struct cluster *cluster, const struct arguments *arguments)
@@ -340,8 +330,11 @@ const struct command commands[] = {
      .with = rewind_command},
     {"desktop", "DIR [--open]", "print a link to the world's desktop for your browser",
      .prompt = true, .with = desktop},
-    {"forward", "DIR [--node N] PORT", "forward a local TCP port to PORT of the world",
-     .with = forward},
+    {"forward list", "DIR [-o table|json]", "list the port forwards", .with = forward_list},
+    {"forward remove", "DIR [--node N] " ARGUMENT_MAPPING, "close a port forward",
+     .with = forward_remove},
+    {"forward", "DIR [--node N] " ARGUMENT_MAPPING, "forward a local port to PORT of the world",
+     .with = forward_add},
     {"move", "DIR NODE", "move the world to another node: a planned switchover",
      .ask_node = move_world},
     {"ntp", "DIR [ADDRESS|none]", "show or set the nodes' time server", .with = ntp},

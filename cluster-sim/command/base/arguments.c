@@ -34,10 +34,20 @@ struct shape {
     int instead; /* the option that may stand for the last word; -1: none */
 };
 
+static bool is_mapping(const char *name)
+{
+    return strncmp(name, ARGUMENT_MAPPING, strlen(ARGUMENT_MAPPING)) == 0;
+}
+
 /* The piece at *form, which goes on behind it. */
 static struct piece next_piece(const char **form)
 {
     const char *at = *form;
+    if (is_mapping(at)) {
+        size_t bytes = strlen(ARGUMENT_MAPPING);
+        *form += bytes + (at[bytes] == ' ');
+        return (struct piece){.name = at, .name_bytes = bytes};
+    }
     struct piece piece = {.may_miss = *at == '[', .instead = *at == '|'};
     at += piece.may_miss || piece.instead;
     piece.rest = strncmp(at, "-- ", 3) == 0;
@@ -143,10 +153,40 @@ static enum outcome check_number(const char *what, int what_bytes, const char *t
                               most, text);
 }
 
+bool arguments_parse_mapping(const char *text, struct port_mapping *mapping)
+{
+    static const char loopback[] = "127.0.0.1:";
+    char copy[sizeof "65535:65535/udp"], *protocol = copy;
+    uint64_t local = 0, port;
+    bool has_address = strncmp(text, loopback, strlen(loopback)) == 0;
+    text += has_address ? strlen(loopback) : 0;
+    if (strlen(text) >= sizeof copy) {
+        return false;
+    }
+    memcpy(copy, text, strlen(text) + 1);
+    char *ports = strsep(&protocol, "/");
+    bool is_udp = protocol != NULL && strcmp(protocol, "udp") == 0;
+    bool has_local = strchr(ports, ':') != NULL;
+    if ((protocol != NULL && !is_udp && strcmp(protocol, "tcp") != 0) ||
+        (has_local ? !parse_number(strsep(&ports, ":"), 1, UINT16_MAX, &local) : has_address) ||
+        !parse_number(ports, 1, UINT16_MAX, &port)) {
+        return false;
+    }
+    *mapping = (struct port_mapping){(uint16_t)local, (uint16_t)port, is_udp};
+    return true;
+}
+
 /* Is `text` what a word or value of this kind must be? `what` is the option or word, for messages. */
 static enum outcome check_value(const char *what, size_t what_bytes, const char *text,
                                 const char *kind, size_t kind_bytes)
 {
+    struct port_mapping mapping;
+    if (is_mapping(kind) && !arguments_parse_mapping(text, &mapping)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "`%s` is not " ARGUMENT_MAPPING ", as in 80, 8080:80 or 5353:53/udp; "
+                            "a port is 1 to 65535, and the local address is always 127.0.0.1",
+                            text);
+    }
     if (is_choice(kind, kind_bytes)) {
         if (what == kind) { /* a word, which has no name but its choices */
             what = "this command";

@@ -11,6 +11,7 @@
  *
  * What a word or a value is called says what it must be: N, MIB, MS, S and PORT are whole numbers,
  * `table|json` is one of these, and anything else (`ADDRESS|none`, too) is any text.
+ * ARGUMENT_MAPPING is one word that must be given; its brackets mark optional parts.
  *
  * Words and options come in any order; `--` ends the options. `-` is a word, and where a form has no
  * options, so is all that begins with it, but for --help and -h. All that can fail says why, with the
@@ -20,6 +21,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "cluster-sim/command/base/outcome.h"
 
@@ -46,6 +48,17 @@ struct arguments {
     const char *variables[ARGUMENT_VARIABLES_MAX]; /* of the option that takes NAME=VALUE */
     unsigned variable_count;
 };
+
+#define ARGUMENT_MAPPING "[LOCAL:]PORT[/udp]"
+
+struct port_mapping {
+    uint16_t local; /* 0: not given */
+    uint16_t port;
+    bool is_udp;
+};
+
+/* Also takes Docker's `/tcp`, and `127.0.0.1:` before LOCAL. False: `text` is no mapping. */
+MUST_CHECK bool arguments_parse_mapping(const char *text, struct port_mapping *mapping);
 
 /* Is `text` --help or -h? */
 bool arguments_is_help(const char *text);

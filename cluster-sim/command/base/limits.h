@@ -72,7 +72,9 @@ enum {
     COMMAND_CAPTURE_QUEUE_BYTES = 4 << 20,  /* frames that wait for the capture's disk; more are left out, and told of */
 
     /* The way in from 127.0.0.1. */
-    COMMAND_FORWARDS_MAX = 65,              /* two of them the ways to the terminal and to ssh */
+    COMMAND_FORWARDS_MAX = 129,             /* two of them the ways to the terminal and to ssh */
+    COMMAND_PERSISTENT_FORWARDS_MAX = 64,   /* of them; `start` needs room for an image's ports */
+    COMMAND_DATAGRAMS_A_ROUND = 8,          /* of one UDP forward; the largest fit a port's queue */
     COMMAND_CONNECTIONS_MAX = 512,          /* at once, several times what a world takes; each has 64 KiB for its client and as much for the other side */
     COMMAND_CONNECTIONS_FOR_TERMINAL = 32,  /* of them, so that a crowd at a program's port does not shut the owner out */
     COMMAND_OPENING_MAX = 32,               /* connections of one forward that are asked for at once; each asks ten times a second */

@@ -94,9 +94,9 @@ uint64_t background_save_network(struct background *background)
     size_t bytes = 0;
     const struct way_in *way_in = &background->way_in;
     for (unsigned at = 0; at < way_in->forward_count; at++) {
-        const struct forward *forward = &way_in->forwards[at];
-        bytes += (size_t)snprintf(text + bytes, sizeof text - bytes, "forward %u %u %u\n", forward->target, forward->port,
-                                  forward->host_port);
+        char line[FORWARD_LINE_BYTES];
+        bytes += (size_t)snprintf(text + bytes, sizeof text - bytes, "%s\n",
+                                  forward_rule_format(&way_in->forwards[at].rule, line));
     }
     for (unsigned from = 0; from <= COMMAND_NODES_MAX; from++) {
         if (background->ethernet.isolated[from]) {
@@ -111,35 +111,41 @@ uint64_t background_save_network(struct background *background)
     return keeper_keep(&background->keeper, text, bytes);
 }
 
-static void load_forward(struct background *background, unsigned target, unsigned port, unsigned host_port)
+static void load_forward(struct background *background, struct forward_rule rule, bool may_move)
 {
-    uint16_t opened;
-    if (target > background->cluster.nodes || port < 1 || port > UINT16_MAX || host_port > UINT16_MAX) {
+    uint16_t opened, wanted = rule.host_port;
+    if (rule.target > background->cluster.nodes ||
+        way_in_forward(&background->way_in, rule, &opened) == STATUS_OK) {
         return;
     }
-    if (way_in_forward(&background->way_in, target, (uint16_t)port, (uint16_t)host_port, &opened) != STATUS_OK &&
-        way_in_forward(&background->way_in, target, (uint16_t)port, 0, &opened) == STATUS_OK) {
-        fprintf(stderr, "switch: port %u of 127.0.0.1 is taken; port %u of %s is at %u now\n", host_port, port,
-                target == FORWARD_TO_WORLD ? "the world" : "a node", opened);
+    rule.host_port = 0;
+    if (may_move && way_in_forward(&background->way_in, rule, &opened) == STATUS_OK) {
+        fprintf(stderr, "switch: port %u of 127.0.0.1 is taken; port %u of %s is at %u now\n", wanted,
+                rule.port, rule.target == FORWARD_TO_WORLD ? "the world" : "a node", opened);
+    } else {
+        fprintf(stderr, "switch: port %u of 127.0.0.1 cannot be opened\n", wanted);
     }
 }
 
 void background_load_network(struct background *background)
 {
     char text[COMMAND_SMALL_FILE_BYTES_MAX];
-    if (file_read("network", text, sizeof text, NULL) != 0) {
-        return;
-    }
-    char *rest = text;
+    struct forward_rules persistent;
+    (void)forward_rules_read(FORWARDS_FILE, &persistent); /* `start` reports a failure */
+    char *rest = file_read("network", text, sizeof text, NULL) == 0 ? text : NULL;
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
-        unsigned a, b, c;
-        if (sscanf(line, "forward %u %u %u", &a, &b, &c) == 3) {
-            load_forward(background, a, b, c);
+        struct forward_rule rule;
+        unsigned a, b;
+        if (forward_rule_parse(line, &rule)) {
+            load_forward(background, rule, !forward_rules_have(&persistent, &rule));
         } else if (sscanf(line, "cut %u %u", &a, &b) == 2 && a <= background->cluster.nodes && b <= background->cluster.nodes) {
             switch_cut(&background->ethernet, a, b);
         } else if (sscanf(line, "isolated %u", &a) == 1 && a <= background->cluster.nodes) {
             switch_isolate(&background->ethernet, a);
         }
+    }
+    for (unsigned at = 0; at < persistent.count; at++) {
+        load_forward(background, persistent.all[at], false);
     }
 }
 
@@ -149,7 +155,8 @@ void background_load_network(struct background *background)
 static bool open_terminal(struct background *background)
 {
     uint16_t opened;
-    return way_in_forward(&background->way_in, FORWARD_TO_WORLD, COMMAND_WORLD_TERMINAL_PORT, 0, &opened) == STATUS_OK;
+    const struct forward_rule rule = {.port = COMMAND_WORLD_TERMINAL_PORT};
+    return way_in_forward(&background->way_in, rule, &opened) == STATUS_OK;
 }
 
 static enum outcome open_all(struct background *background)

@@ -151,6 +151,12 @@ enum outcome background_ask(const struct cluster *cluster, struct background_cal
         return outcome;
     }
     enum status status = background_request(call, COMMAND_CONTROL_DEADLINE_MS, "%s", request);
+    return background_report(cluster, call, what, status);
+}
+
+enum outcome background_report(const struct cluster *cluster, const struct background_call *call,
+                               const char *what, enum status status)
+{
     switch (status) {
     case STATUS_OK:
         return OUTCOME_OK;

@@ -37,4 +37,9 @@ MUST_CHECK bool background_alive(void);
 /* As background_request, and on failure say that `what` failed, why, and what to do; for requests that only the background process serves. */
 MUST_CHECK enum outcome background_ask(const struct cluster *cluster, struct background_call *call, const char *what, const char *request);
 
+/* The second half of background_ask, for a `status` that background_request returned. */
+MUST_CHECK enum outcome background_report(const struct cluster *cluster,
+                                          const struct background_call *call, const char *what,
+                                          enum status status);
+
 #endif

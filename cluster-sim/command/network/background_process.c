@@ -101,7 +101,7 @@ bool background_process_end(void)
 void background_process_keep_ports(void)
 {
     char text[COMMAND_SMALL_FILE_BYTES_MAX];
-    char kept[128] = "";
+    char kept[COMMAND_SMALL_FILE_BYTES_MAX] = "";
     size_t bytes = 0;
     if (file_read("network", text, sizeof text, NULL) != 0) {
         return;

@@ -21,7 +21,7 @@ MUST_CHECK enum outcome background_process_prepare(const struct cluster *cluster
 MUST_CHECK bool background_process_end(void);
 
 /* After a stop: the forwards to the terminal, ssh and the desktop keep their ports. Other forwards
- * and all cuts are dropped. */
+ * and all cuts are dropped from DIR/network; persistent forwards return from DIR/forwards. */
 void background_process_keep_ports(void);
 
 #endif

@@ -145,8 +145,8 @@ static void serve_info(struct background *background, struct background_client *
                (unsigned long long)port->frames_out, (unsigned long long)port->frames_dropped);
     }
     for (unsigned at = 0; at < background->way_in.forward_count; at++) {
-        const struct forward *forward = &background->way_in.forwards[at];
-        answer(client, "forward %u %u %u\n", forward->target, forward->port, forward->host_port);
+        char line[FORWARD_LINE_BYTES];
+        answer(client, "%s\n", forward_rule_format(&background->way_in.forwards[at].rule, line));
     }
     for (unsigned from = 0; from <= background->cluster.nodes; from++) {
         if (ethernet->isolated[from]) {
@@ -161,26 +161,46 @@ static void serve_info(struct background *background, struct background_client *
     answer(client, "capture %d\nok\n", atomic_load(&background->capture.on));
 }
 
-static void serve_forward(struct background *background, struct background_client *client, const char *arguments)
+static const char *why_not_forwarded(enum status status)
 {
-    unsigned target, port, host_port;
-    if (sscanf(arguments, "%u %u %u", &target, &port, &host_port) != 3 || target > background->cluster.nodes || port < 1 ||
-        port > UINT16_MAX || host_port > UINT16_MAX) {
+    return status == STATUS_BUSY      ? "that port of 127.0.0.1 is taken (`ss -tulpn` shows by whom)"
+           : status == STATUS_REFUSED ? "only root may listen on that local port; choose one above 1023"
+           : status == STATUS_FULL    ? "the number of forwards is at its bound; see `forward remove`"
+           : status == STATUS_NO_MEMORY ? "the system gives no more sockets or memory"
+                                        : NULL;
+}
+
+static void serve_forward(struct background *background, struct background_client *client, const char *line)
+{
+    struct forward_rule rule;
+    if (!forward_rule_parse(line, &rule) || rule.target > background->cluster.nodes) {
         answer_status(client, STATUS_INVALID, NULL);
         return;
     }
-    if (target != FORWARD_TO_WORLD && !has_switch(background)) {
+    if (rule.target != FORWARD_TO_WORLD && !has_switch(background)) {
         answer_status(client, STATUS_UNSUPPORTED, "nodes on hosts speak with each other alone; ports of the world can be reached");
         return;
     }
     uint16_t opened;
-    enum status status = way_in_forward(&background->way_in, target, (uint16_t)port, (uint16_t)host_port, &opened);
+    enum status status = way_in_forward(&background->way_in, rule, &opened);
     if (status == STATUS_OK) {
         answer(client, "port %u\n", opened);
         client->keeping = background_save_network(background);
         return;
     }
-    answer_status(client, status, status == STATUS_BUSY ? "that port of 127.0.0.1 is taken" : NULL);
+    answer_status(client, status, why_not_forwarded(status));
+}
+
+static void serve_close(struct background *background, struct background_client *client, const char *arguments)
+{
+    struct forward_rule pattern;
+    if (!forward_rule_parse(arguments, &pattern)) {
+        answer_status(client, STATUS_INVALID, NULL);
+    } else if (!way_in_close(&background->way_in, &pattern)) {
+        answer_status(client, STATUS_REFUSED, "commands need one forward to the world's terminal");
+    } else {
+        client->keeping = background_save_network(background);
+    }
 }
 
 static void serve_cut(struct background *background, struct background_client *client, const char *arguments)
@@ -266,6 +286,10 @@ static bool needs_switch(const char *request)
 
 static void serve_line(struct background *background, struct background_client *client, char *line)
 {
+    if (strncmp(line, "forward ", 8) == 0 || strncmp(line, "udp-forward ", 12) == 0) {
+        serve_forward(background, client, line);
+        return;
+    }
     char *arguments = strchr(line, ' ');
     if (arguments != NULL) {
         *arguments++ = 0;
@@ -280,8 +304,8 @@ static void serve_line(struct background *background, struct background_client *
         answer_status(client, STATUS_OK, NULL);
     } else if (strcmp(line, "info") == 0) {
         serve_info(background, client);
-    } else if (strcmp(line, "forward") == 0) {
-        serve_forward(background, client, arguments);
+    } else if (strcmp(line, "close") == 0) {
+        serve_close(background, client, arguments);
     } else if (strcmp(line, "cut") == 0) {
         serve_cut(background, client, arguments);
     } else if (strcmp(line, "isolate") == 0) {

@@ -137,6 +137,18 @@ bool stack_input(const uint8_t *frame, size_t bytes)
     return true;
 }
 
+void stack_send_udp(const uint8_t address[4], const void *datagram, uint16_t bytes)
+{
+    ip_addr_t target;
+    memcpy(&target, address, 4);
+    struct pbuf *packet = pbuf_alloc(PBUF_IP, bytes, PBUF_RAM);
+    if (packet != NULL) {
+        pbuf_take(packet, datagram, bytes);
+        ip4_output_if(packet, &interface.ip_addr, &target, UDP_TTL, 0, IP_PROTO_UDP, &interface);
+        pbuf_free(packet);
+    }
+}
+
 /* --- Connections --- */
 
 /* Forget the connection that rests between these ports, so that its place can be taken. */

@@ -32,4 +32,7 @@ void stack_fill(struct poll_set *set, uint64_t now_ms);
 bool stack_tick_due(uint64_t now_ms);
 void stack_tick(uint64_t now_ms);
 
+/* Send a datagram, which begins with its UDP header, from the gateway's address. It may be lost. */
+void stack_send_udp(const uint8_t address[4], const void *datagram, uint16_t bytes);
+
 #endif

@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -38,6 +39,12 @@ static bool is_announcement(const uint8_t *frame)
 
 bool way_in_input(struct way_in *way_in, const uint8_t *frame, size_t bytes)
 {
+    for (unsigned at = 0; at < way_in->forward_count; at++) {
+        struct udp_forward *udp = way_in->forwards[at].udp;
+        if (udp != NULL && udp_forward_input(udp, frame, bytes)) {
+            return true;
+        }
+    }
     if (!is_announcement(frame)) {
         return stack_input(frame, bytes);
     }
@@ -49,9 +56,13 @@ bool way_in_input(struct way_in *way_in, const uint8_t *frame, size_t bytes)
 
 /* --- Clients --- */
 
-static bool leads_to_terminal(const struct forward *forward)
+static void find_address(unsigned target, uint8_t address[4])
 {
-    return forward->target == FORWARD_TO_WORLD && forward->port == COMMAND_WORLD_TERMINAL_PORT;
+    if (target == FORWARD_TO_WORLD) {
+        memcpy(address, private_world_address, sizeof private_world_address);
+    } else {
+        private_node_address(target, address);
+    }
 }
 
 static const char *const refusals[] = {
@@ -93,7 +104,7 @@ static bool may_enter(struct way_in *way_in, int client)
 
 /* A place for a client of `forward`, or NULL: it waits in line. A few places are kept for the
  * terminal, and a forward whose other side does not answer takes only some. */
-static struct connection *find_place(struct way_in *way_in, unsigned forward)
+static struct connection *find_place(struct way_in *way_in, const struct forward_rule *forward)
 {
     struct connection *free_place = NULL;
     unsigned free_places = 0, opening = 0;
@@ -103,28 +114,28 @@ static struct connection *find_place(struct way_in *way_in, unsigned forward)
             free_place = connection;
             free_places++;
         }
-        opening += connection->state == CONNECTION_OPENING && connection->forward == forward;
+        opening +=
+            connection->state == CONNECTION_OPENING && connection->forward == forward->host_port;
     }
-    unsigned kept =
-        leads_to_terminal(&way_in->forwards[forward]) ? 0 : COMMAND_CONNECTIONS_FOR_TERMINAL;
+    unsigned kept = forward_rule_is_terminal(forward) ? 0 : COMMAND_CONNECTIONS_FOR_TERMINAL;
     return free_places > kept && opening < COMMAND_OPENING_MAX ? free_place : NULL;
 }
 
 /* Does a client of `forward` find a place? */
-static bool has_room(struct way_in *way_in, unsigned forward)
+static bool has_room(struct way_in *way_in, const struct forward_rule *forward)
 {
-    return way_in->tunnel != NULL ? tunnel_has_room(way_in->tunnel, way_in->forwards[forward].port)
+    return way_in->tunnel != NULL ? tunnel_has_room(way_in->tunnel, forward->port)
                                   : find_place(way_in, forward) != NULL;
 }
 
 /* False: nobody waits there, or nobody can be taken now. */
-static bool take_client(struct way_in *way_in, unsigned number)
+static bool take_client(struct way_in *way_in, const struct forward *forward)
 {
-    const struct forward *forward = &way_in->forwards[number];
+    const struct forward_rule *rule = &forward->rule;
     struct sockaddr_in from = {.sin_family = AF_INET};
     socklen_t from_bytes = sizeof from;
     const int on = 1;
-    if (!has_room(way_in, number)) {
+    if (!has_room(way_in, rule)) {
         return false;
     }
     int client = accept4(forward->listener, (struct sockaddr *)&from, &from_bytes,
@@ -136,24 +147,20 @@ static bool take_client(struct way_in *way_in, unsigned number)
         }
         return errno == ECONNABORTED;
     }
-    if (leads_to_terminal(forward) && !may_enter(way_in, client)) {
+    if (forward_rule_is_terminal(rule) && !may_enter(way_in, client)) {
         close(client);
         return true;
     }
     setsockopt(client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     setsockopt(client, SOL_SOCKET, SO_OOBINLINE, &on, sizeof on);
     if (way_in->tunnel != NULL) {
-        tunnel_take(way_in->tunnel, client, forward->port);
+        tunnel_take(way_in->tunnel, client, rule->port);
         return true;
     }
     uint8_t address[4];
-    if (forward->target == FORWARD_TO_WORLD) {
-        memcpy(address, private_world_address, sizeof address);
-    } else {
-        private_node_address(forward->target, address);
-    }
-    return connection_open(find_place(way_in, number), number, client, ntohs(from.sin_port),
-                           address, forward->port);
+    find_address(rule->target, address);
+    return connection_open(find_place(way_in, rule), rule->host_port, client, ntohs(from.sin_port),
+                           address, rule->port);
 }
 
 /* --- Rounds --- */
@@ -177,8 +184,8 @@ void way_in_fill(struct way_in *way_in, struct poll_set *set, uint64_t now_ms)
     }
     for (unsigned at = 0; at < way_in->forward_count; at++) {
         struct forward *forward = &way_in->forwards[at];
-        forward->poll_index =
-            poll_set_add(set, accepts && has_room(way_in, at) ? forward->listener : -1, POLLIN);
+        bool takes = forward->udp != NULL || (accepts && has_room(way_in, &forward->rule));
+        forward->poll_index = poll_set_add(set, takes ? forward->listener : -1, POLLIN);
     }
     for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
         if (way_in->connections[at].state != CONNECTION_FREE) {
@@ -205,8 +212,14 @@ void way_in_serve(struct way_in *way_in, const struct poll_set *set)
         stack_tick(now_ms);
     }
     for (unsigned at = 0; at < way_in->forward_count; at++) {
-        if (poll_set_result(set, way_in->forwards[at].poll_index) != 0) {
-            while (take_client(way_in, at)) {
+        const struct forward *forward = &way_in->forwards[at];
+        if (poll_set_result(set, forward->poll_index) == 0) {
+            continue;
+        }
+        if (forward->udp != NULL) {
+            udp_forward_serve(forward->udp);
+        } else {
+            while (take_client(way_in, forward)) {
             }
         }
     }
@@ -214,53 +227,88 @@ void way_in_serve(struct way_in *way_in, const struct poll_set *set)
 
 /* --- Forwards --- */
 
-/* Listen on `*host_port` of 127.0.0.1 (0: any free one, which is then named). Returns the
- * socket, or -1. */
-static int listen_at(uint16_t *host_port)
+/* Listen on the rule's port of 127.0.0.1 (0: any free one, which is then named). Returns the
+ * socket, or a negative errno value. */
+static int listen_at(struct forward_rule *rule)
 {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons(*host_port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons(rule->host_port),
+                                  .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t bytes = sizeof address;
-    const int on = 1;
-    int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    const int reuses = !rule->is_udp; /* with UDP, another user could bind the same port */
+    int type = rule->is_udp ? SOCK_DGRAM : SOCK_STREAM;
+    int listener = socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (listener < 0) {
-        return -1;
+        return -errno;
     }
-    admission_prepare(listener);
-    if (setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+    if (!rule->is_udp) {
+        admission_prepare(listener);
+    }
+    if (setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses) != 0 ||
         bind(listener, (const struct sockaddr *)&address, sizeof address) != 0 ||
-        listen(listener, SOMAXCONN) != 0 ||
+        (!rule->is_udp && listen(listener, SOMAXCONN) != 0) ||
         getsockname(listener, (struct sockaddr *)&address, &bytes) != 0) {
+        int error = errno;
         close(listener);
-        return -1;
+        return -error;
     }
-    *host_port = ntohs(address.sin_port);
+    rule->host_port = ntohs(address.sin_port);
     return listener;
 }
 
-enum status way_in_forward(struct way_in *way_in, unsigned target, uint16_t port,
-                           uint16_t host_port, uint16_t *opened)
+enum status way_in_forward(struct way_in *way_in, struct forward_rule rule, uint16_t *opened)
 {
     for (unsigned at = 0; at < way_in->forward_count; at++) {
-        const struct forward *forward = &way_in->forwards[at];
-        if (forward->target == target && forward->port == port &&
-            (host_port == 0 || forward->host_port == host_port)) {
-            *opened = forward->host_port;
+        if (forward_rule_matches(&way_in->forwards[at].rule, &rule)) {
+            *opened = way_in->forwards[at].rule.host_port;
             return STATUS_OK;
         }
+    }
+    if (rule.is_udp && way_in->tunnel != NULL) {
+        return STATUS_UNSUPPORTED;
     }
     if (way_in->forward_count == COMMAND_FORWARDS_MAX) {
         return STATUS_FULL;
     }
-    int listener = listen_at(&host_port);
+    int listener = listen_at(&rule);
     if (listener < 0) {
-        return STATUS_BUSY;
+        return listener == -EADDRINUSE ? STATUS_BUSY
+               : listener == -EACCES   ? STATUS_REFUSED
+                                       : STATUS_NO_MEMORY;
     }
-    way_in->forwards[way_in->forward_count++] = (struct forward){.target = target,
-                                                                 .port = port,
-                                                                 .host_port = host_port,
-                                                                 .listener = listener,
-                                                                 .poll_index = -1};
-    *opened = host_port;
+    uint8_t address[4];
+    find_address(rule.target, address);
+    struct udp_forward *udp = rule.is_udp ? udp_forward_new(listener, address, rule.port) : NULL;
+    if (rule.is_udp && udp == NULL) {
+        close(listener);
+        return STATUS_NO_MEMORY;
+    }
+    way_in->forwards[way_in->forward_count++] =
+        (struct forward){.rule = rule, .udp = udp, .listener = listener, .poll_index = -1};
+    *opened = rule.host_port;
     return STATUS_OK;
+}
+
+bool way_in_close(struct way_in *way_in, const struct forward_rule *pattern)
+{
+    bool keeps_terminal = !forward_rule_is_terminal(pattern);
+    for (unsigned at = 0; at < way_in->forward_count; at++) {
+        const struct forward_rule *rule = &way_in->forwards[at].rule;
+        keeps_terminal |= forward_rule_is_terminal(rule) && !forward_rule_matches(rule, pattern);
+    }
+    if (!keeps_terminal) {
+        return false;
+    }
+    unsigned kept = 0;
+    for (unsigned at = 0; at < way_in->forward_count; at++) {
+        const struct forward forward = way_in->forwards[at];
+        if (forward_rule_matches(&forward.rule, pattern)) {
+            close(forward.listener);
+            free(forward.udp);
+        } else {
+            way_in->forwards[kept++] = forward;
+        }
+    }
+    way_in->forward_count = kept;
+    return true;
 }

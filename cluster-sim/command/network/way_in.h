@@ -17,15 +17,14 @@
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/poll.h"
 #include "cluster-sim/command/network/connection.h"
+#include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/network/tunnel.h"
+#include "cluster-sim/command/network/udp_forward.h"
 #include "include/status.h"
 
-enum { FORWARD_TO_WORLD = 0 };
-
 struct forward {
-    unsigned target;    /* FORWARD_TO_WORLD or a node */
-    uint16_t port;      /* of the target */
-    uint16_t host_port; /* on 127.0.0.1 */
+    struct forward_rule rule;
+    struct udp_forward *udp; /* NULL: TCP */
     int listener;
     int poll_index;
 };
@@ -56,10 +55,14 @@ void way_in_rewound(struct way_in *way_in);
 void way_in_fill(struct way_in *way_in, struct poll_set *set, uint64_t now_ms);
 void way_in_serve(struct way_in *way_in, const struct poll_set *set);
 
-/* Open a forward to `port` of `target`, on `host_port` (0: any free one), or find the one that
- * is open already (on any port if host_port is 0). FULL: COMMAND_FORWARDS_MAX are open. BUSY: the
- * host port is taken. */
-MUST_CHECK enum status way_in_forward(struct way_in *way_in, unsigned target, uint16_t port,
-                                      uint16_t host_port, uint16_t *opened);
+/* Open a forward, or find an open one that matches `rule`. `*opened` is its host port.
+ * FULL: COMMAND_FORWARDS_MAX are open. BUSY: the host port is taken. REFUSED: it is privileged.
+ * UNSUPPORTED: UDP through a tunnel. NO_MEMORY: also for want of a descriptor. */
+MUST_CHECK enum status way_in_forward(struct way_in *way_in, struct forward_rule rule,
+                                      uint16_t *opened);
+
+/* Close the forwards that match; their connections stay. False, and nothing is closed: no forward
+ * to the terminal would be left. */
+MUST_CHECK bool way_in_close(struct way_in *way_in, const struct forward_rule *pattern);
 
 #endif

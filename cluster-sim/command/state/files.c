@@ -75,6 +75,8 @@ static const char *const cluster_files[] = {
     "lock",
     "network",
     "network.new",
+    "forwards",
+    "forwards.new",
     "switch.pid",
     "switch.pid.new",
     "switch.log",

@@ -9,18 +9,6 @@
 
 static struct background_call call;
 
-enum outcome command_forward(const struct cluster *cluster, unsigned target, unsigned port)
-{
-    char request[64];
-    snprintf(request, sizeof request, "forward %u %u 0", target, port);
-    enum outcome outcome = background_ask(cluster, &call, "forward", request);
-    unsigned host_port;
-    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", &host_port) == 1) {
-        printf("127.0.0.1:%u\n", host_port);
-    }
-    return outcome;
-}
-
 static enum outcome ask_formatted(const struct cluster *cluster, const char *what, const char *verb,
                                   unsigned a, unsigned b, bool two)
 {

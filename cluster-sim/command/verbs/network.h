@@ -1,15 +1,10 @@
-/* The commands that the background process carries out: `forward`, `fault`, `capture` and
- * `port`. */
+/* The commands that the background process carries out: `fault`, `capture` and `port`. */
 #ifndef EIDOLON_COMMAND_VERBS_NETWORK_H
 #define EIDOLON_COMMAND_VERBS_NETWORK_H
 
 #include <stdbool.h>
 
 #include "cluster-sim/command/state/cluster.h"
-
-/* `target`: 0 is the world. Prints 127.0.0.1:P. */
-MUST_CHECK enum outcome command_forward(const struct cluster *cluster, unsigned target,
-                                        unsigned port);
 
 /* Ends of a cut: node numbers, or 0 for the outside. */
 MUST_CHECK enum outcome command_cut(const struct cluster *cluster, unsigned from, unsigned to,

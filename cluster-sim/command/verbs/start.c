@@ -14,6 +14,7 @@
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/forward.h"
 
 static volatile sig_atomic_t interrupted;
 
@@ -191,6 +192,9 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     sigaction(SIGTERM, &action, NULL);
     unsigned host_port = 0;
     enum outcome started = lifecycle_start(cluster, &interrupted, &host_port);
+    if (started == OUTCOME_OK || started == OUTCOME_DEGRADED) {
+        forward_reopen_all(cluster);
+    }
     cluster_unlock(cluster);
     if (started != OUTCOME_OK && started != OUTCOME_DEGRADED) {
         return started;

@@ -27,6 +27,14 @@ from wire import Tap, capture_frames
 
 WORLD_ADDRESS = "10.77.0.100"
 SERVICE = "[Service]\nExecStart=/bin/sh -c 'echo the service runs; exec sleep 1000000'\n"
+UDP_ECHO = """
+import socket, threading
+def echo(server):
+    while True: server.sendto(*server.recvfrom(65536))
+udp_server = socket.socket(type=socket.SOCK_DGRAM)
+udp_server.bind(('', 5300))
+threading.Thread(target=echo, args=[udp_server], daemon=True).start()
+"""
 
 
 class Commands(Scenario, lab.TestCase):
@@ -152,6 +160,20 @@ class OneNode(Commands):
         ask(2)
         frames = b"".join(capture_frames(self.path("all.pcap")))
         self.assertEqual(re.findall(rb"GET /\d", frames)[-1:], [b"GET /1"])
+
+    @covers("forward list", "forward remove")
+    def test_forward_carries_udp_and_is_listed_until_it_is_removed(self):
+        self.cluster.execute(UDP_ECHO)
+        host, _, port = self.cluster.forward("5300/udp").partition(":")
+        with socket.socket(type=socket.SOCK_DGRAM) as client:
+            client.settimeout(lab.DEADLINE_S)
+            client.connect((host, int(port)))
+            for data in map(os.urandom, (0, 1472, 1473, 65507)):
+                client.send(data)
+                self.assertEqual(client.recv(65536), data)
+        self.assertRegex(self.cluster.command("forward", "list"), rf":{port} +world:5300 +udp")
+        self.cluster.command("forward", "remove", "5300/udp")
+        self.assertNotIn("world:5300", self.cluster.command("forward", "list"))
 
     @covers("port")
     def test_port_is_a_socket_on_the_clusters_ethernet(self):
@@ -327,6 +349,9 @@ class HostsWithoutRoot(lab.TestCase):
                            "--world-address", "192.0.2.100/24", "--gateway", "none")
         self.addCleanup(self.plant.command, "destroy", "--leave-hosts")
         self.bundle = os.path.join(self.plant.directory, "127.0.0.1.node")
+
+    def test_forward_of_udp_is_refused_with_the_worlds_address(self):
+        self.assertExit(self.plant.try_command("forward", "53/udp"), FAILED, "192.0.2.100:53")
 
     @covers("deploy")
     def test_deploy_sends_the_bundle_to_node_install_on_its_host(self):

@@ -94,6 +94,7 @@ class TestPackage(lab.TestCase):
                 ([""], sorted({form.split()[0] for form in forms})),
                 (["sta"], ["start", "status"]),
                 (["world", ""], ["acknowledge", "isolation", "renew", "reset"]),
+                (["forward", "r"], ["remove"]),
                 (["history", "k"], ["keep"]),
                 (["history", "cl"], ["cluster/"]),
                 (["history", "keep", "cl"], ["cluster/"]),

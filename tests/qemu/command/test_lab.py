@@ -661,7 +661,7 @@ class TestWayIn(fakes.FakeTestCase):
 
     def test_forwards_are_bounded(self):
         cluster = self.fake_cluster(nodes=1)
-        for port in range(2000, 2063):
+        for port in range(2000, 2127):
             cluster.forward(port)
         self.assertExit(cluster.try_command("forward", 3000), FAILED, "bound")
         self.assertEqual(cluster.status()["state"], "ok")

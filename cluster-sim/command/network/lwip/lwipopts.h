@@ -24,7 +24,8 @@
 #define LWIP_UDP 0
 #define LWIP_TCP 1
 #define IP_REASSEMBLY 0
-#define IP_FRAG 0
+#define IP_FRAG 1
+#define MEMP_NUM_FRAG_PBUF 2 /* each fragment is copied into a frame at once */
 
 /* Memory: connections and their segments come from fixed pools, which hold what
  * COMMAND_CONNECTIONS_MAX may have queued at once; bytes from the heap. */

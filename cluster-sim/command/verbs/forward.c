@@ -1,0 +1,274 @@
+#include "cluster-sim/command/verbs/forward.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/network/forward_rule.h"
+#include "cluster-sim/command/state/placement.h"
+#include "include/check.h"
+
+struct forwards {
+    struct forward_rules open, persistent;
+    bool is_running; /* the background process */
+};
+
+static struct background_call call;
+
+/* As the user types it. Valid until the next call. */
+static const char *shown(const struct forward_rule *rule)
+{
+    static char text[48];
+    char node[24] = "", local[8] = "";
+    if (rule->target != FORWARD_TO_WORLD) {
+        (void)snprintf(node, sizeof node, "--node %u ", rule->target);
+    }
+    if (rule->host_port != 0) {
+        (void)snprintf(local, sizeof local, "%u:", rule->host_port);
+    }
+    (void)snprintf(text, sizeof text, "%s%s%u%s", node, local, rule->port,
+                   rule->is_udp ? "/udp" : "");
+    return text;
+}
+
+static enum outcome take_rule(const struct cluster *cluster, const struct arguments *arguments,
+                              struct forward_rule *rule)
+{
+    const char *node = arguments_option(arguments, "--node");
+    struct port_mapping mapping;
+    bool is_valid = arguments_parse_mapping(arguments_word(arguments, 1), &mapping);
+    CHECK(is_valid);
+    *rule = (struct forward_rule){FORWARD_TO_WORLD, mapping.port, mapping.local, mapping.is_udp};
+    return node == NULL ? OUTCOME_OK : cluster_parse_node(cluster, node, &rule->target);
+}
+
+static enum outcome check_file(const struct cluster *cluster, const char *name, int error)
+{
+    return error == 0 ? OUTCOME_OK
+                      : outcome_fail(OUTCOME_FAILED, "cannot use the list of forwards %s/%s: %s",
+                                     cluster->shown, name, strerror(error));
+}
+
+static enum outcome read_forwards(const struct cluster *cluster, struct forwards *forwards)
+{
+    enum status status = background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "info");
+    forwards->is_running = status != STATUS_CLOSED;
+    forward_rules_parse(status == STATUS_OK ? call.text : "", &forwards->open);
+    int error = forward_rules_read(FORWARDS_FILE, &forwards->persistent);
+    return status != STATUS_OK && forwards->is_running
+               ? background_report(cluster, &call, "listing the forwards", status)
+               : check_file(cluster, FORWARDS_FILE, error);
+}
+
+static enum status request(const char *prefix, const struct forward_rule *rule)
+{
+    char line[FORWARD_LINE_BYTES];
+    return background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "%s%s", prefix,
+                              forward_rule_format(rule, line));
+}
+
+static enum outcome report(const struct cluster *cluster, const char *what, enum status status)
+{
+    if (status != STATUS_NOT_FOUND) {
+        return background_report(cluster, &call, what, status);
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s failed: the background process of %s is of an older release, which "
+                        "can neither forward UDP nor close a forward; `%s stop %s` and `start` "
+                        "replace it",
+                        what, cluster->shown, command_name(), cluster->shown);
+}
+
+/* --- Adding --- */
+
+static enum outcome check_unused(const struct cluster *cluster, const struct forward_rules *rules,
+                                 const struct forward_rule *rule)
+{
+    for (unsigned at = 0; at < rules->count; at++) {
+        const struct forward_rule *other = &rules->all[at];
+        if (other->host_port == rule->host_port && other->is_udp == rule->is_udp &&
+            !forward_rule_matches(other, rule)) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "local port %u is taken by another forward; choose another port, "
+                                "or run: %s forward remove %s %s",
+                                rule->host_port, command_name(), cluster->shown, shown(other));
+        }
+    }
+    return OUTCOME_OK;
+}
+
+static enum outcome add_persistent(const struct cluster *cluster, const struct forward_rule *rule)
+{
+    struct forwards forwards;
+    enum outcome outcome = read_forwards(cluster, &forwards);
+    outcome = outcome == OUTCOME_OK ? check_unused(cluster, &forwards.open, rule) : outcome;
+    outcome = outcome == OUTCOME_OK ? check_unused(cluster, &forwards.persistent, rule) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (forwards.persistent.count >= COMMAND_PERSISTENT_FORWARDS_MAX &&
+        !forward_rules_have(&forwards.persistent, rule)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "at most %d forwards can have a chosen local port; remove one of: %s "
+                            "forward list %s",
+                            COMMAND_PERSISTENT_FORWARDS_MAX, command_name(), cluster->shown);
+    }
+    outcome = report(cluster, "forward", request("", rule));
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    return check_file(cluster, FORWARDS_FILE, forward_rules_replace(FORWARDS_FILE, rule, rule));
+}
+
+static enum outcome refuse_udp(const struct cluster *cluster, unsigned port)
+{
+    uint8_t address[4];
+    cluster_world_address(cluster, address);
+    return outcome_fail(OUTCOME_FAILED,
+                        "the forwards of a cluster on hosts go through ssh, which carries no UDP; "
+                        "send to the world's own address: %u.%u.%u.%u:%u",
+                        address[0], address[1], address[2], address[3], port);
+}
+
+enum outcome forward_add(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct forward_rule rule;
+    unsigned host_port;
+    enum outcome outcome = take_rule(cluster, arguments, &rule);
+    if (outcome == OUTCOME_OK) {
+        outcome = rule.is_udp && !placement_of(cluster)->has_switch
+                      ? refuse_udp(cluster, rule.port)
+                      : background_process_prepare(cluster);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (rule.host_port == 0) {
+        outcome = report(cluster, "forward", request("", &rule));
+    } else {
+        outcome = cluster_lock(cluster);
+        outcome = outcome == OUTCOME_OK ? add_persistent(cluster, &rule) : outcome;
+        cluster_unlock(cluster);
+    }
+    if (outcome == OUTCOME_OK && sscanf(call.text, "port %u", &host_port) == 1) {
+        printf("127.0.0.1:%u\n", host_port);
+    }
+    return outcome;
+}
+
+void forward_reopen_all(const struct cluster *cluster)
+{
+    struct forward_rules rules;
+    int error = forward_rules_read(FORWARDS_FILE, &rules);
+    if (error != 0) {
+        progress("the forwards in %s/" FORWARDS_FILE " stay closed: %s", cluster->shown,
+                 strerror(error));
+    }
+    for (unsigned at = 0; at < rules.count; at++) {
+        if (request("", &rules.all[at]) != STATUS_OK) {
+            const char *name = shown(&rules.all[at]);
+            progress("the forward %s stays closed: %s; to try again: %s forward %s %s", name,
+                     call.sentence, command_name(), cluster->shown, name);
+        }
+    }
+}
+
+/* --- Listing --- */
+
+#define ROW "%-17s%-13s%-10s%-8s%s\n"
+
+static void print_rule(const struct forwards *forwards, const struct forward_rule *rule, bool json,
+                       bool is_first)
+{
+    char local[24], target[24];
+    const char *protocol = rule->is_udp ? "udp" : "tcp";
+    const char *state = forward_rules_have(&forwards->open, rule) ? "open" : "closed";
+    bool is_persistent = forward_rules_have(&forwards->persistent, rule);
+    (void)snprintf(local, sizeof local, "127.0.0.1:%u", rule->host_port);
+    if (json) {
+        printf("%s{\"local\":\"%s\"", is_first ? "" : ",", local);
+        json_number_field("node", rule->target, rule->target != FORWARD_TO_WORLD);
+        json_number_field("port", rule->port, true);
+        json_string_field("protocol", protocol, true);
+        json_string_field("state", state, true);
+        printf(",\"persistent\":%s}", is_persistent ? "true" : "false");
+        return;
+    }
+    if (rule->target == FORWARD_TO_WORLD) {
+        (void)snprintf(target, sizeof target, "world:%u", rule->port);
+    } else {
+        (void)snprintf(target, sizeof target, "node%u:%u", rule->target, rule->port);
+    }
+    printf(ROW, local, target, protocol, state, is_persistent ? "yes" : "no");
+}
+
+enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct forwards forwards;
+    const char *form = arguments_option(arguments, "-o");
+    bool json = form != NULL && strcmp(form, "json") == 0;
+    unsigned rows = 0;
+    enum outcome outcome = read_forwards(cluster, &forwards);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (json) {
+        printf("{\"schema\":1,\"forwards\":[");
+    } else {
+        printf(ROW, "LOCAL", "TARGET", "PROTOCOL", "STATE", "PERSISTENT");
+    }
+    for (unsigned at = 0; at < forwards.open.count; at++) {
+        print_rule(&forwards, &forwards.open.all[at], json, rows++ == 0);
+    }
+    for (unsigned at = 0; at < forwards.persistent.count; at++) {
+        if (!forward_rules_have(&forwards.open, &forwards.persistent.all[at])) {
+            print_rule(&forwards, &forwards.persistent.all[at], json, rows++ == 0);
+        }
+    }
+    if (json) {
+        puts("]}");
+    }
+    return OUTCOME_OK;
+}
+
+/* --- Removing --- */
+
+static enum outcome remove_matching(const struct cluster *cluster,
+                                    const struct forward_rule *pattern)
+{
+    struct forwards forwards;
+    enum outcome outcome = read_forwards(cluster, &forwards);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    bool is_open = forward_rules_have(&forwards.open, pattern);
+    if (!is_open && !forward_rules_have(&forwards.persistent, pattern)) {
+        return outcome_fail(OUTCOME_NOT_FOUND,
+                            "there is no forward %s (a single number is the world's port, not the "
+                            "local one); see: %s forward list %s",
+                            shown(pattern), command_name(), cluster->shown);
+    }
+    if (is_open) {
+        outcome = report(cluster, "forward remove", request("close ", pattern));
+    } else if (!forwards.is_running) {
+        outcome = check_file(cluster, "network", forward_rules_replace("network", pattern, NULL));
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    return check_file(cluster, FORWARDS_FILE, forward_rules_replace(FORWARDS_FILE, pattern, NULL));
+}
+
+enum outcome forward_remove(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct forward_rule pattern;
+    enum outcome outcome = take_rule(cluster, arguments, &pattern);
+    outcome = outcome == OUTCOME_OK ? cluster_lock(cluster) : outcome;
+    if (outcome == OUTCOME_OK) {
+        outcome = remove_matching(cluster, &pattern);
+        cluster_unlock(cluster);
+    }
+    return outcome;
+}

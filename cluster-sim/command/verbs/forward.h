@@ -1,0 +1,21 @@
+/* The commands `forward`, `forward list` and `forward remove`.
+ *
+ * A forward whose local port the user chose is persistent: it stands in DIR/forwards
+ * (network/forward_rule.h) until it is removed, and never moves to another port. */
+#ifndef EIDOLON_COMMAND_VERBS_FORWARD_H
+#define EIDOLON_COMMAND_VERBS_FORWARD_H
+
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/state/cluster.h"
+
+/* Prints 127.0.0.1:LOCAL. */
+MUST_CHECK enum outcome forward_add(struct cluster *cluster, const struct arguments *arguments);
+
+/* These two also work on a stopped cluster. NOT_FOUND: there is no such forward to remove. */
+MUST_CHECK enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments);
+MUST_CHECK enum outcome forward_remove(struct cluster *cluster, const struct arguments *arguments);
+
+/* For `start`: open the persistent forwards, and warn of each that stays closed. */
+void forward_reopen_all(const struct cluster *cluster);
+
+#endif
