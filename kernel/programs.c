@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "drivers/processor.h"
 #include "include/abi.h"
 #include "include/abi_defects.h"
 #include "kernel/limits.h"
@@ -238,13 +239,15 @@ static uint8_t byte_at(const struct node *node, const struct user_registers *reg
     return byte;
 }
 
-/* A fault comes again by itself, but a trap leaves rip behind its instruction. */
+/* A fault comes again by itself, but a trap leaves rip behind its instruction. A single step
+ * cannot be repeated: it ends one instruction later. */
 static void repeat_trap(const struct node *node, struct user_registers *registers, uint64_t vector)
 {
     uint8_t last = byte_at(node, registers, registers->rip - 1);
     if (vector == TRAP_VECTOR_BREAKPOINT || vector == TRAP_VECTOR_OVERFLOW) {
         registers->rip -= last == OPCODE_INT3 ? 1 : INT_N_BYTES;
-    } else if (vector == TRAP_VECTOR_DEBUG && last == OPCODE_INT1) {
+    } else if (vector == TRAP_VECTOR_DEBUG && last == OPCODE_INT1 &&
+               (registers->rflags & RFLAGS_TRAP) == 0) {
         registers->rip--;
     }
 }

@@ -7,7 +7,7 @@
 #define FRAME_VECTOR 120
 #define FRAME_CS 144
 #define RFLAGS_RING3 0x202
-#define RFLAGS_OF_LINUX 0x240cd5        /* as in kernel/user.c */
+#define RFLAGS_OF_LINUX 0x240dd5        /* as in kernel/user.c */
 #define WORLD_BASE 0x10000000           /* ABI_WORLD_BASE */
 #define PROGRAMS_END 0x7ffffffff000     /* ABI_PROGRAMS_END */
 #define ENTRY_HAS_FRAME 0x200

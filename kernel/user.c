@@ -18,7 +18,8 @@ static_assert(sizeof(struct user_registers) == WORLD_REGISTERS_BYTES, "the block
 /* Carry, parity, adjust, zero, sign, overflow, direction: what a program may have of its own. */
 #define RFLAGS_OF_PROGRAM 0xcd5ull
 /* Linux programs look whether they can change these two, to learn what processor they have; a trap may come in between. */
-#define RFLAGS_OF_LINUX (RFLAGS_OF_PROGRAM | RFLAGS_ALIGNMENT_CHECK | RFLAGS_IDENTIFICATION)
+#define RFLAGS_PROBED (RFLAGS_ALIGNMENT_CHECK | RFLAGS_IDENTIFICATION)
+#define RFLAGS_OF_LINUX (RFLAGS_OF_PROGRAM | RFLAGS_PROBED | RFLAGS_TRAP)
 
 enum {
     MXCSR_LOADABLE = 0xffbf,     /* every bit that a processor without DAZ has; others make fxrstor fault */
@@ -86,6 +87,9 @@ static void sanitise(struct user_registers *registers)
         registers->fs_base = is_canonical(registers->fs_base) ? registers->fs_base : 0;
         registers->gs_base = is_canonical(registers->gs_base) ? registers->gs_base : 0;
         sanitise_keys(registers);
+        if ((registers->rflags & RFLAGS_TRAP) != 0 && !user_is_foreign(registers)) {
+            registers->rflags &= ~(uint64_t)RFLAGS_TRAP; /* only programs are single-stepped */
+        }
     }
     uint32_t mxcsr;
     memcpy(&mxcsr, registers->fpu + FPU_MXCSR, sizeof mxcsr);

@@ -11,6 +11,7 @@
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/process/turns.h"
+#include "objects/linux/tracing/stops.h"
 
 /* A task that asks again and again for what another one has to do first lets it run after so many
  * calls; the kernel's tick would come much later. */
@@ -91,12 +92,10 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     return result;
 }
 
-void entry_on_call(struct registers *registers)
+/* Returns the call's number, or -1 if no signal can restart it. */
+static int64_t carry_out(struct task *task, struct registers *registers)
 {
-    struct task *task = task_current();
     uint64_t number = registers->rax;
-    bool returns = number == __NR_rt_sigreturn; /* to other registers, where rax is what they say */
-    task->registers = registers;
     count(task, number);
     int64_t result = make(task, number, registers);
     while (task->record.again) {
@@ -108,12 +107,32 @@ void entry_on_call(struct registers *registers)
     task->writes += number == __NR_write;
     if (calls_traced)
         trace(task, number, registers, result);
-    if (!returns)
-        registers->rax = (uint64_t)result;
+    if (number == __NR_rt_sigreturn) /* to other registers, where rax is what they say */
+        return -1;
+    registers->rax = (uint64_t)result;
+    return (int64_t)number;
+}
+
+/* By seccomp and by the tracer. A call that is made again was admitted before. */
+static bool is_admitted(struct task *task, uint64_t number)
+{
+    if ((task->seccomp_mode == 0 && !task->is_traced) || task->record.again ||
+        number == ABI_PROGRAM_CLOCK || number == ABI_PROGRAM_WALL_CLOCK)
+        return true;
+    entry_note_progress();
+    return stops_admit_call(task);
+}
+
+void entry_on_call(struct registers *registers)
+{
+    struct task *task = task_current();
+    task->registers = registers;
+    const int64_t number = is_admitted(task, registers->rax) ? carry_out(task, registers) : -1;
+    const int64_t result = (int64_t)registers->rax;
     take_turns();
-    if (signal_is_due(task) || task->keeps_blocked || task->process->stopped ||
-        result == -ERESTARTSYS || result == -ERESTARTNOHAND || returns)
-        signals_deliver(registers, returns ? -1 : (int64_t)number);
+    if (signal_is_due(task) || task->keeps_blocked || task->is_traced || number < 0 ||
+        result == -ERESTARTSYS || result == -ERESTARTNOHAND)
+        signals_deliver(registers, number);
     task_rest(registers);
 }
 

@@ -16,6 +16,7 @@
 #include "objects/linux/process/calls.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/time/calls.h"
+#include "objects/linux/tracing/seccomp.h"
 
 #define CALLS 512 /* numbers from here on are none of Linux's */
 

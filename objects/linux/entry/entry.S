@@ -7,6 +7,7 @@
 #define RETURNS_ISOLATED 2 /* ENTRY_RETURNS_ISOLATED */
 #define FAULT_ERROR 24     /* in struct abi_fault; its sign is ABI_FAULT_OWN */
 #define ENOSYS 38
+#define FLAG_TRAP 0x100
 /* struct registers */
 #define RCX 88
 #define WHOLE 120
@@ -141,7 +142,9 @@ entry_go:
     andq $-16, %rsp
     call abi_call_refused
 /* `iretq` would do for both ways back, but QEMU 7.2 lets it fault in ring 3 where the kernel has SMAP. */
-6:  movq %rdi, %rsp
+6:  testl $FLAG_TRAP, FLAGS(%rdi)
+    jnz 8f
+    movq %rdi, %rsp
     cmpq $0, WHOLE(%rsp)
     je 5f
     movq RSP(%rsp), %rax /* flags and address go below what the program may use without moving rsp */
@@ -162,6 +165,21 @@ entry_go:
     popfq
     popq %rsp
     jmp *%rcx
+
+/* Only `iretq` sets the trap flag without a trap in our own code. If it faults, the kernel does it. */
+8:  movl %ss, %eax
+    pushq %rax
+    pushq RSP(%rdi)
+    pushq FLAGS(%rdi)
+    movl %cs, %eax
+    pushq %rax
+    pushq RIP(%rdi)
+    movl $WHOLE, %eax
+9:  pushq -8(%rdi,%rax)
+    subl $8, %eax
+    jnz 9b
+    pop_general
+    iretq
 
     .section .bss.foreign_entry, "aw", @nobits
     .globl entry_stack, entry_memory_end, entry_xsave, entry_keys, entry_undos_seen, entry_watch

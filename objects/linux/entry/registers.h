@@ -15,6 +15,13 @@
 #include "include/abi.h"
 #include "include/abi_defects.h"
 
+#define FLAG_TRAP 0x100ull
+#define FLAG_DIRECTION 0x400ull
+#define FLAGS_OF_PROGRAMS 0x40dd5ull /* that a signal handler or a tracer may change */
+#define FLAGS_ALWAYS 0x202ull
+
+struct task;
+
 /* In the order in which entry.S pops them. */
 struct registers {
     uint64_t r15, r14, r13, r12, rbp, rbx, r11, r10, r9, r8, rax, rcx, rdx, rsi, rdi;
@@ -74,6 +81,10 @@ void fpu_reset(struct registers *registers);
 uint64_t fpu_control_of(struct registers *registers);
 /* Into the processor. 0: they stay. */
 void fpu_load_control(uint64_t control);
+/* Those of any task, in the format of xsave. Returns how many of the bytes the processor uses. */
+size_t fpu_get(const struct task *task, uint8_t image[ENTRY_AREA_BYTES]);
+/* False: the processor would refuse them, or the task has not begun. */
+bool fpu_set(struct task *task, const uint8_t image[ENTRY_AREA_BYTES]);
 
 /* Go on as a program with these registers, of a stack that is not needed any more. */
 _Noreturn void entry_go(struct registers *registers);

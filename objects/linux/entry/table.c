@@ -142,8 +142,10 @@ const struct call calls[CALLS] = {
     PARTIAL(getrusage, "Reports only CPU time, all as user time, and the resident size."),
     PARTIAL(sysinfo, "Reports only uptime, total and free memory, and the number of threads."),
     PARTIAL(times, "All CPU time counts as user time."),
-    PARTIAL(ptrace, "Stops only at signals, and only by process. No single steps, system call "
-                    "stops, events or floating-point registers. `PTRACE_SETOPTIONS` is ignored."),
+    PARTIAL(ptrace, "No debug registers (hardware breakpoints and watchpoints), "
+                    "`PTRACE_SINGLEBLOCK`, or requests and options for checkpointing seccomp and "
+                    "rseq. A single step over `rdtsc` also executes the next instruction. Pages "
+                    "with `PROT_NONE` cannot be read."),
     FULL(getuid),
     ABSENT(syslog),
     FULL(getgid),
@@ -204,8 +206,8 @@ const struct call calls[CALLS] = {
                         "namespace first."),
     ABSENT(_sysctl),
     PARTIAL(prctl, "Only the name, parent-death signal, dumpable flag, subreaper, "
-                   "`no_new_privs`, capabilities and `PR_GET_TID_ADDRESS`. Timer slack and "
-                   "`PR_SET_THP_DISABLE` are stored without effect. No seccomp."),
+                   "`no_new_privs`, capabilities, seccomp and `PR_GET_TID_ADDRESS`. Timer slack and "
+                   "`PR_SET_THP_DISABLE` are stored without effect."),
     PARTIAL(arch_prctl, "Only the FS and GS bases."),
     PARTIAL(adjtimex, "Only reads. The clock is reported as unsynchronized."),
     PARTIAL(setrlimit, "`RLIMIT_STACK` (always 8 MiB), `RLIMIT_CORE`, `RLIMIT_RSS`, "
@@ -374,7 +376,8 @@ const struct call calls[CALLS] = {
     PARTIAL(sched_setattr, "As `sched_setscheduler`. No utilization clamps."),
     FULL(sched_getattr),
     PARTIAL(renameat2, "No `RENAME_WHITEOUT`."),
-    ABSENT(seccomp),
+    PARTIAL(seccomp, "No user notification. Filters see `clock_getres` of the vDSO, and not the "
+                     "calls of the vsyscall page."),
     FULL(getrandom),
     PARTIAL(memfd_create, "No `MFD_HUGETLB`."),
     ABSENT(kexec_file_load),

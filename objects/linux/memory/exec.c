@@ -20,6 +20,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/tracing/stops.h"
 
 #define PIE_FIRST 0x200000000000ull
 #define LOADER_FIRST (PIE_FIRST + BREAK_BYTES * 4)
@@ -258,8 +259,7 @@ static void forget_program(struct task *task)
             process->actions[i] = (struct signal_action){0};
     }
     process->has_begun = true;
-    if (process->tracer != 0)
-        signal_send(process, task, SIGTRAP);
+    stops_note_exec(task);
     task->identity = process->identity;
     memcpy(task->name, process->name, sizeof task->name);
     task->alternate = (struct alternate_stack){0};

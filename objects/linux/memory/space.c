@@ -436,6 +436,22 @@ bool space_holds(const struct space *space, uint64_t address)
     return entry != NULL && (*entry & ENTRY_HELD) != 0;
 }
 
+uint64_t space_force_frame(struct space *space, uint64_t address)
+{
+    const struct region *region = regions_find(&space->regions, address);
+    const uint64_t page = address & ~(PAGE_BYTES - 1);
+    if (region == NULL || bring(space, page, region->shared ? PROT_WRITE : region->rights) != DONE)
+        return 0;
+    uint64_t *entry = tables_entry(&space->tables, page);
+    return make_own(space, region, page, entry) == DONE ? tables_frame(*entry) : 0;
+}
+
+uint64_t space_next_frame(const struct space *space, uint64_t *at, uint64_t end)
+{
+    const uint64_t *entry = tables_next(&space->tables, at, end);
+    return entry == NULL ? 0 : tables_frame(*entry);
+}
+
 /* --- Whole spaces ----------------------------------------------------------------------------- */
 
 struct space *space_new(void)

@@ -73,6 +73,13 @@ bool space_reach(struct space *space, uint64_t address, bool writes);
 /* It is there, whether it was brought or not. */
 bool space_holds(const struct space *space, uint64_t address);
 
+/* The frame to which a debugger writes for this address. In a private mapping it is the space's own
+ * copy, also if the mapping is read-only. 0: it must not, or there is no memory. */
+uint64_t space_force_frame(struct space *space, uint64_t address);
+/* The frame of the next page that is there, from *at on, which becomes its address. 0: there is none
+ * before `end`. */
+uint64_t space_next_frame(const struct space *space, uint64_t *at, uint64_t end);
+
 /* Whether the region's file ends before the page of this address, or has no room for it. */
 bool space_is_beyond(const struct region *region, uint64_t address);
 /* Whether programs may stand there. */

@@ -140,6 +140,8 @@ static bool load(struct bpf_machine *machine, const struct sock_filter *now, enu
     const unsigned mode = BPF_MODE(now->code);
     uint32_t value = now->k;
     if (mode == BPF_ABS && use == BPF_FOR_SECCOMP)
+        *input->words_read |= 1u << now->k / 4;
+    if (mode == BPF_ABS && use == BPF_FOR_SECCOMP)
         memcpy(&value, (const uint8_t *)input->data + now->k, sizeof value);
     else if (mode == BPF_ABS && now->k == (uint32_t)(SKF_AD_OFF + SKF_AD_ALU_XOR_X))
         value = machine->a ^ machine->x;

@@ -23,7 +23,8 @@ struct bpf_input {
      * If it is NULL or returns false, the program returns 0. */
     bool (*load_other)(const struct bpf_input *input, int32_t offset, unsigned bytes,
                        uint32_t *value);
-    const void *context; /* for load_other */
+    const void *context;  /* for load_other */
+    uint32_t *words_read; /* only for seccomp: gets a bit for each word of `data` that is loaded */
 };
 
 /* Whether Linux accepts these `count` instructions. */

@@ -131,9 +131,7 @@ int64_t linux_process_vm_writev(int id, uint64_t own, uint64_t own_count, uint64
                                 uint64_t other_count, uint64_t flags);
 int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t other_number);
 
-/* ptrace.c */
-/* The current task stops for its tracer, who may take the signal away: 0, or the one that comes. */
-int trace_signal(struct registers *registers, int number);
+/* tracing/ptrace.c */
 int64_t linux_ptrace(uint64_t request, int id, uint64_t at, uint64_t data);
 
 #endif

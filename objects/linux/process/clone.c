@@ -11,6 +11,8 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/tracing/stops.h"
+#include "objects/linux/tracing/tracee.h"
 
 #define NEW_NAMESPACES (CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWCGROUP)
 #define FLAGS_MAX 0x3ffffffffull
@@ -88,7 +90,7 @@ static struct task *make_task(struct process *process, const struct birth *birth
     begins.rax = 0;
     if (birth->stack != 0)
         begins.rsp = birth->stack;
-    struct task *child = task_new(process, &begins);
+    struct task *child = tracee_reserve_child() ? task_new(process, &begins) : NULL;
     if (child == NULL)
         return NULL;
     task_save_bases(task);
@@ -102,6 +104,8 @@ static struct task *make_task(struct process *process, const struct birth *birth
     memcpy(child->name, task->name, sizeof child->name);
     if ((birth->flags & CLONE_CHILD_CLEARTID) != 0)
         child->cleared_at_end = birth->child_id;
+    seccomp_inherit(child);
+    child->mce_policy = task->mce_policy;
     syscall_hooks.clone(child);
     return child;
 }
@@ -117,18 +121,24 @@ static int64_t tell_pidfd(const struct process *process, uint64_t at)
     return -EFAULT;
 }
 
+const void *vfork_awaited(int child)
+{
+    const struct process *process = process_of(child);
+    if (process == NULL)
+        return task_of(child) == NULL ? NULL : process_current();
+    return process->borrows ? process : NULL;
+}
+
 /* Who lent its memory, to a new process or to a new thread of its own, waits until it has it back. A
  * call that is made again goes on with that. */
 static int64_t wait_for_memory(int id)
 {
     task_current()->record.made = id;
-    for (;;) {
-        const struct process *process = process_of(id);
-        if (process == NULL ? task_of(id) == NULL : !process->borrows)
-            return id;
-        if (task_wait_deaf(process == NULL ? process_current() : process) != 0)
+    for (const void *awaited; (awaited = vfork_awaited(id)) != NULL;) {
+        if (task_wait_deaf(awaited) != 0)
             return -ERESTARTSYS;
     }
+    return id;
 }
 
 /* Finds the control group of the new task. Nobody else runs from here until the task exists. */
@@ -164,7 +174,7 @@ static int64_t clone(const struct birth *birth)
         error = namespaces_create(process, birth->flags);
     if (error == 0 && (birth->flags & CLONE_PIDFD) != 0)
         error = pidfd = tell_pidfd(process, birth->pidfd);
-    const struct task *child = error < 0 ? NULL : make_task(process, birth);
+    struct task *child = error < 0 ? NULL : make_task(process, birth);
     if (child == NULL) {
         if (pidfd >= 0)
             (void)linux_close((int)pidfd);
@@ -173,6 +183,8 @@ static int64_t clone(const struct birth *birth)
         return error < 0 ? error : -EAGAIN;
     }
     tell_of_child(child, birth);
+    if (stops_note_clone(child, birth->flags, birth->end_signal))
+        return child->id;
     return (birth->flags & CLONE_VFORK) != 0 ? wait_for_memory(child->id) : child->id;
 }
 

@@ -10,6 +10,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/tracing/core.h"
 
 #define DEBUG_TRAP 1
 #define PAGE_FAULT 14
@@ -121,7 +122,7 @@ static struct signal_info fault_info(const struct abi_fault *fault, struct regis
                                .words = {fault->address}};
     if (trap == DEBUG_TRAP || info.number == SIGFPE || info.number == SIGILL)
         info.words[0] = registers->rip;
-    if (trap == DEBUG_TRAP && is_behind_int1(registers))
+    if (trap == DEBUG_TRAP && (registers->flags & FLAG_TRAP) == 0 && is_behind_int1(registers))
         info.code = TRAP_BRKPT;
     if (trap == X87_FAULT || trap == SSE_FAULT)
         info.code = fpu_exception_code(registers, trap == SSE_FAULT);
@@ -150,7 +151,7 @@ void entry_on_fault(struct registers *registers)
     const struct abi_fault fault = fault_take();
     entry_note_progress();
     if (entry_was_undone() && syscall_hooks.undone(UINT64_MAX))
-        task_exit();
+        signals_deliver(registers, -1); /* which ends it */
     if (bring_page(&fault)) {
         if (!registers_have_way_back(registers))
             signals_deliver(registers, -1); /* which ends it */
@@ -166,11 +167,11 @@ void entry_on_fault(struct registers *registers)
         const struct signal_info info = fault_info(&fault, registers);
         bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&
                           (task->blocked & SIGNAL_BIT(info.number)) == 0;
-        if (is_handled || process->tracer != 0) {
-            signal_add(task, &info);
+        if (is_handled || task->is_traced) {
+            signal_force(&info);
         } else {
             log_end(process, info.number, registers, &fault);
-            process_end(process, info.number);
+            core_end_process(&info);
         }
     }
     signals_deliver(registers, -1);

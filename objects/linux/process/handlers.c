@@ -8,14 +8,13 @@
 #include "objects/linux/process/signal_numbers.h"
 
 #define RED_ZONE_BYTES 128
-#define FLAGS_OF_PROGRAMS 0xcd5u /* of the processor's; the others are as they always are */
-#define FLAGS_ALWAYS 0x202u
 
 /* What the processor keeps of its large registers: as entry.S has it, just below the others. */
 #define FPU_BYTES 2784
 #define FPU_BYTES_SAVED 2688 /* with AVX-512 */
 #define FPU_BYTES_OLD 512    /* by fxsave */
 #define MXCSR 24             /* where these stand in it */
+#define ENABLED_PARTS 464
 #define PARTS 512
 #define PARTS_END 576
 
@@ -42,6 +41,9 @@ _Static_assert(sizeof(struct machine_context) == 256, "struct sigcontext");
 
 /* --- Registers -------------------------------------------------------------------------------- */
 
+/* The x87 control word 0x37f and MXCSR 0x1f80; all else is zero. */
+static const _Alignas(64) uint8_t initial[FPU_BYTES] = {0x7f, 0x03, [MXCSR] = 0x80, 0x1f};
+
 /* NULL: the task has not begun yet. */
 static uint8_t *fpu_of(struct registers *registers)
 {
@@ -50,8 +52,6 @@ static uint8_t *fpu_of(struct registers *registers)
 
 void fpu_reset(struct registers *registers)
 {
-    /* The x87 control word 0x37f and MXCSR 0x1f80; all else is zero. */
-    static const _Alignas(64) uint8_t initial[FPU_BYTES] = {0x7f, 0x03, [MXCSR] = 0x80, 0x1f};
     uint8_t *fpu = fpu_of(registers);
     if (fpu != NULL)
         memcpy(fpu, initial, PARTS_END);
@@ -109,18 +109,36 @@ static void clear_gaps(uint8_t *fpu)
 }
 
 /* What the program may have written there must not make the processor fault. */
-static bool take_fpu(uint8_t *fpu, uint64_t from)
+bool fpu_set(struct task *task, const uint8_t image[FPU_BYTES])
 {
-    uint8_t kept[FPU_BYTES] = {0};
-    if (!program_take(kept, from, fpu_bytes()) || kept[MXCSR + 2] != 0 || kept[MXCSR + 3] != 0)
+    if (task->registers == &task->begins || image[MXCSR + 2] != 0 || image[MXCSR + 3] != 0)
         return false;
+    uint8_t *fpu = (uint8_t *)task->registers - FPU_BYTES;
     uint64_t parts;
-    memcpy(&parts, kept + PARTS, sizeof parts);
+    memcpy(&parts, image + PARTS, sizeof parts);
     parts &= entry_xsave != 0 ? fpu_parts() : 0;
-    memset(kept + PARTS, 0, PARTS_END - PARTS);
-    memcpy(kept + PARTS, &parts, sizeof parts);
-    memcpy(fpu, kept, sizeof kept);
+    memcpy(fpu, image, FPU_BYTES);
+    memset(fpu + PARTS, 0, PARTS_END - PARTS);
+    memcpy(fpu + PARTS, &parts, sizeof parts);
     return true;
+}
+
+size_t fpu_get(const struct task *task, uint8_t image[FPU_BYTES])
+{
+    const uint64_t parts = entry_xsave != 0 ? fpu_parts() : 0;
+    const bool has_begun = task->registers != NULL && task->registers != &task->begins;
+    memcpy(image, initial, FPU_BYTES);
+    if (has_begun)
+        memcpy(image, (const uint8_t *)task->registers - FPU_BYTES, fpu_bytes());
+    clear_gaps(image);
+    memcpy(image + ENABLED_PARTS, &parts, sizeof parts);
+    return fpu_bytes() < FPU_BYTES_SAVED ? fpu_bytes() : FPU_BYTES_SAVED;
+}
+
+static bool take_fpu(struct task *task, uint64_t from)
+{
+    uint8_t image[FPU_BYTES] = {0};
+    return program_take(image, from, fpu_bytes()) && fpu_set(task, image);
 }
 
 int fpu_exception_code(struct registers *registers, bool is_sse)
@@ -240,6 +258,9 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
     registers->rsi = at + offsetof(struct signal_frame, info);
     registers->rdx = at + offsetof(struct signal_frame, context_flags);
     registers->rax = 0;
+    registers->flags &= ~(FLAG_TRAP | FLAG_DIRECTION);
+    if (fpu != NULL)
+        fpu_reset(registers);
     if ((action->flags & SA_RESETHAND) != 0)
         action->handler = HANDLER_DEFAULT;
     return true;
@@ -249,9 +270,10 @@ int64_t linux_rt_sigreturn(void)
 {
     struct task *task = task_current();
     struct signal_frame frame;
+    task_set_call(task, -1);
     if (!program_take(&frame, task->registers->rsp - sizeof frame.returns_to, sizeof frame) ||
-        (frame.machine.fpu != 0 && !take_fpu(fpu_of(task->registers), frame.machine.fpu))) {
-        process_end(task->process, SIGSEGV);
+        (frame.machine.fpu != 0 && !take_fpu(task, frame.machine.fpu))) {
+        signal_force(&(struct signal_info){.number = SIGSEGV, .code = SI_KERNEL});
         return 0;
     }
     task->alternate = frame.stack;

@@ -57,6 +57,26 @@ int64_t process_copy(const struct process *process, uint64_t at, void *buffer, s
     return done == 0 && bytes > 0 ? -EIO : (int64_t)done;
 }
 
+int64_t process_copy_by_force(const struct process *process, uint64_t at, void *buffer,
+                              size_t bytes, bool writes)
+{
+    if (!writes)
+        return process_copy(process, at, buffer, bytes, false);
+    size_t done = 0;
+    while (done < bytes && process->space != NULL) {
+        char piece[PAGE_BYTES]; /* `buffer` may be the page that is replaced */
+        size_t offset = (at + done) % PAGE_BYTES;
+        size_t count = bytes - done < PAGE_BYTES - offset ? bytes - done : PAGE_BYTES - offset;
+        memcpy(piece, (const char *)buffer + done, count);
+        uint64_t frame = space_force_frame(process->space, at + done);
+        if (frame == 0)
+            break;
+        memcpy((char *)frame + offset, piece, count);
+        done += count;
+    }
+    return done == 0 && bytes > 0 ? -EIO : (int64_t)done;
+}
+
 /* No more than a page of each. False: nothing was copied. */
 static bool copy_part(const struct process *other, uint64_t theirs, uint64_t own, size_t bytes,
                       bool writes)

@@ -101,6 +101,10 @@ int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, u
         return 0;
     case PR_GET_NAME:
         return program_give(value, task->name, sizeof task->name) ? 0 : -EFAULT;
+    case PR_GET_SECCOMP:
+        return task->seccomp_mode;
+    case PR_SET_SECCOMP:
+        return seccomp_set_mode(value, second);
     case PR_GET_TID_ADDRESS:
         return program_give(value, &task->cleared_at_end, sizeof value) ? 0 : -EFAULT;
     case PR_SET_TIMERSLACK:
@@ -126,12 +130,10 @@ int64_t linux_personality(uint32_t wanted)
     return before;
 }
 
-int64_t linux_arch_prctl(int what, uint64_t value)
+int64_t task_control_bases(struct task *task, int what, uint64_t value)
 {
-    struct task *task = task_current();
     if ((what == ARCH_SET_GS || what == ARCH_SET_FS) && value >= PROGRAM_END)
         return -EPERM;
-    task_save_bases(task);
     switch (what) {
     case ARCH_SET_GS:
         task->gs_base = value;
@@ -146,8 +148,16 @@ int64_t linux_arch_prctl(int what, uint64_t value)
     default:
         return -EINVAL;
     }
-    task_load_bases(task);
     return 0;
+}
+
+int64_t linux_arch_prctl(int what, uint64_t value)
+{
+    struct task *task = task_current();
+    task_save_bases(task);
+    const int64_t result = task_control_bases(task, what, value);
+    task_load_bases(task);
+    return result;
 }
 
 /* --- Numbers and ends ------------------------------------------------------------------------- */
@@ -173,13 +183,9 @@ int64_t linux_set_tid_address(uint64_t word)
     return task_current()->id;
 }
 
-/* What the last task says counts for the process. */
 int64_t linux_exit(int status)
 {
-    struct process *process = process_current();
-    if (process->tasks == 1 && !process->ending)
-        process->status = (status & 255) << 8;
-    task_exit();
+    task_exit_with((status & 255) << 8);
 }
 
 int64_t linux_exit_group(int status)

@@ -15,6 +15,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/terminals/terminal.h"
+#include "objects/linux/tracing/tracee.h"
 
 #define ID_MAX \
     4194303 /* as /proc/sys/kernel/pid_max has it; then from ID_AGAIN on those that are free */
@@ -187,7 +188,6 @@ static bool inherit(struct process *process, const struct process *from)
     process->stop_status = process->tracer = process->orphan_signal = 0;
     process->borrows = process->stopped = process->has_begun = process->adopts = false;
     process->watched = process->is_builtin = false;
-    process->traced = NULL;
     process->folder = *process_folder(process_current());
     spot_hold(process->folder);
     spot_hold(process->root);
@@ -240,21 +240,6 @@ const void *processes_events(void)
     return processes;
 }
 
-struct signal_info process_info(const struct process *process, int number, int status)
-{
-    bool stopped = (status & 255) == 127, exited = (status & 127) == 0;
-    return (struct signal_info){
-        .number = number,
-        .code = status == GOES_ON ? CLD_CONTINUED
-                : stopped         ? CLD_STOPPED
-                : exited          ? CLD_EXITED
-                                  : CLD_KILLED,
-        .words = {(uint32_t)process->id | (uint64_t)process->identity.users[REAL] << 32,
-                  status == GOES_ON   ? SIGCONT
-                  : stopped || exited ? (uint64_t)(status >> 8 & 255)
-                                      : (uint64_t)(status & 127)}};
-}
-
 /* Its parent hears of a stop, or of going on. */
 static void tell_parent(struct process *process, int status)
 {
@@ -269,8 +254,13 @@ static void tell_parent(struct process *process, int status)
 
 void process_stop(struct process *process, int number)
 {
+    if (!process->stopped)
+        tell_parent(process, number << 8 | 127);
     process->stopped = true;
-    tell_parent(process, number << 8 | 127);
+    process->stop_signal = (uint8_t)number;
+    for (struct task *task = process->first; task != NULL; task = task->next)
+        thread_wake(task->thread);
+    tracees_note_job_control(process);
 }
 
 void process_continue(struct process *process)
@@ -286,10 +276,11 @@ void process_continue(struct process *process)
 
 void process_end(struct process *process, int status)
 {
-    if (process->ending)
+    if (process->ending && status != SIGKILL)
         return;
+    process->ends_at_once = process->ending;
+    process->status = process->ending ? process->status : status;
     process->ending = true;
-    process->status = status;
     for (struct task *task = process->first; task != NULL; task = task->next)
         thread_wake(task->thread);
 }
@@ -338,17 +329,6 @@ static void leave_children(const struct process *process)
     }
 }
 
-static void stop_tracing(const struct process *process)
-{
-    for (struct process *traced = processes_next(NULL); traced != NULL;
-         traced = processes_next(traced)) {
-        if (traced->tracer != process->id)
-            continue;
-        traced->tracer = 0;
-        process_continue(traced);
-    }
-}
-
 void process_finish(struct process *process)
 {
     char line[400];
@@ -365,11 +345,16 @@ void process_finish(struct process *process)
     process->most_pages = space_pages(process->space);
     process_set_space(process, NULL);
     leave_tree(process);
-    struct process *parent = process_of(process->parent);
     process->ended = true;
     process->stopped = false;
     leave_children(process);
-    stop_tracing(process);
+    if (!tracees_hold_end(process))
+        process_announce_end(process);
+}
+
+void process_announce_end(struct process *process)
+{
+    struct process *parent = process_of(process->parent);
     bool is_usual = process->end_signal == SIGCHLD;
     const struct signal_action *action = parent == NULL ? NULL : &parent->actions[SIGCHLD];
     bool forgotten =

@@ -16,6 +16,7 @@
 struct process;
 struct registers;
 struct signal_info;
+struct signals;
 struct task;
 
 bool signal_is_ignored(const struct process *process, int number);
@@ -23,6 +24,11 @@ bool signal_is_ignored(const struct process *process, int number);
 void signals_forget(struct process *process, uint64_t bits);
 /* What an instruction of the task itself has brought: not lost, whatever waits already. */
 void signal_add(struct task *task, const struct signal_info *info);
+/* To the current task, which can neither block nor ignore it. */
+void signal_force(const struct signal_info *info);
+/* PTRACE_PEEKSIGINFO: copies up to `count` behind the first `skipped` to the current program's
+ * address `to`. Returns how many, or -EFAULT. */
+int64_t signals_peek(const struct signals *signals, uint64_t skipped, int64_t count, uint64_t to);
 /* The current task blocks others from now on; those that it took until now go to another one. */
 void signals_block(uint64_t blocked);
 

@@ -10,6 +10,9 @@
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/tracing/core.h"
+#include "objects/linux/tracing/stops.h"
+#include "objects/linux/tracing/tracee.h"
 
 #define RED_ZONE_BYTES 128
 /* Of the program's own instructions: they come before others. */
@@ -164,6 +167,33 @@ void signal_add(struct task *task, const struct signal_info *info)
     (void)queue(task->process, &task->pending, info);
 }
 
+void signal_force(const struct signal_info *info)
+{
+    struct task *task = task_current();
+    struct signal_action *action = &task->process->actions[info->number];
+    if (action->handler == HANDLER_IGNORE || (task->blocked & SIGNAL_BIT(info->number)) != 0)
+        action->handler = HANDLER_DEFAULT;
+    task->blocked &= ~SIGNAL_BIT(info->number);
+    if (action->handler == HANDLER_DEFAULT && !task->is_traced)
+        core_end_process(info);
+    else
+        signal_add(task, info);
+}
+
+int64_t signals_peek(const struct signals *signals, uint64_t skipped, int64_t count, uint64_t to)
+{
+    const struct queued_signal *queued = signals->first;
+    int64_t done = 0;
+    for (; queued != NULL && skipped > 0; skipped--)
+        queued = queued->next;
+    for (; queued != NULL && done < count; queued = queued->next, done++) {
+        if (!program_give(to, &queued->info, sizeof queued->info))
+            return done > 0 ? done : -EFAULT;
+        to += sizeof queued->info;
+    }
+    return done;
+}
+
 /* --- Sending ---------------------------------------------------------------------------------- */
 
 /* The first task takes what it does not block; the process's first one stands there while it lives. NULL:
@@ -197,7 +227,7 @@ void signals_block(uint64_t blocked)
 static bool is_kept(const struct process *process, const struct task *task, int number)
 {
     task = task != NULL ? task : process->first;
-    return process->tracer != 0 || !signal_is_ignored(process, number) ||
+    return (task != NULL && task->is_traced) || !signal_is_ignored(process, number) ||
            (task != NULL && ((task->blocked | task->awaited) & SIGNAL_BIT(number)) != 0);
 }
 
@@ -205,18 +235,20 @@ static bool is_kept(const struct process *process, const struct task *task, int 
 static bool ends(const struct process *process, int number)
 {
     return number == SIGKILL ||
-           (process->actions[number].handler == HANDLER_DEFAULT && process->tracer == 0 &&
+           (process->actions[number].handler == HANDLER_DEFAULT && !process->stopped &&
+            !core_is_wanted(process, number) &&
             (SIGNAL_BIT(number) & SIGNALS_STOP) == 0 && !signal_is_ignored(process, number));
 }
 
 int64_t signal_send_info(struct process *process, struct task *task, const struct signal_info *info)
 {
     int number = info->number;
-    if (number == 0 || process->ended || process->ending)
+    if (number == 0 || process->ended || (process->ending && number != SIGKILL))
         return 0;
     if (number == SIGCONT) {
         signals_forget(process, SIGNALS_STOP);
         process_continue(process);
+        tracees_note_job_control(process);
     } else if ((SIGNAL_BIT(number) & SIGNALS_STOP) != 0) {
         signals_forget(process, SIGNAL_BIT(SIGCONT));
     }
@@ -224,7 +256,7 @@ int64_t signal_send_info(struct process *process, struct task *task, const struc
         return 0;
     const struct task *taker = task == NULL ? taker_of(process, number) : task;
     bool is_taken = taker != NULL && ((taker->blocked | taker->awaited) & SIGNAL_BIT(number)) == 0;
-    if (ends(process, number) && (number == SIGKILL || is_taken)) {
+    if (ends(process, number) && (number == SIGKILL || (is_taken && !taker->is_traced))) {
         process->stopped = false;
         task_event(&process->stopped);
         process_end(process, number);
@@ -250,7 +282,8 @@ void signal_send(struct process *process, struct task *task, int number)
 
 bool signal_is_due(const struct task *task)
 {
-    return task->process->ending || task->ends || (signals_waiting(task) & ~task->blocked) != 0 ||
+    return task_is_ending(task) || (signals_waiting(task) & ~task->blocked) != 0 ||
+           (task->is_traced ? task->due_stops != 0 : task->process->stopped) ||
            cgroup_freezes(task->process);
 }
 
@@ -275,35 +308,22 @@ bool registers_have_way_back(const struct registers *registers)
            bytes == 2 * sizeof(uint64_t);
 }
 
-/* What is to become of the call that returns now. */
-struct interruption {
-    int64_t number; /* of the call */
-    bool is_open;   /* it is made again, or fails: that depends on the next handler */
-};
-
-/* The call is made again behind all handlers; 0: it has no deadline yet. */
-static void begin_again(struct registers *registers, int64_t number, uint64_t deadline_ns)
+/* Decides whether the interrupted call fails, or is made again behind all handlers. `action` is the
+ * first handler's; without one (NULL) the call keeps its deadline. */
+static void settle_call(struct task *task, const struct signal_action *action)
 {
+    struct registers *registers = task->registers;
+    const int64_t result = (int64_t)registers->rax, number = task_call(task);
+    task_set_call(task, -1);
+    if (number < 0 || (result != -ERESTARTSYS && result != -ERESTARTNOHAND))
+        return;
+    if (action != NULL && (result != -ERESTARTSYS || (action->flags & SA_RESTART) == 0)) {
+        registers->rax = (uint64_t)-EINTR;
+        return;
+    }
     registers->rax = (uint64_t)number;
     registers->rip -= 2;
-    task_current()->resumed_ns = deadline_ns;
-}
-
-/* Without a handler, with the same deadline. */
-static void close_interruption(struct registers *registers, struct interruption *interruption)
-{
-    if (interruption->is_open)
-        begin_again(registers, interruption->number, task_current()->deadline_ns);
-    interruption->is_open = false;
-}
-
-static void wait_until_continued(struct registers *registers, struct interruption *interruption)
-{
-    struct process *process = process_current();
-    if (task_wait_deaf(&process->stopped) == 0 || !threads_rest)
-        return;
-    close_interruption(registers, interruption);
-    thread_rest(registers == &task_current()->begins ? NULL : registers, REST_PROGRAM);
+    task->resumed_ns = action == NULL ? task->deadline_ns : 0;
 }
 
 /* Nobody in the session but outside of its group could let it go on: so no key stops it. */
@@ -321,71 +341,76 @@ static bool is_orphaned(const struct process *process)
     return true;
 }
 
-/* The next signal that has a handler; 0: there is none. Others are dealt with. *taken counts the
- * signals of this turn. */
-static int next_handled(struct registers *registers, struct interruption *interruption,
-                        unsigned *taken, struct signal_info *info)
+/* The next signal to act on, after all stops. False: there is none. *taken counts those of this
+ * turn. */
+static bool next_signal(struct task *task, unsigned *taken, struct signal_info *info)
 {
-    struct task *task = task_current();
-    struct process *process = task->process;
     for (;;) {
-        if (process->ending || task->ends)
+        if (task_is_ending(task))
             task_exit();
-        if (process->stopped || cgroup_freezes(process)) {
-            wait_until_continued(registers, interruption);
-            continue;
-        }
-        uint64_t due = signals_waiting(task) & ~task->blocked;
-        if (due == 0)
-            return 0;
-        if (++*taken % SIGNALS_A_TURN == 0) {
+        if (task->is_traced && stops_serve(task, info))
+            return true;
+        const uint64_t due = signals_waiting(task) & ~task->blocked;
+        if ((task->process->stopped && !task->is_traced) || cgroup_freezes(task->process)) {
+            task_hold(&task->process->stopped, REST_PROGRAM);
+        } else if (due == 0) {
+            return false;
+        } else if (++*taken % SIGNALS_A_TURN == 0) {
             thread_yield();
-            continue;
+        } else {
+            (void)signals_take(task, due, info);
+            if (!task->is_traced || !stops_offer_signal(task, info))
+                return true;
         }
-        int number = signals_take(task, due, info);
-        if (process->tracer != 0)
-            number = info->number = trace_signal(registers, number);
-        if (number == 0 || signal_is_ignored(process, number))
-            continue;
-        bool by_default = process->actions[number].handler == HANDLER_DEFAULT;
-        bool by_key = number != SIGSTOP && (SIGNAL_BIT(number) & SIGNALS_STOP) != 0;
-        if (by_default && by_key && is_orphaned(process))
-            continue;
-        if (number == SIGSTOP || (by_default && (SIGNAL_BIT(number) & SIGNALS_STOP) != 0))
-            process_stop(process, number);
-        else if (number == SIGKILL || by_default)
-            process_end(process, number);
-        else
-            return number;
     }
+}
+
+static void call_handler(struct task *task, const struct signal_info *info)
+{
+    struct signal_action *action = &task->process->actions[info->number];
+    settle_call(task, action);
+    if (!handler_call(task->registers, info)) {
+        if (info->number == SIGSEGV)
+            action->handler = HANDLER_DEFAULT;
+        signal_force(&(struct signal_info){.number = SIGSEGV, .code = SI_KERNEL});
+    } else if (task->is_traced) {
+        stops_note_handler(task);
+    }
+}
+
+static void act_on(struct task *task, const struct signal_info *info)
+{
+    struct process *process = task->process;
+    const int number = info->number;
+    if (signal_is_ignored(process, number))
+        return;
+    if (process->actions[number].handler != HANDLER_DEFAULT)
+        call_handler(task, info);
+    else if ((SIGNAL_BIT(number) & SIGNALS_STOP) == 0)
+        core_end_process(info);
+    else if (number == SIGSTOP || !is_orphaned(process))
+        process_stop(process, number);
 }
 
 void signals_deliver(struct registers *registers, int64_t restart)
 {
     struct task *task = task_current();
-    int64_t result = (int64_t)registers->rax;
-    struct interruption interruption = {
-        .number = restart,
-        .is_open = restart >= 0 && (result == -ERESTARTSYS || result == -ERESTARTNOHAND)};
     struct signal_info info;
     unsigned taken = 0;
-    for (int number; (number = next_handled(registers, &interruption, &taken, &info)) != 0;) {
-        bool restarts = (task->process->actions[number].flags & SA_RESTART) != 0;
-        if (interruption.is_open && restarts && result == -ERESTARTSYS)
-            begin_again(registers, restart, 0);
-        else if (interruption.is_open)
-            registers->rax = (uint64_t)-EINTR;
-        interruption.is_open = false;
-        if (!handler_call(registers, &info))
-            process_end(task->process, SIGSEGV);
-    }
-    close_interruption(registers, &interruption);
+    task->registers = registers;
+    if (restart >= 0)
+        task_set_call(task, restart);
+    while (next_signal(task, &taken, &info))
+        act_on(task, &info);
+    settle_call(task, NULL);
     if (task->keeps_blocked) {
         task->keeps_blocked = false;
         signals_block(task->kept_blocked);
     }
     if (!registers_have_way_back(registers)) {
-        process_end(task->process, SIGSEGV);
+        core_end_process(&(struct signal_info){.number = SIGSEGV, .code = SI_KERNEL});
         task_exit();
     }
+    if (task->is_traced)
+        stops_leave(task);
 }

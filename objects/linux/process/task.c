@@ -15,6 +15,8 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
+#include "objects/linux/tracing/stops.h"
+#include "objects/linux/tracing/tracee.h"
 
 static struct task tasks[THREADS_PROGRAM_MAX];
 static unsigned tasks_used;           /* no task stands behind so many */
@@ -41,6 +43,11 @@ struct task *tasks_next(const struct task *previous)
             return &tasks[i];
     }
     return NULL;
+}
+
+unsigned task_index(const struct task *task)
+{
+    return (unsigned)(task - tasks);
 }
 
 struct task *task_of(int id)
@@ -124,11 +131,6 @@ void entry_on_tick(struct registers *registers)
 
 /* --- Waiting ---------------------------------------------------------------------------------- */
 
-static bool is_ending(const struct task *task)
-{
-    return task->ends || task->process->ending;
-}
-
 static int64_t wait(const void *what, uint64_t deadline_ns, bool (*is_over)(const struct task *))
 {
     struct task *task = task_current();
@@ -147,7 +149,7 @@ int64_t task_wait(const void *what, uint64_t deadline_ns)
 
 int64_t task_wait_deaf(const void *what)
 {
-    return wait(what, ABI_NEVER, is_ending);
+    return wait(what, ABI_NEVER, task_is_ending);
 }
 
 int64_t task_part(int64_t done, int64_t error)
@@ -161,6 +163,15 @@ void task_rest(struct registers *registers)
         return;
     thread_rest(registers, REST_PROGRAM);
     signals_deliver(registers, -1);
+}
+
+void task_hold(const void *what, enum rest how)
+{
+    struct task *task = task_current();
+    if (threads_rest)
+        thread_rest(task->registers == &task->begins ? NULL : task->registers, how);
+    else
+        (void)thread_park(what, ABI_NEVER);
 }
 
 void task_event(const void *what)
@@ -264,10 +275,25 @@ static void tell_children(const struct task *task)
     }
 }
 
+_Noreturn void task_exit_with(int status)
+{
+    struct task *task = task_current();
+    if (task->process->tasks == 1 && !task->process->ending)
+        task->process->status = status;
+    if (task->is_traced) {
+        tracee_of(task)->exit_status = status;
+        task->ends = true; /* a live update may come during its last stop */
+    }
+    task_exit();
+}
+
 _Noreturn void task_exit(void)
 {
     struct task *task = task_current();
     struct process *process = task->process;
+    while (process->dumps_core)
+        task_hold(&process->dumps_core, REST_PROGRAM);
+    stops_before_exit(task);
     futexes_leave(task);
     pause_to_free_memory();
     files_close_for_exit();
@@ -276,6 +302,8 @@ _Noreturn void task_exit(void)
     tell_children(task);
     task_drop_scratch(task);
     files_let_go(task);
+    seccomp_release(task);
+    tracees_note_exit(task);
     signals_drop(&task->pending);
     process->cpu_ns += task_cpu_ns(task);
     struct task **link = &process->first;
@@ -299,7 +327,7 @@ int64_t task_stay_alone(void)
 {
     struct task *self = task_current();
     struct process *process = self->process;
-    if (is_ending(self))
+    if (task_is_ending(self))
         return -EINTR; /* another one has begun with this before */
     for (struct task *task = process->first; task != NULL; task = task->next) {
         if (task != self) {
@@ -314,5 +342,6 @@ int64_t task_stay_alone(void)
     }
     futexes_leave(self);
     self->id = process->id;
+    tracees_note_new_id(self);
     return 0;
 }

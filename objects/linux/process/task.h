@@ -95,9 +95,9 @@ struct process {
     int end_signal;      /* for its parent */
     int orphan_signal;   /* for itself, when the task that made it ends; 0: none */
     int parent_task;     /* that made it */
-    int tracer;          /* is told of each of its signals; 0: nobody */
-    int trace_signal;    /* with which it goes on */
-    struct task *traced; /* that stopped for it */
+    int tracer;          /* the process that traces its first thread; 0: none (tracing/tracee.h) */
+    int trace_signal;    /* unused */
+    struct task *traced; /* unused */
     struct space *space;
     struct spot folder, root;
     struct spot image; /* the file of its program */
@@ -122,7 +122,12 @@ struct process {
     bool has_no_cpu_timers;    /* none of its timers that count CPU time is armed */
     struct cgroup *cgroup;     /* NULL: the root group */
     struct namespaces *namespaces; /* NULL: the first of each kind */
-    uint64_t reserved[6];
+    uint64_t reserved[5];
+    uint16_t coredump_filter; /* exclusive or CORE_FILTER_DEFAULT */
+    uint8_t stop_signal;      /* by which it has stopped */
+    bool dumps_core;
+    bool ends_at_once;     /* SIGKILL came while it was ending */
+    int16_t left_terminal; /* by TIOCNOTTY: that terminal's number plus 1 */
     struct identity identity;         /* of its first task */
     uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
     struct signal_action actions[SIGNALS];
@@ -187,9 +192,31 @@ struct task {
     struct seat seat;
     uint64_t ticks;       /* how often it was preempted */
     uint64_t fpu_control; /* that it begins with: see fpu_control_of */
-    uint64_t reserved[2];
+    uint64_t reserved[1];
+    uint32_t left_call;   /* see task_call */
+    uint8_t seccomp_mode; /* SECCOMP_MODE_... */
+    bool is_traced;       /* tracing/tracee.h, */
+    uint8_t due_stops;    /* ... likewise */
+    uint8_t mce_policy;   /* PR_MCE_KILL_..., exclusive or the default */
     struct registers begins; /* what it starts with */
 };
+
+static inline bool task_is_ending(const struct task *task)
+{
+    return task->ends || task->process->ending;
+}
+
+/* Linux's orig_rax: the system call from which the task is returning, and which a signal may restart;
+ * -1: none. For a traced task it is valid from the call's entry on. */
+static inline int task_call(const struct task *task)
+{
+    return (int)(task->left_call - 1);
+}
+
+static inline void task_set_call(struct task *task, int64_t number)
+{
+    task->left_call = (uint32_t)number + 1;
+}
 
 struct task *task_current(void);
 struct process *process_current(void);
@@ -197,6 +224,8 @@ struct process *process_of(int id);
 struct process *processes_next(const struct process *previous);
 struct task *task_of(int id);
 struct task *tasks_next(const struct task *previous);
+/* Below THREADS_PROGRAM_MAX, and the same for as long as the task lives. */
+unsigned task_index(const struct task *task);
 
 /* A new process without a task, which takes the space; files and folder are those of `from`, unless
  * it is NULL. */
@@ -208,23 +237,34 @@ struct task *task_new(struct process *process, const struct registers *begins);
 /* Also before it has begun. NULL: the thread is the world's own. */
 const struct task *task_of_thread(const struct thread *thread);
 _Noreturn void task_exit(void);
+/* `status`, as wait4 gives it, is also the process's if this is its last task. */
+_Noreturn void task_exit_with(int status);
+/* What the current task waits for while this child of vfork(2) has its memory. NULL: that is over. */
+const void *vfork_awaited(int child);
 /* All others of the process end; the current one has the process's number then. 0, or -EINTR: it has to
  * end itself. */
 int64_t task_stay_alone(void);
 /* Its last task has ended. */
 void process_finish(struct process *process);
+/* Its parent learns of that, or it is reaped. */
+void process_announce_end(struct process *process);
 /* For a process or a task; nobody has it. */
 int process_new_id(void);
 /* Of the current task, which has other ones now: fs_base and gs_base into the processor. */
 void task_load_bases(const struct task *task);
 /* Of the current task: the bases from the processor, where wrfsbase and wrgsbase change them. */
 void task_save_bases(struct task *task);
+/* arch_prctl(2) on the saved bases of any task. */
+int64_t task_control_bases(struct task *task, int what, uint64_t value);
 /* The access check of ptrace(2), by the current task's ids REAL or FOR_FILES. All tasks of a
  * process share its memory and files, so each one must allow it. */
 bool process_may_access(const struct process *process, unsigned by);
 /* From or to the memory of any process; returns bytes, or -EIO where nothing can stand. */
 int64_t process_copy(const struct process *process, uint64_t at, void *buffer, size_t bytes,
                      bool writes);
+/* Likewise for a debugger, which may also write to private mappings that are read-only. */
+int64_t process_copy_by_force(const struct process *process, uint64_t at, void *buffer,
+                              size_t bytes, bool writes);
 /* What is told of ends, stops and the like. */
 const void *processes_events(void);
 /* All tasks of the process end at their next step. */
@@ -244,6 +284,8 @@ void process_stop(struct process *process, int number);
 void process_continue(struct process *process);
 /* What wait4 tells as a status, in the words of a signal. */
 #define GOES_ON 0xffff /* the status of one that was stopped */
+#define STATUS_CORE_DUMPED 0x80
+struct signal_info wait_info(int id, uint32_t user, int status);
 struct signal_info process_info(const struct process *process, int number, int status);
 /* It is forgotten; `counts`: its parent has waited for it, and has its times now. */
 void process_reap(struct process *process, bool counts);
@@ -261,6 +303,9 @@ int64_t task_part(int64_t done, int64_t error);
 /* Before the task goes on as a program: if new code waits, it does so there. */
 void task_rest(struct registers *registers);
 enum rest { REST_CALL, REST_PROGRAM }; /* the call is made again; the program goes on */
+/* Outside of a system call: parks until an event of `what`, or any other wake-up. In a live update it
+ * does not return, and new code takes the task up as `how` says. */
+void task_hold(const void *what, enum rest how);
 /* Something happened to `what`: who waits for it looks again. */
 void task_event(const void *what);
 

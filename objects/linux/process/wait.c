@@ -8,16 +8,52 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/tracing/tracee.h"
+
+#define NS_A_TICK 10000000ull
+
+/* A change of state that the caller can wait for. */
+struct change {
+    int id, status;
+    struct process *process; /* NULL: of a tracee whose process is gone */
+    struct tracee *tracee;   /* NULL: the caller learns it as the parent */
+};
+
+struct signal_info wait_info(int id, uint32_t user, int status)
+{
+    bool stopped = (status & 255) == 127, exited = (status & 127) == 0;
+    return (struct signal_info){.number = SIGCHLD,
+                                .code = status == GOES_ON                    ? CLD_CONTINUED
+                                        : stopped                            ? CLD_STOPPED
+                                        : exited                             ? CLD_EXITED
+                                        : (status & STATUS_CORE_DUMPED) != 0 ? CLD_DUMPED
+                                                                             : CLD_KILLED,
+                                .words = {(uint32_t)id | (uint64_t)user << 32,
+                                          status == GOES_ON   ? SIGCONT
+                                          : stopped || exited ? (uint64_t)(status >> 8 & 255)
+                                                              : (uint64_t)(status & 127)}};
+}
+
+struct signal_info process_info(const struct process *process, int number, int status)
+{
+    struct signal_info info = wait_info(process->id, process->identity.users[REAL], status);
+    info.number = number;
+    info.words[2] = process_cpu_ns(process) / NS_A_TICK;
+    return info;
+}
+
+/* `wanted` as wait4 has it. */
+static bool matches(int wanted, int id, int group)
+{
+    if (wanted > 0)
+        return id == wanted;
+    return wanted == -1 || group == (wanted == 0 ? process_current()->group : -wanted);
+}
 
 static bool is_meant(const struct process *process, int id, unsigned options)
 {
-    const struct process *self = process_current();
-    int group = id == 0 ? self->group : -id;
     bool is_clone = process->end_signal != SIGCHLD;
-    if (process->id != 0 && process->tracer == self->id && (id == -1 || process->id == id))
-        return true;
-    return process->id != 0 && process->parent == self->id && (id <= 0 || process->id == id) &&
-           (id > 0 || id == -1 || process->group == group) &&
+    return process->parent == process_current()->id && matches(id, process->id, process->group) &&
            ((options & __WALL) != 0 || is_clone == ((options & __WCLONE) != 0)) &&
            ((options & __WNOTHREAD) == 0 || process->parent_task == task_current()->id);
 }
@@ -27,35 +63,59 @@ static int status_of(const struct process *process, unsigned options)
 {
     bool goes_on = process->stop_status == GOES_ON;
     if (process->ended)
-        return (options & WEXITED) != 0 ? process->status : -1;
-    if (process->tracer != 0)
-        options |= WSTOPPED;
+        return (options & WEXITED) != 0 && process->tracer == 0 ? process->status : -1;
+    if (process->tracer == process->parent && !goes_on) /* it is reported as a ptrace stop */
+        return -1;
     return process->stop_status != 0 && (options & (goes_on ? WCONTINUED : WSTOPPED)) != 0
                ? process->stop_status
                : -1;
 }
 
-/* A child of which there is something to tell; 0: *found is NULL, as there is none yet. `id` as
- * wait4 has it. */
-static int64_t find_child(int id, unsigned options, struct process **found, int *status)
+/* These two return whether any is meant, and fill *found if one of those has changed. */
+static bool search_children(int id, unsigned options, struct change *found)
 {
+    bool any = false;
+    for (struct process *process = processes_next(NULL); process != NULL && found->id == 0;
+         process = processes_next(process)) {
+        if (!is_meant(process, id, options))
+            continue;
+        any = any || !process->ended || (options & WEXITED) != 0;
+        if (status_of(process, options) >= 0)
+            *found = (struct change){process->id, status_of(process, options), process, NULL};
+    }
+    return any;
+}
+
+static bool search_tracees(int id, unsigned options, struct change *found)
+{
+    const struct task *self = task_current();
+    bool any = false;
+    for (struct tracee *tracee = tracees_next(NULL); tracee != NULL && found->id == 0;
+         tracee = tracees_next(tracee)) {
+        const struct task *task = tracee->task;
+        if (tracee->tracer == NULL || tracee->tracer->process != self->process ||
+            ((options & __WNOTHREAD) != 0 && tracee->tracer != self) ||
+            !matches(id, tracee->id, task != NULL ? task->process->group : tracee->group) ||
+            (task == NULL && (options & WEXITED) == 0))
+            continue;
+        any = true;
+        if (tracee_is_waitable(tracee))
+            *found =
+                (struct change){tracee->id, tracee->status, process_of(tracee->process), tracee};
+    }
+    return any;
+}
+
+/* If it returns 0 and found->id is 0, nothing has changed yet. */
+static int64_t find_change(int id, unsigned options, struct change *found)
+{
+    *found = (struct change){0};
     for (;;) {
-        bool any = false;
-        *found = NULL;
-        for (struct process *process = processes_next(NULL); process != NULL;
-             process = processes_next(process)) {
-            if (!is_meant(process, id, options))
-                continue;
-            any = any || !process->ended || (options & WEXITED) != 0;
-            *status = status_of(process, options);
-            if (*status < 0)
-                continue;
-            *found = process;
-            return 0;
-        }
+        bool any = search_tracees(id, options, found);
+        any = search_children(id, options, found) || any;
         if (!any)
             return -ECHILD;
-        if ((options & WNOHANG) != 0)
+        if (found->id != 0 || (options & WNOHANG) != 0)
             return 0;
         if (task_wait(processes_events(), ABI_NEVER) != 0)
             return -ERESTARTSYS;
@@ -64,37 +124,36 @@ static int64_t find_child(int id, unsigned options, struct process **found, int 
 
 static bool tell_child_usage(const struct process *process, uint64_t at)
 {
-    int64_t usage[18];
-    tell_usage(usage, process_cpu_ns(process) + process->children_cpu_ns, process->most_pages);
+    int64_t usage[18] = {0};
+    if (process != NULL)
+        tell_usage(usage, process_cpu_ns(process) + process->children_cpu_ns, process->most_pages);
     return at == 0 || program_give(at, usage, sizeof usage);
 }
 
-static void take_child(struct process *process)
+static void take_change(const struct change *change)
 {
-    if (!process->ended)
-        process->stop_status = 0;
-    else if (process->parent == process_current()->id)
-        process_reap(process, true);
+    if (change->tracee != NULL)
+        tracee_take_report(change->tracee);
+    else if (change->process->ended)
+        process_reap(change->process, true);
     else
-        process->tracer = 0; /* the status is its parent's to take */
+        change->process->stop_status = 0;
 }
 
 int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage)
 {
-    struct process *found;
-    int status;
+    struct change found;
     if ((options & ~(WNOHANG | WSTOPPED | WCONTINUED | __WNOTHREAD | __WCLONE | __WALL)) != 0)
         return -EINVAL;
     if (id == INT32_MIN)
         return -ESRCH;
-    int64_t error = find_child(id, options | WEXITED, &found, &status);
-    if (error != 0 || found == NULL)
+    int64_t error = find_change(id, options | WEXITED, &found);
+    if (error != 0 || found.id == 0)
         return error;
-    int number = found->id;
-    bool is_told =
-        tell_child_usage(found, usage) && (told == 0 || program_give(told, &status, sizeof status));
-    take_child(found);
-    return is_told ? number : -EFAULT;
+    bool is_told = tell_child_usage(found.process, usage) &&
+                   (told == 0 || program_give(told, &found.status, sizeof found.status));
+    take_change(&found);
+    return is_told ? found.id : -EFAULT;
 }
 
 /* `id` as wait4 has it. */
@@ -116,9 +175,9 @@ static int64_t child_meant(int kind, int id, unsigned *options, int *meant)
 
 int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t usage)
 {
-    struct process *found;
+    struct change found;
     struct signal_info told = {0};
-    int status, meant;
+    int meant;
     const unsigned what = WEXITED | WSTOPPED | WCONTINUED;
     if ((options & what) == 0 || kind < P_ALL || kind > P_PIDFD ||
         (options & ~(what | WNOHANG | WNOWAIT | __WNOTHREAD | __WCLONE | __WALL)) != 0 ||
@@ -127,15 +186,16 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
     int64_t otherwise = child_meant(kind, id, &options, &meant);
     if (otherwise != 0 && otherwise != -EAGAIN)
         return otherwise;
-    int64_t error = find_child(meant, options, &found, &status);
-    if (error != 0 || (found == NULL && otherwise != 0))
+    int64_t error = find_change(meant, options, &found);
+    if (error != 0 || (found.id == 0 && otherwise != 0))
         return error != 0 ? error : otherwise;
     bool is_told = true;
-    if (found != NULL) {
-        told = process_info(found, SIGCHLD, status);
-        is_told = tell_child_usage(found, usage);
+    if (found.id != 0) {
+        told = found.tracee != NULL ? tracee_wait_info(found.tracee)
+                                    : process_info(found.process, SIGCHLD, found.status);
+        is_told = tell_child_usage(found.process, usage);
         if ((options & WNOWAIT) == 0)
-            take_child(found);
+            take_change(&found);
     }
     is_told = is_told && (info == 0 || program_give(info, &told, sizeof told));
     return is_told ? 0 : -EFAULT;

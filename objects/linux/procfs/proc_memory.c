@@ -34,7 +34,7 @@ static int64_t memory_move(struct file *file, void *buffer, size_t bytes, bool w
     if (process == NULL || process->space == NULL || process->programs != (uintptr_t)file->state)
         return 0;
     bytes = bytes < READ_PIECE_BYTES ? bytes : READ_PIECE_BYTES;
-    int64_t moved = process_copy(process, file->position, buffer, bytes, writes);
+    int64_t moved = process_copy_by_force(process, file->position, buffer, bytes, writes);
     file->position += moved > 0 ? (uint64_t)moved : 0;
     return moved;
 }

@@ -13,6 +13,8 @@
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/terminals/terminal.h"
+#include "objects/linux/tracing/seccomp.h"
+#include "objects/linux/tracing/tracee.h"
 
 #define NS_A_TICK 10000000ull
 
@@ -107,6 +109,8 @@ static char state_of(const struct process *process, const struct task *task)
 {
     if (process->ended)
         return 'Z';
+    if (task != NULL && tracee_is_stopped(task))
+        return 't';
     if (process->stopped)
         return 'T';
     return task == task_current() ? 'R' : 'S';
@@ -170,6 +174,7 @@ static int64_t fill_status(struct text *text, const struct node *node)
     char state = state_of(process, task);
     const char *word = state == 'Z'   ? "zombie"
                        : state == 'T' ? "stopped"
+                       : state == 't' ? "tracing stop"
                        : state == 'R' ? "running"
                                       : "sleeping";
     add_name(text, name_of(process, task));
@@ -177,14 +182,16 @@ static int64_t fill_status(struct text *text, const struct node *node)
              "\nUmask:\t%04o\nState:\t%c (%s)\nTgid:\t%d\nNgid:\t0\nPid:\t%d\nPPid:\t%d\n"
              "TracerPid:\t%d\n",
              process->mask, state, word, process->id, node->item != 0 ? node->item : process->id,
-             process->parent, process->tracer);
+             process->parent, task == NULL ? process->tracer : tracee_tracer_id(task));
     add_identity(text, task == NULL ? &process->identity : &task->identity);
     if (!process->ended)
         add_memory(text, process);
     text_add(text, "Threads:\t%u\n", process->ended ? 1 : process->tasks);
     add_signals(text, process, task);
+    text_add(text, "Seccomp:\t%d\nSeccomp_filters:\t%u\n", task == NULL ? 0 : task->seccomp_mode,
+             task == NULL ? 0 : seccomp_filter_count(task));
     text_add(text,
-             "Seccomp:\t0\nCpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t1\n"
+             "Cpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t1\n"
              "Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t0\n"
              "nonvoluntary_ctxt_switches:\t%lu\n",
              task == NULL ? 0 : task->ticks);

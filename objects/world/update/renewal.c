@@ -16,6 +16,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/tracing/tracee.h"
 #include "objects/network/network.h"
 
 #define ELF_PROGRAMS_MAX 16
@@ -154,25 +155,12 @@ static void end_with(enum renewal_result result, const char *why)
     }
 }
 
-static const char *name_laggard(void)
-{
-    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
-        if (task->process->traced == task) {
-            (void)snprintf(reason, sizeof reason,
-                           "process %d is stopped by a debugger; continue or kill it",
-                           task->process->id);
-            return reason;
-        }
-    }
-    return "a thread did not leave the older code";
-}
-
 /* Returns if the code stays: why. */
 static const char *try_exchange(uint8_t *image)
 {
     const char *why;
     if (!threads_take_back()) {
-        why = name_laggard();
+        why = "a thread did not leave the older code";
     } else {
         network_leave();
         (void)snprintf(reason, sizeof reason, OTHER_FORM); /* exchange.S */
@@ -269,6 +257,7 @@ __attribute__((no_stack_protector)) void renewal_take_over(uint64_t buffer)
     entropy_take_over();
     network_take_over();
     world_tell_places();
+    tracees_take_over();
     take_up_threads();
     frames_release(buffer, ABI_CODE_BYTES / PAGE_BYTES + 1);
     console_log("newer code has taken over; all programs go on");

@@ -202,7 +202,7 @@ static uint64_t poll(uint64_t now_ns)
     turns_poll(now_ns);
     if (takes_back) {
         takes_back = false;
-        (void)threads_take_back(); /* a task that is stopped for its tracer does not rest */
+        (void)threads_take_back();
         threads_let_go_on();
     }
     budget_poll();

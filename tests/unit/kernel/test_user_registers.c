@@ -64,7 +64,8 @@ static uint32_t mxcsr_of(const struct user_registers *registers)
 static void assert_harmless(const struct user_registers *registers)
 {
     const uint64_t of_linux = RFLAGS_ALIGNMENT_CHECK | RFLAGS_IDENTIFICATION;
-    const uint64_t privileged = (RFLAGS_TRAP | RFLAGS_NESTED_TASK | 3ull << 12 | ~0ull << 16) & ~of_linux;
+    const uint64_t trap = abi >= ABI_VERSION_PROGRAMS && user_is_foreign(registers) ? 0 : RFLAGS_TRAP;
+    const uint64_t privileged = (trap | RFLAGS_NESTED_TASK | 3ull << 12 | ~0ull << 16) & ~of_linux;
     assert_true((registers->rflags & privileged) == 0);
     assert_true((registers->rflags & RFLAGS_INTERRUPT) != 0);
     assert_true(registers->rip < 1ull << 47);

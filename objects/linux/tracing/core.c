@@ -1,0 +1,175 @@
+#include "objects/linux/tracing/core.h"
+
+#include <linux/stat.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "objects/core/console.h"
+#include "objects/core/state.h"
+#include "objects/linux/events/inotify.h"
+#include "objects/linux/files/paths.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frames.h"
+#include "objects/linux/misc/uname.h"
+#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/process/task.h"
+#include "objects/linux/tracing/elf_core.h"
+#include "objects/linux/tracing/limits.h"
+
+#define CORE_SIGNALS                                                                        \
+    (SIGNAL_BIT(SIGQUIT) | SIGNAL_BIT(SIGILL) | SIGNAL_BIT(SIGTRAP) | SIGNAL_BIT(SIGABRT) | \
+     SIGNAL_BIT(SIGBUS) | SIGNAL_BIT(SIGFPE) | SIGNAL_BIT(SIGSEGV) | SIGNAL_BIT(SIGXCPU) |  \
+     SIGNAL_BIT(SIGXFSZ) | SIGNAL_BIT(SIGSYS))
+#define VALUE_BYTES 256 /* of one specifier */
+
+struct core_settings {
+    bool has_pattern, uses_pid;
+    char pattern[CORE_PATTERN_BYTES];
+};
+
+STATE_VARIABLE(struct core_settings, core_settings);
+
+/* --- The name --------------------------------------------------------------------------------- */
+
+const char *core_pattern(void)
+{
+    return STATE(core_settings).has_pattern ? STATE(core_settings).pattern : "core";
+}
+
+void core_set_pattern(const char *text, size_t bytes)
+{
+    char *pattern = STATE(core_settings).pattern;
+    memset(pattern, 0, CORE_PATTERN_BYTES);
+    memcpy(pattern, text, bytes < CORE_PATTERN_BYTES ? bytes : CORE_PATTERN_BYTES - 1);
+    pattern[strcspn(pattern, "\n")] = 0;
+    STATE(core_settings).has_pattern = true;
+}
+
+bool core_uses_pid(void)
+{
+    return STATE(core_settings).uses_pid;
+}
+
+void core_set_uses_pid(bool on)
+{
+    STATE(core_settings).uses_pid = on;
+}
+
+/* A program chooses these texts, and they must not lead to another directory. */
+static void escape(const char *text, char value[VALUE_BYTES])
+{
+    (void)snprintf(value, VALUE_BYTES, "%s", *text == 0 ? "!" : text);
+    if (strcmp(value, ".") == 0 || strcmp(value, "..") == 0)
+        *value = '!';
+    for (char *slash; (slash = strchr(value, '/')) != NULL;)
+        *slash = '!';
+}
+
+/* An unknown specifier stands for nothing. */
+static void expand(char specifier, int signal, char value[VALUE_BYTES])
+{
+    static const char numeric[] = "pPiIugsdtc";
+    const struct task *task = task_current();
+    const struct process *process = task->process;
+    const uint64_t numbers[] = {(uint32_t)process->id,      (uint32_t)process->id,
+                                (uint32_t)task->id,         (uint32_t)task->id,
+                                task->identity.users[REAL], task->identity.groups[REAL],
+                                (uint32_t)signal,           1,
+                                node_now_ns() / 1000000000, process_limit(process, RLIMIT_CORE)};
+    const char *found = strchr(numeric, specifier), *slash = strrchr(process->program, '/');
+    if (found != NULL)
+        (void)snprintf(value, VALUE_BYTES, "%lu", numbers[found - numeric]);
+    else if (specifier == 'e')
+        escape(task->name, value);
+    else if (specifier == 'E' || specifier == 'f')
+        escape(specifier == 'f' && slash != NULL ? slash + 1 : process->program, value);
+    else if (specifier == 'h')
+        escape(system_names[0], value);
+    else if (specifier != '%')
+        *value = 0;
+}
+
+/* False: it is too long. */
+static bool make_path(int signal, char path[PATH_BYTES_MAX])
+{
+    bool needs_pid = core_uses_pid();
+    size_t bytes = 0;
+    *path = 0;
+    for (const char *at = core_pattern(); *at != 0 && bytes < PATH_BYTES_MAX; at++) {
+        char value[VALUE_BYTES] = {*at};
+        if (*at == '%') {
+            if (*++at == 0)
+                break;
+            needs_pid = needs_pid && *at != 'p';
+            expand(*at, signal, value);
+        }
+        bytes += (size_t)snprintf(path + bytes, PATH_BYTES_MAX - bytes, "%s", value);
+    }
+    if (needs_pid && bytes < PATH_BYTES_MAX)
+        bytes +=
+            (size_t)snprintf(path + bytes, PATH_BYTES_MAX - bytes, ".%d", process_current()->id);
+    return bytes < PATH_BYTES_MAX;
+}
+
+/* --- The file --------------------------------------------------------------------------------- */
+
+/* Always a new file, so that a link that somebody has planted leads nowhere. */
+static bool create(struct process *process, int signal, struct spot *file)
+{
+    const struct search search = {.root = process->root, .from = *process_folder(process)};
+    char path[PATH_BYTES_MAX];
+    struct place place;
+    if (!make_path(signal, path) || tree_search(&search, path, &place) != 0 ||
+        place.folder == NULL || place.slash || place_may_change(&place) != 0)
+        return false;
+    if (place.node != NULL) {
+        if (!(S_ISREG(place.node->mode) || S_ISLNK(place.node->mode)) ||
+            place_may_remove(&place) != 0 || place_is_covered(&place))
+            return false;
+        inotify_notify_name(place.folder, place.name, place.node, IN_DELETE, 0);
+        tree_unlink(&place);
+        place.node = NULL;
+    }
+    struct node *node = tree_add(&place, folder_mode_for_new(place.folder, S_IFREG | 0600));
+    if (node == NULL)
+        return false;
+    inotify_notify_name(place.folder, place.name, node, IN_CREATE, 0);
+    spot_set(file, (struct spot){place.folder_mount, node});
+    return true;
+}
+
+bool core_is_wanted(const struct process *process, int signal)
+{
+    if ((SIGNAL_BIT(signal) & CORE_SIGNALS) == 0 ||
+        process_limit(process, RLIMIT_CORE) < PAGE_BYTES)
+        return false;
+    for (const struct task *task = process->first; task != NULL; task = task->next) {
+        if (task->identity.hides)
+            return false;
+    }
+    return !process->identity.hides;
+}
+
+void core_end_process(const struct signal_info *info)
+{
+    struct process *process = process_current();
+    struct spot file = {0};
+    if (process->ending)
+        return;
+    process_end(process, info->number);
+    if (!core_is_wanted(process, info->number))
+        return;
+    if (*core_pattern() == '|') {
+        console_log("no core file is written: core_pattern names a program; set it to a path");
+        return;
+    }
+    if (!create(process, info->number, &file))
+        return;
+    process->dumps_core = true;
+    if (elf_core_write(file.node, info))
+        process->status |= STATUS_CORE_DUMPED;
+    process->dumps_core = false;
+    task_event(&process->dumps_core);
+    inotify_notify(file.node, IN_CLOSE_WRITE);
+    spot_set(&file, (struct spot){0});
+}
