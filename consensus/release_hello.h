@@ -36,6 +36,7 @@ enum {
     /* keeps moments (replicate/node/keeper.h): their list in the log, their messages, disks of
      * version 3 */
     CAPABILITY_MOMENTS = 1u << 5,
+    CAPABILITY_AVX = 1u << 6, /* runs worlds of ABI 3: told only in a cluster created for them */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \

@@ -2,6 +2,7 @@
 #ifndef EIDOLON_DRIVERS_PROCESSOR_H
 #define EIDOLON_DRIVERS_PROCESSOR_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum {
@@ -10,6 +11,7 @@ enum {
     CR4_TSD = 1 << 2,
     CR4_UMIP = 1 << 11,
     CR4_FSGSBASE = 1 << 16,
+    CR4_OSXSAVE = 1 << 18,
     CR4_SMEP = 1 << 20,
     CR4_SMAP = 1 << 21,
 };
@@ -38,6 +40,14 @@ static inline struct cpuid_result cpuid(uint32_t leaf, uint32_t subleaf)
                      : "=a"(result.eax), "=b"(result.ebx), "=c"(result.ecx), "=d"(result.edx)
                      : "a"(leaf), "c"(subleaf));
     return result;
+}
+
+/* QEMU's emulation reports itself in CPUID. */
+static inline bool processor_is_emulated(void)
+{
+    const struct cpuid_result vendor = cpuid(0x40000000, 0);
+    const uint32_t name[] = {vendor.ebx, vendor.ecx, vendor.edx};
+    return __builtin_memcmp(name, "TCGTCGTCGTCG", sizeof name) == 0;
 }
 
 static inline void write_msr(uint32_t number, uint64_t value)

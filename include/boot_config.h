@@ -23,6 +23,9 @@ enum boot_world_program {
     BOOT_WORLD_LINUX = 1,           /* answers the system calls of Linux programs */
 };
 
+/* The instructions that programs of the cluster's worlds may use, as the x86-64 psABI names them. */
+enum boot_cpu_level { BOOT_CPU_V2 = 0, BOOT_CPU_V3 = 1 };
+
 struct boot_config {
     uint64_t magic;
     uint32_t version;
@@ -46,7 +49,8 @@ struct boot_config {
     uint8_t time_server[4];         /* IPv4 */
     uint8_t time_server_port[2];    /* little-endian; 0: there is none */
     uint8_t world_program;          /* enum boot_world_program */
-    uint8_t reserved[4];            /* zero */
+    uint8_t cpu_level;              /* enum boot_cpu_level */
+    uint8_t reserved[3];            /* zero */
     uint64_t checksum;              /* hash64(BOOT_CONFIG_MAGIC, everything before this field) */
 };
 
@@ -65,6 +69,12 @@ static inline bool boot_config_adapts(const struct boot_config *config)
 static inline uint64_t boot_config_world_bytes_max(unsigned world_program)
 {
     return world_program == BOOT_WORLD_PYTHON ? ABI_WORLD_BYTES_MAX_OLDEST : ABI_WORLD_BYTES_MAX;
+}
+
+/* The ABI version of the cluster's worlds that run programs. */
+static inline uint32_t boot_config_abi(const struct boot_config *config)
+{
+    return config->cpu_level == BOOT_CPU_V3 ? ABI_VERSION_AVX : ABI_VERSION_PROGRAMS;
 }
 
 static_assert(sizeof(struct boot_config) == 368, "boot configuration layout");

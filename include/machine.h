@@ -120,6 +120,7 @@ struct machine {
     /* What this machine's processor lacks to run programs beside a world's own code (include/abi.h, version 2): words with commas between them.
      * NULL: nothing. */
     const char *lacks_for_programs;
+    bool lacks_cpu_v3; /* some of the instructions of x86-64-v3, which ABI_VERSION_AVX needs */
 
     /* A frame has passed the gate: put it on the wire. The machine may drop it if its own queue is full, as a wire may. */
     void (*world_frame_send)(void *context, const void *frame, size_t bytes);

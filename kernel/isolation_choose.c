@@ -14,13 +14,6 @@
 
 enum { CODE_PAGE = 0, DATA_PAGES = 64 };
 
-static bool is_emulated(void)
-{
-    const struct cpuid_result vendor = cpuid(0x40000000, 0);
-    const uint32_t name[] = {vendor.ebx, vendor.ecx, vendor.edx};
-    return memcmp(name, "TCGTCGTCGTCG", sizeof name) == 0;
-}
-
 static uint64_t address_of(uint32_t page)
 {
     return ABI_WORLD_BASE + page * PAGE_BYTES;
@@ -108,7 +101,7 @@ void isolation_choose(void)
     isolation_switch.entries = map.entries;
     isolation_switch.offset_max =
         world_memory_pages_max() * PAGE_BYTES - sizeof(struct abi_program);
-    if (!is_emulated()) {
+    if (!processor_is_emulated()) {
         return;
     }
     user_isolation = try_emulator(&map);

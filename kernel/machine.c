@@ -164,6 +164,7 @@ const struct machine *machine_init(const struct boot_config *boot)
     machine.disk_bytes = disk_bytes();
     machine.pages_max = world_memory_pages_max();
     machine.lacks_for_programs = user_lacks_for_programs();
+    machine.lacks_cpu_v3 = !user_has_cpu_v3();
     choose_world(&machine, boot->world_program);
     return &machine;
 }

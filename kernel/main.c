@@ -65,9 +65,8 @@ static void start_processor(uint64_t start_info)
  * a mark. Nobody else can warn of a node that libvirt or a boot medium started. */
 static void check_emulator(void)
 {
-    const struct cpuid_result vendor = cpuid(0x40000000, 0), mark = cpuid(0x40000001, 0);
-    const uint32_t name[] = {vendor.ebx, vendor.ecx, vendor.edx};
-    if (memcmp(name, "TCGTCGTCGTCG", sizeof name) == 0 && memcmp(&mark.ebx, "Eido", 4) != 0) {
+    const struct cpuid_result mark = cpuid(0x40000001, 0);
+    if (processor_is_emulated() && memcmp(&mark.ebx, "Eido", 4) != 0) {
         log_format(LOG_WARNING, "boot: this QEMU's emulation loses the flags when a SETcc "
                                 "instruction faults, so programs can compute wrong results; use "
                                 "KVM or Eidolon's QEMU");

@@ -156,6 +156,15 @@ void trap_allow_bases(bool allowed)
     write_cr4(allowed ? read_cr4() | CR4_FSGSBASE : read_cr4() & ~(uint64_t)CR4_FSGSBASE);
 }
 
+void trap_allow_avx(bool allowed)
+{
+    enum { XCR0_X87_SSE_AVX = 7 };
+    write_cr4(allowed ? read_cr4() | CR4_OSXSAVE : read_cr4() & ~(uint64_t)CR4_OSXSAVE);
+    if (allowed) {
+        __asm__ volatile("xsetbv" : : "a"(XCR0_X87_SSE_AVX), "c"(0), "d"(0));
+    }
+}
+
 void trap_init(void)
 {
     idt_load();

@@ -41,6 +41,8 @@ void trap_init(void);
 /* May ring 3 read and write the bases of fs and gs? Only while a world runs whose registers have them: what the kernel does
  * not keep would be lost at a takeover, and could carry news between worlds. */
 void trap_allow_bases(bool allowed);
+/* Likewise AVX and XSAVE. Not before libsodium has chosen its instructions. */
+void trap_allow_avx(bool allowed);
 
 /* Take a free vector; `handler(context)` is called at each of its interrupts, with interrupts off, and acknowledged after it. */
 unsigned trap_claim_vector(void (*handler)(void *context), void *context);

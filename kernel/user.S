@@ -22,7 +22,9 @@
 #define REGISTERS_RFLAGS 136
 #define REGISTERS_FS_BASE 144
 #define REGISTERS_GS_BASE 152
+#define REGISTERS_YMM0_HIGH 304
 #define REGISTERS_FPU 512
+#define REGISTERS_YMM13_HIGH 976
 
 #define TASK_STATE_RSP0 4
 #define RFLAGS_QUIET 2
@@ -73,6 +75,23 @@
 2:  addq $ENVIRONMENT_BYTES, %rsp
     .endm
 
+    .macro load_ymm_high n, offset
+    vinsertf128 $1, \offset(%rdi), %ymm\n, %ymm\n
+    .endm
+
+    .macro save_ymm_high n, offset
+    vextractf128 $1, %ymm\n, \offset(%rdi)
+    .endm
+
+    .macro for_each_ymm move
+    .irp n, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12
+    \move \n, (REGISTERS_YMM0_HIGH+16*\n)
+    .endr
+    .irp n, 13, 14, 15
+    \move \n, (REGISTERS_YMM13_HIGH+16*(\n-13))
+    .endr
+    .endm
+
     .text
     /* void user_enter(struct user_registers *registers): returns after the trap that ends the stay in ring 3. */
     .globl user_enter
@@ -90,6 +109,10 @@ user_enter:
     movq %rdi, user_current(%rip)
 
     load_fpu
+    cmpb $0, user_has_avx(%rip)
+    je 4f
+    for_each_ymm load_ymm_high
+4:
     xorl %eax, %eax                 /* the same selectors at each entry: what ring 3 loaded itself is not kept */
     movl %eax, %ds
     movl %eax, %es
@@ -132,7 +155,11 @@ user_trapped:
     popfq
     movq user_current(%rip), %rdi
     save_fpu
-    fninit
+    cmpb $0, user_has_avx(%rip)
+    je 4f
+    for_each_ymm save_ymm_high
+    vzeroupper
+4:  fninit
     ldmxcsr kernel_mxcsr(%rip)
     movq %rsp, %rsi
     call user_save

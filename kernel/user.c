@@ -34,7 +34,7 @@ static struct user_exit last_exit;
 
 /* For kernel/user.S and trap.S, as of the registers that run: do bases of segments belong to them, and which `syscall`
  * instructions are calls? Those that end in [first, end); others lead to the handler. */
-bool user_has_bases;
+bool user_has_bases, user_has_avx;
 uint64_t user_own_first, user_own_end, user_foreign_handler;
 
 static bool is_canonical(uint64_t address)
@@ -51,13 +51,18 @@ static void load_handlers(const struct user_registers *registers)
     user_foreign_handler = foreign ? registers->foreign_handler : 0;
 }
 
-/* Instructions for bases are there for the worlds alone that the kernel keeps them for. */
+/* Instructions for bases and for AVX are there for the worlds alone that the kernel keeps them for. */
 static void load_abi(uint32_t abi)
 {
     bool bases = abi >= ABI_VERSION_PROGRAMS;
     if (bases != user_has_bases) {
         trap_allow_bases(bases);
         user_has_bases = bases;
+    }
+    bool avx = abi >= ABI_VERSION_AVX;
+    if (avx != user_has_avx) {
+        trap_allow_avx(avx);
+        user_has_avx = avx;
     }
 }
 
@@ -140,6 +145,15 @@ const char *user_lacks_for_programs(void)
         }
     }
     return length > 0 ? lacks : NULL;
+}
+
+bool user_has_cpu_v3(void)
+{
+    enum { FMA = 1 << 12, MOVBE = 1 << 22, XSAVE = 1 << 26, AVX = 1 << 28, F16C = 1 << 29 };
+    enum { BMI1 = 1 << 3, AVX2 = 1 << 5, BMI2 = 1 << 8, LZCNT = 1 << 5 };
+    return cpuid(0, 0).eax >= 7 && (~cpuid(1, 0).ecx & (FMA | MOVBE | XSAVE | AVX | F16C)) == 0 &&
+           (~cpuid(7, 0).ebx & (BMI1 | AVX2 | BMI2)) == 0 &&
+           (cpuid(0x80000001, 0).ecx & LZCNT) != 0;
 }
 
 struct user_exit user_run(struct user_registers *registers, uint32_t abi)

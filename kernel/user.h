@@ -26,11 +26,15 @@ struct user_registers {
     uint64_t isolated;            /* ABI_CALL_ISOLATE */
     uint64_t watch_at, watch_ns;  /* ABI_CALL_WATCH */
     uint64_t watch_seen, watch_used_ns; /* the last `progress`; what was computed since */
-    uint64_t reserved[28];
+    uint64_t reserved[2];
+    /* ABI_VERSION_AVX: the upper halves of ymm0 to ymm12. Those of the other three are the last 48
+     * bytes of `fpu`, which fxsave leaves to software. */
+    uint8_t ymm_high[13][16];
     uint8_t fpu[512];             /* as fxsave64 leaves it */
 };
 
 static_assert(offsetof(struct user_registers, fs_base) == 144, "kernel/user.S");
+static_assert(offsetof(struct user_registers, ymm_high) == 304, "kernel/user.S");
 static_assert(offsetof(struct user_registers, space) == 232, "as docs/formats.md has it");
 static_assert(offsetof(struct user_registers, keys) == 240, "as docs/formats.md has it");
 static_assert(offsetof(struct user_registers, fpu) == 512, "fxsave needs 16-byte alignment");
@@ -52,6 +56,8 @@ enum { FAULT_PRESENT = 1, FAULT_WRITE = 2, FAULT_USER = 4, FAULT_RESERVED = 8, F
 /* What this processor lacks to run programs beside a world's own code, of fsgsbase, smep and smap: without the last two the
  * kernel would not be safe on tables that a program has a part in. Words with commas between them; NULL: nothing. */
 const char *user_lacks_for_programs(void);
+/* Whether it has all that x86-64-v3 adds. */
+bool user_has_cpu_v3(void);
 
 /* Load `registers` (borrowed; 16-byte aligned) of a world that speaks `abi`, run ring 3 until it traps, save them back.
  * Interrupts are handled before it returns. The caller sees to the world's pages. */

@@ -102,6 +102,7 @@ const struct help_topic help_topics[] = {
           "small"},
          {"--env NAME=VALUE", "environment variable for the world's programs; may be repeated",
           "none"},
+         {"--cpu LEVEL", "x86-64-v2, or x86-64-v3 with AVX2; the world keeps it", "x86-64-v2"},
          {"--protection-keys", "not needed: processes are always isolated", NULL}, PLACE_OPTIONS),
      .example = "create demo --system debian --world-memory 2048"},
     {.name = "deploy",

@@ -291,7 +291,7 @@ const struct command commands[] = {
     {"create",
      "DIR [--nodes N] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat MS] "
      "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--env NAME=VALUE] "
-     "[--protection-keys] " PLACE_FORM,
+     "[--cpu LEVEL] [--protection-keys] " PLACE_FORM,
      "create a cluster", .alone = create_command},
     {"deploy", "DIR [HOST...] [--bridge BRIDGE]", "install the nodes on their hosts, over ssh",
      .with = deploy_command},

@@ -170,7 +170,8 @@ static void before_change(void *context, uint32_t page, const uint8_t *captured)
 
 static bool all_serve(void *context, uint32_t abi)
 {
-    return abi < ABI_VERSION_PROGRAMS || (node_capabilities(context) & CAPABILITY_PROGRAMS) != 0;
+    const uint32_t needed = abi == ABI_VERSION_AVX ? CAPABILITY_AVX : CAPABILITY_PROGRAMS;
+    return abi < ABI_VERSION_PROGRAMS || (node_capabilities(context) & needed) != 0;
 }
 
 static const struct moment_list *moments(void *context)
@@ -353,6 +354,9 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     node->started_ns = machine->now_ns(machine->context);
     node->release = release_hello_own();
     node->release.capabilities |= machine->lacks_for_programs == NULL ? (uint32_t)CAPABILITY_PROGRAMS : 0;
+    if (boot->cpu_level == BOOT_CPU_V3 && world_processor_lacks(machine, ABI_VERSION_AVX) == NULL) {
+        node->release.capabilities |= CAPABILITY_AVX;
+    }
     node_clock_init(node);
     enum status status = crypto_init(machine);
     if (status != STATUS_OK) {

@@ -186,7 +186,7 @@ void node_fill_step(struct node *node)
     status = world_load(node->world, &checkpoint->record, checkpoint->epoch, checkpoint->digest);
     if (status == STATUS_UNKNOWN_VERSION) {
         node_stand_aside(node, STORE_DISK_FOREIGN, "the world runs programs that this machine's processor cannot run: it lacks %s",
-                         node->machine->lacks_for_programs);
+                         world_processor_lacks(node->machine, checkpoint->record.abi_version));
         return;
     }
     if (status != STATUS_OK) {

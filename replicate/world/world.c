@@ -128,10 +128,18 @@ static bool is_told(const struct world *world, const struct world_record *record
            (!checks_told || image_checks(world->image) == record->checks);
 }
 
+const char *world_processor_lacks(const struct machine *machine, uint32_t abi)
+{
+    if (abi >= ABI_VERSION_AVX && machine->lacks_cpu_v3) {
+        return "x86-64-v3";
+    }
+    return abi >= ABI_VERSION_PROGRAMS ? machine->lacks_for_programs : NULL;
+}
+
 /* A machine that cannot run a world's programs must not take it over. */
 static bool is_served(const struct world *world, const struct world_record *record)
 {
-    return record->abi_version < ABI_VERSION_PROGRAMS || world->machine->lacks_for_programs == NULL;
+    return world_processor_lacks(world->machine, record->abi_version) == NULL;
 }
 
 enum status world_load(struct world *world, const struct world_record *record, uint64_t epoch, uint64_t digest)

@@ -177,4 +177,7 @@ struct world_times {
 const struct world_times *world_times(const struct world *world);
 void world_check(const struct world *world);
 
+/* What the machine's processor lacks for a world of that ABI version. NULL: nothing. */
+const char *world_processor_lacks(const struct machine *machine, uint32_t abi);
+
 #endif

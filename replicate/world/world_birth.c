@@ -193,6 +193,7 @@ static const char *find_obstacle(const struct world *world, uint32_t abi)
 void world_try_birth(struct world *world)
 {
     uint32_t abi = elf_abi(world->machine);
+    abi = abi == ABI_VERSION_PROGRAMS ? boot_config_abi(world->boot) : abi;
     const char *obstacle = find_obstacle(world, abi);
     if (obstacle == NULL) {
         bear(world, abi);

@@ -28,7 +28,7 @@ static enum status check_facts(const struct backup_facts *facts)
                 facts->world_memory_mib <= COMMAND_WORLD_MEMORY_MIB_MAX && facts->page_count >= 1 &&
                 facts->page_count <= pages_max(facts) && facts->timers_fixed <= 1 &&
                 facts->time_server_port <= UINT16_MAX && facts->world_program <= UINT8_MAX &&
-                facts->protection_keys <= 1 && facts->profile <= 1 &&
+                facts->protection_keys <= 1 && facts->profile <= 1 && facts->cpu_level <= 1 &&
                 facts->owner_bytes <= BACKUP_KEY_BYTES_MAX &&
                 facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
                 (facts->folder_bytes == 0 || (facts->folder_bytes > sizeof(struct backup_folder) &&

@@ -47,7 +47,8 @@ struct backup_facts {
     uint32_t world_program;   /* enum boot_world_program */
     uint32_t protection_keys; /* 0 or 1 */
     uint32_t profile;         /* likewise (state/defaults.h) */
-    uint8_t reserved[48];     /* zero */
+    uint32_t cpu_level;       /* enum boot_cpu_level */
+    uint8_t reserved[44];     /* zero */
 };
 
 /* What the boot configurations of the nodes were made of, besides the lines of DIR/cluster. */

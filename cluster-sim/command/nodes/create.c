@@ -188,6 +188,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
                               .world_memory_mib = options->world_memory_mib, .disk_mib = options->disk_mib, .lock = -1,
                               .accel = options->accel, .world_program = options->world_program,
                               .protection_keys = options->protection_keys,
+                              .cpu_level = options->cpu_level,
                               .profile = options->profile, .hosts = options->hosts};
     if (getcwd(cluster.caller, sizeof cluster.caller) == NULL) {
         strcpy(cluster.caller, "/");

@@ -32,6 +32,7 @@ struct create_options {
     struct time_server time_server;
     unsigned accel;                 /* enum accel */
     unsigned world_program;         /* enum boot_world_program */
+    unsigned cpu_level;             /* enum boot_cpu_level */
     unsigned protection_keys;       /* as in struct cluster */
     unsigned profile;               /* likewise */
     const char *system;             /* the tar of its Linux system, already checked (system_file.h); NULL: none */

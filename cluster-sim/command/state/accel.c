@@ -39,7 +39,11 @@ const char *accel_name(unsigned accel)
 
 const char *accel_processor(const struct cluster *cluster)
 {
-    return cluster->protection_keys ? ACCEL_PROCESSOR_WITH_KEYS : ACCEL_PROCESSOR;
+    static const char *const models[][2] = {
+        [BOOT_CPU_V2] = {ACCEL_PROCESSOR, ACCEL_PROCESSOR ACCEL_KEYS},
+        [BOOT_CPU_V3] = {ACCEL_PROCESSOR ACCEL_CPU_V3, ACCEL_PROCESSOR ACCEL_CPU_V3 ACCEL_KEYS},
+    };
+    return models[cluster->cpu_level][cluster->protection_keys];
 }
 
 /* --- What this machine offers. Each reason is a sentence, or NULL if there is none. --- */
@@ -92,15 +96,23 @@ static const char *why_unsafe(void)
 /* Does the processor lack something that the world of `cluster` needs? */
 static const char *why_insufficient(const struct cluster *cluster)
 {
-    static const char *const wanted[] = {"fsgsbase", "smep", "smap", "pku"};
-    const size_t count = cluster->protection_keys ? 4 : 3;
-    static char text[96];
+    const bool v3 = cluster->cpu_level == BOOT_CPU_V3;
+    const struct {
+        const char *name;
+        bool is_needed;
+    } flags[] = {{"fsgsbase", true}, {"smep", true}, {"smap", true},
+                 {"pku", cluster->protection_keys}, {"avx2", v3}, {"fma", v3}, {"f16c", v3},
+                 {"bmi1", v3}, {"bmi2", v3}, {"movbe", v3}, {"abm", v3}};
+    static char text[REASON_BYTES];
     size_t length = 0;
-    for (unsigned at = 0; at < count && cluster->world_program != BOOT_WORLD_PYTHON; at++) {
-        if (!has_flag(wanted[at])) {
+    if (cluster->world_program == BOOT_WORLD_PYTHON) {
+        return NULL;
+    }
+    for (unsigned at = 0; at < sizeof flags / sizeof flags[0]; at++) {
+        if (flags[at].is_needed && !has_flag(flags[at].name)) {
             length += (size_t)snprintf(text + length, sizeof text - length, "%s%s",
                                        length == 0 ? "this machine's processor lacks " : ", ",
-                                       wanted[at]);
+                                       flags[at].name);
         }
     }
     return length == 0 ? NULL : text;

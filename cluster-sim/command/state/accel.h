@@ -18,8 +18,10 @@ struct cluster;
  * they start, and may go on on any node: so it is one for all. QEMU 7.2 emulates all of it, and KVM has
  * it on Intel's processors since Broadwell (2014) and AMD's since Zen (2017). */
 #define ACCEL_PROCESSOR "Westmere,+fsgsbase,+rdrand,+rdtscp,+smap,+smep,+umip"
-/* With what `create --protection-keys` asks for. */
-#define ACCEL_PROCESSOR_WITH_KEYS ACCEL_PROCESSOR ",+pku"
+/* What `create --cpu x86-64-v3` adds. Without xsaveopt the emulator hangs when OSXSAVE is set. */
+#define ACCEL_CPU_V3 ",+xsave,+xsaveopt,+avx,+avx2,+fma,+f16c,+bmi1,+bmi2,+movbe,+abm"
+/* What `create --protection-keys` adds. */
+#define ACCEL_KEYS ",+pku"
 
 enum accel { ACCEL_TCG, ACCEL_KVM, ACCEL_AUTO };
 

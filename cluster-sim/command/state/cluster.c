@@ -40,6 +40,9 @@ int cluster_write(const struct cluster *cluster, const char *path)
     if (cluster->protection_keys != 0) {
         length += snprintf(text + length, 512 - (size_t)length, "protection_keys 1\n");
     }
+    if (cluster->cpu_level == BOOT_CPU_V3) {
+        length += snprintf(text + length, 512 - (size_t)length, "cpu_v3 1\n");
+    }
     if (cluster->profile != 0) {
         length += snprintf(text + length, 512 - (size_t)length, "python_first 1\n");
     }
@@ -61,6 +64,7 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         {"world_program", offsetof(struct cluster, world_program), UINT8_MAX}, /* only if it is not the first */
         {"protection_keys", offsetof(struct cluster, protection_keys), 1}, /* likewise */
         {"python_first", offsetof(struct cluster, profile), 1},
+        {"cpu_v3", offsetof(struct cluster, cpu_level), BOOT_CPU_V3},
     };
     if (strcmp(key, "id") == 0) {
         *seen |= 1u << 31;
@@ -106,7 +110,7 @@ bool cluster_parse(struct cluster *cluster, char *text)
             return false;
         }
     }
-    return (seen & ~(7u << 4)) == (1u << 31 | 0xfu) && (cluster->nodes == 1 || cluster->nodes == 3 || cluster->nodes == 5) &&
+    return (seen & ~(15u << 4)) == (1u << 31 | 0xfu) && (cluster->nodes == 1 || cluster->nodes == 3 || cluster->nodes == 5) &&
            hosts_complete(&cluster->hosts, cluster->nodes);
 }
 

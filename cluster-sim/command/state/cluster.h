@@ -51,6 +51,7 @@ struct cluster {
     unsigned disk_mib;
     unsigned accel;              /* enum accel */
     unsigned world_program;      /* enum boot_world_program: what its worlds are born of */
+    unsigned cpu_level;          /* enum boot_cpu_level */
     unsigned protection_keys;    /* 1: its nodes' processors have them, for programs in its world */
     unsigned profile;            /* enum profile (defaults.h) */
     struct hosts hosts;          /* count 0: all nodes stand on this machine */

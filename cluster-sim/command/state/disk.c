@@ -151,6 +151,7 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
         .election_timeout_ms = secrets->election_timeout_ms,
         .timers_fixed = secrets->timers_fixed,
         .world_program = (uint8_t)cluster->world_program,
+        .cpu_level = (uint8_t)cluster->cpu_level,
     };
     time_server_put(&config, &secrets->time_server);
     memcpy(config.cluster_id, cluster->id, sizeof config.cluster_id);

@@ -38,6 +38,7 @@ static const struct advice advices[NODE_NEEDS] = {
     [NEED_PROCESSOR] =
         {"node @n: @r",
          "give it another one: of QEMU and libvirt the model " ACCEL_PROCESSOR
+         " (for x86-64-v3 append " ACCEL_CPU_V3 ")"
          "; of physical machines, which must all have the same, Intel's since Broadwell or AMD's "
          "since Zen",
          NULL},

@@ -1,6 +1,7 @@
 #include "cluster-sim/command/verbs/create_command.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/boot/birth.h"
@@ -63,6 +64,23 @@ static bool names_older_kernel(void)
     return named != NULL && named[0] != 0 && !kernel_runs_linux(named);
 }
 
+static enum outcome take_cpu_level(const char *level, struct create_options *options)
+{
+    const char *kernel = getenv("EIDOLON_KERNEL");
+    if (level == NULL || strcmp(level, "x86-64-v2") == 0) {
+        return OUTCOME_OK;
+    }
+    if (strcmp(level, "x86-64-v3") != 0) {
+        return outcome_fail(OUTCOME_USAGE, "--cpu takes x86-64-v2 or x86-64-v3, not `%s`", level);
+    }
+    if (kernel != NULL && kernel[0] != 0 && !kernel_has_text(kernel, level)) {
+        return outcome_fail(OUTCOME_USAGE, "the kernel that EIDOLON_KERNEL names is too old for "
+                                           "--cpu x86-64-v3; unset that variable");
+    }
+    options->cpu_level = BOOT_CPU_V3;
+    return OUTCOME_OK;
+}
+
 enum outcome create_command(const struct arguments *arguments)
 {
     struct create_options options = {
@@ -90,6 +108,9 @@ enum outcome create_command(const struct arguments *arguments)
     }
     const char *ntp = arguments_option(arguments, "--ntp");
     enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
+    if (outcome == OUTCOME_OK) {
+        outcome = take_cpu_level(arguments_option(arguments, "--cpu"), &options);
+    }
     if (outcome == OUTCOME_OK) {
         outcome = create_take_place(arguments, &options);
     }

@@ -1,16 +1,20 @@
 """All nodes have one processor, whatever this machine has: programs choose instructions by it."""
 
 import os
+import signal
+import subprocess
 
 import compat
 import programs
 import system_files
 from clients import CounterClient
-from lab import ROOT, TestCase, altered_hardware, wait_until
+from lab import EIDOLON, ROOT, USAGE, TestCase, altered_hardware, eidolon, wait_until
 
 KERNEL = os.path.join(ROOT, "build", "kernel.elf")
 LESSER = ("\n-cpu\n[^\n]*\n", "\n-cpu\nWestmere,+fsgsbase,+rdrand\n")
+GREATER = ("\n-cpu\n[^\n]*\n", "\n-cpu\nmax\n")
 MODEL = "Westmere,+fsgsbase"  # as it begins; cluster-sim/command/state/accel.h has all of it
+HOLD_YMM = os.path.join(ROOT, "build", "tests", "processor", "hold_ymm")
 
 
 def model(cluster, node):
@@ -23,7 +27,7 @@ def model(cluster, node):
 class Processor(TestCase):
     @compat.needs_compat
     def test_a_cluster_of_an_older_release_gets_it_node_by_node_and_its_world_goes_on(self):
-        any_processor = altered_hardware(("\n-cpu\n[^\n]*\n", "\n-cpu\nmax\n"))
+        any_processor = altered_hardware(GREATER)
         cluster = self.cluster(environment={**any_processor, **compat.older_kernel(self)})
         cluster.execute(programs.CALM_COUNTER)
         address, port = cluster.forward(programs.COUNTER_PORT).rsplit(":", 1)
@@ -63,3 +67,35 @@ class Processor(TestCase):
         self.assertIn("world main: none on node 1", told)
         self.assertIn("node 1: its processor lacks smep,smap", told)
         self.assertIn(f"the model {MODEL}", told)
+
+
+class Avx(TestCase):
+    def test_two_processes_keep_their_registers_through_signals_and_a_failover(self):
+        cluster = self.cluster(cpu="x86-64-v3")
+        cluster.command("put", HOLD_YMM, "--to", "/tmp/")
+        command = [EIDOLON, "shell", cluster.directory, "--", "/tmp/hold_ymm", "/tmp/enough"]
+        holder = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+        self.addCleanup(holder.communicate)
+        self.addCleanup(holder.kill)
+        self.assertEqual(holder.stdout.readline(), b"holding\n")
+        killed = cluster.wait_host()
+        cluster.kill(killed)
+        cluster.command("shell", "--", "touch", "/tmp/enough")
+        self.assertEqual(holder.wait(), 0)
+        self.assertIn(" avx2", cluster.command("shell", "--", "cat", "/proc/cpuinfo"))
+
+        cluster.environment = altered_hardware((r",\+avx2", ""))
+        cluster.try_command("node", "start", killed)
+        wait_until(lambda: "lacks x86-64-v3" in cluster.try_command("status").stdout,
+                   "status names what the processor lacks")
+
+    def test_a_world_without_the_option_gets_no_avx_from_a_processor_that_has_it(self):
+        cluster = self.cluster(1, environment=altered_hardware(GREATER))
+        cluster.command("put", HOLD_YMM, "--to", "/tmp/")
+        self.assertExit(cluster.try_command("shell", "--", "/tmp/hold_ymm", "/"),
+                        128 + signal.SIGILL)
+
+    def test_another_level_is_refused(self):
+        result = eidolon("create", os.path.join(self.folder(), "c"), "--cpu", "x86-64-v4")
+        self.assertExit(result, USAGE)
+        self.assertIn("x86-64-v2 or x86-64-v3", result.stderr)

@@ -38,6 +38,11 @@ void trap_allow_bases(bool allowed)
     bases_allowed = allowed;
 }
 
+void trap_allow_avx(bool allowed)
+{
+    assert_int_equal(allowed, abi == ABI_VERSION_AVX);
+}
+
 void user_enter(struct user_registers *registers)
 {
     entered_unsettled += settled == 0;

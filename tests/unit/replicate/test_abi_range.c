@@ -1,4 +1,4 @@
-/* A kernel of a later release, whose newest ABI is 3, and the worlds that earlier ones left. */
+/* A kernel of a later release, whose newest ABI is 4, and the worlds that earlier ones left. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include "include/abi.h"
 #undef ABI_VERSION
-#define ABI_VERSION 3u
+#define ABI_VERSION 4u
 #include "replicate/world/world_record.c" // NOLINT(bugprone-suspicious-include): as it would be then
 
 static enum status check_world_of(uint32_t abi_version)
@@ -29,12 +29,13 @@ static void test_worlds_of_every_released_abi_run_on_a_later_kernel(void **state
     assert_int_equal(check_world_of(1), STATUS_OK);
     assert_int_equal(check_world_of(2), STATUS_OK);
     assert_int_equal(check_world_of(3), STATUS_OK);
+    assert_int_equal(check_world_of(4), STATUS_OK);
 }
 
 static void test_a_world_of_a_later_abi_is_refused_by_its_version(void **state)
 {
     (void)state;
-    assert_int_equal(check_world_of(4), STATUS_UNKNOWN_VERSION);
+    assert_int_equal(check_world_of(5), STATUS_UNKNOWN_VERSION);
     assert_int_equal(check_world_of(0), STATUS_UNKNOWN_VERSION);
 }
 

@@ -32,6 +32,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .digest = source->digest,
         .world_program = boot->world_program,
         .protection_keys = cluster->protection_keys,
+        .cpu_level = cluster->cpu_level,
         .profile = cluster->profile,
     };
     text_copy(facts->name, sizeof facts->name, name == NULL ? "" : name + 1);

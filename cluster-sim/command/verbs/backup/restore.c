@@ -175,6 +175,7 @@ static enum outcome create_heir(struct heir *heir)
         .accel = heir->options->accel,
         .world_program = facts->world_program,
         .protection_keys = facts->protection_keys,
+        .cpu_level = facts->cpu_level,
         .profile = facts->profile,
         .hosts = *hosts,
         .heritage = &heritage,

@@ -111,6 +111,7 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     options.world_memory_mib = making->from->world_memory_mib;
     options.disk_mib = making->from->disk_mib;
     options.protection_keys = making->from->protection_keys;
+    options.cpu_level = making->from->cpu_level;
     options.profile = making->from->profile;
     options.heartbeat_ms = boot->heartbeat_ms;
     options.election_timeout_ms = boot->election_timeout_ms;
