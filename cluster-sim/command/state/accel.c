@@ -100,9 +100,10 @@ static const char *why_insufficient(const struct cluster *cluster)
     const struct {
         const char *name;
         bool is_needed;
-    } flags[] = {{"fsgsbase", true}, {"smep", true}, {"smap", true},
-                 {"pku", cluster->protection_keys}, {"avx2", v3}, {"fma", v3}, {"f16c", v3},
-                 {"bmi1", v3}, {"bmi2", v3}, {"movbe", v3}, {"abm", v3}};
+    } flags[] = {
+        {"fsgsbase", true}, {"smep", true}, {"smap", true}, {"pku", cluster->protection_keys},
+        {"avx2", v3},       {"fma", v3},    {"f16c", v3},   {"bmi1", v3},
+        {"bmi2", v3},       {"movbe", v3},  {"abm", v3}};
     static char text[REASON_BYTES];
     size_t length = 0;
     if (cluster->world_program == BOOT_WORLD_PYTHON) {

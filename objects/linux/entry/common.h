@@ -10,8 +10,7 @@
 
 #define ERESTARTSYS 512    /* a signal came: the call begins again behind its handler, or fails */
 #define ERESTARTNOHAND 514 /* likewise, but only if no handler ran */
-#define STACK_BYTES \
-    (8ull << 20) /* of a program's first thread; others take as much by themselves */
+#define STACK_BYTES (8ull << 20) /* the default of RLIMIT_STACK */
 #define STACK_END 0x3fff00000000ull
 #define BREAK_BYTES (1ull << 30) /* up to where `brk` may grow */
 

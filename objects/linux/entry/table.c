@@ -39,8 +39,7 @@ const struct call calls[CALLS] = {
     FULL(poll),
     FULL(lseek),
     PARTIAL(mmap, "Maps only regular files, `/dev/zero` and anonymous memory. Addresses from 256 "
-                  "MiB to 64 GiB are not available. `MAP_GROWSDOWN` and `MAP_HUGETLB` are "
-                  "ignored."),
+                  "MiB to 64 GiB are not available. There are no huge pages."),
     FULL(mprotect),
     FULL(munmap),
     PARTIAL(brk, "The heap grows to 1 GiB at most."),
@@ -60,7 +59,7 @@ const struct call calls[CALLS] = {
     FULL(mremap),
     PARTIAL(msync, "As `fsync`."),
     FULL(mincore),
-    PARTIAL(madvise, "No `MADV_DONTNEED_LOCKED`, `MADV_COLLAPSE` or `MADV_HWPOISON`."),
+    PARTIAL(madvise, "No `MADV_COLLAPSE` or `MADV_HWPOISON`."),
     PARTIAL(shmget, "No `SHM_HUGETLB`."),
     FULL(shmat),
     FULL(shmctl),
@@ -195,10 +194,9 @@ const struct call calls[CALLS] = {
     FULL(sched_get_priority_max),
     FULL(sched_get_priority_min),
     FULL(sched_rr_get_interval),
-    PARTIAL(mlock, "`RLIMIT_MEMLOCK` is checked for each call, not for the total. Memory is "
-                   "never swapped out."),
+    FULL(mlock),
     FULL(munlock),
-    PARTIAL(mlockall, "Checks its arguments, but does not fault pages in."),
+    FULL(mlockall),
     FULL(munlockall),
     ABSENT(vhangup),
     ABSENT(modify_ldt),
@@ -210,10 +208,9 @@ const struct call calls[CALLS] = {
                    "`PR_SET_THP_DISABLE` are stored without effect."),
     PARTIAL(arch_prctl, "Only the FS and GS bases."),
     PARTIAL(adjtimex, "Only reads. The clock is reported as unsynchronized."),
-    PARTIAL(setrlimit, "`RLIMIT_STACK` (always 8 MiB), `RLIMIT_CORE`, `RLIMIT_RSS`, "
-                       "`RLIMIT_RTPRIO` and `RLIMIT_RTTIME` have no effect. `RLIMIT_DATA` limits "
-                       "only `brk`. A process has at most 4,096 file descriptors, whatever "
-                       "`RLIMIT_NOFILE` says."),
+    PARTIAL(setrlimit, "`RLIMIT_CORE`, `RLIMIT_RSS`, `RLIMIT_RTPRIO` and `RLIMIT_RTTIME` have no "
+                       "effect. `RLIMIT_DATA` does not limit `mprotect`. A process has at most "
+                       "4,096 file descriptors, whatever `RLIMIT_NOFILE` says."),
     FULL(chroot),
     PARTIAL(sync, "As `fsync`."),
     ABSENT(acct),
@@ -306,9 +303,8 @@ const struct call calls[CALLS] = {
     ABSENT(add_key),
     ABSENT(request_key),
     ABSENT(keyctl),
-    PARTIAL(ioprio_set, "The priority is stored without effect. `IOPRIO_WHO_PGRP` and "
-                        "`IOPRIO_WHO_USER` mean the caller."),
-    PARTIAL(ioprio_get, "`IOPRIO_WHO_PGRP` and `IOPRIO_WHO_USER` mean the caller."),
+    PARTIAL(ioprio_set, "The priority is stored without effect, for a whole process."),
+    FULL(ioprio_get),
     FULL(inotify_init),
     FULL(inotify_add_watch),
     FULL(inotify_rm_watch),
@@ -335,7 +331,7 @@ const struct call calls[CALLS] = {
     FULL(splice),
     FULL(tee),
     PARTIAL(sync_file_range, "As `fsync`."),
-    PARTIAL(vmsplice, "`SPLICE_F_NONBLOCK` is ignored."),
+    FULL(vmsplice),
     ABSENT(move_pages),
     FULL(utimensat),
     FULL(epoll_pwait),
@@ -385,10 +381,10 @@ const struct call calls[CALLS] = {
     PARTIAL(execveat, "As `execve`."),
     ABSENT(userfaultfd),
     PARTIAL(membarrier, "No commands for `rseq`."),
-    PARTIAL(mlock2, "As `mlock`."),
+    FULL(mlock2),
     FULL(copy_file_range),
-    PARTIAL(preadv2, "`RWF_NOWAIT` is ignored."),
-    PARTIAL(pwritev2, "`RWF_NOWAIT` is ignored."),
+    FULL(preadv2),
+    FULL(pwritev2),
     ABSENT(pkey_mprotect),
     ABSENT(pkey_alloc),
     ABSENT(pkey_free),

@@ -215,7 +215,7 @@ int64_t linux_pwritev(int number, uint64_t pieces, int count, uint64_t position)
     return each_at(number, pieces, count, position, true);
 }
 
-/* Only RWF_APPEND has an effect. */
+/* The first three ask for nothing that files in memory lack. */
 #define KNOWN_FLAGS (RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)
 
 /* Position -1: the file's own. */
@@ -225,6 +225,7 @@ int64_t linux_preadv2(int number, uint64_t pieces, int count, int64_t position, 
     (void)high;
     if ((flags & ~KNOWN_FLAGS) != 0)
         return -EOPNOTSUPP;
+    task_current()->record.must_not_wait = (flags & RWF_NOWAIT) != 0;
     return position == -1 ? linux_readv(number, pieces, count)
                           : linux_preadv(number, pieces, count, (uint64_t)position);
 }
@@ -235,6 +236,7 @@ int64_t linux_pwritev2(int number, uint64_t pieces, int count, int64_t position,
     (void)high;
     if ((flags & ~KNOWN_FLAGS) != 0)
         return -EOPNOTSUPP;
+    task_current()->record.must_not_wait = (flags & RWF_NOWAIT) != 0;
     struct file *file = (flags & RWF_APPEND) != 0 ? with_content(number) : NULL;
     if (file != NULL && position == -1)
         file->position = file->node->bytes;

@@ -286,6 +286,8 @@ void files_let_go(struct task *task)
 
 int64_t file_wait(struct file *file, const void *what, uint64_t deadline_ns)
 {
+    if (task_current()->record.must_not_wait)
+        return -EAGAIN;
     file_hold(file);
     return task_wait(what, deadline_ns) != 0 ? -ERESTARTSYS : 0;
 }

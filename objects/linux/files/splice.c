@@ -174,6 +174,7 @@ int64_t linux_vmsplice(int number, uint64_t pieces, uint64_t count, unsigned fla
         return -EBADF;
     if ((flags & ~(unsigned)SPLICE_F_ALL) != 0 || count > INT32_MAX)
         return -EINVAL;
+    task_current()->record.must_not_wait = (flags & SPLICE_F_NONBLOCK) != 0;
     return (file->flags & O_ACCMODE) == O_RDONLY ? linux_readv(number, pieces, (int)count)
                                                  : linux_writev(number, pieces, (int)count);
 }

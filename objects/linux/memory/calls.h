@@ -22,6 +22,8 @@ int64_t linux_brk(uint64_t end);
 int64_t linux_msync(uint64_t at, uint64_t bytes, unsigned flags);
 int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice);
 int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told);
+
+/* mlock.c */
 int64_t linux_mlock(uint64_t at, uint64_t bytes);
 int64_t linux_mlock2(uint64_t at, uint64_t bytes, unsigned flags);
 int64_t linux_munlock(uint64_t at, uint64_t bytes);

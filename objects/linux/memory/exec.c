@@ -130,10 +130,10 @@ static void name_process(struct process *process, const struct loading *loading)
 {
     if (node_path(loading->node, process->program, sizeof process->program) == 0)
         (void)snprintf(process->program, sizeof process->program, "%.255s", loading->program);
-    const char *name = strrchr(loading->program, '/');
+    const char *name = strrchr(loading->path, '/');
     memset(process->name, 0, sizeof process->name);
     (void)snprintf(process->name, sizeof process->name, "%.15s",
-                   name == NULL ? loading->program : name + 1);
+                   name == NULL ? loading->path : name + 1);
 }
 
 /* Into the process's new space, which was entered. */
@@ -145,7 +145,8 @@ static int64_t fill_space(struct process *process, struct loading *loading,
     int64_t error = image_map(process->space, loading->node, PIE_FIRST, program);
     if (error == 0 && loading->loader != NULL)
         error = image_map(process->space, loading->loader, LOADER_FIRST, loader);
-    int64_t stack = error != 0 ? error : stack_make(process, start);
+    int64_t stack =
+        error != 0 ? error : stack_make(process, start, image_executes_stack(loading->node));
     if (stack < 0)
         return stack;
     process->break_first = process->break_end = program->end;

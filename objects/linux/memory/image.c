@@ -67,6 +67,16 @@ int64_t image_loader(const struct node *node, char *path, size_t bytes_max)
     return 0;
 }
 
+bool image_executes_stack(const struct node *node)
+{
+    for (unsigned i = header_of(node).e_phnum; i-- > 0;) {
+        const Elf64_Phdr segment = segment_of(node, i);
+        if (segment.p_type == PT_GNU_STACK)
+            return (segment.p_flags & PF_X) != 0;
+    }
+    return false;
+}
+
 /* What follows the file's bytes in their last page reads as zero. */
 static int64_t clear_rest(uint64_t from)
 {

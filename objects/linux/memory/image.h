@@ -2,6 +2,7 @@
 #ifndef OBJECTS_LINUX_MEMORY_IMAGE_H
 #define OBJECTS_LINUX_MEMORY_IMAGE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -19,6 +20,9 @@ int64_t image_check(const struct node *node);
 
 /* The program that is to load this one; an empty path: none. 0, or -ENOEXEC. */
 int64_t image_loader(const struct node *node, char *path, size_t bytes_max);
+
+/* Whether PT_GNU_STACK asks for an executable stack. */
+bool image_executes_stack(const struct node *node);
 
 /* Into a space that was entered, at `from` if the program may stand anywhere. 0; -ENOMEM;
  * -EINVAL: it contradicts itself. */

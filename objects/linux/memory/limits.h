@@ -34,6 +34,9 @@
 /* The OOM killer looks at users, not at processes, unless one process has 1/4 of all memory. */
 #define OOM_LARGE_SHARE 4
 
+#define STACK_FIRST_BYTES (128u << 10) /* of a new stack, below its arguments, as on Linux */
+#define STACK_GAP_BYTES (1u << 20)     /* stay free below a stack: Linux's stack_guard_gap */
+
 #define ARGUMENTS_BYTES_MAX (2u << 20)  /* with a pointer each: a quarter of the stack */
 #define ARGUMENT_BYTES_MAX (128u << 10) /* of one, as on Linux */
 #define SCRIPTS_MAX 5                   /* that name each other as their programs, as on Linux */

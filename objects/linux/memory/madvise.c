@@ -9,6 +9,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
 #include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/mlock.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
@@ -40,8 +41,12 @@ int64_t linux_msync(uint64_t at, uint64_t bytes, unsigned flags)
     if (at % PAGE_BYTES != 0 || (flags & ~known) != 0 ||
         (flags & (MS_ASYNC | MS_SYNC)) == (MS_ASYNC | MS_SYNC))
         return -EINVAL;
-    return check_range(at, bytes) != 0 ? -ENOMEM
-                                       : check_mapped(process_current()->space, at, bytes);
+    const struct space *space = process_current()->space;
+    if (check_range(at, bytes) != 0)
+        return -ENOMEM;
+    if ((flags & MS_INVALIDATE) != 0 && mlock_bytes(space, at, at + bytes) > 0)
+        return -EBUSY;
+    return check_mapped(space, at, bytes);
 }
 
 /* --- Advice ----------------------------------------------------------------------------------- */
@@ -82,20 +87,21 @@ static int64_t remove_content(const struct space *space, uint64_t at, uint64_t e
 
 static int64_t set_at_fork(struct space *space, uint64_t at, uint64_t end, enum at_fork at_fork)
 {
-    for (uint64_t next;; at = next) {
-        next = space_piece_of_regions(space, at, end);
-        int64_t error = space_set_at_fork(space, at, next - at, at_fork);
-        if (error != 0 || next == end)
-            return error;
-        (void)pause_for_others();
-    }
+    const struct region_change change = {.sets_at_fork = true, .at_fork = at_fork};
+    return space_change(space, at, end, change);
+}
+
+static bool discards(int advice)
+{
+    return advice == MADV_DONTNEED || advice == MADV_FREE || advice == MADV_REMOVE ||
+           advice == MADV_COLD || advice == MADV_PAGEOUT;
 }
 
 int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
 {
     struct space *space = process_current()->space;
     uint64_t end = at + PAGE_UP(bytes);
-    if (check_range(at, bytes) != 0)
+    if (check_range(at, bytes) != 0 || (discards(advice) && mlock_bytes(space, at, end) > 0))
         return -EINVAL;
     int64_t error = 0;
     switch (advice) {
@@ -107,12 +113,15 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
     case MADV_UNMERGEABLE:
     case MADV_HUGEPAGE:
     case MADV_NOHUGEPAGE:
-    case MADV_DONTDUMP:
-    case MADV_DODUMP:
     case MADV_COLD:
     case MADV_PAGEOUT:
         break;
+    case MADV_DONTDUMP:
+        return space_change(space, at, end, (struct region_change){.set = REGION_NO_DUMP});
+    case MADV_DODUMP:
+        return space_change(space, at, end, (struct region_change){.cleared = REGION_NO_DUMP});
     case MADV_DONTNEED:
+    case MADV_DONTNEED_LOCKED:
         space_forget_in_pieces(space, at, end);
         break;
     case MADV_FREE:
@@ -162,58 +171,5 @@ int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told)
         if (!program_give(told, &is_there, sizeof is_there))
             return -EFAULT;
     }
-    return 0;
-}
-
-/* --- Locks: all memory stays where it is ------------------------------------------------------ */
-
-static int64_t may_lock(uint64_t bytes)
-{
-    uint64_t most = process_limit(process_current(), RLIMIT_MEMLOCK);
-    if (identity_can(identity_current(), CAP_IPC_LOCK) || bytes == 0)
-        return 0;
-    return most == 0 ? -EPERM : bytes > most ? -ENOMEM : 0;
-}
-
-int64_t linux_mlock2(uint64_t at, uint64_t bytes, unsigned flags)
-{
-    struct space *space = process_current()->space;
-    uint64_t first = at & ~(PAGE_BYTES - 1);
-    bytes += at - first;
-    if ((flags & ~(unsigned)MLOCK_ONFAULT) != 0)
-        return -EINVAL;
-    if (check_range(first, bytes) != 0)
-        return -ENOMEM;
-    int64_t error = may_lock(bytes);
-    if (error == 0)
-        error = check_mapped(space, first, bytes);
-    if (error != 0 || flags != 0)
-        return error;
-    return space_populate(space, first, first + PAGE_UP(bytes), false) ? 0 : -ENOMEM;
-}
-
-int64_t linux_mlock(uint64_t at, uint64_t bytes)
-{
-    return linux_mlock2(at, bytes, 0);
-}
-
-int64_t linux_munlock(uint64_t at, uint64_t bytes)
-{
-    uint64_t first = at & ~(PAGE_BYTES - 1);
-    bytes += at - first;
-    return check_range(first, bytes) != 0 ? -ENOMEM
-                                          : check_mapped(process_current()->space, first, bytes);
-}
-
-int64_t linux_mlockall(unsigned flags)
-{
-    const unsigned known = MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT;
-    if (flags == 0 || flags == MCL_ONFAULT || (flags & ~known) != 0)
-        return -EINVAL;
-    return may_lock((flags & MCL_CURRENT) != 0 ? space_bytes(process_current()->space) : 1);
-}
-
-int64_t linux_munlockall(void)
-{
     return 0;
 }

@@ -10,6 +10,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/memory/mlock.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
@@ -51,10 +52,36 @@ static int64_t check_file(const struct file *file, unsigned protection, bool sha
     return file->kind == &file_regular || file->kind == device_of(ZEROS) ? 0 : -ENODEV;
 }
 
-static bool has_room(const struct process *process, uint64_t bytes)
+/* What RLIMIT_DATA counts. */
+static bool is_data(const struct region *region)
 {
-    return bytes <= STACK_END &&
-           space_bytes(process->space) + PAGE_UP(bytes) <= process_limit(process, RLIMIT_AS);
+    return !region->shared && (region->rights & PROT_WRITE) != 0 &&
+           (region->flags & REGION_GROWS_DOWN) == 0;
+}
+
+static bool fits_data_limit(const struct process *process, uint64_t bytes)
+{
+    /* A soft limit of 0 only stops brk(2), which Valgrind relies on. */
+    const uint64_t *limits = process->limits[RLIMIT_DATA], most = limits[limits[0] == 0];
+    if (most == UINT64_MAX)
+        return true;
+    for (const struct region *region = space_region(process->space, 0); region != NULL;
+         region = region->next)
+        bytes += is_data(region) ? region->end - region->first : 0;
+    return bytes <= most;
+}
+
+/* Whether the limits allow so many more bytes of `what`: 0, -ENOMEM or -EAGAIN. */
+static int64_t check_limits(const struct process *process, const struct region *what,
+                            uint64_t bytes)
+{
+    if (bytes > STACK_END)
+        return -ENOMEM;
+    bytes = PAGE_UP(bytes);
+    if ((what->flags & REGION_LOCKED) != 0 && !mlock_has_room(bytes))
+        return -EAGAIN;
+    bool fits = space_bytes(process->space) + bytes <= process_limit(process, RLIMIT_AS);
+    return fits && (!is_data(what) || fits_data_limit(process, bytes)) ? 0 : -ENOMEM;
 }
 
 /* No overcommit for a built-in process: a page fault without memory would lose its data. */
@@ -148,9 +175,22 @@ static int64_t check_flags(uint64_t at, uint64_t bytes, unsigned flags, uint64_t
     bool fixed = (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) != 0;
     bool is_known = type == MAP_PRIVATE || type == MAP_SHARED ||
                     (type == MAP_SHARED_VALIDATE && (flags & MAP_ANONYMOUS) == 0);
-    return bytes == 0 || offset % PAGE_BYTES != 0 || (fixed && at % PAGE_BYTES != 0) || !is_known
-               ? -EINVAL
-               : 0;
+    bool is_anonymous = (flags & MAP_ANONYMOUS) != 0;
+    if (bytes == 0 || offset % PAGE_BYTES != 0 || (fixed && at % PAGE_BYTES != 0) || !is_known ||
+        ((flags & MAP_GROWSDOWN) != 0 && (type != MAP_PRIVATE || !is_anonymous)))
+        return -EINVAL;
+    if ((flags & MAP_HUGETLB) != 0) /* as on a Linux with vm.nr_hugepages = 0 */
+        return is_anonymous ? -ENOMEM : -EINVAL;
+    if (type == MAP_SHARED_VALIDATE && (flags & MAP_SYNC) != 0)
+        return -EOPNOTSUPP;
+    return (flags & MAP_LOCKED) != 0 && !mlock_is_permitted() ? -EPERM : 0;
+}
+
+static uint16_t region_flags(const struct space *space, unsigned map_flags)
+{
+    return (uint16_t)(space_future_locks(space) |
+                      ((map_flags & MAP_LOCKED) != 0 ? REGION_LOCKED : 0) |
+                      ((map_flags & MAP_GROWSDOWN) != 0 ? REGION_GROWS_DOWN : 0));
 }
 
 /* Its node: the file's, one of its own for memory that is shared, or none. */
@@ -177,10 +217,11 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
         return -EBADF;
     struct region what = {.rights = protection & ALL_RIGHTS,
                           .shared = (flags & MAP_TYPE) != MAP_PRIVATE,
+                          .flags = region_flags(space, flags),
                           .offset = anonymous ? 0 : offset};
     int64_t error = check_flags(at, bytes, flags, offset);
-    if (error == 0 && !has_room(process, bytes))
-        error = -ENOMEM;
+    if (error == 0)
+        error = check_limits(process, &what, bytes);
     if (error == 0 && file != NULL)
         error = check_file(file, protection, what.shared, bytes, offset);
     if (error == 0 && (flags & MAP_FIXED_NOREPLACE) != 0 && !space_is_free(space, at, bytes))
@@ -199,7 +240,8 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     let_go(what.node);
     if (result > 0 && promised)
         keep_promise((uint64_t)result, bytes);
-    else if (result > 0 && (flags & (MAP_POPULATE | MAP_LOCKED)) != 0)
+    else if (result > 0 &&
+             ((flags & MAP_POPULATE) != 0 || (what.flags & REGION_LOCKS) == REGION_LOCKED))
         (void)space_populate(space, (uint64_t)result, (uint64_t)result + bytes,
                              (protection & PROT_WRITE) != 0);
     return result;
@@ -225,7 +267,7 @@ int64_t linux_mprotect(uint64_t at, uint64_t bytes, unsigned protection)
         return -ENOMEM;
     if ((protection & grows) != 0) { /* the whole stack, which the C library asks for */
         const struct region *region = space_region(space, at);
-        if (protection & PROT_GROWSUP || region == NULL || region->end != STACK_END)
+        if (protection & PROT_GROWSUP || region == NULL || (region->flags & REGION_GROWS_DOWN) == 0)
             return region == NULL || region->first > at ? -ENOMEM : -EINVAL;
         bytes += at - region->first;
         at = region->first;
@@ -306,10 +348,11 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     if (change.bytes > region->end - at)
         return -EFAULT;
     uint64_t more = change.wanted > change.bytes ? change.wanted - change.bytes : 0;
-    if (more > 0 &&
-        (!has_room(process, more) || (is_promised(&what) && !syscall_hooks.may_map(more))))
-        return -ENOMEM;
-    if ((flags & MREMAP_DONTUNMAP) != 0 && !has_room(process, change.wanted))
+    const uint64_t added = (flags & MREMAP_DONTUNMAP) != 0 ? change.wanted : more;
+    error = added > 0 ? check_limits(process, &what, added) : 0;
+    if (error != 0)
+        return error;
+    if (more > 0 && is_promised(&what) && !syscall_hooks.may_map(more))
         return -ENOMEM;
     int64_t result = -ENOMEM;
     if (stays && change.bytes > 0 && space_is_free(space, at + change.bytes, more)) {
@@ -320,6 +363,8 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     }
     if (result > 0 && is_promised(&what))
         keep_promise((uint64_t)result + change.bytes, more);
+    if (result > 0 && (what.flags & REGION_LOCKED) != 0)
+        (void)mlock_populate(space, (uint64_t)result, (uint64_t)result + change.wanted);
     return result;
 }
 
@@ -327,11 +372,12 @@ int64_t linux_brk(uint64_t end)
 {
     struct process *process = process_current();
     uint64_t before = PAGE_UP(process->break_end), after = PAGE_UP(end);
-    const struct region what = {.rights = PROT_READ | PROT_WRITE};
+    const struct region what = {.rights = PROT_READ | PROT_WRITE,
+                                .flags = region_flags(process->space, 0)};
     if (end < process->break_first || end > process->break_first + BREAK_BYTES ||
         end - process->break_first > process_limit(process, RLIMIT_DATA))
         return (int64_t)process->break_end;
-    if (after > before && (!has_room(process, after - before) ||
+    if (after > before && (check_limits(process, &what, after - before) != 0 ||
                            !space_is_free(process->space, before, after - before) ||
                            (is_promised(&what) && !syscall_hooks.may_map(after - before)) ||
                            space_map(process->space, before, after - before, true, &what) < 0))
@@ -341,5 +387,7 @@ int64_t linux_brk(uint64_t end)
     if (after < before && unmap(after, before - after) != 0)
         return (int64_t)process->break_end;
     process->break_end = end;
+    if ((what.flags & REGION_LOCKED) != 0)
+        (void)mlock_populate(process->space, before, after);
     return (int64_t)end;
 }

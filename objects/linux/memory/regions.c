@@ -194,6 +194,12 @@ static void measure_way(struct region *part, const struct region *region)
     measure(part);
 }
 
+void regions_set_first(struct regions *regions, struct region *region, uint64_t first)
+{
+    region->first = first;
+    measure_way(regions->top, region);
+}
+
 void regions_set_end(struct regions *regions, struct region *region, uint64_t end)
 {
     region->end = end;

@@ -13,11 +13,19 @@ struct node;
 
 enum at_fork { FORK_COPIES, FORK_LEAVES_OUT, FORK_WIPES };
 
+/* Bits of a region's `flags`. */
+#define REGION_LOCKED 1u     /* mlock(2) */
+#define REGION_ON_FAULT 2u   /* ... with MLOCK_ONFAULT */
+#define REGION_GROWS_DOWN 4u /* a stack: an access below it extends it */
+#define REGION_NO_DUMP 8u    /* MADV_DONTDUMP */
+#define REGION_LOCKS (REGION_LOCKED | REGION_ON_FAULT)
+
 struct region {
     struct region *next;
     uint64_t first, end;
     unsigned rights;
-    bool shared;       /* what is written is the file's, and others see it */
+    bool shared; /* what is written is the file's, and others see it */
+    uint16_t flags;
     struct node *node; /* NULL: zeros */
     uint64_t offset;   /* in the file, of `first`; 0 if there is none */
     unsigned refused;  /* rights that it cannot get: those of the file as it was opened */
@@ -43,6 +51,8 @@ uint64_t regions_find_gap(const struct regions *regions, uint64_t from, uint64_t
 /* Its addresses are free. */
 void regions_add(struct regions *regions, struct region *region);
 void regions_remove(struct regions *regions, struct region *region);
+/* A lower beginning, down to the previous region. */
+void regions_set_first(struct regions *regions, struct region *region, uint64_t first);
 /* Another end, up to the next region. */
 void regions_set_end(struct regions *regions, struct region *region, uint64_t end);
 

@@ -12,6 +12,7 @@
 #include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/shelves.h"
+#include "objects/linux/memory/stack.h"
 #include "objects/linux/memory/tables.h"
 
 /* Programs that stand at fixed addresses stand below the world's own memory, all others above where
@@ -27,7 +28,8 @@ struct space {
     uint64_t bytes; /* of all regions */
     uint64_t users; /* processes */
     uint64_t was_cleared;
-    uint64_t reserved[3];
+    uint64_t future_locks;
+    uint64_t reserved[2];
 };
 
 static struct space *entered, *spaces;
@@ -43,6 +45,11 @@ void space_enter(struct space *space)
 struct space *space_entered(void)
 {
     return entered;
+}
+
+struct space *spaces_next(const struct space *previous)
+{
+    return previous == NULL ? spaces : previous->next;
 }
 
 /* --- Regions ---------------------------------------------------------------------------------- */
@@ -102,6 +109,7 @@ static bool continues(const struct region *region, const struct region *next)
     return region->end == next->first && region->rights == next->rights &&
            region->shared == next->shared && region->node == next->node &&
            region->refused == next->refused && region->at_fork == next->at_fork &&
+           region->flags == next->flags &&
            (region->node == NULL || region->offset + (region->end - region->first) == next->offset);
 }
 
@@ -205,20 +213,33 @@ int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned
     return 0;
 }
 
-int64_t space_set_at_fork(struct space *space, uint64_t at, uint64_t bytes, enum at_fork at_fork)
+int64_t space_change(struct space *space, uint64_t at, uint64_t end, struct region_change change)
 {
-    for (uint64_t end = at + PAGE_UP(bytes); at < end;) {
+    for (unsigned count = 1; at < end; count++) {
         struct region *region = cut_out(space, at, end);
         if (region == NULL)
             return -ENOMEM;
         uint64_t first = at;
         at = region->end;
-        region->at_fork = at_fork;
+        region->flags = (uint16_t)((region->flags & ~change.cleared) | change.set);
+        region->at_fork = change.sets_at_fork ? change.at_fork : region->at_fork;
         if (at >= end)
             join(space, at);
         join(space, first);
+        if (count % PIECE_REGIONS == 0)
+            (void)pause_for_others();
     }
     return 0;
+}
+
+unsigned space_future_locks(const struct space *space)
+{
+    return (unsigned)space->future_locks;
+}
+
+void space_set_future_locks(struct space *space, unsigned flags)
+{
+    space->future_locks = flags;
 }
 
 void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes)
@@ -393,10 +414,16 @@ static enum outcome make_own(struct space *space, const struct region *region, u
 
 static enum outcome bring(struct space *space, uint64_t address, unsigned wanted)
 {
-    const struct region *region = regions_find(&space->regions, address);
-    if (region == NULL || region->first > address || (region->rights & wanted) == 0)
-        return REFUSED;
+    struct region *region = regions_find(&space->regions, address);
     uint64_t page = address & ~(PAGE_BYTES - 1);
+    if (region == NULL || (region->rights & wanted) == 0)
+        return REFUSED;
+    if (region->first > page) {
+        if (!stack_may_grow(space, region, regions_before(&space->regions, page), page))
+            return REFUSED;
+        space->bytes += region->first - page;
+        regions_set_first(&space->regions, region, page);
+    }
     uint64_t *entry = tables_make_entry(&space->tables, page);
     if (entry == NULL)
         return NO_MEMORY;
@@ -483,6 +510,7 @@ static bool copy_region(struct space *from, struct space *to, const struct regio
     *copy = *region;
     copy->first = at;
     copy->end = end;
+    copy->flags &= (uint16_t)~REGION_LOCKS;
     copy->offset += copy->node == NULL ? 0 : at - region->first;
     use_node(copy->node);
     regions_add(&to->regions, copy);

@@ -46,6 +46,7 @@ bool space_populate(struct space *space, uint64_t at, uint64_t end, bool writes)
 /* The personality, and the programs that run next, see this space; NULL: as before. */
 void space_enter(struct space *space);
 struct space *space_entered(void);
+struct space *spaces_next(const struct space *previous);
 
 /* `at` 0: anywhere; else there if that is free, or, if `fixed`, in place of what is there. Takes
  * one use of the region's node. An address, or -ENOMEM. */
@@ -57,7 +58,17 @@ int64_t space_unmap(struct space *space, uint64_t at, uint64_t bytes);
 /* For all regions from `at` on, up to a gap. 0; -ENOMEM: there is one, or there would be too many
  * regions; -EACCES: a file's region refuses these rights. */
 int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned rights);
-int64_t space_set_at_fork(struct space *space, uint64_t at, uint64_t bytes, enum at_fork at_fork);
+/* What a region loses and gains. */
+struct region_change {
+    unsigned cleared, set; /* of its flags */
+    bool sets_at_fork;
+    enum at_fork at_fork;
+};
+/* Likewise, piece by piece. */
+int64_t space_change(struct space *space, uint64_t at, uint64_t end, struct region_change change);
+/* The REGION_LOCKS of mappings to come (MCL_FUTURE). A fork does not inherit them. */
+unsigned space_future_locks(const struct space *space);
+void space_set_future_locks(struct space *space, unsigned flags);
 /* Pages without a file read as zero again, others as the file. */
 void space_forget_pages(struct space *space, uint64_t at, uint64_t bytes);
 /* The pages of a stretch go to another one, which has the same kind of region. Others run between

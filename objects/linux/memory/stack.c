@@ -8,11 +8,13 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/vdso.h"
 
 #define TICKS_A_SECOND 100
+#define SIGNAL_FRAME_BYTES_MAX 3584 /* process/handlers.c, with red zone and alignment */
 #define PLATFORM "x86_64"
 
 static uint64_t features(void)
@@ -77,13 +79,15 @@ static uint64_t arguments_bytes(const struct start *start)
     return (uint64_t)(text - start->texts.text);
 }
 
-int64_t stack_make(struct process *process, const struct start *start)
+int64_t stack_make(struct process *process, const struct start *start, bool is_executable)
 {
-    const struct region stack = {.rights = PROT_READ | PROT_WRITE};
+    const struct region stack = {.rights = PROT_READ | PROT_WRITE | (is_executable ? PROT_EXEC : 0),
+                                 .flags = REGION_GROWS_DOWN};
+    const uint64_t bytes =
+        PAGE_UP(start->texts.bytes + start->texts.count * sizeof(uint64_t)) + STACK_FIRST_BYTES;
     const struct identity *identity = &process->identity;
     uint64_t vdso = vdso_map(process->space);
-    if (vdso == 0 ||
-        space_map(process->space, STACK_END - STACK_BYTES, STACK_BYTES, true, &stack) < 0)
+    if (vdso == 0 || space_map(process->space, STACK_END - bytes, bytes, true, &stack) < 0)
         return -ENOMEM;
     uint8_t random[16];
     abi_entropy(random, sizeof random);
@@ -96,6 +100,7 @@ int64_t stack_make(struct process *process, const struct start *start)
                   identity->groups[REAL] != identity->groups[EFFECTIVE];
     const uint64_t facts[][2] = {
         {AT_SYSINFO_EHDR, vdso},
+        {AT_MINSIGSTKSZ, SIGNAL_FRAME_BYTES_MAX},
         {AT_HWCAP, features()},
         {AT_PAGESZ, PAGE_BYTES},
         {AT_CLKTCK, TICKS_A_SECOND},
@@ -127,4 +132,19 @@ int64_t stack_make(struct process *process, const struct start *start)
     process->arguments[1] = process->environment[0] = texts + arguments_bytes(start);
     process->environment[1] = texts + start->texts.bytes;
     return writer.failed ? -ENOMEM : (int64_t)first;
+}
+
+bool stack_may_grow(const struct space *space, const struct region *stack,
+                    const struct region *below, uint64_t page)
+{
+    const struct process *process = process_current();
+    const uint64_t more = stack->first - page;
+    if ((stack->flags & REGION_GROWS_DOWN) == 0 || process == NULL || process->space != space)
+        return false;
+    if (below != NULL && below->rights != 0 && (below->flags & REGION_GROWS_DOWN) == 0 &&
+        page - below->end < STACK_GAP_BYTES)
+        return false;
+    return space_is_for_programs(page, more) &&
+           stack->end - page <= process_limit(process, RLIMIT_STACK) &&
+           space_bytes(space) + more <= process_limit(process, RLIMIT_AS);
 }

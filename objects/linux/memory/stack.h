@@ -1,4 +1,4 @@
-/* What a program finds on its stack when it begins. */
+/* What a program finds on its stack when it begins, and how far a stack grows. */
 #ifndef OBJECTS_LINUX_MEMORY_STACK_H
 #define OBJECTS_LINUX_MEMORY_STACK_H
 
@@ -8,6 +8,7 @@
 #include "objects/linux/memory/texts.h"
 
 struct process;
+struct region;
 
 struct start {
     const char *path; /* of the program, as it was named */
@@ -18,6 +19,11 @@ struct start {
 
 /* Maps a stack into the process's space, which was entered, fills it and tells the process where its
  * texts stand there. The address that the stack begins with, or -ENOMEM. */
-int64_t stack_make(struct process *process, const struct start *start);
+int64_t stack_make(struct process *process, const struct start *start, bool is_executable);
+
+/* Whether the current task extends `stack` down to `page` by touching that. `below` is the region
+ * before it, or NULL. */
+bool stack_may_grow(const struct space *space, const struct region *stack,
+                    const struct region *below, uint64_t page);
 
 #endif

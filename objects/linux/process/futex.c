@@ -189,22 +189,26 @@ static int64_t lock(uint64_t word, const struct futex_key *key, bool waits, uint
     return owner == 0 ? 0 : wait(key, deadline_ns, FUTEX_BITSET_MATCH_ANY);
 }
 
-/* Who waits longest has it from now on. */
-static int64_t unlock(uint64_t word, const struct futex_key *key)
+/* The task that has waited longest owns it from now on. `marks` go into the word. */
+static int64_t hand_over(uint64_t word, const struct futex_key *key, uint32_t marks)
 {
-    uint32_t value;
-    if (!program_take(&value, word, sizeof value))
-        return -EFAULT;
-    if ((value & FUTEX_TID_MASK) != (uint32_t)task_current()->id)
-        return -EPERM;
     struct task *next = next_of(NULL, key);
-    value = next == NULL ? 0 : (uint32_t)next->id;
+    uint32_t value = marks | (next == NULL ? 0 : (uint32_t)next->id);
     if (next != NULL && next_of(next, key) != NULL)
         value |= FUTEX_WAITERS;
     if (!program_give(word, &value, sizeof value))
         return -EFAULT;
     (void)wake(key, 1, FUTEX_BITSET_MATCH_ANY);
     return 0;
+}
+
+static int64_t unlock(uint64_t word, const struct futex_key *key)
+{
+    uint32_t value;
+    if (!program_take(&value, word, sizeof value))
+        return -EFAULT;
+    return (value & FUTEX_TID_MASK) == (uint32_t)task_current()->id ? hand_over(word, key, 0)
+                                                                    : -EPERM;
 }
 
 /* --- Ends ------------------------------------------------------------------------------------- */
@@ -227,7 +231,10 @@ static void leave_lock(const struct task *task, uint64_t word, bool has_heir, bo
     if ((value & FUTEX_TID_MASK) != (uint32_t)task->id)
         return;
     value = (value & FUTEX_WAITERS) | FUTEX_OWNER_DIED;
-    if (program_give(word, &value, sizeof value) && !has_heir && (value & FUTEX_WAITERS) != 0)
+    struct futex_key key;
+    if (has_heir && find_key(word, false, &key))
+        (void)hand_over(word, &key, FUTEX_OWNER_DIED);
+    else if (program_give(word, &value, sizeof value) && (value & FUTEX_WAITERS) != 0)
         wake_one(word);
 }
 

@@ -1,39 +1,9 @@
-/* Who reads and writes first, and where tasks compute: there is one processor. */
+/* Where tasks compute: there is one processor. */
 #include <asm-generic/errno.h>
-#include <linux/ioprio.h>
 #include <linux/membarrier.h>
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
-
-/* A class in the upper bits, and a level in it. Of processes only. */
-int64_t linux_ioprio_set(int which, int id, int priority)
-{
-    int class = priority >> IOPRIO_CLASS_SHIFT, level = priority & 0x1fff;
-    const struct task *task = id == 0 ? task_current() : task_of(id);
-    if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER || class < 0 ||
-        class > IOPRIO_CLASS_IDLE || (class == IOPRIO_CLASS_NONE ? level != 0 : level > 7))
-        return -EINVAL;
-    if (class == IOPRIO_CLASS_RT && !identity_can(identity_current(), CAP_SYS_ADMIN) &&
-        !identity_can(identity_current(), CAP_SYS_NICE))
-        return -EPERM;
-    if (which == IOPRIO_WHO_PROCESS && task == NULL)
-        return -ESRCH;
-    if (which == IOPRIO_WHO_PROCESS && !scheduling_may_change(&task->identity))
-        return -EPERM;
-    (which == IOPRIO_WHO_PROCESS ? task->process : process_current())->io_priority = priority;
-    return 0;
-}
-
-int64_t linux_ioprio_get(int which, int id)
-{
-    const struct task *task = id == 0 ? task_current() : task_of(id);
-    if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER)
-        return -EINVAL;
-    return which == IOPRIO_WHO_PROCESS && task == NULL
-               ? -ESRCH
-               : (which == IOPRIO_WHO_PROCESS ? task->process : process_current())->io_priority;
-}
 
 static int64_t check_task(int id)
 {

@@ -2,6 +2,7 @@
  * to children as on Linux, and all take turns alike. Classes that would come before all others are
  * refused, as in a container. */
 #include <asm-generic/errno.h>
+#include <linux/ioprio.h>
 #include <linux/resource.h>
 #include <linux/sched.h>
 #include <string.h>
@@ -98,6 +99,38 @@ int64_t linux_getpriority(int which, int id)
     for (struct meant meant = {0}; next_meant(&meant, which, id);) {
         int told = NICE_MAX + 1 - meant.scheduling->nice;
         best = told > best ? told : best;
+    }
+    return best;
+}
+
+/* A class in the upper bits, and a level in it. */
+int64_t linux_ioprio_set(int which, int id, int priority)
+{
+    int class = priority >> IOPRIO_CLASS_SHIFT, level = priority & 0x1fff;
+    if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER || class < 0 ||
+        class > IOPRIO_CLASS_IDLE || (class == IOPRIO_CLASS_NONE ? level != 0 : level > 7))
+        return -EINVAL;
+    if (class == IOPRIO_CLASS_RT && !identity_can(identity_current(), CAP_SYS_ADMIN) &&
+        !identity_can(identity_current(), CAP_SYS_NICE))
+        return -EPERM;
+    int64_t result = -ESRCH;
+    for (struct meant meant = {0}; next_meant(&meant, which - IOPRIO_WHO_PROCESS, id); result = 0) {
+        if (!scheduling_may_change(meant.identity))
+            return -EPERM;
+        meant.process->io_priority = priority;
+    }
+    return result;
+}
+
+/* Of several, the highest one that was set. */
+int64_t linux_ioprio_get(int which, int id)
+{
+    int64_t best = -ESRCH;
+    if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER)
+        return -EINVAL;
+    for (struct meant meant = {0}; next_meant(&meant, which - IOPRIO_WHO_PROCESS, id);) {
+        int priority = meant.process->io_priority;
+        best = best <= 0 || (priority != 0 && priority < best) ? priority : best;
     }
     return best;
 }

@@ -148,7 +148,8 @@ struct call_record {
     uint64_t passed;      /* ... of them those that the call, made again, has skipped */
     uint32_t proc_listed, proc_removed; /* work spent on directories of /proc (procfs/limits.h) */
     uint64_t call;                      /* its number plus 1; 0: the task is in none */
-    uint64_t reserved[6];
+    bool must_not_wait;                 /* for a file, as with RWF_NOWAIT */
+    uint64_t reserved[5];
 };
 
 /* The session (objects/session) for which a task works; the layer above sets it. Zeros: none. */

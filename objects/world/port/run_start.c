@@ -186,7 +186,8 @@ static const char *sentence_of(int64_t error)
     case -ENOTDIR:
         return "the folder where it shall begin is not there";
     case -ENOMEM:
-        return "the world's memory is full";
+        return "the world's memory is full, or it has fixed addresses above 256 MiB (link it as "
+               "PIE)";
     case -E2BIG:
         return "its arguments are too long";
     case -ESRCH:

@@ -1,0 +1,19 @@
+/* Locked memory, as in mlock(2). No page is ever swapped out, so a lock faults its pages in, counts
+ * against RLIMIT_MEMLOCK, and keeps madvise(2) from discarding them. */
+#ifndef OBJECTS_LINUX_MEMORY_MLOCK_H
+#define OBJECTS_LINUX_MEMORY_MLOCK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct space;
+
+/* How many bytes of the range are locked. O(regions in it). */
+uint64_t mlock_bytes(const struct space *space, uint64_t at, uint64_t end);
+/* Whether the current process may lock anything, and so many bytes more. */
+bool mlock_is_permitted(void);
+bool mlock_has_room(uint64_t bytes);
+/* Faults in what is locked in the range, while others run. False: some page could not be had. */
+bool mlock_populate(struct space *space, uint64_t at, uint64_t end);
+
+#endif

@@ -1,0 +1,35 @@
+/* Earlier layouts of struct region, and their conversions (objects/core/state.h). */
+#include <string.h>
+
+#include "objects/core/state.h"
+#include "objects/linux/entry/common.h"
+#include "objects/linux/memory/space.h"
+
+struct region_before_7 {
+    struct region *next;
+    uint64_t first, end;
+    unsigned rights;
+    bool shared;
+    struct node *node;
+    uint64_t offset;
+    unsigned refused;
+    enum at_fork at_fork;
+    struct region *below, *above;
+    uint64_t lowest, highest, gap;
+    uint64_t height;
+};
+
+/* `flags` was padding, which may hold anything. */
+static void convert_regions(struct state_memory *memory)
+{
+    (void)memory;
+    for (struct space *space = spaces_next(NULL); space != NULL; space = spaces_next(space)) {
+        struct region_before_7 old = {.next = (struct region *)space_region(space, 0)};
+        for (struct region *region; (region = old.next) != NULL;) {
+            memcpy(&old, region, sizeof old);
+            region->flags = old.end == STACK_END && old.node == NULL ? REGION_GROWS_DOWN : 0;
+        }
+    }
+}
+
+STATE_CONVERSION(7, region, NULL, convert_regions);
