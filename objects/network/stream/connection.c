@@ -130,7 +130,9 @@ static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf
             connection->unsent == NULL && (last == NULL || (last->next == NULL && last->len == 0));
         bool takes_no_more = connection->snd_wnd < tcp_mss(connection);
         if (stream->closed && stream->as_linux && (has_all || takes_no_more)) {
-            tcp_abort(connection); /* calls on_failed */
+            /* With a FIN in this segment it is in TIME-WAIT, where lwIP calls no on_failed. */
+            stream_free(stream);
+            tcp_abort(connection);
             return ERR_ABRT;
         }
         return ERR_OK;
