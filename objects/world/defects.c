@@ -178,7 +178,7 @@ static void follow_note(void)
 
 void defects_poll(void)
 {
-    if (entry_undos_seen != last_undo()->count)
+    if (entry_was_undone())
         follow_note();
 }
 

@@ -38,7 +38,7 @@ DEFECTS = [
     own("defect_not_undone", "replicate/world/world_defects.c", "    image_undo_open(world->image);\n", "", "defects"),
     own("defect_keeps_registers", "replicate/world/world_defects.c",
         "    memcpy(world->registers, world->record.registers, sizeof world->registers);\n", "", "defects"),
-    # Not found: an undo during a capture. One step captures a whole simulated epoch of ABI 2.
+    # An undo during a capture is left to test_world_one_story: one step captures a simulated epoch.
     own("record_kept_at_step_down", "replicate/world/world.c", "    world->record = world->committed_record;\n    if (segments_changed) {\n        image_refresh_rights(world->image);\n    }\n    /* The clocks",
         "    if (segments_changed) {\n        image_refresh_rights(world->image);\n    }\n    /* The clocks", "deposed"),
     own("registers_not_resumed", "replicate/world/world.c", "    memcpy(world->registers, world->record.registers, sizeof world->registers);\n", "", "mix"),

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "replicate/limits.h"
+#include "replicate/world/world_internal.h"
 #include "tests/unit/support/world_sides.h"
 
 static uint32_t resume_kind_of(struct side *side)
@@ -247,6 +248,37 @@ static void test_world_checks_of_an_earlier_epoch_contradict_nobody(void **state
     world_epoch_committed(host->world, 2);
 }
 
+static void test_world_undo_during_a_capture_keeps_the_closed_epoch(void **state)
+{
+    enum { PAGES = 4 * CAPTURE_STEP_PAGES };
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0], *standby = &sides->side[1];
+    sides_born(sides);
+    const uint64_t heap = side_heap(host), arguments[4] = {heap, 8};
+    uint64_t result;
+    for (uint64_t page = 0; page < PAGES; page++) {
+        assert_true(side_poke(host, heap + page * 4096, "kept", 5));
+    }
+    host->world->freeze_asked = true;
+    sides_pass(sides, 1000);
+    world_tick(host->world);
+    for (uint64_t page = 1; page < PAGES; page += 2) {
+        assert_true(side_poke(host, heap + page * 4096, "lost", 5));
+    }
+    assert_int_equal(world_newest_flight(host->world)->state, FLIGHT_CAPTURING);
+    assert_false(world_undo(host->world, arguments, &result));
+    side_settle(host);
+    sides_commit(sides, host, standby, SIDES_LOG_MAX);
+    for (struct side *side = host; side <= standby; side++) {
+        for (uint64_t page = 0; page < PAGES; page++) {
+            char text[5];
+            const uint64_t offset = heap - ABI_WORLD_BASE + page * 4096;
+            assert_int_equal(image_read(world_image(side->world), offset, text, 5), STATUS_OK);
+            assert_string_equal(text, "kept");
+        }
+    }
+}
+
 /* Programs of such a world need instructions and protections that not each processor has. */
 static void test_world_with_programs_is_taken_by_machines_alone_that_run_them(void **state)
 {
@@ -388,6 +420,7 @@ int main(void)
         TEST(test_world_host_whose_memory_flipped_is_contradicted_and_the_log_goes_on),
         TEST(test_world_host_is_contradicted_where_only_checks_tell),
         TEST(test_world_checks_of_an_earlier_epoch_contradict_nobody),
+        TEST(test_world_undo_during_a_capture_keeps_the_closed_epoch),
         TEST(test_world_with_programs_is_taken_by_machines_alone_that_run_them),
         TEST(test_world_of_a_program_that_is_not_there_is_not_born),
         TEST(test_world_reset_begins_anew_behind_the_epoch),
