@@ -18,6 +18,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/misc/random.h"
+#include "objects/linux/process/load.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/turns.h"
@@ -87,6 +88,7 @@ static uint64_t poll(uint64_t now_ns)
     defects_poll();
     isolation_poll();
     turns_poll(now_ns);
+    load_poll(now_ns);
     renewal_poll();
     renewals_tell();
     if (history_is_new()) {
@@ -164,6 +166,7 @@ __attribute__((no_stack_protector)) _Noreturn void world_main(void)
     (void)snprintf(line, sizeof line, "world %u begins: Linux programs",
                    (unsigned)info->world_number);
     console_log(line);
+    kmsg_print(KERN_NOTICE, "Linux version 6.1.0 (eidolon) #1 Eidolon");
     port_init();
     port_ssh_init();
     threads_run();

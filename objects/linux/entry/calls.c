@@ -11,6 +11,7 @@
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/process/turns.h"
+#include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/stops.h"
 
 /* A task that asks again and again for what another one has to do first lets it run after so many
@@ -52,6 +53,7 @@ static void count(const struct task *task, uint64_t number)
     (void)snprintf(line, sizeof line, "%s called %s (system call %lu), which is not implemented",
                    task->process->program, calls_name(number), number);
     console_log(line);
+    kmsg_print(KERN_NOTICE, "%s", line);
 }
 
 static int64_t answer(linux_call *call, const struct registers *registers)
@@ -97,14 +99,14 @@ static int64_t carry_out(struct task *task, struct registers *registers)
 {
     uint64_t number = registers->rax;
     count(task, number);
+    usage_begin_call(task, number);
     int64_t result = make(task, number, registers);
     while (task->record.again) {
         thread_rest(registers, REST_CALL);
         result = make(task, number, registers);
     }
     task->resumed_ns = 0;
-    task->reads += number == __NR_read;
-    task->writes += number == __NR_write;
+    usage_end_call(task, number, result);
     if (calls_traced)
         trace(task, number, registers, result);
     if (number == __NR_rt_sigreturn) /* to other registers, where rax is what they say */

@@ -9,6 +9,7 @@
 #include "objects/linux/files/calls.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/memory/calls.h"
+#include "objects/linux/misc/kmsg.h"
 #include "objects/linux/misc/random.h"
 #include "objects/linux/misc/uname.h"
 #include "objects/linux/mounts/calls.h"

@@ -100,7 +100,7 @@ const struct call calls[CALLS] = {
     FULL(vfork),
     PARTIAL(execve, "Only x86-64 ELF programs and `#!` scripts. No address randomization."),
     FULL(exit),
-    PARTIAL(wait4, "Resource usage as for `getrusage`."),
+    FULL(wait4),
     FULL(kill),
     FULL(uname),
     FULL(semget),
@@ -138,15 +138,15 @@ const struct call calls[CALLS] = {
     FULL(umask),
     FULL(gettimeofday),
     FULL(getrlimit),
-    PARTIAL(getrusage, "Reports only CPU time, all as user time, and the resident size."),
-    PARTIAL(sysinfo, "Reports only uptime, total and free memory, and the number of threads."),
-    PARTIAL(times, "All CPU time counts as user time."),
+    FULL(getrusage),
+    FULL(sysinfo),
+    FULL(times),
     PARTIAL(ptrace, "No debug registers (hardware breakpoints and watchpoints), "
                     "`PTRACE_SINGLEBLOCK`, or requests and options for checkpointing seccomp and "
                     "rseq. A single step over `rdtsc` also executes the next instruction. Pages "
                     "with `PROT_NONE` cannot be read."),
     FULL(getuid),
-    ABSENT(syslog),
+    PARTIAL(syslog, "There is no console, so its level has no effect."),
     FULL(getgid),
     FULL(setuid),
     FULL(setgid),
@@ -203,9 +203,10 @@ const struct call calls[CALLS] = {
     PARTIAL(pivot_root, "The world's own root stays, like Linux's rootfs: make a mount "
                         "namespace first."),
     ABSENT(_sysctl),
-    PARTIAL(prctl, "Only the name, parent-death signal, dumpable flag, subreaper, "
-                   "`no_new_privs`, capabilities, seccomp and `PR_GET_TID_ADDRESS`. Timer slack and "
-                   "`PR_SET_THP_DISABLE` are stored without effect."),
+    PARTIAL(prctl,
+            "Only the name, parent-death signal, dumpable flag, subreaper, "
+            "`no_new_privs`, capabilities, seccomp and `PR_GET_TID_ADDRESS`. Timer slack and "
+            "`PR_SET_THP_DISABLE` are stored without effect."),
     PARTIAL(arch_prctl, "Only the FS and GS bases."),
     PARTIAL(adjtimex, "Only reads. The clock is reported as unsynchronized."),
     PARTIAL(setrlimit, "`RLIMIT_CORE`, `RLIMIT_RSS`, `RLIMIT_RTPRIO` and `RLIMIT_RTTIME` have no "
@@ -299,7 +300,7 @@ const struct call calls[CALLS] = {
     PARTIAL(mq_notify, "No `SIGEV_THREAD`."),
     FULL(mq_getsetattr),
     ABSENT(kexec_load),
-    PARTIAL(waitid, "Resource usage as for `getrusage`."),
+    FULL(waitid),
     ABSENT(add_key),
     ABSENT(request_key),
     ABSENT(keyctl),

@@ -273,6 +273,8 @@ static int64_t find_change(const struct file *file, uint64_t offset, bool data)
 int64_t linux_lseek(int number, int64_t offset, int from)
 {
     struct file *file = file_of(number);
+    if (file != NULL && file->kind == &file_kmsg)
+        return kmsg_seek(file, offset, from);
     if (file == NULL || !file->kind->seeks)
         return file == NULL ? -EBADF : (file->kind->mode & S_IFMT) == 0 ? 0 : -ESPIPE;
     if (S_ISCHR(file->kind->mode)) /* /dev/null and its like stay where they are */

@@ -101,6 +101,8 @@ const struct file_kind *device_of(uint32_t number)
                                                        [7] = &full_kind,
                                                        [8] = &random_kind,
                                                        [9] = &random_kind};
+    if (number == KMSG_DEVICE)
+        return &file_kmsg;
     if (number >> 8 == 5)
         return number == 0x501 ? &file_terminal : terminal_device(number);
     return number >> 8 == 1 && (number & 255) < 10 ? memory[number & 255] : NULL;

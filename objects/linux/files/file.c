@@ -23,6 +23,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/load.h"
 #include "objects/linux/sockets/socket.h"
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
@@ -33,6 +34,7 @@ struct file *file_new(const struct file_kind *kind, uint32_t flags, void *state)
     if (file != NULL)
         *file = (struct file){
             .kind = kind, .references = 1, .flags = flags, .state = state, .awaited = state};
+    load_counters()->open_files += file != NULL;
     return file;
 }
 
@@ -56,6 +58,7 @@ void file_release(struct file *file)
         node_release(file->node);
     }
     mount_release(file->mount);
+    load_counters()->open_files -= load_counters()->open_files > 0;
     free(file);
 }
 

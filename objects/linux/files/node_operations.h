@@ -31,5 +31,7 @@ const struct node_operations *node_operations_of(const struct node *node);
 
 /* Adds the generated nodes to the tree, unless they are there. */
 void generated_nodes_init(void);
+/* Adds those that a world of an earlier release lacks. */
+void generated_nodes_update(void);
 
 #endif

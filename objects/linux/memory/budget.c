@@ -142,6 +142,11 @@ static void tell_process(struct text *text, const struct process *process)
     text_add(text, "\n");
 }
 
+uint64_t budget_program_frames(void)
+{
+    return frames_used() - own_frames - own_heap_frames() - pages_of_all_files();
+}
+
 void budget_tell(struct text *text)
 {
     const struct process *largest[BUDGET_PROGRAMS_MAX + 1];
@@ -154,7 +159,7 @@ void budget_tell(struct text *text)
         }
     }
     uint64_t files = pages_of_all_files() * PAGE_BYTES, free = frames_free() * PAGE_BYTES;
-    uint64_t programs = (frames_used() - own_frames - own_heap_frames()) * PAGE_BYTES - files;
+    uint64_t programs = budget_program_frames() * PAGE_BYTES;
     uint64_t own = entry_memory_end - ABI_WORLD_BASE - files - programs - free;
     text_add(text, "m %lu %lu %lu %lu %u\n", files, programs, own, free, all);
     for (unsigned i = 0; i < count; i++)

@@ -24,6 +24,9 @@ void budget_add_stack(void);
 /* From the scheduler, when `thread` has ended: such a stack is given back if enough are left. */
 void budget_release_stack(struct thread *thread);
 
+/* Anonymous pages of all programs, with their page tables. */
+uint64_t budget_program_frames(void);
+
 /* For `status`, in bytes. A line `m FILES PROGRAMS OWN FREE PROCESSES`: the first four are all of the
  * world's memory. Then `q ID BYTES NAME` for the BUDGET_PROGRAMS_MAX largest processes, each with the
  * pages of files that it has mapped. NAME is printable ASCII. */

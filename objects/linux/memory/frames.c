@@ -206,6 +206,11 @@ bool frame_is_shared(uint64_t frame)
     return frame_users[number_of(frame)] > 1;
 }
 
+uint32_t frame_user_count(uint64_t frame)
+{
+    return frame_users[number_of(frame)];
+}
+
 bool frame_is_reserved(uint64_t frame)
 {
     return number_of(frame) >= reserve_first();

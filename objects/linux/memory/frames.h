@@ -26,6 +26,7 @@ uint64_t frames_take(uint64_t count);
 uint64_t frames_take_some(uint64_t *count);
 void frame_share(uint64_t frame);
 bool frame_is_shared(uint64_t frame);
+uint32_t frame_user_count(uint64_t frame);
 bool frame_is_reserved(uint64_t frame);
 /* One user less of each. */
 void frames_release(uint64_t first, uint64_t count);

@@ -6,7 +6,9 @@
 #include "objects/core/console.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/misc/kmsg.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/load.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 
@@ -113,6 +115,10 @@ bool oom_kill_one(const struct space *wanting, bool for_file)
                        "no memory is left: process %d, %s, ends, which has %lu MiB", most->id,
                        most->program, space_frames(space) >> 8);
         console_log(line);
+        kmsg_print(KERN_ERR, "Out of memory: Killed process %d (%s) total-vm:%lukB, rss:%llukB",
+                   most->id, most->name, space_bytes(space) / 1024,
+                   space_pages(space) * PAGE_BYTES / 1024);
+        load_counters()->oom_kills++;
     }
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {

@@ -14,6 +14,7 @@
 #include "objects/linux/memory/shelves.h"
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/memory/tables.h"
+#include "objects/linux/process/usage.h"
 
 /* Programs that stand at fixed addresses stand below the world's own memory, all others above where
  * it may reach one day. */
@@ -446,6 +447,8 @@ bool space_fault(struct space *space, uint64_t address, bool writes, bool execut
         outcome = bring(space, address, wanted);
     } while ((outcome == NO_MEMORY || outcome == NO_MEMORY_FOR_FILE) &&
              oom_kill_one(space, outcome == NO_MEMORY_FOR_FILE));
+    if (outcome == DONE)
+        usage_note_fault();
     return outcome == DONE;
 }
 
@@ -662,16 +665,9 @@ uint64_t space_pages(const struct space *space)
     return space->tables.held;
 }
 
-uint64_t space_count(const struct space *space, uint64_t first, uint64_t end, uint64_t *shared)
+const struct tables *space_tables(const struct space *space)
 {
-    uint64_t count = 0;
-    *shared = 0;
-    for (const uint64_t *entry; (entry = tables_next(&space->tables, &first, end)) != NULL;
-         first += PAGE_BYTES) {
-        count++;
-        *shared += frame_is_shared(tables_frame(*entry));
-    }
-    return count;
+    return &space->tables;
 }
 
 uint64_t space_frames(const struct space *space)

@@ -104,8 +104,7 @@ void spaces_forget_file(const struct node *node);
 /* That are mapped, whether there or not. */
 uint64_t space_bytes(const struct space *space);
 uint64_t space_pages(const struct space *space);
-/* That are there between these addresses; *shared: those of them that others use, too. */
-uint64_t space_count(const struct space *space, uint64_t first, uint64_t end, uint64_t *shared);
+const struct tables *space_tables(const struct space *space);
 /* That it uses, with those for its tables and regions. */
 uint64_t space_frames(const struct space *space);
 

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/linux/files/pages.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/load.h"
 #include "objects/linux/process/task.h"
 
 char system_names[2][SYSTEM_NAME_BYTES] = {"world", "(none)"};
@@ -56,8 +58,11 @@ int64_t linux_sysinfo(uint64_t told)
     struct sysinfo info = {.uptime = (int64_t)(timeline_now_ns(TIMELINE_BOOT) / 1000000000u),
                            .totalram = abi_info()->heap_bytes,
                            .freeram = frames_free() * PAGE_BYTES,
+                           .sharedram = pages_of_all_files() * PAGE_BYTES,
                            .mem_unit = 1};
-    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
-        info.procs++;
+    unsigned runnable;
+    info.procs = (uint16_t)load_count_tasks(&runnable);
+    for (unsigned i = 0; i < 3; i++)
+        info.loads[i] = load_averages()[i];
     return program_give(told, &info, sizeof info) ? 0 : -EFAULT;
 }

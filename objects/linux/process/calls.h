@@ -34,6 +34,10 @@ int64_t linux_clone3(uint64_t arguments, uint64_t bytes);
 int64_t linux_fork(void);
 int64_t linux_vfork(void);
 
+/* usage.c */
+int64_t linux_times(uint64_t told);
+int64_t linux_getrusage(int who, uint64_t told);
+
 /* wait.c */
 int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage);
 int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t usage);

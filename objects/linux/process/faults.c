@@ -10,6 +10,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/core.h"
 
 #define DEBUG_TRAP 1
@@ -144,6 +145,13 @@ static void log_end(const struct process *process, int number, const struct regi
                    process->id, process->program, number, registers->rip, fault->address,
                    registers->rsp);
     console_log(line);
+    const struct task *task = task_current();
+    if (fault->vector == PAGE_FAULT && number == SIGSEGV)
+        kmsg_print(KERN_INFO, "%s[%d]: segfault at %lx ip %016lx sp %016lx error %lx", task->name,
+                   task->id, fault->address, registers->rip, registers->rsp, fault->error);
+    else
+        kmsg_print(KERN_INFO, "traps: %s[%d] trap %lu ip:%lx sp:%lx error:%lx", task->name,
+                   task->id, fault->vector, registers->rip, registers->rsp, fault->error);
 }
 
 void entry_on_fault(struct registers *registers)
@@ -152,7 +160,10 @@ void entry_on_fault(struct registers *registers)
     entry_note_progress();
     if (entry_was_undone() && syscall_hooks.undone(UINT64_MAX))
         signals_deliver(registers, -1); /* which ends it */
-    if (bring_page(&fault)) {
+    usage_begin_call(task_current(), USAGE_FAULT);
+    const bool is_brought = bring_page(&fault);
+    usage_end_call(task_current(), USAGE_FAULT, 0);
+    if (is_brought) {
         if (!registers_have_way_back(registers))
             signals_deliver(registers, -1); /* which ends it */
         else if (entry_watch.tick_is_due && thread_yield_is_due())

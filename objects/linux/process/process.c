@@ -14,6 +14,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/process/usage.h"
 #include "objects/linux/terminals/terminal.h"
 #include "objects/linux/tracing/tracee.h"
 
@@ -46,6 +47,11 @@ struct process *processes_next(const struct process *previous)
             return &processes[i];
     }
     return NULL;
+}
+
+unsigned process_index(const struct process *process)
+{
+    return (unsigned)(process - processes);
 }
 
 uint64_t process_cpu_ns(const struct process *process)
@@ -213,6 +219,7 @@ struct process *process_new(struct process *from, struct space *space)
         return NULL;
     }
     process->born_ns = abi_clock();
+    usage_begin_process(process);
     process->end_signal = SIGCHLD;
     process->space = space;
     process->id = process_new_id();
@@ -288,14 +295,8 @@ void process_end(struct process *process, int status)
 void process_reap(struct process *process, bool counts)
 {
     struct process *parent = process_of(process->parent);
-    if (parent != NULL && counts) {
-        parent->children_cpu_ns += process->cpu_ns + process->children_cpu_ns;
-        uint64_t most = process->most_pages > process->children_most_pages
-                            ? process->most_pages
-                            : process->children_most_pages;
-        if (most > parent->children_most_pages)
-            parent->children_most_pages = most;
-    }
+    if (parent != NULL && counts)
+        usage_reap(parent, process);
     cgroup_note_reap(process);
     *process = (struct process){.id = 0}; /* zeros cost no memory */
     census_note_free_process();
@@ -342,7 +343,6 @@ void process_finish(struct process *process)
     alarms_end(process);
     timers_end(process);
     signals_drop(&process->pending);
-    process->most_pages = space_pages(process->space);
     process_set_space(process, NULL);
     leave_tree(process);
     process->ended = true;

@@ -13,8 +13,10 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/load.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
+#include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/stops.h"
 #include "objects/linux/tracing/tracee.h"
 
@@ -67,6 +69,7 @@ void task_enter(struct thread *thread)
     struct task *task = thread->language_state;
     entry_stack = ((uint64_t)thread->stack + thread->stack_bytes) & ~63ull;
     shares_note_turn(thread);
+    load_note_turn();
     if (task == NULL)
         return;
     entered_ns = abi_clock();
@@ -109,6 +112,7 @@ void task_leave(struct thread *thread)
     turns_end(thread, entered_ns, now_ns);
     task->cpu_ns += now_ns - entered_ns;
     entered_ns = now_ns;
+    usage_end_turn(task);
     timers_note_computing(task->process);
 }
 
@@ -121,7 +125,6 @@ void entry_on_tick(struct registers *registers)
 {
     struct task *task = task_current();
     task->registers = registers;
-    task->ticks++;
     thread_yield(); /* also when nobody else waits: alarms and frames are looked at then */
     signals_deliver(registers, -1);
     task_rest(registers);
@@ -261,6 +264,7 @@ struct task *task_new(struct process *process, const struct registers *begins)
         last = &(*last)->next;
     *last = task;
     process->tasks++;
+    usage_begin_task(task);
     return task;
 }
 
@@ -305,6 +309,7 @@ _Noreturn void task_exit(void)
     seccomp_release(task);
     tracees_note_exit(task);
     signals_drop(&task->pending);
+    usage_end_task(task);
     process->cpu_ns += task_cpu_ns(task);
     struct task **link = &process->first;
     while (*link != task)

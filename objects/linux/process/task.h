@@ -118,16 +118,16 @@ struct process {
     bool uses_barriers[2];                    /* as it has said to membarrier */
     /* Part of the world itself: kill(-1) and the OOM killer spare it. See also entry/hooks.h. */
     bool is_builtin;
-    bool tracer_is_privileged; /* it had CAP_SYS_PTRACE when tracing began */
-    bool has_no_cpu_timers;    /* none of its timers that count CPU time is armed */
-    struct cgroup *cgroup;     /* NULL: the root group */
+    bool tracer_is_privileged;     /* it had CAP_SYS_PTRACE when tracing began */
+    bool has_no_cpu_timers;        /* none of its timers that count CPU time is armed */
+    struct cgroup *cgroup;         /* NULL: the root group */
     struct namespaces *namespaces; /* NULL: the first of each kind */
     uint64_t reserved[5];
     uint16_t coredump_filter; /* exclusive or CORE_FILTER_DEFAULT */
     uint8_t stop_signal;      /* by which it has stopped */
     bool dumps_core;
-    bool ends_at_once;     /* SIGKILL came while it was ending */
-    int16_t left_terminal; /* by TIOCNOTTY: that terminal's number plus 1 */
+    bool ends_at_once;                /* SIGKILL came while it was ending */
+    int16_t left_terminal;            /* by TIOCNOTTY: that terminal's number plus 1 */
     struct identity identity;         /* of its first task */
     uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
     struct signal_action actions[SIGNALS];
@@ -194,11 +194,11 @@ struct task {
     uint64_t ticks;       /* how often it was preempted */
     uint64_t fpu_control; /* that it begins with: see fpu_control_of */
     uint64_t reserved[1];
-    uint32_t left_call;   /* see task_call */
-    uint8_t seccomp_mode; /* SECCOMP_MODE_... */
-    bool is_traced;       /* tracing/tracee.h, */
-    uint8_t due_stops;    /* ... likewise */
-    uint8_t mce_policy;   /* PR_MCE_KILL_..., exclusive or the default */
+    uint32_t left_call;      /* see task_call */
+    uint8_t seccomp_mode;    /* SECCOMP_MODE_... */
+    bool is_traced;          /* tracing/tracee.h, */
+    uint8_t due_stops;       /* ... likewise */
+    uint8_t mce_policy;      /* PR_MCE_KILL_..., exclusive or the default */
     struct registers begins; /* what it starts with */
 };
 
@@ -224,6 +224,9 @@ struct process *process_current(void);
 struct process *process_of(int id);
 struct process *processes_next(const struct process *previous);
 struct task *task_of(int id);
+/* For side tables: below THREADS_PROGRAM_MAX and PROCESSES_MAX. */
+unsigned task_index(const struct task *task);
+unsigned process_index(const struct process *process);
 struct task *tasks_next(const struct task *previous);
 /* Below THREADS_PROGRAM_MAX, and the same for as long as the task lives. */
 unsigned task_index(const struct task *task);

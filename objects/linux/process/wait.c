@@ -8,9 +8,8 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/tracee.h"
-
-#define NS_A_TICK 10000000ull
 
 /* A change of state that the caller can wait for. */
 struct change {
@@ -38,7 +37,9 @@ struct signal_info process_info(const struct process *process, int number, int s
 {
     struct signal_info info = wait_info(process->id, process->identity.users[REAL], status);
     info.number = number;
-    info.words[2] = process_cpu_ns(process) / NS_A_TICK;
+    const struct usage usage = usage_of_process(process);
+    info.words[2] = usage.user_ns / NS_A_TICK;
+    info.words[3] = usage.system_ns / NS_A_TICK;
     return info;
 }
 
@@ -122,14 +123,6 @@ static int64_t find_change(int id, unsigned options, struct change *found)
     }
 }
 
-static bool tell_child_usage(const struct process *process, uint64_t at)
-{
-    int64_t usage[18] = {0};
-    if (process != NULL)
-        tell_usage(usage, process_cpu_ns(process) + process->children_cpu_ns, process->most_pages);
-    return at == 0 || program_give(at, usage, sizeof usage);
-}
-
 static void take_change(const struct change *change)
 {
     if (change->tracee != NULL)
@@ -150,7 +143,7 @@ int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage)
     int64_t error = find_change(id, options | WEXITED, &found);
     if (error != 0 || found.id == 0)
         return error;
-    bool is_told = tell_child_usage(found.process, usage) &&
+    bool is_told = usage_give_of_child(found.process, usage) &&
                    (told == 0 || program_give(told, &found.status, sizeof found.status));
     take_change(&found);
     return is_told ? found.id : -EFAULT;
@@ -193,7 +186,7 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
     if (found.id != 0) {
         told = found.tracee != NULL ? tracee_wait_info(found.tracee)
                                     : process_info(found.process, SIGCHLD, found.status);
-        is_told = tell_child_usage(found.process, usage);
+        is_told = usage_give_of_child(found.process, usage);
         if ((options & WNOWAIT) == 0)
             take_change(&found);
     }

@@ -7,6 +7,9 @@
 #define PROC_PART_PAGES 65536 /* that a part of smaps counts before it ends */
 #define PROC_PARTS_A_READ 8   /* more are needed only after a seek far ahead */
 
+#define PROC_STATUS_PAGES 262144   /* of mapped files that status and statm check: 1 GiB */
+#define PROC_MEMINFO_REGIONS 65536 /* of all processes; the size of others counts as committed */
+
 /* A path may lead through thousands of directories, and each is brought up to date on the way. Once
  * a call has done so much, it sees the others as they were last listed. Finding an entry counts 1.
  * That leaves room for the longest useful path: all tasks are new in /proc, and again in task/. */

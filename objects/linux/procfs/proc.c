@@ -1,6 +1,7 @@
 #include "objects/linux/procfs/proc.h"
 
 #include <asm-generic/errno.h>
+#include <linux/fcntl.h>
 #include <linux/poll.h>
 #include <linux/stat.h>
 #include <stdlib.h>
@@ -11,9 +12,11 @@
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/misc/kmsg.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/mounts/calls.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/limits.h"
@@ -37,11 +40,13 @@ static const struct proc_file folders[] = {
     [ALL] = {.mode = S_IFDIR | 0555, .list = list_processes}};
 
 static const struct proc_file none[1];
-static const struct proc_file *const tables[PROC_TABLES] = {[PROC_NONE] = none,
-                                                            [PROC_FOLDERS] = folders,
-                                                            [PROC_PROCESS] = proc_process_files,
-                                                            [PROC_SYSTEM] = proc_system_files,
-                                                            [PROC_NETWORK] = proc_network_files};
+static const struct proc_file *const tables[] = {[PROC_NONE] = none,
+                                                 [PROC_FOLDERS] = folders,
+                                                 [PROC_PROCESS] = proc_process_files,
+                                                 [PROC_SYSTEM] = proc_system_files,
+                                                 [PROC_NETWORK] = proc_network_files,
+                                                 [PROC_SYSCTL] = proc_sysctl_files,
+                                                 [PROC_SYSFS] = proc_sysfs_files};
 
 const struct proc_file *proc_file_of(const struct node *node)
 {
@@ -57,6 +62,28 @@ struct task *proc_task(const struct node *node)
 {
     struct task *task = task_of(node->item != 0 ? node->item : node->owner);
     return task != NULL && task->process->id == node->owner ? task : NULL;
+}
+
+/* Without printf, which would take most of the time of reading smaps. */
+void proc_add_sizes(struct text *text, const char *names, const uint64_t *bytes)
+{
+    enum { NAME_COLUMNS = 16, NUMBER_COLUMNS = 8, LINE_BYTES = 48 };
+    for (char *line; *names != 0 && (line = text_reserve(text, LINE_BYTES)) != NULL;) {
+        const size_t letters = strcspn(names, " ");
+        uint64_t kib = bytes == NULL ? 0 : *bytes++ / 1024;
+        size_t end = NAME_COLUMNS + NUMBER_COLUMNS;
+        for (uint64_t beyond = kib / 100000000; beyond > 0; beyond /= 10)
+            end++;
+        memset(line, ' ', end);
+        memcpy(line, names, letters);
+        line[letters] = ':';
+        memcpy(line + end, " kB\n", sizeof " kB\n");
+        text->bytes += end + strlen(" kB\n");
+        do {
+            line[--end] = (char)('0' + kib % 10);
+        } while ((kib /= 10) > 0);
+        names += letters + (names[letters] != 0);
+    }
 }
 
 /* --- Text that is made when it is read -------------------------------------------------------- */
@@ -313,6 +340,13 @@ uint32_t proc_user_of(const struct process *process)
     return is_owned_by_root(process) ? 0 : process->identity.users[EFFECTIVE];
 }
 
+/* lsof reads from it how the file was opened. */
+static uint32_t mode_of_link(const struct file *file)
+{
+    static const uint32_t rights[4] = {[O_RDONLY] = 0500, [O_WRONLY] = 0300, [O_RDWR] = 0700};
+    return S_IFLNK | (file_is_path(file) ? 0 : rights[file->flags & O_ACCMODE]);
+}
+
 /* For the process as it is now: its ids change, and its own id may have been another's. */
 static void refresh(struct node *node, const struct process *process, int item)
 {
@@ -323,6 +357,10 @@ static void refresh(struct node *node, const struct process *process, int item)
     uint32_t user = is_roots ? 0 : process->identity.users[EFFECTIVE];
     uint32_t group = is_roots ? 0 : process->identity.groups[EFFECTIVE];
     uint32_t mode = is_closed ? file->mode & ~077u : file->mode;
+    if (file->list == proc_list_files && process == process_current())
+        user = identity_current()->users[FOR_FILES];
+    if (file == &folders[PROC_A_FILE])
+        mode = mode_of_link(number_file(process, item));
     if (node->owner == process->id && node->item == item && node->user == user &&
         node->group == group && node->mode == mode)
         return; /* no page is written for nothing */
@@ -362,6 +400,33 @@ void proc_add_files(struct node *folder, enum proc_table table, unsigned first, 
         if (node != NULL && node->owner != owner)
             node->owner = owner; /* it is gone, which its files report as ESRCH */
     }
+}
+
+struct node *proc_make_path(struct node *folder, const char *path, uint32_t mode)
+{
+    struct node *node = folder;
+    while (node != NULL && *path != 0) {
+        char name[NAME_BYTES_MAX + 1] = {0};
+        const size_t bytes = strcspn(path, "/");
+        memcpy(name, path, bytes);
+        path += bytes + (path[bytes] != 0);
+        if (!S_ISDIR(node->mode))
+            return NULL;
+        const struct entry *entry = folder_entry(node, name);
+        node = entry != NULL ? entry->node
+                             : folder_add(node, name, *path == 0 ? mode : S_IFDIR | 0555);
+    }
+    return node != NULL && (node->mode & S_IFMT) == (mode & S_IFMT) ? node : NULL;
+}
+
+void proc_add_path(struct node *folder, const char *path, enum proc_table table, unsigned which,
+                   int item)
+{
+    struct node *node = proc_make_path(folder, path, tables[table][which].mode);
+    if (node == NULL || node->made != 0 || node->bytes != 0)
+        return;
+    node->made = (uint16_t)((unsigned)table << 8 | which);
+    node->item = item;
 }
 
 struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what,
@@ -481,4 +546,17 @@ void generated_nodes_init(void)
     proc_add_files(folder, PROC_FOLDERS, SELF, OWN_TASK + 1, 0, 0);
     proc_add_system(folder);
     folder->made = PROC_FOLDERS << 8 | ALL; /* from now on nobody else makes anything here */
+    generated_nodes_update();
+}
+
+void generated_nodes_update(void)
+{
+    proc_add_sysctl(volume_of_type(VOLUME_PROC)->root);
+    sysfs_add(volume_of_type(VOLUME_SYSTEM)->root);
+    struct node *kmsg =
+        proc_make_path(volume_of_type(VOLUME_DEVICES)->root, "kmsg", file_kmsg.mode);
+    if (kmsg != NULL && kmsg->device == NULL) {
+        kmsg->device = &file_kmsg;
+        kmsg->device_number = KMSG_DEVICE;
+    }
 }

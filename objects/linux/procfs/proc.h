@@ -44,11 +44,21 @@ bool proc_may_look_into(const struct node *node);
 /* The user who owns the process's files: root, if it is not dumpable and not the current one. */
 uint32_t proc_user_of(const struct process *process);
 
-enum proc_table { PROC_NONE, PROC_FOLDERS, PROC_PROCESS, PROC_SYSTEM, PROC_NETWORK, PROC_TABLES };
+enum proc_table {
+    PROC_NONE,
+    PROC_FOLDERS,
+    PROC_PROCESS,
+    PROC_SYSTEM,
+    PROC_NETWORK,
+    PROC_TABLES, /* no table, but running worlds have recorded this value */
+    PROC_SYSCTL,
+    PROC_SYSFS
+};
 
 extern const struct file_kind file_filled;   /* of those with `fill` */
 extern const struct file_kind file_changing; /* of those with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
+extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[];
 
 /* Of PROC_FOLDERS: what stands for a number there. */
 enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE };
@@ -57,7 +67,13 @@ enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE
  * Those that are there get the owner that the process has now. */
 void proc_add_files(struct node *folder, enum proc_table table, unsigned first, unsigned end,
                     int owner, int item);
-/* Likewise an entry that is a number. NULL: there is no memory. */
+/* The node at a path below `folder`, which is made with `mode` if it is missing, as are the
+ * directories on the way. NULL: there is no memory, or `folder` is NULL. */
+struct node *proc_make_path(struct node *folder, const char *path, uint32_t mode);
+/* Likewise a generated file that belongs to no process. */
+void proc_add_path(struct node *folder, const char *path, enum proc_table table, unsigned which,
+                   int item);
+/* As proc_add_files, an entry that is a number. NULL: there is no memory. */
 struct node *proc_add_number(struct node *folder, int number, enum proc_numbered what,
                              const struct process *process, int item);
 /* Entries that are numbers go if `exists` says no. `needed` of them were just added or found. */
@@ -66,6 +82,9 @@ void proc_drop_gone(struct node *folder, unsigned needed, bool (*exists)(const s
 /* Of what a node tells; NULL: it has gone. Of a node for a whole process the task is its first. */
 struct process *proc_process(const struct node *node);
 struct task *proc_task(const struct node *node);
+
+/* A line `NAME: N kB` for each word of `names`, which have 15 letters at most. NULL: zeros. */
+void proc_add_sizes(struct text *text, const char *names, const uint64_t *bytes);
 
 /* proc_process.c */
 void proc_list_task(struct node *folder);
@@ -87,6 +106,7 @@ void proc_list_file_states(struct node *folder);
 extern const struct file_kind file_memory;
 int64_t proc_fill_maps(struct text *text, const struct node *node, uint64_t *next);
 int64_t proc_fill_sizes(struct text *text, const struct node *node, uint64_t *next);
+int64_t proc_fill_rollup(struct text *text, const struct node *node, uint64_t *next);
 /* How soon it ends when memory does, and what it says to that (memory/oom.h). */
 int64_t proc_fill_oom_score(struct text *text, const struct node *node);
 int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node);
@@ -99,5 +119,15 @@ int64_t proc_fill_mountinfo(struct text *text, const struct node *node);
 /* proc_system.c, proc_network.c */
 void proc_add_system(struct node *folder);
 void proc_list_network(struct node *folder);
+
+/* proc_snmp.c */
+int64_t proc_fill_snmp(struct text *text, const struct node *node);
+int64_t proc_fill_sockstat(struct text *text, const struct node *node);
+int64_t proc_fill_netstat(struct text *text, const struct node *node);
+int64_t proc_fill_arp(struct text *text, const struct node *node);
+
+/* proc_sysctl.c, sysfs.c: each adds what is missing below the root of its volume. */
+void proc_add_sysctl(struct node *root);
+void sysfs_add(struct node *root);
 
 #endif

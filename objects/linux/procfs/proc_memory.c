@@ -1,5 +1,6 @@
 /* A process's memory, for others: as a file, and what stands where in it. */
 #include <asm-generic/errno.h>
+#include <linux/oom.h>
 #include <linux/stat.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/procfs/footprint.h"
 #include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 
@@ -70,29 +72,48 @@ static const char *place_name(const struct region *region, char path[PATH_BYTES_
     return bytes > 0 ? path : region->shared ? "/dev/zero (deleted)" : "/memfd: (deleted)";
 }
 
-/* What is not a file's own page has been written, as there is no other place for it. Returns
- * how many pages are there. */
+static uint64_t total(const uint64_t bytes[PAGE_KINDS])
+{
+    return bytes[PAGES_ANONYMOUS] + bytes[PAGES_OF_FILE] + bytes[PAGES_OF_SHMEM];
+}
+
+/* A file's own pages count as clean, as nothing is ever written back. */
+static void add_resident(struct text *text, const struct resident *sum, bool is_rollup)
+{
+    const uint64_t all = total(sum->all), pss = total(sum->proportional);
+    const uint64_t clean = sum->all[PAGES_OF_FILE], shared_clean = sum->shared[PAGES_OF_FILE];
+    const uint64_t shared_dirty = total(sum->shared) - shared_clean;
+    proc_add_sizes(text, "Rss Pss Pss_Dirty",
+                   (uint64_t[]){all, pss, pss - sum->proportional[PAGES_OF_FILE]});
+    if (is_rollup)
+        proc_add_sizes(text, "Pss_Anon Pss_File Pss_Shmem", sum->proportional);
+    proc_add_sizes(text,
+                   "Shared_Clean Shared_Dirty Private_Clean Private_Dirty Referenced Anonymous",
+                   (uint64_t[]){shared_clean, shared_dirty, clean - shared_clean,
+                                all - clean - shared_dirty, all, sum->all[PAGES_ANONYMOUS]});
+    proc_add_sizes(text, "AnonHugePages Shared_Hugetlb Private_Hugetlb Swap SwapPss Locked", NULL);
+}
+
+/* Returns how many pages it has checked. `space` NULL: the region has none. */
 static uint64_t add_sizes(struct text *text, const struct space *space, const struct region *region)
 {
-    const uint64_t kib = PAGE_BYTES / 1024;
-    uint64_t shared, all = space_count(space, region->first, region->end, &shared);
-    uint64_t of_file = region->node != NULL ? shared : 0;
-    const struct {
-        const char *name;
-        uint64_t pages;
-    } sizes[] = {{"Size:", (region->end - region->first) / PAGE_BYTES},
-                 {"KernelPageSize:", 1},
-                 {"Rss:", all},
-                 {"Shared_Clean:", of_file},
-                 {"Shared_Dirty:", shared - of_file},
-                 {"Private_Clean:", 0},
-                 {"Private_Dirty:", all - shared},
-                 {"Anonymous:", all - of_file},
-                 {"AnonHugePages:", 0},
-                 {"Swap:", 0}};
-    for (unsigned i = 0; i < sizeof sizes / sizeof *sizes; i++)
-        text_add(text, "%-16s%8lu kB\n", sizes[i].name, sizes[i].pages * kib);
-    return all;
+    static const char flags[][3] = {"rd", "wr", "ex", "sh", "mr", "mw", "me", "ms", "dc", "wf"};
+    const unsigned set = (region->rights & 7) | (~region->refused & 7) << 4 |
+                         (region->shared ? 0x88u : 0) | (unsigned)region->at_fork << 8;
+    struct resident sum = {0};
+    int64_t budget = INT64_MAX;
+    if (space != NULL)
+        (void)resident_add(&sum, space, region, region->first, &budget);
+    proc_add_sizes(text, "Size KernelPageSize MMUPageSize",
+                   (uint64_t[]){region->end - region->first, PAGE_BYTES, PAGE_BYTES});
+    add_resident(text, &sum, false);
+    text_add(text, "VmFlags: ");
+    for (unsigned i = 0; i < sizeof flags / sizeof *flags; i++) {
+        if ((set >> i & 1) != 0)
+            text_add(text, "%s ", flags[i]);
+    }
+    text_add(text, "\n");
+    return (uint64_t)(INT64_MAX - budget);
 }
 
 /* *next is the address up to which they were told. */
@@ -127,6 +148,9 @@ static int64_t add_regions(struct text *text, const struct node *node, uint64_t 
             pages += add_sizes(text, process->space, region);
     }
     text_add(text, "ffffffffff600000-ffffffffff601000 --xp 00000000 00:00 0%18s[vsyscall]\n", "");
+    const struct region vsyscall = {.end = PAGE_BYTES, .rights = PROT_EXEC, .refused = ~0u};
+    if (with_sizes)
+        (void)add_sizes(text, NULL, &vsyscall);
     return 0;
 }
 
@@ -140,6 +164,34 @@ int64_t proc_fill_sizes(struct text *text, const struct node *node, uint64_t *ne
     return add_regions(text, node, next, true);
 }
 
+/* Until the last part, the sum is kept in the room of the text, which is still empty. */
+int64_t proc_fill_rollup(struct text *text, const struct node *node, uint64_t *next)
+{
+    const struct process *process = proc_process(node);
+    struct resident sum = {0};
+    char *kept = text_reserve(text, sizeof sum);
+    if (kept == NULL || process == NULL || process->space == NULL)
+        return kept == NULL ? -ENOMEM : -ESRCH;
+    if (*next != 0)
+        memcpy(&sum, kept, sizeof sum);
+    int64_t budget = PROC_PART_PAGES / PROC_PARTS_A_READ;
+    for (const struct region *region = space_region(process->space, *next); region != NULL;
+         region = region->next) {
+        const uint64_t at = *next > region->first ? *next : region->first;
+        *next = resident_add(&sum, process->space, region, at, &budget);
+        if (budget <= 0) {
+            memcpy(kept, &sum, sizeof sum);
+            return 1;
+        }
+    }
+    const struct region *first = space_region(process->space, 0);
+    text_add(text, "%08lx-%08lx ---p 00000000 00:00 0 ", first == NULL ? 0 : first->first, *next);
+    text_fill(text, 0, NAME_COLUMN);
+    text_add(text, "[rollup]\n");
+    add_resident(text, &sum, true);
+    return 0;
+}
+
 /* --- Who ends when memory does ---------------------------------------------------------------- */
 
 int64_t proc_fill_oom_score(struct text *text, const struct node *node)
@@ -151,12 +203,21 @@ int64_t proc_fill_oom_score(struct text *text, const struct node *node)
     return 0;
 }
 
+/* The older file, whose values are scaled. */
+static bool is_oom_adj(const struct node *node)
+{
+    return strcmp(proc_file_of(node)->name, "oom_adj") == 0;
+}
+
 int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node)
 {
     const struct process *process = proc_process(node);
     if (process == NULL)
         return -ESRCH;
-    text_add(text, "%d\n", process->oom_score_adj);
+    const int bias = process->oom_score_adj;
+    const int old =
+        bias == OOM_SCORE_ADJ_MAX ? OOM_ADJUST_MAX : bias * OOM_DISABLE / OOM_SCORE_ADJ_MIN;
+    text_add(text, "%d\n", is_oom_adj(node) ? old : bias);
     return 0;
 }
 
@@ -166,6 +227,11 @@ int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size
     char number[16] = {0}, *end;
     memcpy(number, text, bytes < sizeof number ? bytes : sizeof number - 1);
     long bias = strtol(number, &end, 0);
+    if (is_oom_adj(node)) {
+        if (bias < OOM_DISABLE || bias > OOM_ADJUST_MAX)
+            return -EINVAL;
+        bias = bias == OOM_ADJUST_MAX ? OOM_SCORE_ADJ_MAX : bias * OOM_SCORE_ADJ_MIN / OOM_DISABLE;
+    }
     if (end == number || end[strspn(end, " \t\n")] != 0 || bias < OOM_SCORE_ADJ_MIN ||
         bias > OOM_SCORE_ADJ_MAX)
         return -EINVAL;

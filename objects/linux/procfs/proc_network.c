@@ -258,7 +258,12 @@ const struct proc_file proc_network_files[] = {
     {"raw6", S_IFREG | 0444, .fill_part = fill_raw},
     {"if_inet6", S_IFREG | 0444, .fill = fill_addresses6},
     {"route", S_IFREG | 0444, .fill = fill_routes},
-    {"ipv6_route", S_IFREG | 0444, .fill = fill_routes6}};
+    {"ipv6_route", S_IFREG | 0444, .fill = fill_routes6},
+    {"arp", S_IFREG | 0444, .fill = proc_fill_arp},
+    {"netstat", S_IFREG | 0444, .fill = proc_fill_netstat},
+    {"snmp", S_IFREG | 0444, .fill = proc_fill_snmp},
+    {"sockstat", S_IFREG | 0444, .fill = proc_fill_sockstat},
+    {"sockstat6", S_IFREG | 0444, .fill = proc_fill_sockstat}};
 
 void proc_list_network(struct node *folder)
 {

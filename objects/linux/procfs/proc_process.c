@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
+#include "objects/linux/entry/calls.h"
 #include "objects/linux/entry/common.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
@@ -11,12 +12,13 @@
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/process/usage.h"
+#include "objects/linux/procfs/footprint.h"
+#include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/terminals/terminal.h"
 #include "objects/linux/tracing/seccomp.h"
 #include "objects/linux/tracing/tracee.h"
-
-#define NS_A_TICK 10000000ull
 
 /* --- What stands in its memory ---------------------------------------------------------------- */
 
@@ -90,16 +92,6 @@ static uint64_t bytes_of(const struct process *process)
     return process->space == NULL ? 0 : space_bytes(process->space);
 }
 
-static uint64_t data_of(const struct process *process)
-{
-    uint64_t bytes = 0;
-    for (const struct region *region = process->space == NULL ? NULL
-                                                              : space_region(process->space, 0);
-         region != NULL; region = region->next)
-        bytes += region->node == NULL && region->end != STACK_END ? region->end - region->first : 0;
-    return bytes;
-}
-
 static uint64_t pages_of(const struct process *process)
 {
     return process->space == NULL ? 0 : space_pages(process->space);
@@ -113,21 +105,29 @@ static char state_of(const struct process *process, const struct task *task)
         return 't';
     if (process->stopped)
         return 'T';
-    return task == task_current() ? 'R' : 'S';
+    return task == NULL ? 'Z' : task->thread->state == THREAD_RUNNABLE ? 'R' : 'S';
+}
+
+static uint64_t signals_with_action(const struct process *process, bool caught)
+{
+    uint64_t bits = 0;
+    for (unsigned i = 1; i < SIGNALS; i++) {
+        const uint64_t handler = process->actions[i].handler;
+        bits |=
+            (caught ? handler > HANDLER_IGNORE : handler == HANDLER_IGNORE) ? 1ull << (i - 1) : 0;
+    }
+    return bits;
 }
 
 static void add_signals(struct text *text, const struct process *process, const struct task *task)
 {
-    uint64_t ignored = 0, caught = 0;
-    for (unsigned i = 1; i < SIGNALS; i++) {
-        ignored |= process->actions[i].handler == 1 ? 1ull << (i - 1) : 0;
-        caught |= process->actions[i].handler > 1 ? 1ull << (i - 1) : 0;
-    }
     text_add(text,
-             "SigQ:\t0/%u\nSigPnd:\t%016lx\nShdPnd:\t%016lx\nSigBlk:\t%016lx\n"
+             "SigQ:\t%u/%lu\nSigPnd:\t%016lx\nShdPnd:\t%016lx\nSigBlk:\t%016lx\n"
              "SigIgn:\t%016lx\nSigCgt:\t%016lx\n",
-             SIGNALS_QUEUED_MAX, task == NULL ? 0 : task->pending.bits, process->pending.bits,
-             task == NULL ? 0 : task->blocked, ignored, caught);
+             process->pending.queued + (task == NULL ? 0 : task->pending.queued),
+             process_limit(process, RLIMIT_SIGPENDING), task == NULL ? 0 : task->pending.bits,
+             process->pending.bits, task == NULL ? 0 : task->blocked,
+             signals_with_action(process, false), signals_with_action(process, true));
 }
 
 static void add_identity(struct text *text, const struct identity *identity)
@@ -144,13 +144,30 @@ static void add_identity(struct text *text, const struct identity *identity)
              identity->ambient, identity->gains_nothing);
 }
 
+static void add_size(struct text *text, const char *name, uint64_t bytes)
+{
+    text_add(text, "%s:\t%8lu kB\n", name, bytes / 1024);
+}
+
 static void add_memory(struct text *text, const struct process *process)
 {
-    uint64_t kib = pages_of(process) * PAGE_BYTES / 1024, all = bytes_of(process) / 1024;
-    text_add(text,
-             "VmPeak:\t%lu kB\nVmSize:\t%lu kB\nVmLck:\t0 kB\nVmHWM:\t%lu kB\nVmRSS:\t%lu kB\n"
-             "VmData:\t%lu kB\nVmStk:\t132 kB\nVmSwap:\t0 kB\n",
-             all, all, kib, kib, data_of(process) / 1024);
+    const struct usage_peaks peaks = usage_peaks_of(process);
+    const struct footprint sizes = footprint_of(process, PROC_STATUS_PAGES);
+    add_size(text, "VmPeak", peaks.mapped_bytes);
+    add_size(text, "VmSize", bytes_of(process));
+    add_size(text, "VmLck", 0);
+    add_size(text, "VmPin", 0);
+    add_size(text, "VmHWM", peaks.resident_pages * PAGE_BYTES);
+    add_size(text, "VmRSS", pages_of(process) * PAGE_BYTES);
+    add_size(text, "RssAnon", sizes.resident[PAGES_ANONYMOUS]);
+    add_size(text, "RssFile", sizes.resident[PAGES_OF_FILE]);
+    add_size(text, "RssShmem", sizes.resident[PAGES_OF_SHMEM]);
+    add_size(text, "VmData", sizes.data);
+    add_size(text, "VmStk", sizes.stack);
+    add_size(text, "VmExe", sizes.program);
+    add_size(text, "VmLib", sizes.libraries);
+    add_size(text, "VmPTE", sizes.tables);
+    add_size(text, "VmSwap", 0);
 }
 
 /* Escaped, or a program could add lines of its own, such as another Uid. */
@@ -184,6 +201,8 @@ static int64_t fill_status(struct text *text, const struct node *node)
              process->mask, state, word, process->id, node->item != 0 ? node->item : process->id,
              process->parent, task == NULL ? process->tracer : tracee_tracer_id(task));
     add_identity(text, task == NULL ? &process->identity : &task->identity);
+    text_add(text, "NStgid:\t%d\nNSpid:\t%d\nNSpgid:\t%d\nNSsid:\t%d\n", process->id,
+             node->item != 0 ? node->item : process->id, process->group, process->session);
     if (!process->ended)
         add_memory(text, process);
     text_add(text, "Threads:\t%u\n", process->ended ? 1 : process->tasks);
@@ -192,9 +211,9 @@ static int64_t fill_status(struct text *text, const struct node *node)
              task == NULL ? 0 : seccomp_filter_count(task));
     text_add(text,
              "Cpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t1\n"
-             "Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t0\n"
+             "Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t%lu\n"
              "nonvoluntary_ctxt_switches:\t%lu\n",
-             task == NULL ? 0 : task->ticks);
+             task == NULL ? 0 : usage_of_task(task).waits, task == NULL ? 0 : task->ticks);
     return 0;
 }
 
@@ -215,18 +234,31 @@ static int64_t fill_stat(struct text *text, const struct node *node)
     text_add(text, "%d (%s) %c %d %d %d %u %d 0 ", node->item != 0 ? node->item : process->id,
              name_of(process, task), state_of(process, task), process->parent, process->group,
              process->session, terminal, front);
-    uint64_t own_ns = node->item != 0 && task != NULL ? task_cpu_ns(task) : process_cpu_ns(process);
-    int nice = task == NULL ? process->scheduling.nice : task->scheduling.nice;
-    text_add(text, "0 0 0 0 %lu 0 %lu 0 %d %d %u 0 %lu ", ticks_of(own_ns),
-             ticks_of(process->children_cpu_ns), 20 + nice, nice, process->tasks,
-             ticks_of(process->born_ns));
+    const struct usage own =
+        node->item != 0 && task != NULL ? usage_of_task(task) : usage_of_process(process);
+    const struct usage children = usage_of_children(process);
+    const struct scheduling *scheduling = task == NULL ? &process->scheduling : &task->scheduling;
+    text_add(text, "%lu %lu 0 0 %lu %lu %lu %lu %d %d %u 0 %lu ", own.faults, children.faults,
+             ticks_of(own.user_ns), ticks_of(own.system_ns), ticks_of(children.user_ns),
+             ticks_of(children.system_ns), 20 + scheduling->nice, scheduling->nice,
+             process->ended ? 1 : process->tasks, ticks_of(usage_start_ns(process)));
     bool shows_addresses = process_may_access(process, FOR_FILES);
-    text_add(text, "%lu %lu %lu 0 0 %lu 0 0 ", bytes_of(process), pages_of(process),
-             process->limits[5][0], shows_addresses ? (unsigned long)STACK_END : 0);
-    text_add(text, "0 0 0 0 0 0 0 %d 0 0 0 0 0 0 ", process->end_signal);
+    const struct footprint sizes =
+        shows_addresses ? footprint_of(process, 0) : (struct footprint){0};
+    text_add(text, "%lu %lu %lu %lu %lu %lu 0 0 ", bytes_of(process), pages_of(process),
+             process_limit(process, RLIMIT_RSS), sizes.code_first, sizes.code_end,
+             shows_addresses ? (unsigned long)STACK_END : 0);
+    text_add(text, "%lu %lu %lu %lu 0 0 0 %d 0 0 %u 0 0 0 ",
+             task == NULL ? 0 : task->pending.bits & INT32_MAX,
+             task == NULL ? 0 : task->blocked & INT32_MAX,
+             signals_with_action(process, false) & INT32_MAX,
+             signals_with_action(process, true) & INT32_MAX, process->end_signal,
+             scheduling->class);
     if (shows_addresses)
-        text_add(text, "0 0 %lu %lu %lu %lu %lu 0\n", process->break_first, process->arguments[0],
-                 process->arguments[1], process->environment[0], process->environment[1]);
+        text_add(text, "%lu %lu %lu %lu %lu %lu %lu %d\n", sizes.data_first, sizes.data_end,
+                 process->break_first, process->arguments[0], process->arguments[1],
+                 process->environment[0], process->environment[1],
+                 process->ended ? process->status : 0);
     else
         text_add(text, "0 0 0 0 0 0 0 0\n");
     return 0;
@@ -237,20 +269,68 @@ static int64_t fill_statm(struct text *text, const struct node *node)
     const struct process *process = proc_process(node);
     if (process == NULL)
         return -ESRCH;
-    text_add(text, "%lu %lu 0 0 0 %lu 0\n", (unsigned long)(bytes_of(process) / PAGE_BYTES),
-             pages_of(process), (unsigned long)(data_of(process) / PAGE_BYTES));
+    const struct footprint sizes = footprint_of(process, PROC_STATUS_PAGES);
+    text_add(text, "%llu %lu %llu %llu 0 %llu 0\n", bytes_of(process) / PAGE_BYTES,
+             pages_of(process),
+             (sizes.resident[PAGES_OF_FILE] + sizes.resident[PAGES_OF_SHMEM]) / PAGE_BYTES,
+             sizes.program / PAGE_BYTES, (sizes.data + sizes.stack) / PAGE_BYTES);
     return 0;
 }
 
+/* The last three are of block devices. */
 static int64_t fill_io(struct text *text, const struct node *node)
 {
-    const struct task *task = proc_task(node);
-    if (proc_process(node) == NULL)
+    const struct process *process = proc_process(node);
+    const struct task *task = node->item != 0 ? proc_task(node) : NULL;
+    if (process == NULL)
         return -ESRCH;
+    const struct usage usage = task != NULL ? usage_of_task(task) : usage_with_children(process);
     text_add(text,
-             "rchar: 0\nwchar: 0\nsyscr: %lu\nsyscw: %lu\nread_bytes: 0\nwrite_bytes: 0\n"
+             "rchar: %lu\nwchar: %lu\nsyscr: %lu\nsyscw: %lu\nread_bytes: 0\nwrite_bytes: 0\n"
              "cancelled_write_bytes: 0\n",
-             task == NULL ? 0 : task->reads, task == NULL ? 0 : task->writes);
+             usage.read_bytes, usage.written_bytes, usage.reads, usage.writes);
+    return 0;
+}
+
+/* NULL: it is not blocked in a system call. */
+static const struct registers *blocked_call(const struct task *task)
+{
+    const bool is_blocked = task != NULL && task->thread->state == THREAD_PARKED;
+    return is_blocked && task->record.call != 0 ? task->registers : NULL;
+}
+
+/* The system call stands for the kernel's function. */
+static int64_t fill_wchan(struct text *text, const struct node *node)
+{
+    const struct task *task = proc_task(node);
+    const bool is_shown = blocked_call(task) != NULL && proc_may_look_into(node);
+    text_add(text, "%s", is_shown ? calls_name(task->record.call - 1) : "0");
+    return 0;
+}
+
+static int64_t fill_syscall(struct text *text, const struct node *node)
+{
+    const struct task *task = proc_task(node);
+    if (task == NULL)
+        return -ESRCH;
+    const struct registers *at = task == task_current() ? task->registers : blocked_call(task);
+    if (at != NULL)
+        text_add(text, "%lu 0x%lx 0x%lx 0x%lx 0x%lx 0x%lx 0x%lx 0x%lx 0x%lx\n",
+                 task->record.call - 1, at->rdi, at->rsi, at->rdx, at->r10, at->r8, at->r9, at->rsp,
+                 at->rip);
+    else if (task->thread->state == THREAD_PARKED && task->registers != NULL)
+        text_add(text, "-1 0x%lx 0x%lx\n", task->registers->rsp, task->registers->rip);
+    else
+        text_add(text, "running\n");
+    return 0;
+}
+
+static int64_t fill_personality(struct text *text, const struct node *node)
+{
+    const struct process *process = proc_process(node);
+    if (process == NULL)
+        return -ESRCH;
+    text_add(text, "%08x\n", process->personality);
     return 0;
 }
 
@@ -367,7 +447,12 @@ const struct proc_file proc_process_files[] = {
     {"stat", S_IFREG | 0444, .fill = fill_stat},
     {"statm", S_IFREG | 0444, .fill = fill_statm},
     {"status", S_IFREG | 0444, .fill = fill_status},
-    {"uid_map", S_IFREG | 0644, .fill = fill_ids}};
+    {"uid_map", S_IFREG | 0644, .fill = fill_ids},
+    {"oom_adj", S_IFREG | 0644, .fill = proc_fill_oom_score_adj, .store = proc_store_oom_score_adj},
+    {"personality", S_IFREG | 0400, .fill = fill_personality, .secret = true},
+    {"smaps_rollup", S_IFREG | 0444, .fill_part = proc_fill_rollup, .secret = true},
+    {"syscall", S_IFREG | 0400, .fill = fill_syscall, .secret = true},
+    {"wchan", S_IFREG | 0444, .fill = fill_wchan}};
 
 enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process_files };
 

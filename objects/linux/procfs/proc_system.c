@@ -6,35 +6,86 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/space.h"
+#include "objects/linux/memory/tables.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/process/load.h"
+#include "objects/linux/process/usage.h"
+#include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 
 #define NS_PER_S 1000000000ul
-#define NS_A_TICK 10000000ul
 
 /* --- Memory ----------------------------------------------------------------------------------- */
 
+/* A child of vfork has its parent's. */
+static bool has_own_space(const struct process *process)
+{
+    return process->space != NULL && !process->borrows;
+}
+
+static uint64_t table_pages(void)
+{
+    uint64_t count = 0;
+    for (const struct process *process = processes_next(NULL); process != NULL;
+         process = processes_next(process))
+        count += has_own_space(process) ? space_tables(process->space)->count : 0;
+    return count < budget_program_frames() ? count : budget_program_frames();
+}
+
+/* What programs would need if they wrote to all their private memory. */
+static uint64_t committed_bytes(void)
+{
+    uint64_t bytes = 0, regions = 0;
+    for (const struct process *process = processes_next(NULL); process != NULL;
+         process = processes_next(process)) {
+        if (!has_own_space(process))
+            continue;
+        bytes += space_bytes(process->space);
+        for (const struct region *region = space_region(process->space, 0);
+             region != NULL && regions++ < PROC_MEMINFO_REGIONS; region = region->next) {
+            if (region->shared || (region->rights & PROT_WRITE) == 0)
+                bytes -= region->end - region->first;
+        }
+    }
+    return bytes;
+}
+
+/* Files count as those of a tmpfs do: cached and shared, but not available. */
 static int64_t fill_memory(struct text *text, const struct node *node)
 {
-    static const char *const zeros[] = {
-        "Buffers",      "Cached",         "SwapCached",   "Active",         "Inactive",
-        "Active(anon)", "Inactive(anon)", "Active(file)", "Inactive(file)", "Unevictable",
-        "Mlocked",      "SwapTotal",      "SwapFree",     "Dirty",          "Writeback",
-        "AnonPages",    "Mapped",         "Shmem",        "SReclaimable",   "Slab"};
     (void)node;
-    uint64_t total = abi_info()->heap_bytes / 1024, free = frames_free() * (PAGE_BYTES / 1024);
-    text_add(text, "MemTotal:       %lu kB\nMemFree:        %lu kB\nMemAvailable:   %lu kB\n",
-             total, free, free);
-    for (unsigned i = 0; i < sizeof zeros / sizeof *zeros; i++)
-        text_add(text, "%s:%*s0 kB\n", zeros[i], 15 - (int)strlen(zeros[i]), "");
+    const uint64_t total = abi_info()->heap_bytes, free = frames_free() * PAGE_BYTES;
+    const uint64_t files = pages_of_all_files() * PAGE_BYTES, tables = table_pages() * PAGE_BYTES;
+    const uint64_t anonymous = budget_program_frames() * PAGE_BYTES - tables;
+    const uint64_t active = anonymous + files, own = total - free - active - tables;
+    proc_add_sizes(text, "MemTotal MemFree MemAvailable Buffers Cached SwapCached",
+                   (uint64_t[]){total, free, free, 0, files, 0});
+    proc_add_sizes(text, "Active Inactive Active(anon)", (uint64_t[]){active, 0, active});
+    proc_add_sizes(text,
+                   "Inactive(anon) Active(file) Inactive(file) Unevictable Mlocked SwapTotal "
+                   "SwapFree Dirty Writeback",
+                   NULL);
+    proc_add_sizes(text, "AnonPages Mapped Shmem Slab SReclaimable SUnreclaim PageTables",
+                   (uint64_t[]){anonymous, 0, files, own, 0, own, tables});
+    proc_add_sizes(text, "CommitLimit Committed_AS",
+                   (uint64_t[]){total, committed_bytes() + files});
+    proc_add_sizes(text, "VmallocTotal VmallocUsed VmallocChunk", NULL);
     return 0;
 }
 
 static int64_t fill_pages(struct text *text, const struct node *node)
 {
     (void)node;
-    text_add(text, "nr_free_pages %lu\npgpgin 0\npgpgout 0\npswpin 0\npswpout 0\n", frames_free());
+    const uint64_t tables = table_pages(), files = pages_of_all_files();
+    text_add(text,
+             "nr_free_pages %lu\nnr_anon_pages %lu\nnr_file_pages %lu\nnr_dirty 0\nnr_writeback 0\n"
+             "nr_shmem %lu\nnr_page_table_pages %lu\npgpgin 0\npgpgout 0\npswpin 0\npswpout 0\n"
+             "pgfault %lu\npgmajfault 0\noom_kill %lu\n",
+             frames_free(), budget_program_frames() - tables, files, files, tables,
+             load_counters()->faults, load_counters()->oom_kills);
     return 0;
 }
 
@@ -47,86 +98,51 @@ static int64_t fill_swaps(struct text *text, const struct node *node)
 
 /* --- Time --------------------------------------------------------------------------------------- */
 
-static uint64_t computed_ns(void)
-{
-    uint64_t ns = 0;
-    for (const struct process *process = processes_next(NULL); process != NULL;
-         process = processes_next(process))
-        ns += process_cpu_ns(process);
-    return ns;
-}
-
-/* Of processes that have gone nobody knows any more: they do not count. */
 static int64_t fill_uptime(struct text *text, const struct node *node)
 {
     (void)node;
-    uint64_t ns = timeline_now_ns(TIMELINE_BOOT), cpu_ns = computed_ns(),
-             idle_ns = ns > cpu_ns ? ns - cpu_ns : 0;
+    const uint64_t ns = timeline_now_ns(TIMELINE_BOOT), idle_ns = load_counters()->idle_ns;
     text_add(text, "%lu.%02lu %lu.%02lu\n", ns / NS_PER_S, ns % NS_PER_S / NS_A_TICK,
              idle_ns / NS_PER_S, idle_ns % NS_PER_S / NS_A_TICK);
     return 0;
 }
 
+/* A world has no interrupts and no disk to wait for. */
 static int64_t fill_times(struct text *text, const struct node *node)
 {
+    const struct load_counters *counters = load_counters();
+    unsigned runnable;
     (void)node;
-    uint64_t ns = abi_clock();
-    uint64_t cpu_ns = computed_ns(), idle_ns = ns > cpu_ns ? ns - cpu_ns : 0;
-    static const char *const names[] = {"cpu ", "cpu0"};
+    (void)load_count_tasks(&runnable);
     for (unsigned i = 0; i < 2; i++)
-        text_add(text, "%s %lu 0 0 %lu 0 0 0 0 0 0\n", names[i], cpu_ns / NS_A_TICK,
-                 idle_ns / NS_A_TICK);
+        text_add(text, "cpu%c %lu %lu %lu %lu 0 0 0 0 0 0\n", i == 0 ? ' ' : '0',
+                 counters->user_ns / NS_A_TICK, counters->nice_ns / NS_A_TICK,
+                 counters->system_ns / NS_A_TICK, counters->idle_ns / NS_A_TICK);
     text_add(text,
-             "intr 0 0 0 0 0 0 0 0 0 0 0 0 0\nctxt 0\nbtime %lu\nprocesses 0\nprocs_running 1\n"
-             "procs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0\n",
-             timelines_boot_s());
+             "intr 0 0 0 0 0 0 0 0 0 0 0 0 0\nctxt %lu\nbtime %lu\nprocesses %lu\n"
+             "procs_running %u\nprocs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0\n",
+             counters->switches, timelines_boot_s(), counters->forks, runnable);
     return 0;
-}
-
-/* --- Load: how much of the processor was used, over one, five and fifteen minutes ---------------- */
-
-#define LOAD_ONE 2048u /* a load of 1 */
-#define LOAD_STEP_NS \
-    5000000000ull           /* Linux, too, goes by steps of 5 s; here they are caught up with */
-#define LOAD_STEPS_MAX 1000 /* behind so many nothing is left of what was */
-
-static struct {
-    uint64_t at_ns, cpu_ns;
-    uint32_t values[3];
-} load;
-
-static void catch_up(void)
-{
-    static const uint32_t kept[3] = {1884, 2014, 2037}; /* of LOAD_ONE, in each step */
-    uint64_t now_ns = abi_clock(), cpu_ns = computed_ns();
-    uint64_t steps = (now_ns - load.at_ns) / LOAD_STEP_NS;
-    if (steps == 0)
-        return;
-    uint64_t used_ns = cpu_ns > load.cpu_ns ? cpu_ns - load.cpu_ns : 0;
-    uint64_t used = used_ns * LOAD_ONE / (now_ns - load.at_ns);
-    for (uint64_t step = 0; step < steps && step < LOAD_STEPS_MAX; step++) {
-        for (unsigned i = 0; i < 3; i++)
-            load.values[i] = (uint32_t)((load.values[i] * (uint64_t)kept[i] +
-                                         used * (LOAD_ONE - kept[i]) + LOAD_ONE / 2) /
-                                        LOAD_ONE);
-    }
-    load.at_ns = now_ns;
-    load.cpu_ns = cpu_ns;
 }
 
 static int64_t fill_load(struct text *text, const struct node *node)
 {
+    unsigned runnable;
+    const unsigned tasks = load_count_tasks(&runnable);
     (void)node;
-    unsigned tasks = 0;
-    catch_up();
-    for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
-        tasks++;
-    for (unsigned i = 0; i < 3; i++)
-        text_add(text, "%u.%02u ", load.values[i] / LOAD_ONE,
-                 load.values[i] % LOAD_ONE * 100 / LOAD_ONE);
-    text_add(text, "1/%u %d\n", tasks, task_current()->id);
+    for (unsigned i = 0; i < 3; i++) {
+        const uint32_t rounded = load_averages()[i] + LOAD_ONE / 200;
+        text_add(text, "%u.%02u ", rounded / LOAD_ONE, rounded % LOAD_ONE * 100 / LOAD_ONE);
+    }
+    text_add(text, "%u/%u %d\n", runnable, tasks, load_counters()->last_id);
     return 0;
 }
+
+/* Unused, but part of the state of running worlds. */
+__attribute__((used, retain)) static struct {
+    uint64_t at_ns, cpu_ns;
+    uint32_t values[3];
+} load;
 
 /* --- The processor ------------------------------------------------------------------------------ */
 

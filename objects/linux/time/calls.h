@@ -31,9 +31,6 @@ int64_t linux_clock_adjtime(int clock, uint64_t at);
 int64_t linux_adjtimex(uint64_t at);
 int64_t linux_nanosleep(uint64_t time, uint64_t left);
 int64_t linux_clock_nanosleep(int clock, int flags, uint64_t time, uint64_t left);
-int64_t linux_times(uint64_t told);
-int64_t linux_getrusage(int who, uint64_t told);
-void tell_usage(int64_t told[18], uint64_t cpu_ns, uint64_t pages);
 
 /* signal_timers.c */
 int64_t linux_getitimer(int which, uint64_t told);

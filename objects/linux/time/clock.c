@@ -1,18 +1,15 @@
 /* Clocks, and calls that wait for a time. */
 #include <asm-generic/errno.h>
-#include <linux/resource.h>
 #include <linux/time.h>
 #include <linux/timex.h>
-#include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
-#include "objects/linux/memory/space.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/process/usage.h"
 
 #define NS_PER_S 1000000000ull
-#define NS_A_TICK 10000000ull
 #define LONGEST_NS (ABI_NEVER / 4) /* a century and more: longer times count as that */
 
 uint64_t ns_of(const struct linux_time *time)
@@ -252,39 +249,4 @@ int64_t linux_clock_nanosleep(int clock, int flags, uint64_t time_at, uint64_t l
     if (absolute)
         return sleep_until(deadline_on(timeline, ns), 0);
     return sleep_until(keep(deadline_on(timeline, timeline_now_ns(timeline) + ns)), left);
-}
-
-/* --- What was computed ------------------------------------------------------------------------ */
-
-int64_t linux_times(uint64_t told)
-{
-    const struct process *process = process_current();
-    const uint64_t ticks[4] = {process_cpu_ns(process) / NS_A_TICK, 0,
-                               process->children_cpu_ns / NS_A_TICK, 0};
-    if (told != 0 && !program_give(told, ticks, sizeof ticks))
-        return -EFAULT;
-    return (int64_t)(abi_clock() / NS_A_TICK);
-}
-
-void tell_usage(int64_t told[18], uint64_t cpu_ns, uint64_t pages)
-{
-    memset(told, 0, 18 * sizeof *told);
-    told[0] = (int64_t)(cpu_ns / NS_PER_S);
-    told[1] = (int64_t)(cpu_ns % NS_PER_S / 1000);
-    told[4] = (int64_t)pages * 4; /* KiB */
-}
-
-int64_t linux_getrusage(int who, uint64_t told)
-{
-    const struct process *process = process_current();
-    int64_t usage[18];
-    if (who < RUSAGE_CHILDREN || who > RUSAGE_THREAD)
-        return -EINVAL;
-    if (who == RUSAGE_CHILDREN)
-        tell_usage(usage, process->children_cpu_ns, process->children_most_pages);
-    else
-        tell_usage(usage,
-                   who == RUSAGE_SELF ? process_cpu_ns(process) : task_cpu_ns(task_current()),
-                   space_pages(process->space));
-    return program_give(told, usage, sizeof usage) ? 0 : -EFAULT;
 }

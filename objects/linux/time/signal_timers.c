@@ -12,6 +12,7 @@
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/process/usage.h"
 #include "objects/linux/time/due.h"
 #include "objects/linux/time/limits.h"
 
@@ -76,10 +77,17 @@ static void resume_alarm(struct interval_timer *alarm)
     due_set(&alarm->due, DUE_ALARM, alarm->next_ns);
 }
 
+static uint64_t alarm_clock_ns(const struct process *process, int which)
+{
+    if (which == ITIMER_VIRTUAL)
+        return usage_of_process(process).user_ns;
+    return which == ITIMER_REAL ? abi_clock() : process_cpu_ns(process);
+}
+
 static struct alarm_setting setting_of(const struct process *process, int which)
 {
     const struct interval_timer *alarm = &process->alarms[which];
-    uint64_t now_ns = which == ITIMER_REAL ? abi_clock() : process_cpu_ns(process);
+    uint64_t now_ns = alarm_clock_ns(process, which);
     uint64_t left_us = alarm->next_ns == 0       ? 0
                        : alarm->next_ns > now_ns ? (alarm->next_ns - now_ns + 999) / 1000
                                                  : 1;
@@ -102,7 +110,7 @@ static void set_alarm(struct process *process, int which, const struct alarm_set
 {
     struct interval_timer *alarm = &process->alarms[which];
     uint64_t value_ns = ns_of_us(wanted->value_s, wanted->value_us);
-    uint64_t now_ns = which == ITIMER_REAL ? abi_clock() : process_cpu_ns(process);
+    uint64_t now_ns = alarm_clock_ns(process, which);
     alarm->process = process->id;
     alarm->interval_ns = ns_of_us(wanted->interval_s, wanted->interval_us);
     alarm->next_ns = value_ns == 0 ? 0 : now_ns + value_ns;
@@ -296,7 +304,7 @@ void timers_note_computing(struct process *process)
 {
     for (int i = ITIMER_REAL + 1; i < ALARMS; i++) {
         struct interval_timer *alarm = &process->alarms[i];
-        uint64_t now_ns = alarm->next_ns == 0 ? 0 : process_cpu_ns(process);
+        uint64_t now_ns = alarm->next_ns == 0 ? 0 : alarm_clock_ns(process, i);
         if (alarm->next_ns == 0 || alarm->next_ns > now_ns)
             continue;
         alarm->next_ns = next_expiry(alarm, now_ns);

@@ -13,6 +13,7 @@
 #include "objects/core/state.h"
 #include "objects/core/threads.h"
 #include "objects/linux/entry/registers.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/task.h"
@@ -260,6 +261,7 @@ __attribute__((no_stack_protector)) void renewal_take_over(uint64_t buffer)
     tracees_take_over();
     take_up_threads();
     frames_release(buffer, ABI_CODE_BYTES / PAGE_BYTES + 1);
+    generated_nodes_update();
     console_log("newer code has taken over; all programs go on");
     end_with(RENEWAL_DONE, "");
     const volatile struct abi_info *info = abi_info();

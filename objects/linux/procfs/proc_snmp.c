@@ -1,0 +1,137 @@
+/* /proc/net: counters of protocols, and neighbours. */
+#include <string.h>
+
+#include "objects/linux/misc/text.h"
+#include "objects/linux/procfs/proc.h"
+#include "objects/linux/sockets/interfaces.h"
+#include "objects/linux/sockets/ip.h"
+#include "objects/network/mib.h"
+
+/* A line of names, and a line with a value for each. */
+static void add_table(struct text *text, const char *protocol, const char *names,
+                      const uint64_t *values)
+{
+    text_add(text, "%s: %s\n%s:", protocol, names, protocol);
+    for (; names != NULL; names = strchr(names + 1, ' '))
+        text_add(text, " %ld", (long)*values++);
+    text_add(text, "\n");
+}
+
+/* Some readers go by position, so a column that nothing counts is 0 unless it is at the end. */
+int64_t proc_fill_snmp(struct text *text, const struct node *node)
+{
+    enum { NOT_FORWARDING = 2, TTL = 64, ALGORITHM_OTHER = 1 };
+    const struct mib *all = mib_counters();
+    const struct mib2 *mib = &all->mib2;
+    (void)node;
+    const uint64_t ip[] = {NOT_FORWARDING,
+                           TTL,
+                           mib->ipinreceives,
+                           mib->ipinhdrerrors,
+                           mib->ipinaddrerrors,
+                           0,
+                           mib->ipinunknownprotos,
+                           mib->ipindiscards,
+                           mib->ipindelivers,
+                           mib->ipoutrequests,
+                           mib->ipoutdiscards,
+                           mib->ipoutnoroutes,
+                           0,
+                           mib->ipreasmreqds,
+                           mib->ipreasmoks,
+                           mib->ipreasmfails,
+                           mib->ipfragoks,
+                           mib->ipfragfails};
+    add_table(text, "Ip",
+              "Forwarding DefaultTTL InReceives InHdrErrors InAddrErrors ForwDatagrams "
+              "InUnknownProtos InDiscards InDelivers OutRequests OutDiscards OutNoRoutes "
+              "ReasmTimeout ReasmReqds ReasmOKs ReasmFails FragOKs FragFails",
+              ip);
+    const uint64_t icmp[] = {
+        mib->icmpinmsgs,         mib->icmpinerrors,        0,
+        mib->icmpindestunreachs, mib->icmpintimeexcds,     mib->icmpinparmprobs,
+        mib->icmpinsrcquenchs,   mib->icmpinredirects,     mib->icmpinechos,
+        mib->icmpinechoreps,     mib->icmpintimestamps,    mib->icmpintimestampreps,
+        mib->icmpinaddrmasks,    mib->icmpinaddrmaskreps,  mib->icmpoutmsgs,
+        mib->icmpouterrors,      mib->icmpoutdestunreachs, mib->icmpouttimeexcds};
+    add_table(text, "Icmp",
+              "InMsgs InErrors InCsumErrors InDestUnreachs InTimeExcds InParmProbs InSrcQuenchs"
+              " InRedirects InEchos InEchoReps InTimestamps InTimestampReps InAddrMasks "
+              "InAddrMaskReps OutMsgs OutErrors OutDestUnreachs OutTimeExcds",
+              icmp);
+    const uint64_t tcp[] = {ALGORITHM_OTHER,
+                            0,
+                            0,
+                            UINT64_MAX,
+                            mib->tcpactiveopens,
+                            mib->tcppassiveopens,
+                            mib->tcpattemptfails,
+                            mib->tcpestabresets,
+                            mib_established(),
+                            mib->tcpinsegs,
+                            all->segments_sent,
+                            all->segments_retransmitted,
+                            mib->tcpinerrs,
+                            mib->tcpoutrsts};
+    add_table(text, "Tcp",
+              "RtoAlgorithm RtoMin RtoMax MaxConn ActiveOpens PassiveOpens AttemptFails "
+              "EstabResets CurrEstab InSegs OutSegs RetransSegs InErrs OutRsts",
+              tcp);
+    const uint64_t udp[] = {mib->udpindatagrams, mib->udpnoports, mib->udpinerrors,
+                            mib->udpoutdatagrams};
+    add_table(text, "Udp", "InDatagrams NoPorts InErrors OutDatagrams", udp);
+    return 0;
+}
+
+/* Of Linux's further counters, those for mechanisms that a world does not have. */
+int64_t proc_fill_netstat(struct text *text, const struct node *node)
+{
+    (void)node;
+    add_table(text, "TcpExt", "SyncookiesSent SyncookiesRecv SyncookiesFailed", (uint64_t[3]){0});
+    add_table(text, "IpExt", "InNoRoutes", (uint64_t[1]){0});
+    return 0;
+}
+
+int64_t proc_fill_sockstat(struct text *text, const struct node *node)
+{
+    const int family = strchr(proc_file_of(node)->name, '6') != NULL ? AF_INET6 : AF_INET;
+    unsigned used = 0, allocated = 0, tcp = 0, udp = 0, raw = 0;
+    for (const struct socket *socket = sockets_next(NULL); socket != NULL;
+         socket = sockets_next(socket)) {
+        used++;
+        allocated += socket->kind == KIND_TCP;
+        if (socket->family != family)
+            continue;
+        tcp += socket->kind == KIND_TCP && kind_of(socket)->phase(socket) != TCP_CLOSE;
+        udp += socket->type == SOCK_DGRAM && ip_has_port(socket);
+        raw += socket->type == SOCK_RAW;
+    }
+    if (family == AF_INET6)
+        text_add(text, "TCP6: inuse %u\nUDP6: inuse %u\nRAW6: inuse %u\n", tcp, udp, raw);
+    else
+        text_add(text,
+                 "sockets: used %u\nTCP: inuse %u orphan 0 tw %u alloc %u mem 0\n"
+                 "UDP: inuse %u mem 0\nRAW: inuse %u\n",
+                 used, tcp, mib_time_wait(), allocated, udp, raw);
+    return 0;
+}
+
+int64_t proc_fill_arp(struct text *text, const struct node *node)
+{
+    struct neighbour all[ROUTES_NEIGHBOURS_MAX];
+    const struct interface interface = interface_of(LINK_WIRE);
+    (void)node;
+    text_add(text,
+             "IP address       HW type     Flags       HW address            Mask     Device\n");
+    for (unsigned i = 0, count = routes_neighbours(all); i < count; i++) {
+        const uint8_t *ip = all[i].address.address, *mac = all[i].hardware;
+        const size_t line = text->bytes;
+        if (all[i].address.version != ENDPOINT_IP4)
+            continue;
+        text_add(text, "%u.%u.%u.%u", ip[0], ip[1], ip[2], ip[3]);
+        text_fill(text, line, strlen("IP address       "));
+        text_add(text, "0x1         0x2         %02x:%02x:%02x:%02x:%02x:%02x     *        %s\n",
+                 mac[0], mac[1], mac[2], mac[3], mac[4], mac[5], interface.name);
+    }
+    return 0;
+}

@@ -1,0 +1,105 @@
+"""Figures of the whole world in /proc and /sys, and the kernel log."""
+
+import os
+import unittest
+
+from linux_world import LinuxWorld
+from puppet import PuppetWorld
+from world import BUILD
+
+HELPERS = """
+def text(path):
+    with open(path) as file:
+        return file.read()
+def figure(path, name):
+    return int(text(path).split(name)[1].split()[0])
+def snmp(protocol):
+    names, values = [line.split()[1:] for line in open('/proc/net/snmp') if protocol in line]
+    return dict(zip(names, map(int, values), strict=True))
+def child(work):
+    if (pid := os.fork()) == 0:
+        try:
+            work()
+        except OSError as error:
+            os._exit(error.errno)
+        os._exit(0)
+    return pid
+def outcome(work):
+    return os.waitstatus_to_exitcode(os.waitpid(child(work), 0)[1])
+None"""
+
+
+class Proc(unittest.TestCase):
+    def setUp(self):
+        self.world = PuppetWorld(memory_mib=128)
+        self.addCleanup(self.world.stop)
+        self.do = self.world.do
+        self.do(HELPERS)
+
+    def test_load_follows_the_runnable_tasks_and_no_counter_falls(self):
+        load = "float(text('/proc/loadavg').split()[0])"
+        cpu = "[int(word) for word in text('/proc/stat').split()[1:5]]"
+        forks = self.do("figure('/proc/stat', 'processes')")
+        self.do("busy = [child(lambda: any(iter(int, 1))) for _ in range(3)]")
+        self.assertEqual(self.do("figure('/proc/stat', 'processes')"), forks + 3)
+        self.assertEqual(self.do("figure('/proc/stat', 'procs_running')"), 4)
+        self.world.command("forward 600000")
+        self.assertAlmostEqual(self.do(load), 3, delta=0.2)
+        before = self.do(cpu)
+        self.do("[(os.kill(pid, 9), os.waitpid(pid, 0)) for pid in busy]")
+        self.world.rest()
+        self.world.command("forward 600000")
+        self.assertAlmostEqual(self.do(load), 0, delta=0.2)
+        grown = [now - then for now, then in zip(self.do(cpu), before)]
+        self.assertGreaterEqual(min(grown), 0)
+        self.assertGreaterEqual(grown[3], 60000)
+
+    def test_meminfo_follows_programs_and_files(self):
+        sizes = "[figure('/proc/meminfo', name) for name in ('AnonPages:', 'Shmem:')]"
+        before = self.do(sizes)
+        self.do("data = b'x' * (16 << 20)\nopen('/tmp/file', 'wb').write(memoryview(data)[8 << 20:])")
+        self.assertEqual([round((now - then) / 4096) for now, then in zip(self.do(sizes), before)],
+                         [4, 2])
+
+    def test_network_counters_follow_connections_and_datagrams(self):
+        counters = ("{**snmp('Tcp:'), **snmp('Udp:'), 'inuse': figure('/proc/net/sockstat', 'inuse'),"
+                    " 'bytes': int(text('/sys/class/net/lo/statistics/rx_bytes'))}")
+        before = self.do(counters)
+        self.do("s = create_server(('127.0.0.1', 80)); c = create_connection(s.getsockname())\n"
+                "a = s.accept(); u = socket(type=SOCK_DGRAM); u.bind(('127.0.0.1', 53))\n"
+                "u.sendto(bytes(1000), u.getsockname())\nlen(u.recv(1000))")
+        grown = {name: value - before[name] for name, value in self.do(counters).items()}
+        wanted = dict(ActiveOpens=1, PassiveOpens=1, InDatagrams=1, OutDatagrams=1, inuse=3)
+        self.assertEqual({name: grown[name] for name in wanted}, wanted)
+        self.assertGreater(grown["bytes"], 1000)
+        self.assertGreaterEqual(grown["OutSegs"], 3)
+
+    def test_a_fixed_setting_accepts_only_its_value(self):
+        self.do("setting = os.open('/proc/sys/net/ipv4/ip_forward', os.O_WRONLY | os.O_TRUNC)")
+        self.assertEqual(self.do("os.write(setting, b'0')"), 1)
+        self.assertEqual(self.do("os.write(setting, b'1')"), "EPERM")
+
+    def test_kmsg_reports_an_oom_kill_and_lost_records_to_root_only(self):
+        opens = "os.open('/dev/kmsg', os.O_RDONLY | os.O_NONBLOCK)"
+        self.assertEqual(self.do(f"outcome(lambda: (os.setuid(1000), {opens}))"), 1)
+        self.do(f"log = {opens}; os.lseek(log, 0, os.SEEK_END); out = open('/dev/kmsg', 'wb', 0)")
+        self.assertEqual(self.do("os.read(log, 999)"), "EAGAIN")
+        self.assertEqual(self.do("outcome(lambda: [b'x' * (n << 20) for n in [1] * 999])"), -9)
+        self.assertRegex(self.do("os.read(log, 999)"), rb"^3,\d+,\d+,-;Out of memory: Killed process")
+        self.assertEqual(self.do("figure('/proc/vmstat', 'oom_kill')"), 1)
+        self.do(r"[out.write(b'<2>%d\nmore\n' % n) for n in range(130)]")
+        self.assertEqual(self.do("os.read(log, 999)"), "EPIPE")
+        self.assertRegex(self.do("os.read(log, 999)"), rb"^10,\d+,\d+,-;2\\x0amore\n$")
+
+
+class Syslog(unittest.TestCase):
+    def test_each_action_reports_an_absent_call_and_a_segfault(self):
+        world = LinuxWorld({"/dmesg": os.path.join(BUILD, "tests", "linux-alone", "dmesg")})
+        self.addCleanup(world.stop)
+        self.assertRegex(world.run("/dmesg"),
+                         r"^(<5>\[ *[\d.]+\] /dmesg called vserver .*\n"
+                         r"<6>\[ *[\d.]+\] dmesg\[\d+\]: segfault at 10 .*\n)\1\1refused\n$")
+
+
+if __name__ == "__main__":
+    unittest.main()
