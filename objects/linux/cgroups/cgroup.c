@@ -9,6 +9,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/process/usage.h"
 
 STATE_VARIABLE(struct cgroup, root_cgroup);
 STATE_VARIABLE(struct cgroup *[CGROUPS_MAX], cgroups); /* by their numbers, without the root */
@@ -32,6 +33,11 @@ struct cgroup *cgroup_root(void)
     if (root->folder == NULL)
         begin(root, volume_of_type(VOLUME_CGROUPS)->root);
     return root;
+}
+
+struct cgroup *cgroup_at(uint32_t number)
+{
+    return STATE(cgroups)[number];
 }
 
 struct cgroup *cgroups_next(const struct cgroup *previous)
@@ -105,8 +111,11 @@ void cgroup_release(struct cgroup *group)
 {
     while (group->parent != NULL && --group->references == 0) {
         struct cgroup *parent = group->parent;
+        memcg_reparent(group);
         STATE(cgroups)[group->number] = NULL;
         shortage_released(SHORTAGE_CGROUPS, --STATE(cgroup_count), CGROUPS_MAX - 1);
+        if (STATE(cgroup_count) == 0)
+            memcg_free_owners();
         group->folder->opened--;
         node_release(group->folder);
         free(group);
@@ -118,6 +127,12 @@ void cgroup_reset_controllers(struct cgroup *group, uint32_t kept)
 {
     if ((kept & CONTROLLER_PIDS) == 0)
         group->pids = (struct cgroup_pids){.max = CGROUP_UNLIMITED};
+    if ((kept & CONTROLLER_MEMORY) == 0) {
+        struct cgroup_memory *memory = &group->memory;
+        memory->max = CGROUP_UNLIMITED;
+        memory->oom_group = 0;
+        memory->events = memory->local_events = (struct memory_events){0};
+    }
 }
 
 /* --- Members ---------------------------------------------------------------------------------- */
@@ -135,20 +150,22 @@ struct process *cgroup_next_process(const struct cgroup *top, const struct proce
     return process;
 }
 
-static void arrive(struct cgroup *group, uint64_t cpu_ns)
+static void arrive(struct cgroup *group, const struct usage *usage)
 {
     cgroup_hold(group);
     for (; group != NULL; group = group->parent) {
-        group->cpu_ns -= cpu_ns;
+        group->times.user_ns -= usage->user_ns;
+        group->times.system_ns -= usage->system_ns;
         if (group->parent != NULL && group->living++ == 0)
             interface_notify(group, "cgroup.events");
     }
 }
 
-static void depart(struct cgroup *group, uint64_t cpu_ns)
+static void depart(struct cgroup *group, const struct usage *usage)
 {
     for (; group != NULL; group = group->parent) {
-        group->cpu_ns += cpu_ns;
+        group->times.user_ns += usage->user_ns;
+        group->times.system_ns += usage->system_ns;
         if (group->parent != NULL && --group->living == 0)
             interface_notify(group, "cgroup.events");
     }
@@ -157,12 +174,13 @@ static void depart(struct cgroup *group, uint64_t cpu_ns)
 void cgroup_note_fork(const struct process *process)
 {
     if (process->cgroup != NULL)
-        arrive(process->cgroup, 0);
+        arrive(process->cgroup, &(struct usage){0});
 }
 
 void cgroup_note_exit(const struct process *process)
 {
-    depart(cgroup_of(process), process_cpu_ns(process));
+    const struct usage usage = usage_of_process(process);
+    depart(cgroup_of(process), &usage);
 }
 
 void cgroup_note_reap(const struct process *process)
@@ -179,9 +197,9 @@ static void wake(const struct process *process)
 void cgroup_move(struct process *process, struct cgroup *to)
 {
     struct cgroup *from = cgroup_of(process);
-    uint64_t cpu_ns = process_cpu_ns(process);
-    arrive(to, cpu_ns); /* first, so that a common ancestor is never empty */
-    depart(from, cpu_ns);
+    const struct usage usage = usage_of_process(process);
+    arrive(to, &usage); /* first, so that a common ancestor is never empty */
+    depart(from, &usage);
     process->cgroup = to->parent == NULL ? NULL : to;
     if (from->is_frozen != to->is_frozen)
         wake(process);
@@ -214,13 +232,16 @@ bool cgroup_admits_task(struct cgroup *group)
     return false;
 }
 
-uint64_t cgroup_cpu_ns(const struct cgroup *group)
+struct cgroup_times cgroup_times_of(const struct cgroup *group)
 {
-    uint64_t ns = group->cpu_ns;
+    struct cgroup_times times = group->times;
     for (const struct process *process = NULL;
-         (process = cgroup_next_process(group, process)) != NULL;)
-        ns += process_cpu_ns(process);
-    return ns;
+         (process = cgroup_next_process(group, process)) != NULL;) {
+        const struct usage usage = usage_of_process(process);
+        times.user_ns += usage.user_ns;
+        times.system_ns += usage.system_ns;
+    }
+    return times;
 }
 
 void cgroup_apply_freeze(struct cgroup *top)

@@ -1,17 +1,22 @@
 /* Control groups, version 2 (cgroups(7)): the hierarchy, its members, the freezer, and the
  * controller `pids`. cgroupfs.h shows them as files.
  *
- * All threads of a process are in one group. A process in the root group has `cgroup` NULL and
- * costs nothing here. A removed group stays until nothing refers to it, such as a zombie. */
+ * All threads of a process are in one group. A process in the root group has `cgroup` NULL.
+ * A removed group stays until nothing refers to it, such as a zombie. */
 #ifndef OBJECTS_LINUX_CGROUPS_CGROUP_H
 #define OBJECTS_LINUX_CGROUPS_CGROUP_H
 
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/process/task.h"
 
 #define CGROUP_UNLIMITED UINT64_MAX
 
 enum { CONTROLLER_MEMORY = 1, CONTROLLER_PIDS = 2 };
-#define CONTROLLERS_ALL (CONTROLLER_PIDS)
+#define CONTROLLERS_ALL (CONTROLLER_MEMORY | CONTROLLER_PIDS)
+
+struct cgroup_times {
+    uint64_t user_ns, system_ns;
+};
 
 struct cgroup_pids {
     uint64_t max, refused;
@@ -28,14 +33,17 @@ struct cgroup {
     bool is_removed;
     bool is_frozen; /* `freeze` is set here or above */
     uint64_t freeze, depth_max, descendants_max, descendants;
-    uint64_t cpu_ns; /* what members had used when they left, less what they had when they came */
+    struct cgroup_times times; /* of members when they left, less theirs when they came */
     struct cgroup_pids pids;
+    struct cgroup_memory memory;
     uint64_t reserved[8];
 };
 
 /* -- The hierarchy -- */
 
 struct cgroup *cgroup_root(void);
+/* By its number, which is not 0. */
+struct cgroup *cgroup_at(uint32_t number);
 /* All but the root, in no order; begin with NULL. */
 struct cgroup *cgroups_next(const struct cgroup *previous);
 /* Also of `top` itself. */
@@ -49,7 +57,7 @@ int64_t cgroup_new(struct cgroup *parent, struct node *folder, struct cgroup **m
 void cgroup_remove(struct cgroup *group);
 void cgroup_hold(struct cgroup *group);
 void cgroup_release(struct cgroup *group);
-/* Controllers that it does not have lose their settings. */
+/* Controllers other than `kept` lose their settings. */
 void cgroup_reset_controllers(struct cgroup *group, uint32_t kept);
 
 /* -- Members -- */
@@ -69,7 +77,7 @@ uint64_t cgroup_count_tasks(const struct cgroup *group);
 /* Whether pids.max allows one more, here and above. A refusal is counted. */
 bool cgroup_admits_task(struct cgroup *group);
 /* Used in and below it, ever. O(processes). */
-uint64_t cgroup_cpu_ns(const struct cgroup *group);
+struct cgroup_times cgroup_times_of(const struct cgroup *group);
 
 /* `freeze` has changed. It takes effect at once, as no other task is running. */
 void cgroup_apply_freeze(struct cgroup *top);

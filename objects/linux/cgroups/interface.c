@@ -14,8 +14,11 @@
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/oom.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/attach.h"
+#include "objects/linux/mounts/options.h"
 
 #define SPACES " \t\n"
 
@@ -249,8 +252,10 @@ static int64_t store_subtree_control(const struct setting *setting)
 
 static void show_cpu_stat(struct text *text, const struct cgroup *group)
 {
-    uint64_t us = cgroup_cpu_ns(group) / 1000;
-    text_add(text, "usage_usec %lu\nuser_usec %lu\nsystem_usec 0\n", us, us);
+    const struct cgroup_times times = cgroup_times_of(group);
+    text_add(text, "usage_usec %lu\nuser_usec %lu\nsystem_usec %lu\n",
+             (times.user_ns + times.system_ns) / 1000, times.user_ns / 1000,
+             times.system_ns / 1000);
 }
 
 static void show_pids_current(struct text *text, const struct cgroup *group)
@@ -266,6 +271,53 @@ static void show_pids_events(struct text *text, const struct cgroup *group)
 static int64_t store_pids_max(const struct setting *setting)
 {
     return parse_limit(setting->text, CGROUP_PIDS_MAX, setting->value) == 0 ? 0 : -EINVAL;
+}
+
+static int64_t store_memory_max(const struct setting *setting)
+{
+    struct cgroup_memory *memory = &setting->group->memory;
+    uint64_t bytes = CGROUP_UNLIMITED;
+    if (strcmp(setting->text, "max") != 0 && !options_take_amount(setting->text, 0, &bytes))
+        return -EINVAL;
+    memory->max = bytes >= INT64_MAX ? CGROUP_UNLIMITED : bytes & ~(PAGE_BYTES - 1);
+    for (unsigned i = 0; i < CGROUP_OOM_STEPS_MAX && memory->current > memory->max; i++) {
+        if (!oom_kill_within(setting->group, NULL))
+            break;
+    }
+    return 0;
+}
+
+static int64_t store_oom_group(const struct setting *setting)
+{
+    return store_switch(setting) == 0 ? 0 : -EINVAL;
+}
+
+/* There is no page cache, so no file page is active or inactive. */
+static void show_memory_stat(struct text *text, const struct cgroup *group)
+{
+    const uint64_t *of = group->memory.of;
+    text_add(text,
+             "anon %lu\nfile %lu\nkernel %lu\npagetables %lu\nshmem %lu\n"
+             "inactive_file 0\nactive_file 0\n",
+             of[CHARGE_ANON], of[CHARGE_SHMEM], of[CHARGE_TABLE], of[CHARGE_TABLE],
+             of[CHARGE_SHMEM]);
+}
+
+/* Nothing can be reclaimed, so a group that reaches its limit is out of memory. */
+static void show_counts(struct text *text, const struct memory_events *events)
+{
+    text_add(text, "low 0\nhigh 0\nmax %lu\noom %lu\noom_kill %lu\noom_group_kill %lu\n",
+             events->oom, events->oom, events->oom_kill, events->oom_group_kill);
+}
+
+static void show_memory_events(struct text *text, const struct cgroup *group)
+{
+    show_counts(text, &group->memory.events);
+}
+
+static void show_local_events(struct text *text, const struct cgroup *group)
+{
+    show_counts(text, &group->memory.local_events);
 }
 
 /* --- The files -------------------------------------------------------------------------------- */
@@ -288,6 +340,14 @@ static const struct interface_file files[] = {
     {"pids.current", show_pids_current, .controller = CONTROLLER_PIDS},
     {"pids.events", show_pids_events, .controller = CONTROLLER_PIDS},
     {"pids.max", .store = store_pids_max, VALUE(pids.max), .controller = CONTROLLER_PIDS},
+    {"memory.current", VALUE(memory.current), .controller = CONTROLLER_MEMORY},
+    {"memory.peak", VALUE(memory.peak), .controller = CONTROLLER_MEMORY},
+    {"memory.max", .store = store_memory_max, VALUE(memory.max), .controller = CONTROLLER_MEMORY},
+    {"memory.oom.group", .store = store_oom_group, VALUE(memory.oom_group),
+     .controller = CONTROLLER_MEMORY},
+    {"memory.stat", show_memory_stat, .controller = CONTROLLER_MEMORY},
+    {"memory.events", show_memory_events, .controller = CONTROLLER_MEMORY},
+    {"memory.events.local", show_local_events, .controller = CONTROLLER_MEMORY},
 };
 
 static uint64_t *value_of(struct cgroup *group, const struct interface_file *row)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/dropping.h"
@@ -19,6 +20,7 @@
 #include "objects/linux/files/uses.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
@@ -75,6 +77,8 @@ static int64_t regular_write(struct file *file, const void *data, size_t bytes)
     if ((node->seals & NO_WRITING) != 0 || bytes == 0)
         return -EPERM;
     size_t done = node_write(node, file->position, data, bytes);
+    while (done == 0 && memcg_counts(node) && oom_kill_within(memcg_find_full(), NULL))
+        done = node_write(node, file->position, data, bytes);
     if (done == 0)
         return -ENOSPC;
     written(node);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
@@ -136,7 +137,7 @@ uint64_t node_page(struct node *node, uint64_t number, bool make)
 {
     if (!make || volume_lacks_pages(node->volume))
         return pages_find(&node->pages, number);
-    uint64_t before = node->pages.count, frame = pages_take(&node->pages, number);
+    uint64_t before = node->pages.count, frame = memcg_take_page(node, number);
     if (node->volume != NULL && node->pages.count != before)
         node->volume->pages++;
     return frame;

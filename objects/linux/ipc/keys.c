@@ -5,9 +5,11 @@
 #include <stddef.h>
 
 #include "objects/linux/files/tree.h"
+#include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/process/identity.h"
 
 #define PLACE_BITS 15 /* of a number, as on Linux */
+#define MODE_BITS 16
 
 _Static_assert(KEYED_MAX <= 1 << PLACE_BITS, "a number has room for each place");
 
@@ -16,11 +18,17 @@ static int place_of(int number)
     return number & ((1 << PLACE_BITS) - 1);
 }
 
+static bool is_in(const struct keyed *keyed, uint32_t namespace)
+{
+    return keyed != NULL && keyed->mode >> MODE_BITS == namespace;
+}
+
 int64_t keyed_find(const struct keyed_table *table, int32_t key, int flags, struct keyed **found)
 {
+    uint32_t namespace = ipc_namespace_number();
     *found = NULL;
     for (uint32_t i = 0; key != IPC_PRIVATE && i < table->end; i++) {
-        if (table->places[i] == NULL || table->places[i]->key != key)
+        if (!is_in(table->places[i], namespace) || table->places[i]->key != key)
             continue;
         *found = table->places[i];
         if ((flags & (IPC_CREAT | IPC_EXCL)) == (IPC_CREAT | IPC_EXCL))
@@ -43,7 +51,7 @@ int64_t keyed_add(struct keyed_table *table, struct keyed *keyed, int32_t key, i
                        .group = group,
                        .maker = user,
                        .maker_group = group,
-                       .mode = (uint32_t)flags & 0777,
+                       .mode = ((uint32_t)flags & 0777) | ipc_namespace_number() << MODE_BITS,
                        .changed_s = keyed_now_s()};
     table->places[place] = keyed;
     table->count++;
@@ -61,7 +69,10 @@ void keyed_remove(struct keyed_table *table, const struct keyed *keyed)
 
 void *keyed_at(const struct keyed_table *table, int place)
 {
-    return place < 0 || place_of(place) >= KEYED_MAX ? NULL : table->places[place_of(place)];
+    if (place < 0 || place_of(place) >= KEYED_MAX)
+        return NULL;
+    struct keyed *keyed = table->places[place_of(place)];
+    return is_in(keyed, ipc_namespace_number()) ? keyed : NULL;
 }
 
 void *keyed_of(const struct keyed_table *table, int number)
@@ -70,11 +81,32 @@ void *keyed_of(const struct keyed_table *table, int number)
     return keyed != NULL && keyed->number == number ? keyed : NULL;
 }
 
-void *keyed_next(const struct keyed_table *table, uint64_t *place)
+static struct keyed *next_in(const struct keyed_table *table, uint32_t namespace, uint64_t *place)
 {
-    while (*place < table->end && table->places[*place] == NULL)
+    while (*place < table->end && !is_in(table->places[*place], namespace))
         ++*place;
     return *place < table->end ? table->places[(*place)++] : NULL;
+}
+
+void *keyed_next(const struct keyed_table *table, uint64_t *place)
+{
+    return next_in(table, ipc_namespace_number(), place);
+}
+
+uint32_t keyed_count(const struct keyed_table *table)
+{
+    uint32_t count = 0;
+    for (uint64_t place = 0; keyed_next(table, &place) != NULL;)
+        count++;
+    return count;
+}
+
+void *keyed_take_next(const struct keyed_table *table, uint32_t namespace, uint64_t *place)
+{
+    struct keyed *keyed = next_in(table, namespace, place);
+    if (keyed != NULL)
+        keyed->mode |= (uint32_t)IPC_NAMESPACE_GONE << MODE_BITS;
+    return keyed;
 }
 
 int64_t keyed_last_place(const struct keyed_table *table)
@@ -110,7 +142,7 @@ void keyed_tell(const struct keyed *keyed, struct ipc64_perm *told)
                                 .gid = keyed->group,
                                 .cuid = keyed->maker,
                                 .cgid = keyed->maker_group,
-                                .mode = keyed->mode,
+                                .mode = keyed_mode(keyed),
                                 .seq = (uint16_t)(keyed->number >> PLACE_BITS)};
 }
 

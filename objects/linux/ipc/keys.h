@@ -2,7 +2,7 @@
  * number by which they are named, owners and rights.
  *
  * A number is a place in the table of its kind, and above that a count: who names one that was
- * removed does not get its successor. */
+ * removed does not get its successor. Lookups see only the caller's IPC namespace. */
 #ifndef OBJECTS_LINUX_IPC_KEYS_H
 #define OBJECTS_LINUX_IPC_KEYS_H
 
@@ -17,7 +17,8 @@ struct ipc64_perm;
 struct keyed {
     int32_t key; /* 0: nobody finds it */
     int32_t number;
-    uint32_t user, group, maker, maker_group, mode;
+    uint32_t user, group, maker, maker_group;
+    uint32_t mode; /* 16 bits, and above them the number of its IPC namespace */
     uint64_t changed_s;
 };
 
@@ -38,6 +39,9 @@ void *keyed_of(const struct keyed_table *table, int number);
 void *keyed_at(const struct keyed_table *table, int place);
 /* The first from *place on, which then is the place behind it. NULL: there is none. */
 void *keyed_next(const struct keyed_table *table, uint64_t *place);
+uint32_t keyed_count(const struct keyed_table *table);
+/* Like keyed_next, in any namespace, which that object leaves. The caller removes it. */
+void *keyed_take_next(const struct keyed_table *table, uint32_t namespace, uint64_t *place);
 /* What IPC_INFO returns. */
 int64_t keyed_last_place(const struct keyed_table *table);
 
@@ -49,5 +53,15 @@ void keyed_tell(const struct keyed *keyed, struct ipc64_perm *told);
 /* 0, -EPERM or -EINVAL. */
 int64_t keyed_set(struct keyed *keyed, const struct ipc64_perm *wanted);
 uint64_t keyed_now_s(void);
+
+static inline uint32_t keyed_mode(const struct keyed *keyed)
+{
+    return keyed->mode & UINT16_MAX;
+}
+
+/* shm.c, sem.c, msg.c: as by IPC_RMID, all of the namespace with this number. */
+void segments_remove_all(uint32_t namespace);
+void semaphores_remove_all(uint32_t namespace);
+void keyed_queues_remove_all(uint32_t namespace);
 
 #endif

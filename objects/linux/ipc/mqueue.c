@@ -15,6 +15,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/ipc/letters.h"
 #include "objects/linux/ipc/limits.h"
 #include "objects/linux/memory/program_memory.h"
@@ -83,7 +84,7 @@ static void queue_end(struct node *node)
     struct named_queue *queue = node->bound;
     letters_clear(&queue->letters);
     free(queue);
-    shortage_released(SHORTAGE_POSIX_QUEUES, volume_of_type(VOLUME_QUEUES)->nodes, QUEUES_MAX);
+    shortage_released(SHORTAGE_POSIX_QUEUES, node->volume->nodes, QUEUES_MAX);
 }
 
 KEPT(180)
@@ -107,7 +108,7 @@ static int64_t look_for(uint64_t name, struct place *place)
         return -EACCES;
     if (bytes > NAME_BYTES_MAX)
         return -ENAMETOOLONG;
-    struct node *folder = volume_of_type(VOLUME_QUEUES)->root;
+    struct node *folder = ipc_namespace_queues()->root;
     const struct entry *entry = folder_entry(folder, text);
     *place = (struct place){.folder = folder, .node = entry == NULL ? NULL : entry->node};
     strcpy(place->name, text);
@@ -117,7 +118,7 @@ static int64_t look_for(uint64_t name, struct place *place)
 static int64_t check_sizes(const struct mq_attr *sizes)
 {
     bool is_free = identity_can(identity_current(), CAP_SYS_RESOURCE);
-    if (!is_free && volume_of_type(VOLUME_QUEUES)->nodes > QUEUES_MAX) {
+    if (!is_free && ipc_namespace_queues()->nodes > QUEUES_MAX) {
         shortage_set(SHORTAGE_POSIX_QUEUES, true);
         return -ENOSPC;
     }

@@ -155,7 +155,7 @@ static int64_t tell_queue(const struct keyed_queue *queue, uint64_t to)
 
 static int64_t tell_of_all(bool now, uint64_t to)
 {
-    struct msginfo told = {.msgpool = now ? (int)keyed_queues.count : MSGPOOL,
+    struct msginfo told = {.msgpool = now ? (int)keyed_count(&keyed_queues) : MSGPOOL,
                            .msgmap = now ? 0 : MSGMAP,
                            .msgtql = now ? 0 : MSGTQL,
                            .msgmax = MESSAGE_BYTES_MAX,
@@ -189,17 +189,28 @@ static int64_t set_queue(struct keyed_queue *queue, uint64_t from)
     return error;
 }
 
-static int64_t remove_queue(struct keyed_queue *queue)
+static void free_queue(struct keyed_queue *queue)
 {
-    int64_t error = keyed_may_change(&queue->keyed);
-    if (error != 0)
-        return error;
     keyed_remove(&keyed_queues, &queue->keyed);
     shortage_released(SHORTAGE_MESSAGE_QUEUES, keyed_queues.count, KEYED_MAX);
     letters_clear(&queue->letters);
     task_event(queue);
     free(queue);
-    return 0;
+}
+
+void keyed_queues_remove_all(uint32_t namespace)
+{
+    uint64_t place = 0;
+    for (struct keyed_queue *queue; (queue = keyed_take_next(&keyed_queues, namespace, &place)) != NULL;)
+        free_queue(queue);
+}
+
+static int64_t remove_queue(struct keyed_queue *queue)
+{
+    int64_t error = keyed_may_change(&queue->keyed);
+    if (error == 0)
+        free_queue(queue);
+    return error;
 }
 
 int64_t linux_msgctl(int number, int command, uint64_t told)
@@ -233,7 +244,7 @@ int64_t proc_fill_queues(struct text *text, const struct node *node, uint64_t *n
             return 0;
         const struct keyed *keyed = &queue->keyed;
         text_add(text, "%10d %10d  %4o  %10lu %10lu %5d %5d %5u %5u %5u %5u %10lu %10lu %10lu\n",
-                 keyed->key, keyed->number, keyed->mode, queue->letters.bytes, queue->letters.count,
+                 keyed->key, keyed->number, keyed_mode(keyed), queue->letters.bytes, queue->letters.count,
                  queue->sender, queue->receiver, keyed->user, keyed->group, keyed->maker,
                  keyed->maker_group, queue->sent_s, queue->received_s, keyed->changed_s);
     }

@@ -124,7 +124,7 @@ static struct undoing *own_undoing(struct set *set)
 void semaphores_end(const struct process *process)
 {
     for (int place = 0; place < (int)sets.end; place++) {
-        struct set *set = keyed_at(&sets, place);
+        struct set *set = (struct set *)sets.places[place]; /* of any namespace */
         struct undoing **link = set == NULL ? NULL : find_undoing(set, process->id);
         if (link == NULL || *link == NULL)
             continue;
@@ -279,17 +279,14 @@ static int64_t tell_limits(bool now, uint64_t at)
                                  .semmsl = SEMAPHORES_MAX,
                                  .semopm = SEMAPHORE_OPERATIONS_MAX,
                                  .semume = SEMAPHORE_OPERATIONS_MAX,
-                                 .semusz = now ? (int)sets.count : SEMUSZ,
+                                 .semusz = now ? (int)keyed_count(&sets) : SEMUSZ,
                                  .semvmx = SEMAPHORE_VALUE_MAX,
                                  .semaem = now ? (int)semaphore_count : SEMAPHORE_VALUE_MAX};
     return program_give(at, &told, sizeof told) ? keyed_last_place(&sets) : -EFAULT;
 }
 
-static int64_t remove_set(struct set *set)
+static void free_set(struct set *set)
 {
-    int64_t error = keyed_may_change(&set->keyed);
-    if (error != 0)
-        return error;
     for (struct undoing *undoing = set->undoings, *next; undoing != NULL; undoing = next) {
         next = undoing->next;
         free_undoing(set, undoing);
@@ -299,7 +296,21 @@ static int64_t remove_set(struct set *set)
     note_release();
     task_event(set);
     free(set);
-    return 0;
+}
+
+void semaphores_remove_all(uint32_t namespace)
+{
+    uint64_t place = 0;
+    for (struct set *set; (set = keyed_take_next(&sets, namespace, &place)) != NULL;)
+        free_set(set);
+}
+
+static int64_t remove_set(struct set *set)
+{
+    int64_t error = keyed_may_change(&set->keyed);
+    if (error == 0)
+        free_set(set);
+    return error;
 }
 
 static int64_t tell_all(const struct set *set, uint64_t to)
@@ -406,7 +417,7 @@ int64_t proc_fill_semaphores(struct text *text, const struct node *node, uint64_
             return 0;
         const struct keyed *keyed = &set->keyed;
         text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", keyed->key,
-                 keyed->number, keyed->mode, set->count, keyed->user, keyed->group, keyed->maker,
+                 keyed->number, keyed_mode(keyed), set->count, keyed->user, keyed->group, keyed->maker,
                  keyed->maker_group, set->operated_s, keyed->changed_s);
     }
     return 1;

@@ -162,7 +162,7 @@ static int64_t tell_of_segments(bool now, uint64_t to)
                                      .shmall = SEGMENT_BYTES_MAX};
     struct {
         uint64_t count, pages, used_pages, of_swapping[3];
-    } use = {.count = segments.count};
+    } use = {.count = keyed_count(&segments)};
     for (int i = 0; i < (int)segments.end; i++) {
         const struct segment *segment = keyed_at(&segments, i);
         use.pages += segment == NULL ? 0 : segment->node->bytes / PAGE_BYTES;
@@ -173,6 +173,23 @@ static int64_t tell_of_segments(bool now, uint64_t to)
     return is_told ? keyed_last_place(&segments) : -EFAULT;
 }
 
+static void remove_segment(struct segment *segment)
+{
+    if ((segment->keyed.mode & SHM_DEST) != 0)
+        return;
+    segment->keyed.mode |= SHM_DEST;
+    segment->keyed.key = IPC_PRIVATE;
+    segment->node->opened--;
+    node_release(segment->node);
+}
+
+void segments_remove_all(uint32_t namespace)
+{
+    uint64_t place = 0;
+    for (struct segment *segment; (segment = keyed_take_next(&segments, namespace, &place)) != NULL;)
+        remove_segment(segment);
+}
+
 static int64_t change_segment(struct segment *segment, int command)
 {
     struct keyed *keyed = &segment->keyed;
@@ -180,11 +197,8 @@ static int64_t change_segment(struct segment *segment, int command)
     if (error == 0 && command != IPC_RMID) {
         keyed->mode =
             (keyed->mode & ~(uint32_t)SHM_LOCKED) | (command == SHM_LOCK ? SHM_LOCKED : 0u);
-    } else if (error == 0 && (keyed->mode & SHM_DEST) == 0) {
-        keyed->mode |= SHM_DEST;
-        keyed->key = IPC_PRIVATE;
-        segment->node->opened--;
-        node_release(segment->node);
+    } else if (error == 0) {
+        remove_segment(segment);
     }
     return error;
 }
@@ -228,7 +242,7 @@ int64_t proc_fill_segments(struct text *text, const struct node *node, uint64_t 
         text_add(
             text,
             "%10d %10d  %4o %21lu %5d %5d  %5lu %5u %5u %5u %5u %10lu %10lu %10lu %21lu %21d\n",
-            keyed->key, keyed->number, keyed->mode, segment->bytes, segment->maker_process,
+            keyed->key, keyed->number, keyed_mode(keyed), segment->bytes, segment->maker_process,
             segment->last_process, mappings_of(segment), keyed->user, keyed->group, keyed->maker,
             keyed->maker_group, segment->attached_s, segment->detached_s, keyed->changed_s,
             (uint64_t)(segment->node->pages.count * PAGE_BYTES), 0);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/core/console.h"
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/misc/shortage.h"
@@ -242,6 +243,7 @@ void frames_release(uint64_t first, uint64_t count)
             continue;
         }
         frame_users[number] = USED_BEFORE;
+        memcg_uncharge(frame_at(number));
         group_used[number / GROUP]--;
         free_count++;
         if (number < lowest_free)

@@ -4,6 +4,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
+#include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/kmsg.h"
@@ -103,31 +104,89 @@ static const struct process *choose(bool for_file)
     return most == NULL || is_large(weight_of(most)) ? most : largest_of(heaviest_user());
 }
 
-bool oom_kill_one(const struct space *wanting, bool for_file)
+/* oom_score_adj counts in thousandths of the group's limit. */
+static const struct process *choose_within(const struct cgroup *group)
 {
-    const struct process *most = choose(for_file);
-    if (most == NULL)
-        return false;
-    struct space *space = most->space;
-    if (!most->ending) {
-        char line[400];
-        (void)snprintf(line, sizeof line,
-                       "no memory is left: process %d, %s, ends, which has %lu MiB", most->id,
-                       most->program, space_frames(space) >> 8);
-        console_log(line);
-        kmsg_print(KERN_ERR, "Out of memory: Killed process %d (%s) total-vm:%lukB, rss:%llukB",
-                   most->id, most->name, space_bytes(space) / 1024,
-                   space_pages(space) * PAGE_BYTES / 1024);
-        load_counters()->oom_kills++;
+    const struct process *most = NULL;
+    int64_t most_weight = INT64_MIN, limit = (int64_t)(group->memory.max / PAGE_BYTES);
+    for (const struct process *process = NULL;
+         (process = cgroup_next_process(group, process)) != NULL;) {
+        if (!can_end(process))
+            continue;
+        if (process->ending && !process->borrows)
+            return process; /* its memory is about to be free anyway */
+        int64_t weight = (int64_t)space_frames(process->space) +
+                         process->oom_score_adj * limit / OOM_SCORE_ADJ_MAX;
+        if (weight > most_weight) {
+            most = process;
+            most_weight = weight;
+        }
     }
+    return most;
+}
+
+/* The highest group of the victim, up to `domain`, that has memory.oom.group set. NULL: none. */
+static struct cgroup *doomed_group(const struct process *victim, const struct cgroup *domain)
+{
+    struct cgroup *doomed = NULL;
+    for (struct cgroup *group = cgroup_of(victim); group != domain->parent; group = group->parent)
+        doomed = group->memory.oom_group != 0 ? group : doomed;
+    return doomed;
+}
+
+static void report(const struct process *victim, const struct cgroup *domain)
+{
+    char line[400];
+    (void)snprintf(line, sizeof line, "no memory is left%s: process %d, %s, ends, which has %lu MiB",
+                   domain->parent == NULL ? "" : " below memory.max", victim->id, victim->program,
+                   space_frames(victim->space) >> 8);
+    console_log(line);
+    kmsg_print(KERN_ERR, "%s of memory: Killed process %d (%s) total-vm:%lukB, rss:%llukB",
+               domain->parent == NULL ? "Out" : "Memory cgroup out", victim->id, victim->name,
+               space_bytes(victim->space) / 1024, space_pages(victim->space) * PAGE_BYTES / 1024);
+    load_counters()->oom_kills++;
+}
+
+static bool kill_victim(const struct process *victim, const struct cgroup *domain,
+                        const struct space *wanting)
+{
+    struct space *space = victim->space;
+    struct cgroup *doomed = victim->ending ? NULL : doomed_group(victim, domain);
+    if (!victim->ending)
+        report(victim, domain);
+    if (doomed != NULL)
+        memcg_note(doomed, (struct memory_events){.oom_group_kill = 1});
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if (process->space == space)
-            process_end(process, SIGKILL);
+        bool is_doomed = cgroup_is_within(process->cgroup, doomed) && can_end(process);
+        if (process->space != space && !is_doomed)
+            continue;
+        if (!process->ending)
+            memcg_note(cgroup_of(process), (struct memory_events){.oom_kill = 1});
+        process_end(process, SIGKILL);
     }
     const struct process *current = process_current();
     if (space == wanting || (current != NULL && current->space == space))
         return false;
     space_clear(space); /* none of its tasks goes on as a program */
     return true;
+}
+
+bool oom_kill_within(struct cgroup *group, const struct space *wanting)
+{
+    if (group == NULL || process_current()->ending)
+        return false;
+    const struct process *victim = choose_within(group);
+    if (victim == NULL || !victim->ending)
+        memcg_note(group, (struct memory_events){.oom = 1});
+    return victim != NULL && kill_victim(victim, group, wanting);
+}
+
+bool oom_kill_one(const struct space *wanting, bool for_file)
+{
+    struct cgroup *full = memcg_find_full();
+    if (full != NULL)
+        return oom_kill_within(full, wanting);
+    const struct process *victim = choose(for_file);
+    return victim != NULL && kill_victim(victim, cgroup_root(), wanting);
 }

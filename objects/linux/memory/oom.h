@@ -6,6 +6,7 @@
 
 #include <linux/oom.h>
 
+struct cgroup;
 struct process;
 struct space;
 
@@ -17,10 +18,13 @@ int oom_score(const struct process *process);
 /* A process ends, as by SIGKILL, and its memory is free at once, or some of it if it has much. It
  * is the one that uses most. If that one is not large, it is the largest of the user who uses most,
  * so that nobody can hide behind many small processes. Where an ordinary user needs a page
- * `for_file`, it is one of that user's: ending others would not make room for files.
+ * `for_file`, it is one of that user's: ending others would not make room for files. Where the
+ * caller has reached a memory.max, it is the largest within that control group.
  *
  * False: it is the current one, or of `wanting`, which needs a page, or nobody uses any: that page
  * cannot be had. */
 bool oom_kill_one(const struct space *wanting, bool for_file);
+/* Likewise, for a control group that has reached its memory.max. False if `group` is NULL. */
+bool oom_kill_within(struct cgroup *group, const struct space *wanting);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "include/abi.h"
 #include "objects/core/console.h"
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/oom.h"
@@ -360,7 +361,7 @@ static uint64_t count_missing(const struct region *region, uint64_t page, const 
 static enum outcome bring_zeros(struct space *space, const struct region *region, uint64_t *entry,
                                 uint64_t count)
 {
-    uint64_t frames = frames_take_some(&count);
+    uint64_t frames = memcg_take_frames(&count, CHARGE_ANON);
     for (uint64_t i = 0; i < count; i++)
         entry[i] = tables_entry_for(frames + i * PAGE_BYTES, region->rights, true);
     space->tables.held += count;
@@ -403,7 +404,7 @@ static enum outcome make_own(struct space *space, const struct region *region, u
         *entry = tables_entry_for(frame, region->rights, true);
         return DONE;
     }
-    uint64_t copy = frames_take_some(&count);
+    uint64_t copy = memcg_take_frames(&count, CHARGE_ANON);
     if (copy == 0)
         return NO_MEMORY;
     memcpy((void *)copy, (const void *)frame, PAGE_BYTES);

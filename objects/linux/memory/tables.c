@@ -4,6 +4,7 @@
 
 #include "include/abi.h"
 #include "objects/core/console.h"
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/regions.h"
 
@@ -48,7 +49,7 @@ uint64_t tables_entry_for(uint64_t frame, unsigned rights, bool own)
 
 static uint64_t take_table(struct tables *tables)
 {
-    uint64_t count = 1, table = frames_take_some(&count);
+    uint64_t count = 1, table = memcg_take_frames(&count, CHARGE_TABLE);
     tables->count += count;
     return table;
 }

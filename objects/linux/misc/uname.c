@@ -2,30 +2,50 @@
 
 #include <asm-generic/errno.h>
 #include <linux/sysinfo.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/files/pages.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/task.h"
 
 char system_names[2][SYSTEM_NAME_BYTES] = {"world", "(none)"};
 uint32_t system_name_changes[2];
 
+struct uts_namespace {
+    char names[2][SYSTEM_NAME_BYTES];
+};
+
+char *system_name(unsigned which)
+{
+    struct uts_namespace *namespace = namespace_current(NAMESPACE_UTS);
+    return namespace == NULL ? system_names[which] : namespace->names[which];
+}
+
+struct uts_namespace *uts_namespace_new(void)
+{
+    struct uts_namespace *namespace = malloc(sizeof *namespace);
+    for (unsigned which = 0; namespace != NULL && which < 2; which++)
+        memcpy(namespace->names[which], system_name(which), SYSTEM_NAME_BYTES);
+    return namespace;
+}
+
 int64_t linux_uname(uint64_t told)
 {
     char names[6][SYSTEM_NAME_BYTES] = {"Linux", "", "6.1.0", "#1 Eidolon", "x86_64", ""};
-    memcpy(names[1], system_names[0], sizeof names[1]);
-    memcpy(names[5], system_names[1], sizeof names[5]);
+    memcpy(names[1], system_name(0), sizeof names[1]);
+    memcpy(names[5], system_name(1), sizeof names[5]);
     return program_give(told, names, sizeof names) ? 0 : -EFAULT;
 }
 
 void system_set_name(unsigned which, const char *name, size_t bytes)
 {
-    memset(system_names[which], 0, SYSTEM_NAME_BYTES);
-    memcpy(system_names[which], name, bytes < SYSTEM_NAME_BYTES ? bytes : SYSTEM_NAME_BYTES - 1);
+    memset(system_name(which), 0, SYSTEM_NAME_BYTES);
+    memcpy(system_name(which), name, bytes < SYSTEM_NAME_BYTES ? bytes : SYSTEM_NAME_BYTES - 1);
     system_name_changes[which]++;
     task_event(&system_name_changes[which]);
 }

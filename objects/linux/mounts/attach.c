@@ -377,13 +377,14 @@ bool mounts_are_busy(const struct mount *mount)
     return is_busy;
 }
 
-/* One with children stays, unless its only child covers it whole: that takes its place.
+/* One with children stays. If `lowers`, an only child that covers it whole takes its place instead.
  * Returns whether any has gone. */
-static bool unmount_counterparts(const struct mount *mount)
+static bool unmount_counterparts(const struct mount *mount, bool lowers)
 {
     bool has_changed = false;
     for (struct mount *list = counterparts_of(mount); list != NULL;) {
-        struct mount *other = take_counterpart(&list), *upper = child_at(other, other->root);
+        struct mount *other = take_counterpart(&list);
+        struct mount *upper = lowers ? child_at(other, other->root) : NULL;
         if (has_child_beside(other, upper))
             continue;
         if (upper != NULL)
@@ -406,8 +407,10 @@ void mounts_unmount(struct mount *top)
     for (bool has_changed = true; has_changed;) { /* one that stayed may have lost its children */
         has_changed = false;
         for (const struct mount *mount = children_first; mount != NULL; mount = mount->next)
-            has_changed |= unmount_counterparts(mount);
+            has_changed |= unmount_counterparts(mount, false);
     }
+    for (const struct mount *mount = children_first; mount != NULL; mount = mount->next)
+        (void)unmount_counterparts(mount, true);
     dissolve(children_first);
 }
 

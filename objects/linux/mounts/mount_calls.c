@@ -9,6 +9,7 @@
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
+#include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/mounts/calls.h"
@@ -48,6 +49,8 @@ static bool is_ours(const struct mount *mount)
 /* What a new mount of a type other than tmpfs shows. NULL: there is no memory. */
 static struct node *root_of_type(enum volume_type type)
 {
+    if (type == VOLUME_QUEUES)
+        return ipc_namespace_queues()->root;
     return type == VOLUME_CGROUPS ? cgroupfs_root() : volume_of_type(type)->root;
 }
 

@@ -20,8 +20,7 @@ static bool take_id(const char *text, int base, uint32_t *number)
     return *text >= '0' && *text <= '9' && *end == 0 && value < UINT32_MAX;
 }
 
-/* Perhaps with k, m, g and so on behind it; or a share of `whole`, unless that is 0. */
-static bool take_amount(const char *text, uint64_t whole, uint64_t *amount)
+bool options_take_amount(const char *text, uint64_t whole, uint64_t *amount)
 {
     static const char units[] = "kmgtpe";
     char *end;
@@ -48,14 +47,14 @@ static bool take_of_memory(const char *name, const char *value, struct volume_op
     static const char *const idle[] = {"huge", "mpol", "inode32", "inode64", "noswap", NULL};
     uint64_t bytes;
     if (strcmp(name, "size") == 0) {
-        bool is_good = take_amount(value, abi_info()->heap_bytes, &bytes);
+        bool is_good = options_take_amount(value, abi_info()->heap_bytes, &bytes);
         options->pages_max = bytes / PAGE_BYTES + (bytes % PAGE_BYTES != 0);
         return is_good;
     }
     if (strcmp(name, "nr_blocks") == 0)
-        return take_amount(value, 0, &options->pages_max);
+        return options_take_amount(value, 0, &options->pages_max);
     if (strcmp(name, "nr_inodes") == 0)
-        return take_amount(value, 0, &options->nodes_max);
+        return options_take_amount(value, 0, &options->nodes_max);
     if (strcmp(name, "mode") == 0)
         return take_id(value, 8, &options->mode);
     if (strcmp(name, "uid") == 0)

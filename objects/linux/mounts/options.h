@@ -16,5 +16,8 @@ struct volume_options {
 uint64_t options_usual_pages(void);
 /* Changes what the text names, and the text. 0, or -EINVAL: that type has no such option. */
 int64_t options_take(char *text, enum volume_type type, struct volume_options *options);
+/* A number, perhaps with k, m, g and so on behind it; or a percentage of `whole`, unless that is 0.
+ * False: it is none. */
+bool options_take_amount(const char *text, uint64_t whole, uint64_t *amount);
 
 #endif

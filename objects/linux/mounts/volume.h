@@ -1,8 +1,9 @@
 /* Volumes, which Linux calls file systems: trees of nodes with a device number, and perhaps a bound.
  *
  * The first one has the system, and all nodes without a name; its nodes name no volume and are not
- * counted, so they cost nothing more for there being others. Of each type but tmpfs there is one,
- * which stays for ever. A tmpfs loses its files with its last mount, and ends with its last node. */
+ * counted, so they cost nothing more for there being others. Of each type there is one that
+ * stays for ever. Any other tmpfs, or the mqueue of another IPC namespace, loses its files with its
+ * last mount, and ends with its last node. */
 #ifndef OBJECTS_LINUX_MOUNTS_VOLUME_H
 #define OBJECTS_LINUX_MOUNTS_VOLUME_H
 

@@ -13,11 +13,12 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/namespaces/limits.h"
 
-#define PRESENT (CLONE_NEWNS | CLONE_NEWCGROUP)
-#define ABSENT (CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWTIME | CLONE_NEWUTS | CLONE_NEWIPC)
+#define PRESENT (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP)
+#define ABSENT (CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWTIME)
 #define KINDS_MAX 8               /* that Linux has */
 #define NUMBERS_FIRST 4026532000u /* of inodes, behind those of the first namespaces */
 
@@ -52,6 +53,12 @@ static int64_t fill(struct node *node, const struct process *process)
         if (node->bound != NULL)
             return mounts_copy_namespace(namespace_of(process, NAMESPACE_MOUNT), node->bound);
         break;
+    case NAMESPACE_UTS:
+        node->bound = uts_namespace_new();
+        break;
+    case NAMESPACE_IPC:
+        node->bound = ipc_namespace_new();
+        break;
     default:
         node->bound = cgroup_of(process);
         cgroup_hold(node->bound);
@@ -68,6 +75,8 @@ static void end(struct node *node)
         mounts_take_off(mount_root_of(node->bound));
     if (node->item == NAMESPACE_CGROUP)
         cgroup_release(node->bound);
+    else if (node->item == NAMESPACE_IPC)
+        ipc_namespace_free(node->bound);
     else
         free(node->bound);
 }

@@ -410,6 +410,8 @@ static int64_t store_nothing(const struct node *node, const char *text, size_t b
 
 static void list_name_spaces(struct node *folder);
 
+enum { CGROUP_NAMESPACE = 34 }; /* belongs to ns/, like the first rows */
+
 const struct proc_file proc_process_files[] = {
     {"net", S_IFLNK | 0777, .fill = proc_fill_name_space, .target = proc_target_name_space},
     {"pid", S_IFLNK | 0777, .fill = proc_fill_name_space, .target = proc_target_name_space},
@@ -448,6 +450,8 @@ const struct proc_file proc_process_files[] = {
     {"statm", S_IFREG | 0444, .fill = fill_statm},
     {"status", S_IFREG | 0444, .fill = fill_status},
     {"uid_map", S_IFREG | 0644, .fill = fill_ids},
+    [CGROUP_NAMESPACE] = {"cgroup", S_IFLNK | 0777, .fill = proc_fill_name_space,
+                          .target = proc_target_name_space},
     {"oom_adj", S_IFREG | 0644, .fill = proc_fill_oom_score_adj, .store = proc_store_oom_score_adj},
     {"personality", S_IFREG | 0400, .fill = fill_personality, .secret = true},
     {"smaps_rollup", S_IFREG | 0444, .fill_part = proc_fill_rollup, .secret = true},
@@ -459,9 +463,13 @@ enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process
 static void list_name_spaces(struct node *folder)
 {
     proc_add_files(folder, PROC_PROCESS, 0, NAME_SPACES, folder->owner, folder->item);
+    proc_add_files(folder, PROC_PROCESS, CGROUP_NAMESPACE, CGROUP_NAMESPACE + 1, folder->owner,
+                   folder->item);
 }
 
 void proc_list_task(struct node *folder)
 {
-    proc_add_files(folder, PROC_PROCESS, NAME_SPACES, FILES, folder->owner, folder->item);
+    proc_add_files(folder, PROC_PROCESS, NAME_SPACES, CGROUP_NAMESPACE, folder->owner,
+                   folder->item);
+    proc_add_files(folder, PROC_PROCESS, CGROUP_NAMESPACE + 1, FILES, folder->owner, folder->item);
 }

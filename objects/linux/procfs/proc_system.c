@@ -186,14 +186,14 @@ static int64_t fill_processor(struct text *text, const struct node *node)
 static int64_t fill_host(struct text *text, const struct node *node)
 {
     (void)node;
-    text_add(text, "%s\n", system_names[0]);
+    text_add(text, "%s\n", system_name(0));
     return 0;
 }
 
 static int64_t fill_domain(struct text *text, const struct node *node)
 {
     (void)node;
-    text_add(text, "%s\n", system_names[1]);
+    text_add(text, "%s\n", system_name(1));
     return 0;
 }
 

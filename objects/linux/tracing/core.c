@@ -84,7 +84,7 @@ static void expand(char specifier, int signal, char value[VALUE_BYTES])
     else if (specifier == 'E' || specifier == 'f')
         escape(specifier == 'f' && slash != NULL ? slash + 1 : process->program, value);
     else if (specifier == 'h')
-        escape(system_names[0], value);
+        escape(system_name(0), value);
     else if (specifier != '%')
         *value = 0;
 }

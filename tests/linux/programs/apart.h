@@ -9,10 +9,10 @@
 
 #include "said.h"
 
-/* On Linux it gets namespaces of its own, which needs root. A world has none, and says EINVAL. */
+/* It gets namespaces of its own, which needs root. */
 static inline void go_apart(void)
 {
-    if (unshare(CLONE_NEWNS | CLONE_NEWIPC) != 0 && unshare(CLONE_NEWNS) != 0)
+    if (unshare(CLONE_NEWNS | CLONE_NEWIPC) != 0)
         err(1, "unshare");
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
         err(1, "mount");

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "objects/core/console.h"
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
 #include "objects/linux/misc/shortage.h"
@@ -50,6 +51,17 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes)
     uint64_t step = bytes < 100 * PAGE_BYTES ? bytes : 100 * PAGE_BYTES;
     memset((void *)at, 0, step);
     return step;
+}
+
+uint64_t memcg_take_frames(uint64_t *count, enum charge charge)
+{
+    (void)charge;
+    return frames_take_some(count);
+}
+
+void memcg_uncharge(uint64_t frame)
+{
+    (void)frame;
 }
 
 bool oom_kill_one(const struct space *wanting, bool for_file)

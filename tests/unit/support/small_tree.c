@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "objects/core/console.h"
+#include "objects/linux/cgroups/memory.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
@@ -55,6 +56,11 @@ uint64_t frames_take(uint64_t count)
     ASAN_UNPOISON_MEMORY_REGION(memory[number], PAGE_BYTES);
     memset(memory[number], 0, PAGE_BYTES);
     return (uint64_t)memory[number];
+}
+
+uint64_t memcg_take_page(struct node *node, uint64_t number)
+{
+    return pages_take(&node->pages, number);
 }
 
 void frames_release(uint64_t first, uint64_t count)

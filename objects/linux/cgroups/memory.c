@@ -1,0 +1,167 @@
+#include "objects/linux/cgroups/memory.h"
+
+#include "include/abi.h"
+#include "objects/core/state.h"
+#include "objects/linux/cgroups/cgroup.h"
+#include "objects/linux/cgroups/interface.h"
+#include "objects/linux/cgroups/limits.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frames.h"
+
+/* A frame's owner is the number of its group times CHARGES_MAX, plus its charge; 0: nobody. Owners
+ * stand in frames, which are taken when the first of their owners is set. */
+#define OWNERS_A_FRAME (PAGE_BYTES / sizeof(uint16_t))
+#define OWNER_FRAMES (ABI_OWN_END / PAGE_BYTES / OWNERS_A_FRAME)
+
+static_assert(CGROUPS_MAX * CHARGES_MAX <= UINT16_MAX, "an owner has 16 bits");
+
+STATE_VARIABLE(uint32_t[OWNER_FRAMES], owner_frames); /* addresses in pages; 0: none yet */
+/* No STATE_VARIABLE: a live update may release frames before it has made the new variables. */
+static bool memcg_is_used;
+
+static uint16_t *owners_at(uint64_t index)
+{
+    return (uint16_t *)(STATE(owner_frames)[index] * PAGE_BYTES);
+}
+
+/* NULL: it has no place; with `make`: there is no memory for one. */
+static uint16_t *owner_of(uint64_t frame, bool make)
+{
+    uint64_t page = frame / PAGE_BYTES, index = page / OWNERS_A_FRAME, one = 1;
+    if (make && owners_at(index) == NULL) {
+        STATE(owner_frames)[index] = (uint32_t)(frames_take_some(&one) / PAGE_BYTES);
+        memcg_is_used = true;
+    }
+    return owners_at(index) == NULL ? NULL : owners_at(index) + page % OWNERS_A_FRAME;
+}
+
+static void account(struct cgroup *group, unsigned charge, uint64_t bytes)
+{
+    for (; group->parent != NULL; group = group->parent) {
+        struct cgroup_memory *memory = &group->memory;
+        memory->of[charge] += bytes;
+        memory->current += bytes;
+        if (memory->current > memory->peak)
+            memory->peak = memory->current;
+    }
+}
+
+/* Returns how many of the frames are charged: fewer if memory ends. */
+static uint64_t charge_frames(struct cgroup *group, uint64_t first, uint64_t count,
+                              enum charge charge)
+{
+    uint64_t done = 0;
+    for (; done < count; done++) {
+        uint16_t *owner = owner_of(first + done * PAGE_BYTES, true);
+        if (owner == NULL)
+            break;
+        *owner = (uint16_t)(group->number * CHARGES_MAX + charge);
+    }
+    account(group, charge, done * PAGE_BYTES);
+    return done;
+}
+
+/* NULL: the root, which is not charged. */
+static struct cgroup *payer(void)
+{
+    const struct process *process = process_current();
+    return process == NULL ? NULL : process->cgroup;
+}
+
+static uint64_t pages_left(const struct cgroup *group)
+{
+    const struct cgroup_memory *memory = &group->memory;
+    return memory->current < memory->max ? (memory->max - memory->current) / PAGE_BYTES : 0;
+}
+
+uint64_t memcg_take_frames(uint64_t *count, enum charge charge)
+{
+    struct cgroup *group = payer();
+    for (const struct cgroup *above = group; above != NULL; above = above->parent)
+        *count = *count < pages_left(above) ? *count : pages_left(above);
+    uint64_t first = frames_take_some(count), taken = *count;
+    if (group == NULL)
+        return first;
+    *count = charge_frames(group, first, taken, charge);
+    frames_release(first + *count * PAGE_BYTES, taken - *count);
+    return *count == 0 ? 0 : first;
+}
+
+bool memcg_counts(const struct node *node)
+{
+    bool is_anonymous = node->links == 0 && node->lost_name == NULL && node->writers == 0;
+    return node->volume != NULL || is_anonymous;
+}
+
+uint64_t memcg_take_page(struct node *node, uint64_t number)
+{
+    if (!memcg_counts(node) || payer() == NULL || pages_find(&node->pages, number) != 0)
+        return pages_take(&node->pages, number);
+    uint64_t frame = memcg_find_full() != NULL ? 0 : pages_take(&node->pages, number);
+    if (frame == 0 || charge_frames(payer(), frame, 1, CHARGE_SHMEM) == 1)
+        return frame;
+    pages_drop(&node->pages, number, number + 1);
+    return 0;
+}
+
+void memcg_uncharge(uint64_t frame)
+{
+    uint16_t *owner = memcg_is_used ? owner_of(frame, false) : NULL;
+    if (owner == NULL || *owner == 0)
+        return;
+    account(cgroup_at(*owner / CHARGES_MAX), *owner % CHARGES_MAX, -PAGE_BYTES);
+    *owner = 0;
+}
+
+struct cgroup *memcg_find_full(void)
+{
+    struct cgroup *group = payer();
+    while (group != NULL && pages_left(group) > 0)
+        group = group->parent;
+    return group;
+}
+
+static void add_events(struct memory_events *sum, struct memory_events more)
+{
+    sum->oom += more.oom;
+    sum->oom_kill += more.oom_kill;
+    sum->oom_group_kill += more.oom_group_kill;
+}
+
+void memcg_note(struct cgroup *group, struct memory_events events)
+{
+    while ((cgroup_controllers(group) & CONTROLLER_MEMORY) == 0)
+        group = group->parent;
+    add_events(&group->memory.local_events, events);
+    interface_notify(group, "memory.events.local");
+    for (; group != NULL; group = group->parent) {
+        add_events(&group->memory.events, events);
+        interface_notify(group, "memory.events");
+    }
+}
+
+void memcg_reparent(const struct cgroup *group)
+{
+    uint64_t left = group->memory.current / PAGE_BYTES;
+    uint32_t heir = group->parent->number;
+    for (uint64_t index = 0; left > 0 && index < OWNER_FRAMES; index++) {
+        uint16_t *owners = owners_at(index);
+        for (unsigned i = 0; owners != NULL && i < OWNERS_A_FRAME; i++) {
+            if (owners[i] / CHARGES_MAX != group->number)
+                continue;
+            owners[i] = heir == 0 ? 0 : (uint16_t)(heir * CHARGES_MAX + owners[i] % CHARGES_MAX);
+            left--;
+        }
+    }
+}
+
+void memcg_free_owners(void)
+{
+    memcg_is_used = false;
+    for (uint64_t index = 0; index < OWNER_FRAMES; index++) {
+        if (owners_at(index) != NULL) {
+            frames_release((uint64_t)owners_at(index), 1);
+            STATE(owner_frames)[index] = 0;
+        }
+    }
+}

@@ -1,0 +1,73 @@
+#include "objects/linux/ipc/ipc_namespace.h"
+
+#include <stdlib.h>
+
+#include "objects/core/state.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/ipc/keys.h"
+#include "objects/linux/mounts/volume.h"
+#include "objects/linux/namespaces/limits.h"
+#include "objects/linux/namespaces/namespace.h"
+
+_Static_assert(NAMESPACES_MAX < IPC_NAMESPACE_GONE, "each has a number");
+
+struct ipc_namespace {
+    uint32_t number;
+    struct volume *queues; /* the namespace counts as one of its mounts */
+    uint64_t reserved[2];
+};
+
+STATE_VARIABLE(bool[NAMESPACES_MAX + 1], ipc_numbers_taken);
+
+struct ipc_namespace *ipc_namespace_new(void)
+{
+    struct ipc_namespace *namespace = malloc(sizeof *namespace);
+    struct volume *queues = namespace == NULL ? NULL : volume_new();
+    if (queues == NULL) {
+        free(namespace);
+        return NULL;
+    }
+    queues->type = VOLUME_QUEUES;
+    queues->mounts = 1;
+    *namespace = (struct ipc_namespace){.number = 1, .queues = queues};
+    while (STATE(ipc_numbers_taken)[namespace->number])
+        namespace->number++;
+    STATE(ipc_numbers_taken)[namespace->number] = true;
+    return namespace;
+}
+
+static void remove_keyed(uint32_t number)
+{
+    segments_remove_all(number);
+    semaphores_remove_all(number);
+    keyed_queues_remove_all(number);
+}
+
+void ipc_namespace_free(struct ipc_namespace *namespace)
+{
+    remove_keyed(namespace->number);
+    STATE(ipc_numbers_taken)[namespace->number] = false;
+    if (--namespace->queues->mounts == 0)
+        volume_clear(namespace->queues);
+    free(namespace);
+}
+
+void ipc_namespace_clear_first(void)
+{
+    struct node *queues = volume_of_type(VOLUME_QUEUES)->root;
+    remove_keyed(0);
+    while (queues->first != NULL)
+        folder_remove(queues, queues->first->name);
+}
+
+uint32_t ipc_namespace_number(void)
+{
+    const struct ipc_namespace *namespace = namespace_current(NAMESPACE_IPC);
+    return namespace == NULL ? 0 : namespace->number;
+}
+
+struct volume *ipc_namespace_queues(void)
+{
+    const struct ipc_namespace *namespace = namespace_current(NAMESPACE_IPC);
+    return namespace == NULL ? volume_of_type(VOLUME_QUEUES) : namespace->queues;
+}

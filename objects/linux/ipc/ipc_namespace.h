@@ -1,0 +1,24 @@
+/* IPC namespaces (ipc_namespaces(7)). The objects of System V stand in common tables, with common
+ * bounds, and each is marked with the number of its namespace. */
+#ifndef OBJECTS_LINUX_IPC_IPC_NAMESPACE_H
+#define OBJECTS_LINUX_IPC_IPC_NAMESPACE_H
+
+#include <stdint.h>
+
+struct ipc_namespace;
+struct volume;
+
+#define IPC_NAMESPACE_GONE UINT16_MAX /* of a segment that is still attached; nobody finds it */
+
+/* Returned. NULL: there is no memory. Fewer than NAMESPACES_MAX exist. */
+struct ipc_namespace *ipc_namespace_new(void);
+/* With all its objects. */
+void ipc_namespace_free(struct ipc_namespace *namespace);
+/* Removes all objects of the first namespace. */
+void ipc_namespace_clear_first(void);
+
+/* Of the caller's namespace: its number, 0 for the first; its POSIX message queues. */
+uint32_t ipc_namespace_number(void);
+struct volume *ipc_namespace_queues(void);
+
+#endif
