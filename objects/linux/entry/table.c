@@ -93,9 +93,8 @@ const struct call calls[CALLS] = {
                         "`TCP_FASTOPEN`. `TCP_USER_TIMEOUT` applies only while connecting."),
     PARTIAL(getsockopt, "Of `TCP_INFO` only the state is real; the other fields are constants. "
                         "No `SO_PEERSEC`."),
-    PARTIAL(clone, "No namespaces: `CLONE_NEWUSER` only drops capabilities, `CLONE_NEWCGROUP` is "
-                   "ignored, the others fail. `CLONE_FILES`, `CLONE_FS` and `CLONE_SIGHAND` "
-                   "follow `CLONE_THREAD`: threads always share these, processes never do."),
+    PARTIAL(clone, "No PID, network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
+                   "capabilities. `CLONE_SIGHAND` and `CLONE_SYSVSEM` follow `CLONE_THREAD`."),
     FULL(fork),
     FULL(vfork),
     PARTIAL(execve, "Only x86-64 ELF programs and `#!` scripts. No address randomization."),
@@ -216,8 +215,9 @@ const struct call calls[CALLS] = {
     PARTIAL(sync, "As `fsync`."),
     ABSENT(acct),
     PARTIAL(settimeofday, "Always fails with `EPERM`."),
-    PARTIAL(mount, "Only tmpfs, proc, sysfs, devtmpfs, devpts and mqueue; bind, move and "
-                   "remount. No `MS_SHARED`. All devpts mounts show the same terminals."),
+    PARTIAL(mount, "Only tmpfs, proc, sysfs, devtmpfs, devpts, mqueue and cgroup2; bind, move, "
+                   "remount and propagation. All devpts mounts show the same terminals. A "
+                   "namespace's file cannot be bound."),
     PARTIAL(umount2, "No `MNT_EXPIRE`."),
     ABSENT(swapon),
     ABSENT(swapoff),
@@ -325,8 +325,8 @@ const struct call calls[CALLS] = {
     FULL(faccessat),
     FULL(pselect6),
     FULL(ppoll),
-    PARTIAL(unshare, "No namespaces: `CLONE_NEWUSER` only drops capabilities, the others fail. "
-                     "`CLONE_FILES` and `CLONE_FS` are ignored."),
+    PARTIAL(unshare, "No PID, network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
+                     "capabilities."),
     FULL(set_robust_list),
     FULL(get_robust_list),
     FULL(splice),
@@ -364,7 +364,7 @@ const struct call calls[CALLS] = {
     PARTIAL(clock_adjtime, "As `adjtimex`."),
     PARTIAL(syncfs, "As `fsync`."),
     PARTIAL(sendmmsg, "As `sendto`."),
-    PARTIAL(setns, "Always fails: there are no namespaces."),
+    FULL(setns),
     FULL(getcpu),
     FULL(process_vm_readv),
     FULL(process_vm_writev),
@@ -403,8 +403,8 @@ const struct call calls[CALLS] = {
     ABSENT(fsmount),
     ABSENT(fspick),
     FULL(pidfd_open),
-    PARTIAL(clone3, "As `clone`. No `set_tid`; `CLONE_INTO_CGROUP` is ignored."),
-    PARTIAL(close_range, "`CLOSE_RANGE_UNSHARE` is ignored."),
+    PARTIAL(clone3, "As `clone`. No `set_tid`."),
+    FULL(close_range),
     FULL(openat2),
     FULL(pidfd_getfd),
     FULL(faccessat2),

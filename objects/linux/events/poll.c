@@ -210,7 +210,7 @@ static int64_t select_until(int count, const uint64_t at[SETS], uint64_t deadlin
 {
     if (count < 0)
         return -EINVAL;
-    int most = process_current()->fdtable.room; /* Linux, too, looks no further */
+    int most = fdtable_of(process_current())->room; /* Linux, too, looks no further */
     count = count < most ? count : most;
     size_t bytes = ((size_t)count + 63) / 64 * 8;
     struct selected *selected = task_scratch(sizeof *selected);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/linux/files/file.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/task.h"
 
 #define ROOM_FIRST 64 /* as on Linux, where select looks no further */
@@ -14,15 +15,29 @@ struct fdtable_entry {
     bool closes;
 };
 
+static struct fdtable *table_of(struct process *process)
+{
+    return process->context == NULL ? &process->fdtable : &context_of(process)->files->table;
+}
+
+const struct fdtable *fdtable_of(const struct process *process)
+{
+    return process->context == NULL ? &process->fdtable : &context_of(process)->files->table;
+}
+
+struct file *fdtable_file(const struct fdtable *table, int number)
+{
+    return number >= 0 && number < table->room ? table->first[number].file : NULL;
+}
+
 struct file *number_file(const struct process *process, int number)
 {
-    const struct fdtable *table = &process->fdtable;
-    return number >= 0 && number < table->room ? table->first[number].file : NULL;
+    return fdtable_file(fdtable_of(process), number);
 }
 
 int number_next(const struct process *process, int number)
 {
-    const struct fdtable *table = &process->fdtable;
+    const struct fdtable *table = fdtable_of(process);
     while (number < table->room && table->first[number].file == NULL)
         number++;
     return number < table->room ? number : -1;
@@ -30,13 +45,13 @@ int number_next(const struct process *process, int number)
 
 bool number_closes(const struct process *process, int number)
 {
-    return number_file(process, number) != NULL && process->fdtable.first[number].closes;
+    return number_file(process, number) != NULL && fdtable_of(process)->first[number].closes;
 }
 
 void number_set_closes(struct process *process, int number, bool closes)
 {
     if (number_file(process, number) != NULL)
-        process->fdtable.first[number].closes = closes;
+        table_of(process)->first[number].closes = closes;
 }
 
 static bool make_room(struct fdtable *table, int number)
@@ -57,7 +72,7 @@ static bool make_room(struct fdtable *table, int number)
 
 int64_t number_set(struct process *process, int number, struct file *file, bool closes)
 {
-    struct fdtable *table = &process->fdtable;
+    struct fdtable *table = table_of(process);
     if (number < 0 || number >= FILES_MAX)
         return -EBADF;
     if (!make_room(table, number))
@@ -70,7 +85,7 @@ int64_t number_set(struct process *process, int number, struct file *file, bool 
 
 int64_t number_give(struct process *process, struct file *file, int least, bool closes)
 {
-    const struct fdtable *table = &process->fdtable;
+    const struct fdtable *table = fdtable_of(process);
     uint64_t most = process_limit(process, RLIMIT_NOFILE);
     int number = least > table->free ? least : table->free;
     while (number < table->room && table->first[number].file != NULL)
@@ -78,14 +93,14 @@ int64_t number_give(struct process *process, struct file *file, int least, bool 
     if (number >= FILES_MAX || (uint64_t)number >= most)
         return -EMFILE;
     int64_t given = number_set(process, number, file, closes);
-    if (given >= 0 && least <= process->fdtable.free)
-        process->fdtable.free = number + 1;
+    if (given >= 0 && least <= table->free)
+        table_of(process)->free = number + 1;
     return given;
 }
 
 struct file *number_take(struct process *process, int number)
 {
-    struct fdtable *table = &process->fdtable;
+    struct fdtable *table = table_of(process);
     struct file *file = number_file(process, number);
     if (file == NULL)
         return NULL;
@@ -95,21 +110,20 @@ struct file *number_take(struct process *process, int number)
     return file;
 }
 
-bool fdtable_copy(struct process *process, const struct process *from)
+bool fdtable_copy(struct fdtable *table, const struct fdtable *from)
 {
-    process->fdtable = (struct fdtable){0};
-    int used = 0;
-    for (int i = number_next(from, 0); i >= 0; i = number_next(from, i + 1))
-        used = i + 1;
-    if (used == 0)
-        return true;
-    if (!make_room(&process->fdtable, used - 1))
+    *table = (struct fdtable){0};
+    int used = from->room;
+    while (used > 0 && from->first[used - 1].file == NULL)
+        used--;
+    if (used > 0 && !make_room(table, used - 1))
         return false;
-    memcpy(process->fdtable.first, from->fdtable.first,
-           (size_t)used * sizeof(struct fdtable_entry));
-    process->fdtable.free = from->fdtable.free;
-    for (int i = number_next(process, 0); i >= 0; i = number_next(process, i + 1))
-        number_file(process, i)->references++;
+    table->free = from->free;
+    for (int i = 0; i < used; i++) {
+        table->first[i] = from->first[i];
+        if (table->first[i].file != NULL)
+            table->first[i].file->references++;
+    }
     return true;
 }
 

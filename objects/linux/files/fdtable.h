@@ -33,8 +33,12 @@ int64_t number_set(struct process *process, int number, struct file *file, bool 
 /* The number is free; the reference is the caller's. NULL: it had none. */
 struct file *number_take(struct process *process, int number);
 
-/* A new process has the same files. False: there is no memory, and it has none. */
-bool fdtable_copy(struct process *process, const struct process *from);
+/* The one that it uses: see namespaces/context.h. */
+const struct fdtable *fdtable_of(const struct process *process);
+/* NULL: the number has none. */
+struct file *fdtable_file(const struct fdtable *table, int number);
+/* A new table has the same files. False: there is no memory, and it has none. */
+bool fdtable_copy(struct fdtable *table, const struct fdtable *from);
 /* Once all files are closed. */
 void fdtable_free(struct process *process);
 

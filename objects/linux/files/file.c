@@ -6,6 +6,7 @@
 #include <linux/close_range.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
+#include <linux/sched.h>
 #include <linux/stat.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/sockets/socket.h"
 
@@ -98,18 +100,25 @@ int64_t file_number(struct file *file, int least, bool closes_at_exec)
     return number;
 }
 
-static void close_number(struct process *process, int number)
+void file_leave(struct file *file, const struct process *process)
 {
-    struct file *file = number_take(process, number);
     if (file->node != NULL)
         locks_drop(file->node, process);
     if (file->kind->leave != NULL)
         file->kind->leave(file, process);
+}
+
+static void close_number(struct process *process, int number)
+{
+    struct file *file = number_take(process, number);
+    file_leave(file, process);
+    context_note_close(process, file);
     file_release(file);
 }
 
 void files_close_all(struct process *process)
 {
+    context_end_process(process);
     for (int i = number_next(process, 0); i >= 0; i = number_next(process, i + 1))
         close_number(process, i);
     fdtable_free(process);
@@ -125,6 +134,10 @@ static void close_and_pause(int number, unsigned *closed)
 
 void files_close_for_exec(struct process *process)
 {
+    if (context_shares_files(process) && context_unshare(CLONE_FILES) == NULL) {
+        process_end(process, SIGKILL);
+        return;
+    }
     unsigned closed = 0;
     for (int i = number_next(process, 0); i >= 0; i = number_next(process, i + 1)) {
         if (number_closes(process, i))
@@ -136,6 +149,8 @@ void files_close_for_exit(void)
 {
     const struct process *process = process_current();
     unsigned closed = 0;
+    if (context_shares_files(process))
+        return;
     for (int i = number_next(process, 0); i >= 0 && process->tasks == 1;
          i = number_next(process, i + 1))
         close_and_pause(i, &closed);
@@ -156,8 +171,9 @@ int64_t linux_close_range(unsigned first, unsigned last, unsigned flags)
     struct process *process = process_current();
     if ((flags & ~(unsigned)(CLOSE_RANGE_UNSHARE | CLOSE_RANGE_CLOEXEC)) != 0 || first > last)
         return -EINVAL;
-    if (first >= FILES_MAX)
-        return 0;
+    int64_t error = (flags & CLOSE_RANGE_UNSHARE) != 0 ? linux_unshare(CLONE_FILES) : 0;
+    if (error != 0 || first >= FILES_MAX)
+        return error;
     unsigned closed = 0;
     for (int i = number_next(process, (int)first); i >= 0 && (unsigned)i <= last;
          i = number_next(process, i + 1)) {

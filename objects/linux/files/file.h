@@ -76,6 +76,8 @@ struct node *file_node(struct file *file);
 int64_t file_spot(struct file *file, struct spot *spot);
 /* The lowest free number from `least` on, or -EMFILE; takes the reference. */
 int64_t file_number(struct file *file, int least, bool closes_at_exec);
+/* The process gives up a descriptor of it, and with that its record locks. */
+void file_leave(struct file *file, const struct process *process);
 void files_close_all(struct process *process);
 void files_close_for_exec(struct process *process);
 /* From a task that ends. If it is its process's last, the files are closed while others run. */

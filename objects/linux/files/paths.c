@@ -16,6 +16,7 @@
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/identity.h"
 
 /* --- Finding ---------------------------------------------------------------------------------- */
@@ -24,7 +25,7 @@ static int64_t look_from(int from, const char *path, bool follow, uint32_t bound
                          struct place *place)
 {
     struct process *process = process_current();
-    struct search search = {process->root, *process_folder(process), follow, bounds};
+    struct search search = {*process_root(process), *process_folder(process), follow, bounds};
     if ((*path != '/' || (bounds & RESOLVE_IN_ROOT) != 0) && *path != 0 && from != AT_FDCWD) {
         const struct file *file = file_or_path_of(from);
         if (file == NULL || file->node == NULL || !S_ISDIR(file->node->mode))
@@ -50,7 +51,10 @@ int64_t path_look(int from, uint64_t path, bool follow, struct place *place)
 
 int64_t path_look_own(const struct process *process, const char *path, struct place *place)
 {
-    const struct search search = {process->root, process->folder, .follow = true};
+    const struct context *context = context_of(process);
+    const struct search search = {context != NULL ? *context->root : process->root,
+                                  context != NULL ? *context->folder : process->folder,
+                                  .follow = true};
     return tree_search(&search, path, place);
 }
 
@@ -118,7 +122,7 @@ uint32_t folder_mode_for_new(const struct node *folder, uint32_t mode)
         !identity_has_group(identity, folder->group) && !identity_can(identity, CAP_FSETID))
         mode &= ~(uint32_t)S_ISGID;
     bool has_list = attributes_find(folder->attributes, XATTR_NAME_POSIX_ACL_DEFAULT) != NULL;
-    return has_list ? mode : mode & ~process_current()->mask;
+    return has_list ? mode : mode & ~*process_umask(process_current());
 }
 
 /* In a folder for all only who owns it, or the file, takes a name away. */
@@ -161,13 +165,13 @@ int64_t linux_getcwd(uint64_t to, size_t bytes)
 {
     static const char outside[] = "(unreachable)";
     char path[PATH_BYTES_MAX];
-    const struct process *process = process_current();
+    const struct spot root = *process_root(process_current());
     const struct spot folder = *process_folder(process_current());
     if (folder.node->links == 0)
         return -ENOENT;
-    size_t before = spot_is_within(folder, process->root) ? 0 : sizeof outside - 1;
+    size_t before = spot_is_within(folder, root) ? 0 : sizeof outside - 1;
     memcpy(path, outside, before);
-    size_t got = spot_path(process->root, folder, path + before, sizeof path - before);
+    size_t got = spot_path(root, folder, path + before, sizeof path - before);
     if (got == 0)
         return -ENAMETOOLONG;
     got += before + 1;
@@ -186,6 +190,7 @@ static int64_t go_to(struct spot folder)
     int64_t error = may_enter(folder.node);
     if (error == 0)
         spot_set(process_folder(process_current()), folder);
+    context_note_fs_change();
     return error;
 }
 
@@ -213,14 +218,16 @@ int64_t linux_chroot(uint64_t path)
     if (error == 0 && !identity_can(identity_current(), CAP_SYS_CHROOT))
         error = -EPERM;
     if (error == 0)
-        spot_set(&process_current()->root, place_spot(&place));
+        spot_set(process_root(process_current()), place_spot(&place));
+    context_note_fs_change();
     return error;
 }
 
 int64_t linux_umask(uint32_t mask)
 {
-    uint32_t before = process_current()->mask;
-    process_current()->mask = mask & 0777;
+    uint32_t before = *process_umask(process_current());
+    *process_umask(process_current()) = mask & 0777;
+    context_note_fs_change();
     return before;
 }
 

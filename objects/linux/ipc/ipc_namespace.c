@@ -31,7 +31,7 @@ struct ipc_namespace *ipc_namespace_new(void)
     queues->mounts = 1;
     *namespace = (struct ipc_namespace){.number = 1, .queues = queues};
     while (STATE(ipc_numbers_taken)[namespace->number])
-        namespace->number++;
+    namespace->number++;
     STATE(ipc_numbers_taken)[namespace->number] = true;
     return namespace;
 }

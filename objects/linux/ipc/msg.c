@@ -201,7 +201,8 @@ static void free_queue(struct keyed_queue *queue)
 void keyed_queues_remove_all(uint32_t namespace)
 {
     uint64_t place = 0;
-    for (struct keyed_queue *queue; (queue = keyed_take_next(&keyed_queues, namespace, &place)) != NULL;)
+    for (struct keyed_queue *queue;
+         (queue = keyed_take_next(&keyed_queues, namespace, &place)) != NULL;)
         free_queue(queue);
 }
 
@@ -244,9 +245,10 @@ int64_t proc_fill_queues(struct text *text, const struct node *node, uint64_t *n
             return 0;
         const struct keyed *keyed = &queue->keyed;
         text_add(text, "%10d %10d  %4o  %10lu %10lu %5d %5d %5u %5u %5u %5u %10lu %10lu %10lu\n",
-                 keyed->key, keyed->number, keyed_mode(keyed), queue->letters.bytes, queue->letters.count,
-                 queue->sender, queue->receiver, keyed->user, keyed->group, keyed->maker,
-                 keyed->maker_group, queue->sent_s, queue->received_s, keyed->changed_s);
+                 keyed->key, keyed->number, keyed_mode(keyed), queue->letters.bytes,
+                 queue->letters.count, queue->sender, queue->receiver, keyed->user, keyed->group,
+                 keyed->maker, keyed->maker_group, queue->sent_s, queue->received_s,
+                 keyed->changed_s);
     }
     return 1;
 }

@@ -417,8 +417,8 @@ int64_t proc_fill_semaphores(struct text *text, const struct node *node, uint64_
             return 0;
         const struct keyed *keyed = &set->keyed;
         text_add(text, "%10d %10d  %4o %10u %5u %5u %5u %5u %10lu %10lu\n", keyed->key,
-                 keyed->number, keyed_mode(keyed), set->count, keyed->user, keyed->group, keyed->maker,
-                 keyed->maker_group, set->operated_s, keyed->changed_s);
+                 keyed->number, keyed_mode(keyed), set->count, keyed->user, keyed->group,
+                 keyed->maker, keyed->maker_group, set->operated_s, keyed->changed_s);
     }
     return 1;
 }

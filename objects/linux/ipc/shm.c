@@ -186,7 +186,8 @@ static void remove_segment(struct segment *segment)
 void segments_remove_all(uint32_t namespace)
 {
     uint64_t place = 0;
-    for (struct segment *segment; (segment = keyed_take_next(&segments, namespace, &place)) != NULL;)
+    for (struct segment *segment;
+         (segment = keyed_take_next(&segments, namespace, &place)) != NULL;)
         remove_segment(segment);
 }
 

@@ -137,7 +137,8 @@ static struct cgroup *doomed_group(const struct process *victim, const struct cg
 static void report(const struct process *victim, const struct cgroup *domain)
 {
     char line[400];
-    (void)snprintf(line, sizeof line, "no memory is left%s: process %d, %s, ends, which has %lu MiB",
+    (void)snprintf(line, sizeof line,
+                   "no memory is left%s: process %d, %s, ends, which has %lu MiB",
                    domain->parent == NULL ? "" : " below memory.max", victim->id, victim->program,
                    space_frames(victim->space) >> 8);
     console_log(line);

@@ -38,7 +38,8 @@ struct mount *mount_root_of(const struct mount_namespace *namespace)
 
 bool mount_is_attached(const struct mount *mount)
 {
-    return mount != NULL && (mount->point.mount != NULL || mount == mount_root_of(mount->namespace));
+    return mount != NULL &&
+           (mount->point.mount != NULL || mount == mount_root_of(mount->namespace));
 }
 
 bool mount_is_below(const struct mount *mount, const struct mount *top)

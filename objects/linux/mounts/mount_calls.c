@@ -16,6 +16,7 @@
 #include "objects/linux/mounts/limits.h"
 #include "objects/linux/mounts/options.h"
 #include "objects/linux/mounts/peers.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
 
@@ -309,12 +310,7 @@ static int64_t pivot(struct spot root, struct spot new_root, struct spot point)
         !spot_is_within(point, new_root) || !spot_is_within(new_root, root))
         return -EINVAL;
     mounts_pivot(root.mount, new_root.mount, point);
-    for (struct process *process = NULL; (process = processes_next(process)) != NULL;) {
-        if (spot_is(process->root, root))
-            spot_set(&process->root, new_root);
-        if (spot_is(process->folder, root))
-            spot_set(&process->folder, new_root);
-    }
+    contexts_replace_spot(root, new_root);
     return 0;
 }
 
@@ -327,7 +323,7 @@ int64_t linux_pivot_root(uint64_t new_path, uint64_t old_path)
     if (error == 0)
         error = find_folder(old_path, &put_old);
     if (error == 0)
-        error = pivot(process_current()->root, new_root, spot_top(put_old));
+        error = pivot(*process_root(process_current()), new_root, spot_top(put_old));
     spot_set(&new_root, (struct spot){0});
     spot_set(&put_old, (struct spot){0});
     return error;

@@ -49,8 +49,8 @@ struct volume *volume_of(const struct node *node)
 const char *volume_type_name(enum volume_type type)
 {
     static const char *const names[VOLUME_TYPES_ALL] = {
-        [VOLUME_MEMORY] = "tmpfs", [VOLUME_PROC] = "proc",        [VOLUME_DEVICES] = "devtmpfs",
-        [VOLUME_SYSTEM] = "sysfs", [VOLUME_TERMINALS] = "devpts", [VOLUME_QUEUES] = "mqueue",
+        [VOLUME_MEMORY] = "tmpfs",   [VOLUME_PROC] = "proc",        [VOLUME_DEVICES] = "devtmpfs",
+        [VOLUME_SYSTEM] = "sysfs",   [VOLUME_TERMINALS] = "devpts", [VOLUME_QUEUES] = "mqueue",
         [VOLUME_CGROUPS] = "cgroup2"};
     return names[type];
 }

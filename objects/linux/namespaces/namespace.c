@@ -15,19 +15,11 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/ipc_namespace.h"
 #include "objects/linux/mounts/attach.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/limits.h"
 
-#define PRESENT (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP)
 #define ABSENT (CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWTIME)
-#define KINDS_MAX 8               /* that Linux has */
 #define NUMBERS_FIRST 4026532000u /* of inodes, behind those of the first namespaces */
-
-/* Shared by processes, and never changed while it is. */
-struct namespaces {
-    uint64_t users;
-    struct node *of[KINDS_MAX]; /* `item` is the kind, `bound` the content; NULL: the first */
-    uint64_t reserved[2];
-};
 
 static const struct {
     const char *name;
@@ -39,19 +31,20 @@ static const struct {
                             [NAMESPACE_PID] = {"pid", CLONE_NEWPID, 4026531836},
                             [NAMESPACE_NETWORK] = {"net", CLONE_NEWNET, 4026531840}};
 
-STATE_VARIABLE(struct node[KINDS_MAX], first_namespaces);
+STATE_VARIABLE(struct node[CONTEXT_NAMESPACES], first_namespaces);
 STATE_VARIABLE(uint32_t, namespace_count);
 STATE_VARIABLE(uint64_t, namespaces_made);
 
 /* --- One namespace ---------------------------------------------------------------------------- */
 
+/* Of a namespace's node, `item` is the kind and `bound` the content. */
 static int64_t fill(struct node *node, const struct process *process)
 {
     switch (node->item) {
     case NAMESPACE_MOUNT:
         node->bound = calloc(1, sizeof(struct mount_namespace));
         if (node->bound != NULL)
-            return mounts_copy_namespace(namespace_of(process, NAMESPACE_MOUNT), node->bound);
+            return mounts_copy_namespace(namespace_current(NAMESPACE_MOUNT), node->bound);
         break;
     case NAMESPACE_UTS:
         node->bound = uts_namespace_new();
@@ -104,8 +97,9 @@ static void describe(struct node *node, unsigned kind, uint64_t number)
 
 static struct node *node_of(const struct process *process, unsigned kind)
 {
-    if (process->namespaces != NULL && process->namespaces->of[kind] != NULL)
-        return process->namespaces->of[kind];
+    const struct context *context = context_of(process);
+    if (context != NULL && context->namespaces[kind] != NULL)
+        return context->namespaces[kind];
     struct node *first = &STATE(first_namespaces)[kind];
     if (first->opened == 0) {
         describe(first, kind, kinds[kind].first_number);
@@ -116,7 +110,7 @@ static struct node *node_of(const struct process *process, unsigned kind)
 
 void *namespace_of(const struct process *process, enum namespace_kind kind)
 {
-    return process == NULL || process->namespaces == NULL ? NULL : node_of(process, kind)->bound;
+    return process == NULL || process->context == NULL ? NULL : node_of(process, kind)->bound;
 }
 
 void *namespace_current(enum namespace_kind kind)
@@ -135,58 +129,18 @@ struct node *namespace_node(const struct process *process, const char *name)
 
 /* --- Those of a process ----------------------------------------------------------------------- */
 
-static void put(struct namespaces *set, unsigned kind, struct node *node)
+static bool may_change(void)
 {
-    struct spot kept = {.node = set->of[kind]};
-    spot_set(&kept, (struct spot){.node = node});
-    set->of[kind] = node;
-}
-
-static struct namespaces *copy_set(const struct process *process)
-{
-    struct namespaces *set = calloc(1, sizeof *set);
-    if (set == NULL)
-        return NULL;
-    set->users = 1;
-    for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++)
-        put(set, kind, node_of(process, kind));
-    return set;
-}
-
-static void release_set(struct namespaces *set)
-{
-    if (set == NULL || --set->users > 0)
-        return;
-    for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++)
-        put(set, kind, NULL);
-    free(set);
-}
-
-static void install(struct process *process, struct namespaces *set)
-{
-    struct namespaces *before = process->namespaces;
-    process->namespaces = set;
-    release_set(before);
-}
-
-void namespaces_inherit(const struct process *process)
-{
-    if (process->namespaces != NULL)
-        process->namespaces->users++;
-}
-
-void namespaces_leave(struct process *process)
-{
-    install(process, NULL);
+    return identity_can(identity_current(), CAP_SYS_ADMIN);
 }
 
 int64_t namespaces_check(uint64_t flags)
 {
-    bool may = (flags & CLONE_NEWUSER) == 0 && identity_can(identity_current(), CAP_SYS_ADMIN);
-    return (flags & ABSENT) != 0 || ((flags & PRESENT) != 0 && !may) ? -EPERM : 0;
+    bool may = (flags & CLONE_NEWUSER) == 0 && may_change();
+    return (flags & ABSENT) != 0 || ((flags & NAMESPACES_PRESENT) != 0 && !may) ? -EPERM : 0;
 }
 
-static int64_t create(struct namespaces *set, unsigned kind, const struct process *process)
+static int64_t create(unsigned kind, const struct process *process, struct node **made)
 {
     if (STATE(namespace_count) >= NAMESPACES_MAX)
         return -ENOSPC;
@@ -195,49 +149,55 @@ static int64_t create(struct namespaces *set, unsigned kind, const struct proces
         return -ENOMEM;
     STATE(namespace_count)++;
     describe(node, kind, NUMBERS_FIRST + STATE(namespaces_made)++);
-    put(set, kind, node);
+    *made = node;
     return fill(node, process);
 }
 
-int64_t namespaces_create(struct process *process, uint64_t flags)
+int64_t namespaces_create(const struct process *process, struct context *context, uint64_t flags)
 {
-    if ((flags & PRESENT) == 0)
-        return 0;
-    struct namespaces *set = copy_set(process);
-    int64_t error = set == NULL ? -ENOMEM : 0;
+    struct node *made[NAMESPACE_KINDS] = {0};
+    int64_t error = 0;
     for (unsigned kind = 0; error == 0 && kind < NAMESPACE_KINDS; kind++) {
         if ((flags & kinds[kind].flag) != 0)
-            error = create(set, kind, process);
+            error = create(kind, process, &made[kind]);
     }
-    if (error != 0) {
-        release_set(set);
-        return error;
+    if (error == 0 && made[NAMESPACE_MOUNT] != NULL) {
+        const struct mount_namespace *from = namespace_current(NAMESPACE_MOUNT);
+        const struct mount_namespace *to = made[NAMESPACE_MOUNT]->bound;
+        spot_set(context->root, mounts_find_copy(from, to, *context->root));
+        spot_set(context->folder, mounts_find_copy(from, to, *context->folder));
     }
-    if ((flags & CLONE_NEWNS) != 0) {
-        const struct mount_namespace *from = namespace_of(process, NAMESPACE_MOUNT);
-        const struct mount_namespace *to = set->of[NAMESPACE_MOUNT]->bound;
-        spot_set(&process->root, mounts_find_copy(from, to, process->root));
-        spot_set(process_folder(process), mounts_find_copy(from, to, *process_folder(process)));
+    for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++) {
+        if (error == 0 && made[kind] != NULL)
+            context_set_namespace(context, kind, made[kind]);
+        else
+            node_release(made[kind]);
     }
-    install(process, set);
-    return 0;
+    return error;
 }
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 
-#define WITHIN_PROCESS \
-    (CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD | CLONE_SYSVSEM)
+#define OF_CONTEXT (CLONE_FS | CLONE_FILES | NAMESPACES_PRESENT)
+#define ONLY_ALONE (CLONE_VM | CLONE_SIGHAND | CLONE_THREAD)
 
+/* The sessions of the world's own Python are threads that must stay together. */
 int64_t linux_unshare(uint64_t flags)
 {
     struct task *task = task_current();
-    if ((flags & ~(uint64_t)(PRESENT | ABSENT | CLONE_NEWUSER | WITHIN_PROCESS)) != 0)
+    if ((flags & ~(uint64_t)(OF_CONTEXT | ABSENT | ONLY_ALONE | CLONE_NEWUSER | CLONE_SYSVSEM)) !=
+            0 ||
+        ((flags & ONLY_ALONE) != 0 && task->process->tasks > 1) ||
+        ((flags & OF_CONTEXT) != 0 && task->process->is_builtin))
         return -EINVAL;
     int64_t error = namespaces_check(flags);
-    if (error == 0 && (flags & PRESENT) != 0 && task->process->tasks > 1)
-        error = -EINVAL;
-    if (error == 0)
-        error = namespaces_create(task->process, flags);
+    if (error == 0 && (flags & OF_CONTEXT) != 0) {
+        struct context *context =
+            context_unshare((flags & CLONE_NEWNS) != 0 ? flags | CLONE_FS : flags);
+        error = context == NULL ? -ENOMEM : namespaces_create(task->process, context, flags);
+    }
+    if (error == 0 && (flags & (CLONE_NEWIPC | CLONE_SYSVSEM)) != 0 && task->process->tasks == 1)
+        semaphores_end(task->process);
     if (error == 0 && (flags & CLONE_NEWUSER) != 0) /* root among its own users, and nobody here */
         task->identity.effective = task->identity.permitted = 0;
     return error;
@@ -246,25 +206,23 @@ int64_t linux_unshare(uint64_t flags)
 /* Into `node`, or if that is NULL, into the namespaces of `other`. */
 static int64_t enter(uint32_t flags, struct node *node, const struct process *other)
 {
-    struct process *process = process_current();
     bool changes_root = (flags & CLONE_NEWNS) != 0;
-    if (!identity_can(identity_current(), CAP_SYS_ADMIN) ||
-        (changes_root && !identity_can(identity_current(), CAP_SYS_CHROOT)))
+    if (!may_change() || (changes_root && !identity_can(identity_current(), CAP_SYS_CHROOT)))
         return -EPERM;
-    if ((flags & CLONE_NEWUSER) != 0 || process->tasks > 1)
+    if ((flags & CLONE_NEWUSER) != 0 || process_current()->is_builtin ||
+        (changes_root && context_shares_fs(true)))
         return -EINVAL;
-    struct namespaces *set = copy_set(process);
-    if (set == NULL)
+    struct context *context = context_unshare(0);
+    if (context == NULL)
         return -ENOMEM;
     for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++) {
         if ((flags & kinds[kind].flag) != 0)
-            put(set, kind, node != NULL ? node : node_of(other, kind));
+            context_set_namespace(context, kind, node != NULL ? node : node_of(other, kind));
     }
-    install(process, set);
     if (changes_root) {
         struct mount *root = mount_root_of(namespace_current(NAMESPACE_MOUNT));
-        spot_set(&process->root, spot_top((struct spot){root, root->root}));
-        spot_set(process_folder(process), process->root);
+        spot_set(context->root, spot_top((struct spot){root, root->root}));
+        spot_set(context->folder, *context->root);
     }
     return 0;
 }
@@ -279,7 +237,7 @@ int64_t linux_setns(int number, int flags)
         return flags != 0 && (uint32_t)flags != flag ? -EINVAL : enter(flag, file->node, NULL);
     }
     int64_t id = pidfd_process(number);
-    if (id < 0 || flags == 0 || (flags & ~(PRESENT | ABSENT | CLONE_NEWUSER)) != 0)
+    if (id < 0 || flags == 0 || (flags & ~(NAMESPACES_PRESENT | ABSENT | CLONE_NEWUSER)) != 0)
         return -EINVAL;
     const struct process *other = process_of((int)id);
     if (other == NULL || other->ended)

@@ -6,8 +6,10 @@
 #ifndef OBJECTS_LINUX_NAMESPACES_NAMESPACE_H
 #define OBJECTS_LINUX_NAMESPACES_NAMESPACE_H
 
+#include <linux/sched.h>
 #include <stdint.h>
 
+struct context;
 struct node;
 struct process;
 
@@ -22,6 +24,7 @@ enum namespace_kind {
 };
 
 #define NAMESPACE_KINDS (NAMESPACE_NETWORK + 1)
+#define NAMESPACES_PRESENT (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP)
 
 /* What the process's namespace contains: a struct mount_namespace, uts_namespace, ipc_namespace or
  * cgroup. NULL: it is the first of its kind, or `process` is NULL. */
@@ -31,16 +34,12 @@ void *namespace_current(enum namespace_kind kind);
 /* By its name in /proc/PID/ns. NULL: there is no such kind. */
 struct node *namespace_node(const struct process *process, const char *name);
 
-/* A new process has copied its parent's `namespaces`. */
-void namespaces_inherit(const struct process *process);
-/* It is in the first ones from now on. */
-void namespaces_leave(struct process *process);
-
 /* Whether the caller may make the namespaces that CLONE_NEW... in `flags` name: 0 or -EPERM. Absent
  * kinds are refused as in a container, where service managers warn and go on. */
 int64_t namespaces_check(uint64_t flags);
-/* Makes them and moves the process there. 0, -ENOSPC or -ENOMEM; then nothing has changed. */
-int64_t namespaces_create(struct process *process, uint64_t flags);
+/* Makes them from the caller's, and moves a context of the process there, which shares its root
+ * with nobody if CLONE_NEWNS is named. 0, -ENOSPC or -ENOMEM; then nothing has changed. */
+int64_t namespaces_create(const struct process *process, struct context *context, uint64_t flags);
 
 int64_t linux_unshare(uint64_t flags);
 int64_t linux_setns(int number, int flags);

@@ -10,11 +10,11 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/tracing/stops.h"
 #include "objects/linux/tracing/tracee.h"
 
-#define NEW_NAMESPACES (CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWCGROUP)
 #define FLAGS_MAX 0x3ffffffffull
 
 /* What is wanted; `parent_id`, `child_id`, `pidfd`: where in the program's memory they are told. */
@@ -32,7 +32,6 @@ static int64_t check(const struct birth *birth)
         ((flags & CLONE_CLEAR_SIGHAND) != 0 && (flags & CLONE_SIGHAND) != 0) ||
         ((flags & CLONE_NEWNS) != 0 && (flags & CLONE_FS) != 0) ||
         ((flags & CLONE_NEWIPC) != 0 && (flags & CLONE_SYSVSEM) != 0) ||
-        ((flags & NEW_NAMESPACES) != 0 && is_thread) ||
         ((flags & CLONE_PARENT) != 0 && process_current()->parent == 0) ||
         ((flags & CLONE_PIDFD) != 0 && (is_thread || (flags & CLONE_DETACHED) != 0)))
         return -EINVAL;
@@ -169,9 +168,12 @@ static int64_t clone(const struct birth *birth)
     bool is_thread = (birth->flags & CLONE_THREAD) != 0;
     if (!census_admit(is_thread) || (!is_thread && (process = make_process(own, birth)) == NULL))
         return -EAGAIN;
+    struct context *context = NULL;
     error = admit(process, birth);
     if (error == 0)
-        error = namespaces_create(process, birth->flags);
+        error = context_clone(process, birth->flags, &context);
+    if (context != NULL)
+        error = namespaces_create(process, context, birth->flags);
     if (error == 0 && (birth->flags & CLONE_PIDFD) != 0)
         error = pidfd = tell_pidfd(process, birth->pidfd);
     struct task *child = error < 0 ? NULL : make_task(process, birth);
@@ -180,8 +182,12 @@ static int64_t clone(const struct birth *birth)
             (void)linux_close((int)pidfd);
         if (!is_thread)
             process_drop(process);
+        else if (context != NULL)
+            context_remove(process, context);
         return error < 0 ? error : -EAGAIN;
     }
+    if (is_thread && context != NULL)
+        context->task = child;
     tell_of_child(child, birth);
     if (stops_note_clone(child, birth->flags, birth->end_signal))
         return child->id;

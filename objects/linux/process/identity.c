@@ -8,6 +8,7 @@
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/capabilities.h"
 
 #define NOBODY UINT32_MAX /* leaves an id as it is */
@@ -134,6 +135,7 @@ void identity_become(struct identity *identity, uint32_t user, uint32_t group)
 
 void identity_begin(struct identity *identity, const struct node *program, bool lends, bool traced)
 {
+    traced = traced || context_shares_fs(false); /* another process could change its directory */
     bool sets_ids =
         lends && !identity->gains_nothing && (!traced || identity_can(identity, CAP_SETUID));
     bool is_unreadable = identity_may(identity, program, MAY_READ) != 0;

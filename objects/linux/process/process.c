@@ -13,6 +13,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/terminals/terminal.h"
@@ -92,6 +93,8 @@ struct spot *process_folder(struct process *process)
 {
     const struct task *task = task_current();
     bool has_own = task != NULL && task->process == process && task->seat.folder != NULL;
+    if (!has_own && process->context != NULL)
+        return context_of(process)->folder;
     return has_own ? task->seat.folder : &process->folder;
 }
 
@@ -130,7 +133,6 @@ static void leave_tree(struct process *process)
     set_image(process, (struct spot){0});
     spot_set(&process->folder, (struct spot){0});
     spot_set(&process->root, (struct spot){0});
-    namespaces_leave(process);
     cgroup_note_exit(process);
 }
 
@@ -180,7 +182,8 @@ static struct process *free_place(unsigned kept)
 static bool inherit(struct process *process, const struct process *from)
 {
     *process = *from;
-    if (!fdtable_copy(process, from))
+    process->context = NULL;
+    if (!fdtable_copy(&process->fdtable, fdtable_of(from)))
         return false;
     process->parent = from->id;
     process->identity = task_current()->identity;
@@ -195,9 +198,10 @@ static bool inherit(struct process *process, const struct process *from)
     process->borrows = process->stopped = process->has_begun = process->adopts = false;
     process->watched = process->is_builtin = false;
     process->folder = *process_folder(process_current());
+    process->root = *process_root(process_current());
+    process->mask = *process_umask(process_current());
     spot_hold(process->folder);
     spot_hold(process->root);
-    namespaces_inherit(process);
     cgroup_note_fork(process);
     process->image = (struct spot){0};
     set_image(process, from->image);

@@ -236,8 +236,8 @@ static bool ends(const struct process *process, int number)
 {
     return number == SIGKILL ||
            (process->actions[number].handler == HANDLER_DEFAULT && !process->stopped &&
-            !core_is_wanted(process, number) &&
-            (SIGNAL_BIT(number) & SIGNALS_STOP) == 0 && !signal_is_ignored(process, number));
+            !core_is_wanted(process, number) && (SIGNAL_BIT(number) & SIGNALS_STOP) == 0 &&
+            !signal_is_ignored(process, number));
 }
 
 int64_t signal_send_info(struct process *process, struct task *task, const struct signal_info *info)

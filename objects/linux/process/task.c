@@ -13,6 +13,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
@@ -315,6 +316,7 @@ _Noreturn void task_exit(void)
     while (*link != task)
         link = &(*link)->next;
     *link = task->next;
+    context_end_task(task);
     task_save_bases(task); /* task_leave will not */
     task->thread->language_state = NULL;
     task->thread = NULL;

@@ -118,10 +118,10 @@ struct process {
     bool uses_barriers[2];                    /* as it has said to membarrier */
     /* Part of the world itself: kill(-1) and the OOM killer spare it. See also entry/hooks.h. */
     bool is_builtin;
-    bool tracer_is_privileged;     /* it had CAP_SYS_PTRACE when tracing began */
-    bool has_no_cpu_timers;        /* none of its timers that count CPU time is armed */
-    struct cgroup *cgroup;         /* NULL: the root group */
-    struct namespaces *namespaces; /* NULL: the first of each kind */
+    bool tracer_is_privileged; /* it had CAP_SYS_PTRACE when tracing began */
+    bool has_no_cpu_timers;    /* none of its timers that count CPU time is armed */
+    struct cgroup *cgroup;     /* NULL: the root group */
+    struct context *context;   /* namespaces/context.h; may replace `fdtable`, `root` and others */
     uint64_t reserved[5];
     uint16_t coredump_filter; /* exclusive or CORE_FILTER_DEFAULT */
     uint8_t stop_signal;      /* by which it has stopped */

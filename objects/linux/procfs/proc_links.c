@@ -6,6 +6,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
@@ -22,7 +23,7 @@ static int64_t add_path(struct text *text, struct spot spot)
     char path[PATH_BYTES_MAX];
     if (process_current() == NULL)
         return -ENOENT;
-    size_t bytes = spot_path(process_current()->root, spot, path, sizeof path);
+    size_t bytes = spot_path(*process_root(process_current()), spot, path, sizeof path);
     text_add(text, "%.*s", (int)bytes, path);
     return (int64_t)bytes;
 }
@@ -90,8 +91,8 @@ void proc_list_file_states(struct node *folder)
 
 struct spot proc_target_folder(const struct node *link)
 {
-    const struct process *process = proc_process(link);
-    return process == NULL || process->ended ? (struct spot){0} : process->folder;
+    struct process *process = proc_process(link);
+    return process == NULL || process->ended ? (struct spot){0} : *process_folder(process);
 }
 
 int64_t proc_fill_folder(struct text *text, const struct node *link)
@@ -113,8 +114,8 @@ struct spot proc_target_program(const struct node *link)
 
 struct spot proc_target_root(const struct node *link)
 {
-    const struct process *process = proc_process(link);
-    return process == NULL || process->ended ? (struct spot){0} : process->root;
+    struct process *process = proc_process(link);
+    return process == NULL || process->ended ? (struct spot){0} : *process_root(process);
 }
 
 /* --- Namespaces ------------------------------------------------------------------------------- */

@@ -9,6 +9,7 @@
 #include "objects/linux/mounts/options.h"
 #include "objects/linux/mounts/peers.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
@@ -101,15 +102,15 @@ static void add_long(struct text *text, const struct mount *mount, const char *p
 /* Those that the process can reach from its root. */
 static int64_t add_all(struct text *text, const struct node *node, bool is_long)
 {
-    const struct process *process = proc_process(node);
+    struct process *process = proc_process(node);
     char path[PATH_BYTES_MAX];
     if (process == NULL || process->ended)
         return process == NULL ? -ESRCH : -EINVAL;
     for (struct mount *mount = mount_root_of(namespace_of(process, NAMESPACE_MOUNT)); mount != NULL;
          mount = mount->next) {
         struct spot spot = {mount, mount->root};
-        if (spot_is_within(spot, process->root) &&
-            spot_path(process->root, spot, path, sizeof path) > 0)
+        if (spot_is_within(spot, *process_root(process)) &&
+            spot_path(*process_root(process), spot, path, sizeof path) > 0)
             (is_long ? add_long : add_short)(text, mount, path);
     }
     return 0;

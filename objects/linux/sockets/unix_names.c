@@ -8,6 +8,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
 
@@ -49,8 +50,9 @@ static struct end **bucket_of(const struct address *address)
 
 static int64_t find_path(const struct address *address, bool follow, struct place *place)
 {
-    const struct process *process = process_current();
-    const struct search search = {process->root, process->folder, .follow = follow};
+    struct process *process = process_current();
+    const struct search search = {*process_root(process), *process_folder(process),
+                                  .follow = follow};
     char path[ADDRESS_BYTES_MAX + 1] = {0};
     memcpy(path, address->data + UNIX_PATH_FIRST, address->bytes - UNIX_PATH_FIRST);
     return tree_search(&search, path, place);
@@ -138,7 +140,7 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
         return error;
     const struct node *own = file_node(socket->file); /* the program may have set its rights */
     uint32_t mode = own == NULL ? S_IFSOCK | 0777 : own->mode;
-    struct node *node = tree_add(&place, mode & ~process_current()->mask);
+    struct node *node = tree_add(&place, mode & ~*process_umask(process_current()));
     if (node == NULL)
         return -ENOMEM;
     node->bound = end;

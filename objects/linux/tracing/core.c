@@ -11,6 +11,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/uname.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/tracing/elf_core.h"
@@ -116,7 +117,7 @@ static bool make_path(int signal, char path[PATH_BYTES_MAX])
 /* Always a new file, so that a link that somebody has planted leads nowhere. */
 static bool create(struct process *process, int signal, struct spot *file)
 {
-    const struct search search = {.root = process->root, .from = *process_folder(process)};
+    const struct search search = {.root = *process_root(process), .from = *process_folder(process)};
     char path[PATH_BYTES_MAX];
     struct place place;
     if (!make_path(signal, path) || tree_search(&search, path, &place) != 0 ||

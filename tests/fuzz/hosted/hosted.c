@@ -25,6 +25,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/procfs/proc.h"
@@ -386,7 +387,10 @@ static void remove_files(void)
             folder_remove(root, root->first->name);
         attributes_free(&root->attributes);
     }
-    /* All links in /proc/PID/ns lead to one file, which stays and which root can write to. */
+    /* The files of the first namespaces stay, and root can change them. */
+    static const char *const kinds[NAMESPACE_KINDS] = {"mnt", "uts", "ipc", "cgroup", "pid", "net"};
+    for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++)
+        attributes_free(&namespace_node(&(struct process){0}, kinds[kind])->attributes);
     struct node *name_space = proc_target_name_space(NULL).node;
     CHECK(node_resize(name_space, 0));
     attributes_free(&name_space->attributes);

@@ -1,0 +1,67 @@
+/* What tasks share or have apart by the flags of clone(2) and unshare(2): namespaces, the table of
+ * file descriptors (CLONE_FILES), and root, working directory and umask (CLONE_FS).
+ *
+ * Most processes have no context: they are in the first namespaces, their threads share everything,
+ * and it all stands in struct process. Any other has a list of contexts. The first is for the
+ * process, and each further one for a thread that differs. A lone thread has none of its own.
+ *
+ * Asked about a process, these functions answer for the calling thread if that belongs to it. */
+#ifndef OBJECTS_LINUX_NAMESPACES_CONTEXT_H
+#define OBJECTS_LINUX_NAMESPACES_CONTEXT_H
+
+#include "objects/linux/process/task.h"
+
+#define CONTEXT_NAMESPACES 8 /* the kinds that Linux has */
+
+struct shared_fdtable {
+    struct fdtable table;
+    uint64_t users; /* contexts */
+    uint64_t reserved[2];
+};
+
+struct context {
+    struct context *next;
+    const struct task *task;                     /* NULL: it is the process's */
+    struct node *namespaces[CONTEXT_NAMESPACES]; /* held; NULL: the first of that kind */
+    struct shared_fdtable *files;                /* in place of the process's `fdtable` */
+    uint64_t fs_number;                          /* contexts with the same share the next three */
+    struct spot *root, *folder;                  /* in struct process, or below */
+    uint32_t *mask;
+    struct spot own_root, own_folder;
+    uint32_t own_mask;
+    uint64_t reserved[4];
+};
+
+/* NULL: it has none. */
+struct context *context_of(const struct process *process);
+
+struct spot *process_root(struct process *process);
+uint32_t *process_umask(struct process *process);
+/* The caller has changed its root, working directory or umask; those who share them follow. */
+void context_note_fs_change(void);
+/* Whether another process shares them with the caller; or, if `threads_count`, any other task. */
+bool context_shares_fs(bool threads_count);
+/* Each root and working directory that is `from` becomes `to`. */
+void contexts_replace_spot(struct spot from, struct spot to);
+
+/* Whether the process's table of file descriptors has another user than its threads in common. */
+bool context_shares_files(const struct process *process);
+/* It closes a descriptor of the file: record locks go for all processes that share the table. */
+void context_note_close(const struct process *process, struct file *file);
+
+/* Gives the caller a context that no other task uses, with its own copy of what CLONE_FS and
+ * CLONE_FILES in `flags` name. NULL: there is no memory, and it shares what it did. */
+struct context *context_unshare(uint64_t flags);
+/* For a task that the caller is about to make in `process`, by the flags of clone. *made is NULL if
+ * it needs none; of a thread's the caller sets `task`, or calls context_remove. 0 or -ENOMEM. */
+int64_t context_clone(struct process *process, uint64_t flags, struct context **made);
+void context_remove(struct process *process, struct context *context);
+/* Takes a use of `node`, which may be NULL. */
+void context_set_namespace(struct context *context, unsigned kind, struct node *node);
+
+/* The current task has left its process's list. */
+void context_end_task(const struct task *task);
+/* It has no task any more. Files that no other process shares are closed. */
+void context_end_process(struct process *process);
+
+#endif
