@@ -71,3 +71,25 @@ def oci(layers, pack=gzip.compress, **config):
     other = {"digest": "sha256:" + "0" * 64, "platform": {"os": "linux", "architecture": "arm64"}}
     index = listing(blob(listing(other, ours)))
     return tar(*parts, member("index.json", index))
+
+
+def builds(*platforms, names=None):
+    """As containerd saves an image for several platforms, such as "amd64/v3": Docker's list has
+    only the first. /etc/build names each. With `names` they are separate images."""
+    parts, entries, listed = [], [], []
+
+    def blob(data):
+        data = data if isinstance(data, bytes) else json.dumps(data).encode()
+        parts.append(member("blobs/sha256/" + digest(data), data))
+        return {"digest": "sha256:" + digest(data)}
+
+    for at, name in enumerate(platforms):
+        platform = dict(zip(("architecture", "variant"), name.split("/")))
+        layer = tar(member("etc/build", name.encode()))
+        manifest = {"config": blob({**json.loads(configuration([layer])), **platform}),
+                    "layers": [blob(layer)]}
+        listed.append({"Config": parts[-2][0].name, "Layers": [parts[-1][0].name]})
+        notes = {"io.containerd.image.name": names[at]} if names else {}
+        entries.append({**blob(manifest), "platform": platform, "annotations": notes})
+    return tar(*parts, member("index.json", json.dumps({"manifests": entries}).encode()),
+               member("manifest.json", json.dumps(listed if names else listed[:1]).encode()))

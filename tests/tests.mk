@@ -95,6 +95,9 @@ $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
 	cluster-sim/command/base/when.c \
 	cluster-sim/command/base/file.c)
 
+$(build)/asan/tests/unit/test_start_progress: $(call objects_of,asan, \
+	cluster-sim/command/verbs/start_progress.c)
+
 # What an old world tells, from texts.
 $(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan, \
 	cluster-sim/command/legacy/renewal_words.c \

@@ -113,10 +113,11 @@ const struct help_topic help_topics[] = {
          OPTIONS({"--bridge BRIDGE", "the bridge on the hosts that the nodes connect to", "br0"}),
      .example = "deploy demo --bridge br1"},
     {.name = "start",
-     .details = "Programs resume where they were when the cluster stopped.",
+     .details = "Programs resume where they were when the cluster stopped. It waits for as long "
+                "as a node makes progress, and 60 seconds more.",
      .options = OPTIONS(
          {"--timeout S",
-          "seconds to wait; after that the exit code is 5, and the nodes keep running", "60"}),
+          "seconds to wait at most; then the exit code is 5, and the nodes keep running", NULL}),
      .example = "start demo --timeout 120"},
     {.name = "status",
      .details =

@@ -84,7 +84,7 @@ static enum outcome backup(struct cluster *cluster, const struct arguments *argu
 static enum outcome start(struct cluster *cluster, const struct arguments *arguments)
 {
     enum outcome outcome = start_cluster(
-        cluster, arguments_number(arguments, "--timeout", COMMAND_START_TIMEOUT_S), renewal_afresh);
+        cluster, arguments_number(arguments, "--timeout", START_WHILE_PROGRESS), renewal_afresh);
     if (outcome == OUTCOME_OK) {
         history_begin(cluster);
     }

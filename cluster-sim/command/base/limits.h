@@ -132,7 +132,8 @@ enum {
     COMMAND_SERVICE_UP_MS = 30000,          /* for a host's service to have its node running: some times that */
     COMMAND_TERMINATE_DEADLINE_MS = 10000,
     COMMAND_LOCK_DEADLINE_MS = 30000,
-    COMMAND_START_TIMEOUT_S = 60,
+    COMMAND_START_TIMEOUT_S = 60,           /* without progress of any node */
+    COMMAND_PROGRESS_MS = 5000,             /* between two lines of progress */
     COMMAND_MOVE_DEADLINE_MS = 30000,
     COMMAND_RESIZE_MS = 30000, /* for the world to answer, and to take more memory: some takeovers */
     COMMAND_UPGRADE_NODE_MS = 120000,       /* for a node to boot and to have its whole image again: 2 GiB on a busy machine */

@@ -313,7 +313,7 @@ static enum outcome start_again(struct cluster *cluster)
     before = *cluster;
     enum outcome outcome = cluster_enter(cluster, before.directory);
     text_copy(cluster->shown, sizeof cluster->shown, before.shown);
-    return outcome == OUTCOME_OK ? start_cluster(cluster, COMMAND_START_TIMEOUT_S, renewal_afresh)
+    return outcome == OUTCOME_OK ? start_cluster(cluster, START_WHILE_PROGRESS, renewal_afresh)
                                  : outcome;
 }
 

@@ -52,9 +52,12 @@ static const char *unpack(struct stretch *tar)
     bool packed = false;
     struct stretch from = *tar, unpacked;
     struct archive *archive = stretch_read_unpacked(&from, false, &packed, &wrong);
-    if (archive != NULL && packed) {
+    if (archive == NULL) {
+        return wrong != NULL ? wrong : "it is no tar archive, or is damaged (nothing is in it)";
+    }
+    if (packed) {
         wrong = scratch_new(&unpacked);
-        wrong = wrong == NULL ? scratch_add_member(&unpacked, archive) : wrong;
+        wrong = wrong == NULL ? system_file_unpack(archive, &unpacked) : wrong;
         if (wrong == NULL && archive_read_close(archive) != ARCHIVE_OK) {
             wrong = fault("it is damaged or ends too early");
         }
@@ -87,7 +90,7 @@ static const char *open_named(const char *path, struct stretch *tar)
 }
 
 /* *config: of an image; NULL: it is none. */
-static const char *make_tar(enum source source, const char *path, struct stretch *tar,
+static const char *make_tar(enum source source, const char *path, bool has_v3, struct stretch *tar,
                             json_t **config)
 {
     struct stretch flat;
@@ -99,7 +102,7 @@ static const char *make_tar(enum source source, const char *path, struct stretch
         return wrong;
     }
     wrong = scratch_new(&flat);
-    wrong = wrong == NULL ? container_flatten(*tar, &flat, config) : wrong;
+    wrong = wrong == NULL ? container_flatten(*tar, has_v3, &flat, config) : wrong;
     replace(tar, flat);
     return wrong;
 }
@@ -252,7 +255,8 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
         return outcome;
     }
     scratch_choose(options->directory);
-    const char *wrong = make_tar(source, source == SOURCE_SMALL ? path : named, &tar, &config);
+    const char *wrong = make_tar(source, source == SOURCE_SMALL ? path : named,
+                                 options->cpu_level == BOOT_CPU_V3, &tar, &config);
     wrong = wrong == NULL ? system_file_check(tar, &bytes) : wrong;
     wrong = wrong == NULL ? make_settings(arguments, config, options) : wrong;
     json_decref(config);

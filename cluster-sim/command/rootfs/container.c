@@ -21,9 +21,13 @@
 
 struct container {
     int file;
-    json_t *parts;  /* by their names: [where, bytes], or the name of another one */
-    json_t *layers; /* their names, the lowest first */
-    json_t *told;   /* the image's configuration */
+    unsigned level;        /* of x86-64 that the world has */
+    unsigned level_lacked; /* the lowest of the images that need more; 0: there is none */
+    unsigned manifests;    /* that were read */
+    char passed_over[400]; /* why the first image that does not fit was left out */
+    json_t *parts;         /* by their names: [where, bytes], or the name of another one */
+    json_t *layers;        /* their names, the lowest first */
+    json_t *told;          /* the image's configuration */
 };
 
 /* --- The archive's files --- */
@@ -46,17 +50,24 @@ static json_t *name_behind_link(const char *name, const char *link)
     return json_string(path);
 }
 
-/* False: it is a root file system, or has more files than an image's archive. */
-static bool list_parts(struct stretch archive, json_t *parts)
+/* Returns how many files it has, of which BRING_PARTS_MAX are listed. 0: it is no image. */
+static unsigned list_parts(struct stretch archive, json_t *parts)
 {
     struct archive_entry *entry;
     struct archive *tar = stretch_read_tar(&archive);
-    bool may_be = true;
-    for (unsigned count = 0; may_be && archive_read_next_header(tar, &entry) == ARCHIVE_OK;
+    bool may_be = true, has_sign = false;
+    unsigned count = 0;
+    for (int result; may_be && ((result = archive_read_next_header(tar, &entry)) == ARCHIVE_OK ||
+                                result == ARCHIVE_WARN);
          count++) {
         const char *name = plain_name(archive_entry_pathname(entry));
         const char *linked = archive_entry_hardlink(entry), *link = archive_entry_symlink(entry);
-        may_be = count < BRING_PARTS_MAX && strlen(name) < PATH_MAX && !system_is_of_root(name);
+        may_be = count < BRING_FILES_MAX && strlen(name) < PATH_MAX && !system_is_of_root(name);
+        has_sign = has_sign || strcmp(name, DOCKER_LIST) == 0 || strcmp(name, OCI_LIST) == 0 ||
+                   strcmp(name, "blobs/") == 0;
+        if (count >= BRING_PARTS_MAX) {
+            continue;
+        }
         json_object_set_new(parts, name,
                             linked != NULL ? json_string(plain_name(linked))
                             : link != NULL
@@ -65,15 +76,13 @@ static bool list_parts(struct stretch archive, json_t *parts)
                                             (json_int_t)archive_entry_size(entry)));
     }
     archive_read_free(tar);
-    return may_be;
+    return may_be && has_sign ? count : 0;
 }
 
 bool container_is_in(struct stretch archive)
 {
     json_t *parts = json_object();
-    bool is = list_parts(archive, parts) && (json_object_get(parts, DOCKER_LIST) != NULL ||
-                                             json_object_get(parts, OCI_LIST) != NULL ||
-                                             json_object_get(parts, "blobs/") != NULL);
+    bool is = list_parts(archive, parts) > 0;
     json_decref(parts);
     return is;
 }
@@ -129,87 +138,186 @@ static const char *read_json(const struct container *container, const char *name
 static const char *text_at(const json_t *object, const char *key, const char *otherwise)
 {
     const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? otherwise : text;
+    return text == NULL || *text == 0 ? otherwise : text;
 }
 
 /* --- Which image --- */
 
-static const char *find_docker_image(struct container *container)
+static void pass_over(struct container *container, const char *why)
 {
-    json_t *list;
-    const char *wrong = read_json(container, DOCKER_LIST, &list);
-    const json_t *image = json_array_get(list, 0);
-    if (wrong == NULL && json_array_size(list) != 1) {
-        wrong = fault("it holds %zu images, and " ONE_ONLY, json_array_size(list));
+    if (container->passed_over[0] == 0) {
+        text_copy(container->passed_over, sizeof container->passed_over, why);
     }
-    if (wrong == NULL) {
-        container->layers = json_incref(json_object_get(image, "Layers"));
-        wrong = read_json(container, text_at(image, "Config", ""), &container->told);
+}
+
+static bool is_linux_x86_64(const json_t *platform)
+{
+    const char *machine = text_at(platform, "architecture", "amd64");
+    return strcasecmp(text_at(platform, "os", "linux"), "linux") == 0 &&
+           (strcasecmp(machine, "amd64") == 0 || strcasecmp(machine, "x86_64") == 0 ||
+            strcasecmp(machine, "x86-64") == 0);
+}
+
+/* `platform`: that of a descriptor, or an image's configuration. */
+static bool fits(struct container *container, const json_t *platform)
+{
+    unsigned level = 1;
+    if (!is_linux_x86_64(platform)) {
+        return false;
     }
-    json_decref(list);
+    (void)sscanf(text_at(platform, "variant", "v1"), "v%2u", &level);
+    if (level > container->level &&
+        (container->level_lacked == 0 || level < container->level_lacked)) {
+        container->level_lacked = level;
+    }
+    return level <= container->level;
+}
+
+/* If the image fits, add [configuration, names of layers] to `found`. */
+static const char *offer_image(struct container *container, const char *config, json_t *layers,
+                               json_t *found)
+{
+    json_t *told;
+    const char *wrong = read_json(container, config, &told);
+    if (wrong == NULL && fits(container, told)) {
+        json_array_append_new(found, json_pack("[OO?]", told, layers));
+    } else if (wrong == NULL) {
+        pass_over(container,
+                  fault("it is an image for %.40s/%.40s: get that for linux/amd64",
+                        text_at(told, "os", "linux"), text_at(told, "architecture", "amd64")));
+    }
+    json_decref(told);
     return wrong;
 }
 
-static const char *blob_name(const json_t *descriptor, char name[PATH_MAX])
+/* `podman save --format docker-dir` names a blob by its digits alone. */
+static const char *blob_name(const struct container *container, const json_t *descriptor,
+                             char name[PATH_MAX])
 {
     const char *digest = text_at(descriptor, "digest", "");
-    size_t bytes = strcspn(digest, ":");
-    (void)snprintf(name, PATH_MAX, "blobs/%.*s/%s", (int)bytes, digest,
-                   digest + bytes + (digest[bytes] != 0));
-    return name;
+    const size_t bytes = strcspn(digest, ":");
+    const char *digits = digest + bytes + (digest[bytes] != 0);
+    (void)snprintf(name, PATH_MAX, "blobs/%.*s/%s", (int)bytes, digest, digits);
+    return json_object_get(container->parts, digits) != NULL ? digits : name;
 }
 
-static bool is_for_us(const json_t *platform)
+static const char *offer_manifest(struct container *container, const json_t *manifest,
+                                  json_t *found)
 {
-    return strcmp(text_at(platform, "os", "linux"), "linux") == 0 &&
-           strcmp(text_at(platform, "architecture", "amd64"), "amd64") == 0;
-}
-
-/* Add the manifests that the part `name` is or lists to `found`, by their names. Recursion ends as
- * *parts does. */
-static const char *find_manifests(const struct container *container, const char *name,
-                                  json_t *found, unsigned *parts)
-{
-    char next[PATH_MAX];
-    json_t *value = NULL;
-    const char *wrong = ++*parts > BRING_INDEXES_MAX ? fault("it holds many images, and " ONE_ONLY)
-                                                     : read_json(container, name, &value);
-    const json_t *list = json_object_get(value, "manifests");
-    if (wrong == NULL && list == NULL) {
-        json_object_set(found, name, value);
+    char name[PATH_MAX];
+    const json_t *layers = json_object_get(manifest, "layers");
+    if (strstr(text_at(json_array_get(layers, 0), "mediaType", ""), "json") != NULL ||
+        json_object_get(manifest, "artifactType") != NULL) {
+        return NULL; /* a signature or an attestation */
     }
+    json_t *names = json_array();
+    for (size_t at = 0; at < json_array_size(layers); at++) {
+        json_array_append_new(names,
+                              json_string(blob_name(container, json_array_get(layers, at), name)));
+    }
+    const char *wrong = offer_image(
+        container, blob_name(container, json_object_get(manifest, "config"), name), names, found);
+    json_decref(names);
+    return wrong;
+}
+
+static const char *find_images(struct container *container, const char *name, json_t *found);
+
+/* Entries with a platform and without different names are builds of one image. Of those the first
+ * that fits counts (the OCI's image index). An engine saves only the builds that it has pulled. */
+// NOLINTNEXTLINE(misc-no-recursion): BRING_INDEXES_MAX bounds it
+static const char *search_index(struct container *container, const json_t *list, json_t *found)
+{
+    char buffer[PATH_MAX];
+    struct stretch part;
+    const char *wrong = NULL;
+    json_t *taken = json_object(); /* names of blobs and of images */
     for (size_t at = 0; at < json_array_size(list) && wrong == NULL; at++) {
-        const json_t *descriptor = json_array_get(list, at);
-        if (is_for_us(json_object_get(descriptor, "platform"))) {
-            wrong = find_manifests(container, blob_name(descriptor, next), found, parts);
+        const json_t *entry = json_array_get(list, at),
+                     *platform = json_object_get(entry, "platform");
+        const json_t *notes = json_object_get(entry, "annotations");
+        const char *blob = blob_name(container, entry, buffer);
+        const char *image = platform == NULL
+                                ? blob
+                                : text_at(notes, "io.containerd.image.name",
+                                          text_at(notes, "org.opencontainers.image.ref.name", ""));
+        if (json_object_get(taken, blob) != NULL || json_object_get(taken, image) != NULL ||
+            !is_linux_x86_64(platform)) {
+            continue;
         }
+        const size_t before = json_array_size(found);
+        const char *missing = find_part(container, blob, &part);
+        if (missing != NULL) {
+            pass_over(container, missing);
+        } else if (fits(container, platform)) {
+            wrong = find_images(container, blob, found);
+        }
+        if (json_array_size(found) > before) {
+            json_object_set_new(taken, blob, json_true());
+            json_object_set_new(taken, image, json_true());
+        }
+    }
+    json_decref(taken);
+    return wrong;
+}
+
+/* Add the images that fit to `found`. The part `name` is Docker's list, an index or a manifest. */
+// NOLINTNEXTLINE(misc-no-recursion): BRING_INDEXES_MAX bounds it
+static const char *find_images(struct container *container, const char *name, json_t *found)
+{
+    json_t *value;
+    const char *wrong = read_json(container, name, &value);
+    const json_t *list = json_object_get(value, "manifests");
+    container->manifests += 1 + (unsigned)json_array_size(value);
+    if (container->manifests > BRING_INDEXES_MAX) {
+        wrong = fault("it holds many images, and " ONE_ONLY);
+    } else if (json_is_object(value)) {
+        wrong = list != NULL ? search_index(container, list, found)
+                             : offer_manifest(container, value, found);
+    }
+    for (size_t at = 0; at < json_array_size(value) && wrong == NULL; at++) {
+        const json_t *image = json_array_get(value, at);
+        wrong = offer_image(container, text_at(image, "Config", ""),
+                            json_object_get(image, "Layers"), found);
     }
     json_decref(value);
     return wrong;
 }
 
-static const char *find_oci_image(struct container *container)
+static const char *explain_no_image(const struct container *container)
 {
-    char name[PATH_MAX];
-    unsigned parts = 0;
-    json_t *found = json_object();
-    const char *wrong = find_manifests(container, OCI_LIST, found, &parts);
-    if (wrong == NULL && json_object_size(found) != 1) {
-        wrong = json_object_size(found) == 0
-                    ? fault("it holds no image for Linux on x86-64: get that for linux/amd64")
-                    : fault("it holds %zu images, and " ONE_ONLY, json_object_size(found));
+    if (container->level_lacked == 3) {
+        return "it needs a processor of the level x86-64-v3 (AVX2): create the cluster with "
+               "--cpu x86-64-v3, or get the image for plain linux/amd64";
     }
-    if (wrong == NULL) {
-        const json_t *manifest = json_object_iter_value(json_object_iter(found));
-        const json_t *layers = json_object_get(manifest, "layers");
-        container->layers = json_array();
-        for (size_t at = 0; at < json_array_size(layers); at++) {
-            json_array_append_new(container->layers,
-                                  json_string(blob_name(json_array_get(layers, at), name)));
-        }
-        wrong = read_json(container, blob_name(json_object_get(manifest, "config"), name),
-                          &container->told);
+    if (container->level_lacked != 0) {
+        return fault("it needs a processor of the level x86-64-v%u, which no world has: get the "
+                     "image for plain linux/amd64",
+                     container->level_lacked);
     }
+    return container->passed_over[0] != 0
+               ? fault("%s", container->passed_over)
+               : "it holds no image for Linux on x86-64: get that for linux/amd64";
+}
+
+/* Docker's list may name only the build for the machine that saved it, or each build as an image. */
+static const char *choose_image(struct container *container)
+{
+    json_t *found = json_array();
+    const bool has_list = json_object_get(container->parts, DOCKER_LIST) != NULL;
+    const char *wrong = find_images(container, has_list ? DOCKER_LIST : OCI_LIST, found);
+    if (wrong == NULL && has_list && json_array_size(found) != 1 &&
+        json_object_get(container->parts, OCI_LIST) != NULL) {
+        json_array_clear(found);
+        wrong = find_images(container, OCI_LIST, found);
+    }
+    if (wrong == NULL && json_array_size(found) != 1) {
+        wrong = json_array_size(found) == 0
+                    ? explain_no_image(container)
+                    : fault("it holds %zu images, and " ONE_ONLY, json_array_size(found));
+    }
+    container->told = json_incref(json_array_get(json_array_get(found, 0), 0));
+    container->layers = json_incref(json_array_get(json_array_get(found, 0), 1));
     json_decref(found);
     return wrong;
 }
@@ -263,11 +371,6 @@ static const char *write_image(const struct container *container, json_t *config
                                struct stretch *tar)
 {
     struct layers *layers;
-    if (!is_for_us(container->told)) {
-        return fault("it is an image for %.40s/%.40s: get that for linux/amd64",
-                     text_at(container->told, "os", "linux"),
-                     text_at(container->told, "architecture", "amd64"));
-    }
     const char *wrong = layers_new(&layers);
     wrong = wrong == NULL ? add_layers(container, layers) : wrong;
     wrong = wrong == NULL ? add_folders(config, layers) : wrong;
@@ -276,13 +379,16 @@ static const char *write_image(const struct container *container, json_t *config
     return wrong;
 }
 
-const char *container_flatten(struct stretch archive, struct stretch *tar, json_t **config)
+const char *container_flatten(struct stretch archive, bool has_v3, struct stretch *tar,
+                              json_t **config)
 {
-    struct container container = {.file = archive.file, .parts = json_object()};
-    (void)list_parts(archive, container.parts);
-    const char *wrong = json_object_get(container.parts, DOCKER_LIST) != NULL
-                            ? find_docker_image(&container)
-                            : find_oci_image(&container);
+    struct container container = {
+        .file = archive.file, .level = has_v3 ? 3 : 2, .parts = json_object()};
+    const char *wrong = list_parts(archive, container.parts) <= BRING_PARTS_MAX
+                            ? choose_image(&container)
+                            : fault("it has more than %d parts, and an image may have %d layers: "
+                                    "merge some",
+                                    BRING_PARTS_MAX, BRING_LAYERS_MAX);
     json_t *told = json_object_get(container.told, "config");
     *config = json_is_object(told) ? json_incref(told) : json_object();
     wrong = wrong == NULL ? write_image(&container, *config, tar) : wrong;

@@ -11,7 +11,9 @@
 bool container_is_in(struct stretch archive);
 
 /* The root file system of its one image for Linux on x86-64, behind the end of `tar`. *config: what
- * the image says to its runtime, an object that the caller frees. */
-const char *container_flatten(struct stretch archive, struct stretch *tar, json_t **config);
+ * the image says to its runtime, an object that the caller frees. `has_v3`: the world's processor is
+ * x86-64-v3; an image for a higher level than the world's is refused. */
+const char *container_flatten(struct stretch archive, bool has_v3, struct stretch *tar,
+                              json_t **config);
 
 #endif

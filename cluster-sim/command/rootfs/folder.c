@@ -27,7 +27,7 @@ bool folder_may_be_system(const char *path)
             return true;
         }
     }
-    return has(path, "oci-layout");
+    return has(path, "oci-layout") || has(path, "manifest.json");
 }
 
 static void give_to_root(struct archive_entry *entry)
@@ -63,7 +63,8 @@ static const char *write_member(struct archive *disk, struct archive_entry *entr
     return got < 0 ? unreadable(disk, archive_entry_pathname(entry)) : NULL;
 }
 
-static const char *write_members(struct archive *disk, size_t root_bytes, struct archive *tar)
+static const char *write_members(struct archive *disk, size_t root_bytes, struct archive *tar,
+                                 const struct stretch *to)
 {
     char name[PATH_MAX] = "something";
     const char *wrong = NULL;
@@ -85,7 +86,8 @@ static const char *write_members(struct archive *disk, size_t root_bytes, struct
             archive_entry_copy_pathname(entry, name);
             give_to_root(entry);
             archive_entry_linkify(links, &entry, &spare);
-            wrong = write_member(disk, entry, tar);
+            wrong = scratch_admit(to, (uint64_t)archive_entry_size(entry));
+            wrong = wrong == NULL ? write_member(disk, entry, tar) : wrong;
         }
     }
     archive_entry_linkresolver_free(links);
@@ -106,7 +108,7 @@ const char *folder_write(const char *path, struct stretch *to)
                                              ARCHIVE_READDISK_NO_ACL | ARCHIVE_READDISK_NO_FFLAGS |
                                              ARCHIVE_READDISK_NO_SPARSE);
     const char *wrong = archive_read_disk_open(disk, root) == ARCHIVE_OK
-                            ? write_members(disk, strlen(root), tar)
+                            ? write_members(disk, strlen(root), tar, to)
                             : fault_of_archive(disk);
     archive_read_free(disk);
     if (here >= 0) { /* the library may have left it */

@@ -3,16 +3,40 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/swap.h"
+
+/* Until the command has ended. An interrupt that this process holds back is passed on to it. */
+static void follow_start(pid_t pid)
+{
+    char line[256];
+    const int ended = (int)syscall(SYS_pidfd_open, pid, 0);
+    if (ended < 0) {
+        return;
+    }
+    while (!descriptor_wait(ended, POLLIN, clock_ms() + COMMAND_PROGRESS_MS / 10)) {
+        if (interrupt_waits()) {
+            (void)kill(pid, SIGINT);
+            break;
+        }
+        if (progress_is_due()) {
+            file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
+            progress("  on a temporary node: %s", line + strspn(line, " "));
+        }
+    }
+    close(ended);
+}
 
 /* `option` NULL: there is none, nor a `value`. */
 static enum outcome run_with(const struct cluster *cluster, const char *verb, const char *folder,
@@ -34,6 +58,9 @@ static enum outcome run_with(const struct cluster *cluster, const char *verb, co
         dup2(log, STDERR_FILENO);
         execl(command, command, verb, folder, option, value, (char *)NULL);
         _exit(OUTCOME_FAILED);
+    }
+    if (pid > 0 && strcmp(verb, "start") == 0) {
+        follow_start(pid);
     }
     int status = 0;
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
 
@@ -289,7 +290,8 @@ static const char *take_member(struct layers *layers, struct archive *tar,
         return wrong;
     }
     if (linked == NULL && archive_entry_filetype(entry) == AE_IFREG) {
-        wrong = scratch_add_member(&layers->content, tar);
+        wrong = scratch_admit(&layers->content, (uint64_t)archive_entry_size(entry));
+        wrong = wrong == NULL ? scratch_add_member(&layers->content, tar) : wrong;
         archive_entry_set_size(file->facts, (la_int64_t)(layers->content.bytes - file->at));
     }
     put_file(layers, *last == 0 ? folder : need_name(layers, folder, last), file);
@@ -313,6 +315,11 @@ static la_ssize_t read_unpacked(struct archive *tar, void *context, const void *
     }
     crypto_hash_sha256_update(&unpacking->digest, piece, (size_t)got);
     *data = piece;
+    if (got == 0) { /* some tools leave out the last file's padding, and engines accept that */
+        got = (la_ssize_t)(-unpacking->bytes % TAR_BLOCK_BYTES);
+        unpacking->bytes += (uint64_t)got;
+        memset(piece, 0, (size_t)got);
+    }
     return got;
 }
 
@@ -347,12 +354,12 @@ const char *layers_add(struct layers *layers, struct stretch layer,
     bool packed;
     uint8_t found[LAYER_DIGEST_BYTES];
     struct unpacking unpacking = {.unpacked = stretch_read_unpacked(&layer, true, &packed, &wrong)};
-    if (unpacking.unpacked == NULL) {
+    if (wrong != NULL) {
         return wrong;
     }
     layers->layer++;
     crypto_hash_sha256_init(&unpacking.digest);
-    wrong = take_members(layers, &unpacking);
+    wrong = unpacking.unpacked == NULL ? NULL : take_members(layers, &unpacking);
     crypto_hash_sha256_final(&unpacking.digest, found);
     archive_read_free(unpacking.unpacked);
     return wrong != NULL || memcmp(found, digest, sizeof found) == 0

@@ -9,6 +9,7 @@
 enum {
     /* Of each file that is made on the way: an image's layers may hold more than is left of them. */
     BRING_UNPACKED_MIB_MAX = 2 * COMMAND_WORLD_MEMORY_MIB_MAX,
+    BRING_DISK_SPARE_MIB = 256, /* stay free while unpacking; of a small disk a hundredth */
     BRING_PIECE_BYTES = 1 << 18,
     BRING_FILES_MAX = 500000,          /* of all layers: a world's own heap holds not many more */
     BRING_DEPTH_MAX = 256,             /* folders in folders */
@@ -18,7 +19,7 @@ enum {
     BRING_PARTS_MAX = 4096,         /* files in an image's archive: four for each layer */
     BRING_LAYERS_MAX = 512,         /* engines take 128 */
     BRING_JSON_BYTES_MAX = 4 << 20, /* of a manifest, as registries have it */
-    BRING_INDEXES_MAX = 16,         /* lists of images that are looked through for the one */
+    BRING_INDEXES_MAX = 64,         /* lists of images that are looked through for the one */
 
     BRING_PORTS_MAX = 32,          /* that `start` forwards: half of the forwards that there are */
     BRING_WORDS_BYTES_MAX = 60000, /* of all variables, and of the command: quoted they may be four

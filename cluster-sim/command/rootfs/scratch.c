@@ -7,9 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/outcome.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
 
@@ -66,14 +69,50 @@ const char *scratch_new(struct stretch *made)
     return made->file >= 0 ? NULL : fault("no file can be made in %s: %s", folder, strerror(errno));
 }
 
+const char *scratch_admit(const struct stretch *file, uint64_t bytes)
+{
+    const uint64_t most = (uint64_t)BRING_UNPACKED_MIB_MAX << 20;
+    return bytes <= most && file->bytes <= most - bytes
+               ? NULL
+               : fault("it is too large: unpacked it has more than %d MiB, and a world has %d at "
+                       "most; leave something out",
+                       BRING_UNPACKED_MIB_MAX, COMMAND_WORLD_MEMORY_MIB_MAX);
+}
+
+static bool would_fill_disk(int file, size_t bytes)
+{
+    struct statvfs disk;
+    if (fstatvfs(file, &disk) != 0 || disk.f_blocks == 0) {
+        return false;
+    }
+    const uint64_t share = disk.f_blocks / 100 * disk.f_frsize, most = BRING_DISK_SPARE_MIB << 20;
+    return disk.f_bavail * disk.f_frsize < bytes + (share < most ? share : most);
+}
+
+/* Returns 0 or an errno value. A whole piece of zeros becomes a hole. */
+static int append(int file, const char *data, size_t bytes)
+{
+    if (bytes == BRING_PIECE_BYTES && data[0] == 0 && memcmp(data, data + 1, bytes - 1) == 0) {
+        const off_t end = lseek(file, (off_t)bytes, SEEK_CUR);
+        return end >= 0 && ftruncate(file, end) == 0 ? 0 : errno;
+    }
+    return would_fill_disk(file, bytes) ? ENOSPC : file_write_all(file, data, bytes);
+}
+
 const char *scratch_add(struct stretch *file, const void *data, size_t bytes)
 {
-    if (file->bytes + bytes > (uint64_t)BRING_UNPACKED_MIB_MAX << 20) {
-        return fault("unpacked it has more than %d MiB, and a world has %d at most",
-                     BRING_UNPACKED_MIB_MAX, COMMAND_WORLD_MEMORY_MIB_MAX);
+    static uint64_t all_bytes;
+    const char *wrong = scratch_admit(file, bytes);
+    if (wrong != NULL) {
+        return wrong;
     }
-    int error = file_write_all(file->file, data, bytes);
+    int error = append(file->file, data, bytes);
     file->bytes += bytes;
+    all_bytes += bytes;
+    if (progress_is_due()) {
+        progress("  preparing the system's files: %llu MiB written",
+                 (unsigned long long)(all_bytes >> 20));
+    }
     return error == 0 ? NULL : fault("it cannot be unpacked in %s: %s", folder, strerror(error));
 }
 
@@ -154,7 +193,11 @@ struct archive *stretch_read_unpacked(struct stretch *from, bool has_digest, boo
         if (result == ARCHIVE_OK) {
             return archive;
         }
-        archive_set_error(archive, 0, "%s", result == ARCHIVE_EOF ? "nothing is in it" : "damaged");
+        if (result == ARCHIVE_EOF) {
+            archive_read_free(archive);
+            return NULL;
+        }
+        archive_set_error(archive, 0, "damaged");
     }
     *wrong = fault("it is no tar archive, or is damaged (%s)", fault_of_archive(archive));
     archive_read_free(archive);

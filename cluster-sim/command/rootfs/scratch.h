@@ -24,7 +24,9 @@ const char *fault_of_archive(struct archive *archive);
 void scratch_choose(const char *directory);
 /* An empty one, which the caller closes. */
 const char *scratch_new(struct stretch *made);
-/* Behind its end, up to BRING_UNPACKED_MIB_MAX. */
+/* May it grow by `bytes`, which a header announces? Up to BRING_UNPACKED_MIB_MAX. */
+const char *scratch_admit(const struct stretch *file, uint64_t bytes);
+/* Behind its end, if that is admitted and does not fill the disk. Prints progress. */
 const char *scratch_add(struct stretch *file, const void *data, size_t bytes);
 /* What is left of the archive's current member. */
 const char *scratch_add_member(struct stretch *file, struct archive *archive);
@@ -32,7 +34,8 @@ const char *scratch_add_member(struct stretch *file, struct archive *archive);
 /* The members of a tar that is not packed. `from` is borrowed and used up. */
 struct archive *stretch_read_tar(struct stretch *from);
 /* What it is when it is unpacked, as the one member of an archive, which has been begun. *packed: it
- * was. NULL: it cannot be read; *wrong says why. `has_digest`: the caller checks what comes out. */
+ * was. NULL: it cannot be read; *wrong says why, or stays NULL if it has no bytes.
+ * `has_digest`: the caller checks what comes out. */
 struct archive *stretch_read_unpacked(struct stretch *from, bool has_digest, bool *packed,
                                       const char **wrong);
 

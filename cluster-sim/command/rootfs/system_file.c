@@ -1,6 +1,7 @@
 #include "cluster-sim/command/rootfs/system_file.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -9,6 +10,8 @@
 #include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/disk_format.h"
+
+enum { RECORDS_BYTES = 16384 }; /* of a pax header that are read: two paths and attributes */
 
 const char *const system_root_folders[] = {"bin", "usr", "lib", "lib64", "sbin", "etc", NULL};
 
@@ -29,30 +32,94 @@ static uint64_t rounded_up(uint64_t bytes, uint64_t unit)
     return (bytes + unit - 1) / unit * unit;
 }
 
-const char *system_file_check(struct stretch tar, uint64_t *bytes)
+/* What the headers of a tar have said so far. */
+struct survey {
+    uint64_t next;        /* where the next one is */
+    uint64_t world_bytes; /* that the files take in a world */
+    unsigned files;
+    bool of_root, has_ended;
+};
+
+/* The `size` of the pax records at `at`, which files from 8 GiB on need. 0: there is none. */
+static uint64_t recorded_size(int tar, uint64_t at, uint64_t bytes)
+{
+    char text[RECORDS_BYTES + 1], *key;
+    const ssize_t got = pread(tar, text, bytes < RECORDS_BYTES ? bytes : RECORDS_BYTES, (off_t)at);
+    text[got < 0 ? 0 : got] = 0;
+    for (long from = 0, length; from < got; from += length) {
+        length = strtol(text + from, &key, 10);
+        if (length <= 0 || length > got) {
+            break;
+        }
+        if (strncmp(key, " size=", strlen(" size=")) == 0) {
+            return strtoull(key + strlen(" size="), NULL, 10);
+        }
+    }
+    return 0;
+}
+
+/* Read the headers that begin before `until`. */
+static const char *survey_until(struct survey *survey, int tar, uint64_t until)
 {
     struct tar_head head;
-    uint64_t size, at = 0;
-    bool of_root = false;
-    for (*bytes = 0; pread(tar.file, &head, sizeof head, (off_t)at) == sizeof head;
-         at += sizeof head + rounded_up(size, TAR_BLOCK_BYTES)) {
-        if (head.name[0] == 0) { /* the end; what stands behind it is padding */
-            return at == 0   ? "it is empty"
-                   : of_root ? NULL
-                             : "it has no folder that a system's root has, such as usr or bin; "
-                               "make it inside that root, as in: tar -C ROOT -cf FILE .";
+    uint64_t size;
+    while (!survey->has_ended && survey->next < until &&
+           pread(tar, &head, sizeof head, (off_t)survey->next) == sizeof head) {
+        survey->has_ended = head.name[0] == 0; /* what stands behind it is padding */
+        if (survey->has_ended) {
+            return survey->next == 0 ? "it is empty" : NULL;
         }
         if (!tar_head_read(&head, &size)) {
-            return at == 0 ? "it is no tar archive" : "it is damaged";
+            return survey->next == 0 ? "it is no tar archive" : "it is damaged";
         }
-        if (size > tar.bytes) {
-            return "it ends too early";
+        const struct stretch before = {.bytes = survey->next + sizeof head};
+        const uint64_t recorded = head.type == 'x' ? recorded_size(tar, before.bytes, size) : 0;
+        const char *wrong = scratch_admit(&before, size > recorded ? size : recorded);
+        if (wrong != NULL) {
+            return wrong;
         }
-        of_root = of_root || system_is_of_root(head.name);
+        survey->files += head.type != 'x' && head.type != 'L' && head.type != 'K';
+        if (survey->files > BRING_FILES_MAX) {
+            return fault("it has more than %d files; leave some out", BRING_FILES_MAX);
+        }
+        survey->of_root = survey->of_root || system_is_of_root(head.name);
         bool is_file = head.type == '0' || head.type == 0 || head.type == 'S';
-        *bytes += BRING_FILE_BYTES + (is_file ? rounded_up(size, DISK_BLOCK_BYTES) : 0);
+        survey->world_bytes +=
+            BRING_FILE_BYTES + (is_file ? rounded_up(size, DISK_BLOCK_BYTES) : 0);
+        survey->next = before.bytes + rounded_up(size, TAR_BLOCK_BYTES);
     }
-    return at == 0 ? "it is no tar archive" : "it ends too early";
+    return NULL;
+}
+
+const char *system_file_unpack(struct archive *packed, struct stretch *tar)
+{
+    static char piece[BRING_PIECE_BYTES];
+    struct survey survey = {0};
+    const char *wrong = NULL;
+    la_ssize_t got = 0;
+    while (wrong == NULL && (got = archive_read_data(packed, piece, sizeof piece)) > 0) {
+        const uint64_t whole = tar->bytes; /* headers before it will have their records, too */
+        wrong = scratch_add(tar, piece, (size_t)got);
+        wrong = wrong == NULL ? survey_until(&survey, tar->file, whole) : wrong;
+    }
+    return got < 0 ? fault("it is damaged or ends too early (%s)", fault_of_archive(packed))
+                   : wrong;
+}
+
+const char *system_file_check(struct stretch tar, uint64_t *bytes)
+{
+    struct survey survey = {0};
+    const char *wrong = survey_until(&survey, tar.file, tar.bytes);
+    *bytes = survey.world_bytes;
+    if (wrong != NULL) {
+        return wrong;
+    }
+    if (!survey.has_ended) {
+        return survey.next == 0 ? "it is no tar archive" : "it ends too early";
+    }
+    return survey.of_root ? NULL
+                          : "it has no folder that a system's root has, such as usr or bin; "
+                            "make it inside that root, as in: tar -C ROOT -cf FILE .";
 }
 
 /* Where its last member ends. */

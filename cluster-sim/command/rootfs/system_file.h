@@ -13,6 +13,10 @@ extern const char *const system_root_folders[];
 /* Is a member's name one of these, or in one? */
 bool system_is_of_root(const char *name);
 
+/* Write what `packed` unpacks to behind the end of the empty `tar`. Stops at the first header that
+ * is none, or that makes it too large. Returns a text of scratch.h. */
+const char *system_file_unpack(struct archive *packed, struct stretch *tar);
+
 /* Is it such a tar, from its first entry to its last? `*bytes`: what its files take of a world's
  * memory. Returns a text of scratch.h. */
 const char *system_file_check(struct stretch tar, uint64_t *bytes);

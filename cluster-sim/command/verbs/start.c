@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -15,6 +16,7 @@
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/forward.h"
+#include "cluster-sim/command/verbs/start_progress.h"
 
 static volatile sig_atomic_t interrupted;
 
@@ -87,36 +89,54 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
 /* A world that is stopped will never answer, nor one that most nodes cannot serve: each of them
  * is gone, or stands aside for its disk until somebody does something. Say so instead of
  * waiting. NOT_FOUND, not said: no world of the cluster's kind is born any more. */
-static enum outcome check_world_may_come(const struct cluster *cluster)
+static enum outcome check_world_may_come(const struct cluster *cluster,
+                                         const struct cluster_status *status)
 {
-    static struct cluster_status status;
-    status_collect(cluster, &status);
-    if (strcmp(status.world_state, "stopped") == 0) {
-        return status_require_world(cluster, &status, "start");
+    if (strcmp(status->world_state, "stopped") == 0) {
+        return status_require_world(cluster, status, "start");
     }
-    if (status_needs_new_world(cluster, &status)) {
+    if (status_needs_new_world(cluster, status)) {
         return OUTCOME_NOT_FOUND;
     }
     unsigned able = 0;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        const struct node_status *about = &status.nodes[node];
+        const struct node_status *about = &status->nodes[node];
         able += about->host_silent || (about->pid != 0 && (about->disk_state[0] == 0 ||
                                                            strcmp(about->disk_state, "ok") == 0));
     }
     if (able > cluster->nodes / 2) {
         return OUTCOME_OK;
     }
-    tell_nodes(cluster, &status);
+    tell_nodes(cluster, status);
     return outcome_fail(OUTCOME_NO_QUORUM,
                         "the world cannot start: only %u of %u nodes can take part, which is no "
                         "quorum; what to do: %s status %s",
                         able, cluster->nodes, command_name(), cluster->shown);
 }
 
+/* Has any node got further? Prints where they are, now and then. */
+static bool follow_nodes(const struct cluster *cluster, const struct cluster_status *status,
+                         struct start_progress furthest[COMMAND_NODES_MAX + 1])
+{
+    bool advanced = false;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        advanced = start_progress_note(&furthest[node], &status->nodes[node]) || advanced;
+    }
+    if (progress_is_due()) {
+        tell_nodes(cluster, status);
+    }
+    return advanced;
+}
+
 static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_port,
                                    unsigned timeout_s)
 {
-    uint64_t deadline_ms = clock_ms() + (uint64_t)timeout_s * 1000;
+    static struct cluster_status status;
+    struct start_progress furthest[COMMAND_NODES_MAX + 1] = {0};
+    const bool extends = timeout_s == START_WHILE_PROGRESS;
+    const uint64_t patience_ms = (uint64_t)(extends ? COMMAND_START_TIMEOUT_S : timeout_s) * 1000;
+    const uint64_t began_ms = clock_ms();
+    uint64_t deadline_ms = began_ms + patience_ms;
     uint64_t next_look_ms = clock_ms() + 2000;
     int descriptor = -1;
     uint64_t attempt_deadline_ms = 0;
@@ -131,9 +151,13 @@ static enum outcome wait_for_world(const struct cluster *cluster, unsigned host_
                                    "status %s`, end it with `%s stop %s`",
                                    command_name(), cluster->shown, command_name(), cluster->shown);
         } else if (clock_ms() >= deadline_ms) {
-            outcome = explain_no_world(cluster, timeout_s);
+            outcome = explain_no_world(cluster, (unsigned)((deadline_ms - began_ms) / 1000));
         } else if (clock_ms() >= next_look_ms) {
-            outcome = check_world_may_come(cluster);
+            status_collect(cluster, &status);
+            outcome = check_world_may_come(cluster, &status);
+            if (outcome == OUTCOME_OK && follow_nodes(cluster, &status, furthest) && extends) {
+                deadline_ms = clock_ms() + patience_ms;
+            }
             next_look_ms = clock_ms() + 2000;
         }
         if (outcome != OUTCOME_OK) {

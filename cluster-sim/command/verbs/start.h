@@ -2,7 +2,12 @@
 #ifndef EIDOLON_COMMAND_VERBS_START_H
 #define EIDOLON_COMMAND_VERBS_START_H
 
+#include <limits.h>
+
 #include "cluster-sim/command/state/cluster.h"
+
+/* As `timeout_s`: until no node has made progress for COMMAND_START_TIMEOUT_S. */
+#define START_WHILE_PROGRESS UINT_MAX
 
 /* What is done with a cluster of an earlier release that has no world, as this release cannot
  * create one of that kind (legacy/renewal.h). Returns as start_cluster. */

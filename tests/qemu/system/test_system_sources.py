@@ -2,6 +2,7 @@
 
 import bz2
 import gzip
+import json
 import lzma
 import os
 import re
@@ -9,7 +10,7 @@ import subprocess
 import tarfile
 import urllib.request
 
-from container_images import docker, link, member, oci, other_name, tar
+from container_images import builds, configuration, digest, docker, link, member, oci, other_name, tar
 from lab import (FAILED, NOT_FOUND, OK, ROOT, UNBORN, USAGE, Cluster, TestCase, eidolon,
                  wait_until)
 
@@ -129,6 +130,43 @@ class Sources(TestCase):
                 (oci([BASE], Cmd=["ls"], User="a\nExecStart=b"), "a?ExecStart=b")):
             with self.subTest(reason):
                 self.refuses(image, reason)
+
+    def test_of_several_builds_the_first_that_fits_is_taken(self):
+        image = builds("arm64", "amd64/v3", "amd64/v2", "amd64")
+        self.assertEqual(self.files(image)["etc/build"], b"amd64/v2")
+        self.refuses(builds("amd64/v4", "amd64/v3"), "--cpu x86-64-v3")
+        self.assertExit(self.create(builds("amd64/v3"), "--cpu", "x86-64-v3"), OK)
+        self.assertExit(self.create(builds("amd64/v4"), "--cpu", "x86-64-v3"), FAILED, "x86-64-v4")
+        self.refuses(builds("amd64", "amd64/v2", names="ab"), "holds 2 images")
+
+    def test_a_layer_may_be_empty_or_lack_its_padding(self):
+        layers = [b"", BASE.rstrip(b"\0"), b""]
+        for image in docker(layers), oci(layers), oci(layers, zstd):
+            self.assertEqual(self.files(image), {"etc": None, "etc/old": b"old"})
+        self.refuses(oci([BASE], pack=lambda layer: b""), "its digest is not")
+
+    def test_an_image_may_be_a_folder(self):
+        told = configuration([BASE])
+        manifest = {"config": {"digest": "sha256:" + digest(told)},
+                    "layers": [{"digest": "sha256:" + digest(BASE)}]}
+        docker_dir = tar(member(digest(told), told), member(digest(BASE), BASE),
+                         member("manifest.json", json.dumps(manifest).encode()))
+        for image in docker([BASE]), docker_dir:
+            folder = self.folder()
+            subprocess.run(["tar", "-xC", folder], input=image, check=True, capture_output=True)
+            self.assertEqual(self.files(folder)["etc/old"], b"old")
+
+    def test_runs_of_zeros_arrive_whole(self):
+        content = b"a" + bytes(1 << 20) + b"b" + bytes((1 << 20) - 2)
+        self.assertTrue(self.files(zstd(docker([tar(member("f", content))])))["f"] == content)
+
+    def test_what_is_oversized_is_refused_by_its_headers(self):
+        for form in tarfile.PAX_FORMAT, tarfile.GNU_FORMAT:
+            begun = member("usr/big", size=100 << 30)[0].tobuf(form) + os.urandom(2 << 20)
+            for system in begun, zstd(begun)[:-1000], oci([begun], zstd):
+                self.refuses(system, "too large")
+        self.refuses(zstd(member("usr/f")[0].tobuf() * 1000) * 1000, "more than 500000 files")
+        self.refuses(docker([b""] * 2100), "may have 512 layers")
 
     def test_variables_have_a_name(self):
         self.assertExit(self.create(BASE, "--env", "A=1", "--env", "B"), USAGE, "NAME=VALUE")

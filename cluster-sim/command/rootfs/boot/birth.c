@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/world_source.h"
@@ -37,6 +38,13 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
     return error == 0 ? ssh_keys_draw(cluster, &secrets->ssh) : error;
 }
 
+static void tell_pages(const char *work, uint32_t done, uint32_t all)
+{
+    if (progress_is_due()) {
+        progress("  %s: %u %%", work, (unsigned)((uint64_t)done * 100 / all));
+    }
+}
+
 /* Each page as it is with the system's bytes: who it is then, and whether it is there at all. */
 static int fill_pages(struct birth *birth)
 {
@@ -47,6 +55,7 @@ static int fill_pages(struct birth *birth)
     int error = 0;
     for (uint32_t at = 0; at < birth->page_count && error == 0; at++) {
         struct backup_page page = birth->pages[at];
+        tell_pages("building the world's image", at, birth->page_count);
         if (world_source_page(&birth->source, page.page, content) != STATUS_OK) {
             return EIO;
         }
@@ -78,6 +87,7 @@ static enum status read_page(void *context, uint32_t at, uint8_t content[DISK_BL
 {
     struct birth *birth = context;
     int error = 0;
+    tell_pages("writing the disks", at, birth->page_count);
     enum status status = world_source_page(&birth->source, birth->pages[at].page, content);
     if (status == STATUS_OK) {
         (void)system_marks_fill(&birth->marks, content, &error);

@@ -315,7 +315,7 @@ static void tell_next(const struct cluster *cluster)
 
 static enum outcome start(struct cluster *cluster, start_without_world *migrate)
 {
-    enum outcome outcome = start_cluster(cluster, COMMAND_START_TIMEOUT_S, migrate);
+    enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS, migrate);
     if (outcome != OUTCOME_OK && outcome != OUTCOME_DEGRADED) {
         return outcome;
     }
