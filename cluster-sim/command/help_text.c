@@ -102,6 +102,8 @@ const struct help_topic help_topics[] = {
           "small"},
          {"--env NAME=VALUE", "environment variable for the world's programs; may be repeated",
           "none"},
+         {"--package NAME", "Debian package to install, with --system debian; may be repeated",
+          "none"},
          {"--cpu LEVEL", "x86-64-v2, or x86-64-v3 with AVX2; the world keeps it", "x86-64-v2"},
          {"--protection-keys", "not needed: processes are always isolated", NULL}, PLACE_OPTIONS),
      .example = "create demo --system debian --world-memory 2048"},
@@ -247,6 +249,12 @@ const struct help_topic help_topics[] = {
      .details = "Restarts one node at a time. A world cannot shrink.",
      .options = OPTIONS({"--world-memory MIB", "the new size, at most 4096 (required)", NULL}),
      .example = "resize demo --world-memory 512"},
+    {.name = "world reboot",
+     .details = "Stops the services, ends all other Linux programs, boots the system, and waits "
+                "until its services have started. A system that contains systemd boots with it. "
+                "Files, Python's objects and Python sessions stay; the nodes keep running.",
+     .options = OPTIONS({"--force", "kill all programs without stopping the services", NULL}),
+     .example = "world reboot demo"},
     {.name = "world isolation",
      .details =
          "Isolation is on by default. Without it system calls are a little faster, but every "

@@ -39,6 +39,7 @@
 #include "cluster-sim/command/verbs/monitor_key.h"
 #include "cluster-sim/command/verbs/network.h"
 #include "cluster-sim/command/verbs/ntp.h"
+#include "cluster-sim/command/verbs/reboot.h"
 #include "cluster-sim/command/verbs/reset.h"
 #include "cluster-sim/command/verbs/resize.h"
 #include "cluster-sim/command/verbs/restore_command.h"
@@ -291,7 +292,7 @@ const struct command commands[] = {
     {"create",
      "DIR [--nodes N] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat MS] "
      "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--env NAME=VALUE] "
-     "[--cpu LEVEL] [--protection-keys] " PLACE_FORM,
+     "[--package NAME] [--cpu LEVEL] [--protection-keys] " PLACE_FORM,
      "create a cluster", .alone = create_command},
     {"deploy", "DIR [HOST...] [--bridge BRIDGE]", "install the nodes on their hosts, over ssh",
      .with = deploy_command},
@@ -341,6 +342,8 @@ const struct command commands[] = {
     {"upgrade", "DIR [--to KERNEL]", "upgrade a running cluster to this command's release",
      .with = upgrade},
     {"resize", "DIR --world-memory MIB", "give a running world more memory", .with = resize},
+    {"world reboot", "DIR [--force]", "restart all programs of the world; files stay",
+     .with = command_world_reboot},
     {"world isolation", "DIR on|off", "switch the isolation of processes on or off",
      .with = command_world_isolation},
     {"world acknowledge", "DIR", "continue with a world that `status` reports as damaged",

@@ -1,4 +1,4 @@
-/* What Python and the desktop add to system calls. */
+/* What Python, the desktop and the boot add to system calls. */
 #include "objects/linux/entry/hooks.h"
 
 #include "objects/core/limits.h"
@@ -6,9 +6,15 @@
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/requests.h"
+#include "objects/world/services/boot.h"
+#include "objects/world/services/places.h"
 
 static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *result)
 {
+    if (option == SERVICES_CONTROL) {
+        *result = boot_answer(arguments[0]);
+        return true;
+    }
     if (option != PYTHON_CONTROL)
         return false;
     *result = python_answer(arguments[0], arguments[1], arguments[2], arguments[3]);

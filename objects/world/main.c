@@ -35,6 +35,7 @@
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
 #include "objects/world/services/arrival.h"
+#include "objects/world/services/boot.h"
 #include "objects/world/update/renewal.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */
@@ -75,7 +76,7 @@ static bool poll_is_due(void)
     return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() ||
            port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
            dues_poll_is_due() || desktop_poll_is_due() || renewal_poll_is_due() ||
-           dropping_is_due();
+           dropping_is_due() || boot_poll_is_due();
 }
 
 static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
@@ -100,6 +101,7 @@ static uint64_t poll(uint64_t now_ns)
     dropping_poll();
     arrival_poll();
     network_poll(now_ns);
+    uint64_t boot_due_ns = boot_poll(now_ns);
     runs_poll();
     uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();
@@ -111,7 +113,8 @@ static uint64_t poll(uint64_t now_ns)
     health_poll();
     if (poll_is_due())
         return now_ns;
-    return earlier(earlier(signals_due_ns, network_due_ns), earlier(port_due_ns, python_due_ns));
+    uint64_t due_ns = earlier(earlier(signals_due_ns, network_due_ns), boot_due_ns);
+    return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 
 static void enter(struct thread *thread)

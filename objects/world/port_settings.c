@@ -1,5 +1,6 @@
 /* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
- * has seen that the world was damaged (../health.h).
+ * has seen that the world was damaged (../health.h). `set reboot`, `set forced-reboot`: begin a
+ * reboot (services/boot.h).
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
 #include "objects/core/abi_calls.h"
@@ -8,6 +9,7 @@
 #include "objects/session/port.h"
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
+#include "objects/world/services/boot.h"
 
 static bool matches(struct words words)
 {
@@ -20,6 +22,10 @@ static const char *apply(struct word word)
 {
     if (word_is(word, "acknowledged")) {
         health_acknowledge();
+        return NULL;
+    }
+    if (word_is(word, "reboot") || word_is(word, "forced-reboot")) {
+        boot_shut_down(false, !word_is(word, "reboot"));
         return NULL;
     }
     if (!word_is(word, "isolation-on") && !word_is(word, "isolation-off"))

@@ -224,13 +224,21 @@ static bool is_variable(const struct option_value *option)
     return option->kind != NULL && memchr(option->kind, '=', option->kind_bytes) != NULL;
 }
 
-static enum outcome add_variable(struct arguments *arguments, const struct option_value *option)
+static bool is_repeatable(const struct option_value *option)
 {
-    if (arguments->variable_count == ARGUMENT_VARIABLES_MAX) {
+    return is_variable(option) || (option->name_bytes == strlen("--package") &&
+                                   memcmp(option->name, "--package", option->name_bytes) == 0);
+}
+
+static enum outcome add_repeated(struct arguments *arguments, const struct option_value *option)
+{
+    const char **values = is_variable(option) ? arguments->variables : arguments->packages;
+    unsigned *count = is_variable(option) ? &arguments->variable_count : &arguments->package_count;
+    if (*count == ARGUMENT_VARIABLES_MAX) {
         return outcome_fail(OUTCOME_USAGE, "%.*s can be given %d times at most",
                             (int)option->name_bytes, option->name, ARGUMENT_VARIABLES_MAX);
     }
-    arguments->variables[arguments->variable_count++] = option->value;
+    values[(*count)++] = option->value;
     return OUTCOME_OK;
 }
 
@@ -239,7 +247,7 @@ static enum outcome take_option(struct option_value *option, char **texts, int *
 {
     const char *text = texts[*at], *given = strchr(text, '=');
     int bytes = (int)option->name_bytes;
-    if (option->value != NULL && !is_variable(option)) {
+    if (option->value != NULL && !is_repeatable(option)) {
         return outcome_fail(OUTCOME_USAGE, "%.*s is given twice", bytes, option->name);
     }
     if (option->kind == NULL) {
@@ -337,8 +345,8 @@ enum outcome arguments_take(struct arguments *arguments, const char *name, const
             texts[arguments->word_count++] = texts[at];
         } else if ((option = find_option(arguments, texts[at])) >= 0) {
             enum outcome outcome = take_option(&arguments->options[option], texts, &at);
-            if (outcome == OUTCOME_OK && is_variable(&arguments->options[option])) {
-                outcome = add_variable(arguments, &arguments->options[option]);
+            if (outcome == OUTCOME_OK && is_repeatable(&arguments->options[option])) {
+                outcome = add_repeated(arguments, &arguments->options[option]);
             }
             if (outcome != OUTCOME_OK) {
                 return outcome;

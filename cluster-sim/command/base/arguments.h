@@ -4,7 +4,7 @@
  *
  *   DIR  [SESSION]  PATH...  [HOST...]   a word; one that may be missing; one or more; any number
  *   [--clone]  [--to KERNEL]  --iso FILE   an option; one with a value; one that must be given
- *   [--env NAME=VALUE]                   one that may be given again and again
+ *   [--env NAME=VALUE]  [--package NAME]   the two that may be given again and again
  *   FILE|--stop                          the word or the option, and not both
  *   [-- COMMAND...]                      what stands behind `--` is left as it was typed
  *   FILE [ARGUMENT...]                   so is all behind FILE, options too
@@ -25,7 +25,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 
-enum { ARGUMENT_OPTIONS_MAX = 20, ARGUMENT_VARIABLES_MAX = 256 };
+enum { ARGUMENT_OPTIONS_MAX = 24, ARGUMENT_VARIABLES_MAX = 256 };
 
 /* A word or an option of a form; names are not ended by a zero. */
 struct option_value {
@@ -47,6 +47,8 @@ struct arguments {
     unsigned option_count;
     const char *variables[ARGUMENT_VARIABLES_MAX]; /* of the option that takes NAME=VALUE */
     unsigned variable_count;
+    const char *packages[ARGUMENT_VARIABLES_MAX]; /* of --package */
+    unsigned package_count;
 };
 
 #define ARGUMENT_MAPPING "[LOCAL:]PORT[/udp]"

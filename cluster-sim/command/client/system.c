@@ -111,6 +111,21 @@ enum outcome system_ask(const struct cluster *cluster, const char *what, struct 
     return outcome;
 }
 
+enum outcome system_reboot(const struct cluster *cluster, const char *what, bool at_once)
+{
+    static struct remote remote;
+    char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES] = "";
+    const char *request = at_once ? "set forced-reboot\n" : "set reboot\n";
+    enum outcome outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
+    outcome = outcome == OUTCOME_OK ? system_read_end(&remote, line, refusal) : outcome;
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    return outcome == OUTCOME_OK && refusal[0] != 0
+               ? outcome_fail(OUTCOME_FAILED, "the world does not reboot: %s", refusal)
+               : outcome;
+}
+
 enum outcome system_has_user(const struct cluster *cluster, const char *what, const char *name,
                              bool *has)
 {

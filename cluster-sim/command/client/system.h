@@ -14,6 +14,10 @@ MUST_CHECK enum outcome system_add(const struct cluster *cluster, const char *wh
 MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *what,
                                    struct system_look *look);
 
+/* Begin a reboot, in a world whose system_look counts boots. `at_once`: programs are killed without
+ * notice. FAILED: said. */
+MUST_CHECK enum outcome system_reboot(const struct cluster *cluster, const char *what, bool at_once);
+
 /* Would ssh let `name`, one word, in as a user? For a world that has Python. FAILED: said. */
 MUST_CHECK enum outcome system_has_user(const struct cluster *cluster, const char *what,
                                         const char *name, bool *has);

@@ -11,7 +11,21 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 
-enum { ANSWER_BYTES = 4096 };
+enum { ANSWER_BYTES = 4096, AGAIN_MS = 100 };
+
+static void take_services_line(struct system_look *look, const char *line)
+{
+    unsigned boots;
+    if (sscanf(line, "b %u %15[a-z] %15[a-z]", &boots, look->boot_state, look->manager) == 3) {
+        look->boots = boots;
+    } else if (line[0] == 'F') {
+        look->failures =
+            sscanf(line, "F %u", &look->failed_count) == 1 ? FAILURES_TOLD : FAILURES_CHANGE;
+    } else if (look->failed_named < SYSTEM_FAILED_MAX &&
+               sscanf(line, "f %127[!-~]", look->failed[look->failed_named]) == 1) {
+        look->failed_named++;
+    }
+}
 
 void system_look_take_line(struct system_look *look, const char *line)
 {
@@ -37,10 +51,12 @@ void system_look_take_line(struct system_look *look, const char *line)
                sscanf(line, "q %u %" SCNu64 " %15[ -~]", &program.id, &program.bytes,
                       program.name) == 3) {
         look->programs[look->count++] = program;
+    } else {
+        take_services_line(look, line);
     }
 }
 
-void system_look(unsigned port, unsigned within_ms, struct system_look *out)
+static void look_once(unsigned port, unsigned within_ms, struct system_look *out)
 {
     static const char question[] = "system 0\n";
     char answer[ANSWER_BYTES] = "";
@@ -61,6 +77,16 @@ void system_look(unsigned port, unsigned within_ms, struct system_look *out)
     for (; (end = memchr(line, '\n', (size_t)(answer + bytes - line))) != NULL; line = end + 1) {
         *end = 0;
         system_look_take_line(out, line);
+    }
+}
+
+void system_look(unsigned port, unsigned within_ms, struct system_look *out)
+{
+    const uint64_t deadline_ms = clock_ms() + 2 * (uint64_t)within_ms;
+    look_once(port, within_ms, out);
+    while (out->failures == FAILURES_CHANGE && clock_ms() < deadline_ms) {
+        sleep_ms(AGAIN_MS);
+        look_once(port, within_ms, out);
     }
 }
 

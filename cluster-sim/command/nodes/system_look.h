@@ -15,6 +15,7 @@ enum system_python { PYTHON_UNTOLD, PYTHON_MISSING, PYTHON_THERE, PYTHON_RIVALLE
  * WAS_BROKEN: it was, and `upgrade` has not warned the owner yet. */
 enum system_random { RANDOM_BROKEN, RANDOM_WAS_BROKEN, RANDOM_GOOD };
 enum { SYSTEM_PROGRAMS_MAX = 16, SYSTEM_PROGRAM_NAME_BYTES = 16, SYSTEM_PORTS_BYTES = 256 };
+enum { SYSTEM_FAILED_MAX = 16, SYSTEM_UNIT_BYTES = 128, SYSTEM_WORD_BYTES = 16 };
 
 struct system_look {
     enum system_state state; /* UNKNOWN: the world did not answer in time */
@@ -23,6 +24,11 @@ struct system_look {
     bool python_starts; /* ahead of its cluster, and is not through */
     bool has_services;  /* its system came with settings; then the ports of its image: */
     char ports[SYSTEM_PORTS_BYTES];
+    unsigned boots; /* 0: the world's code cannot reboot, and tells nothing of services */
+    char boot_state[SYSTEM_WORD_BYTES], manager[SYSTEM_WORD_BYTES]; /* world/services/boot.h */
+    enum { FAILURES_UNKNOWN, FAILURES_CHANGE, FAILURES_TOLD } failures;
+    unsigned failed_count, failed_named;
+    char failed[SYSTEM_FAILED_MAX][SYSTEM_UNIT_BYTES];
     bool memory_told; /* not by the code of release 0.2.0 */
     uint64_t files_bytes, programs_bytes, own_bytes, free_bytes;
     unsigned processes, count; /* all, and the largest ones below */

@@ -90,13 +90,13 @@ static const char *open_named(const char *path, struct stretch *tar)
 }
 
 /* *config: of an image; NULL: it is none. */
-static const char *make_tar(enum source source, const char *path, bool has_v3, struct stretch *tar,
-                            json_t **config)
+static const char *make_tar(const struct arguments *arguments, enum source source, const char *path,
+                            bool has_v3, struct stretch *tar, json_t **config)
 {
     struct stretch flat;
     const char *wrong = source == SOURCE_DEBIAN ? scratch_new(tar) : open_named(path, tar);
     if (wrong == NULL && source == SOURCE_DEBIAN) {
-        return debian_write(tar);
+        return debian_write(arguments, tar);
     }
     if (wrong != NULL || !container_is_in(*tar)) {
         return wrong;
@@ -247,6 +247,9 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     json_t *config = NULL;
     uint64_t bytes = 0;
     enum outcome outcome = check_variables(arguments);
+    if (outcome == OUTCOME_OK) {
+        outcome = debian_check_packages(arguments, source == SOURCE_DEBIAN);
+    }
     outcome = outcome == OUTCOME_OK ? create_check_place(options->directory) : outcome;
     if (outcome == OUTCOME_OK && source == SOURCE_SMALL) {
         outcome = own_file_find(OWN_FILE_SMALL_SYSTEM, path);
@@ -255,7 +258,7 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
         return outcome;
     }
     scratch_choose(options->directory);
-    const char *wrong = make_tar(source, source == SOURCE_SMALL ? path : named,
+    const char *wrong = make_tar(arguments, source, source == SOURCE_SMALL ? path : named,
                                  options->cpu_level == BOOT_CPU_V3, &tar, &config);
     wrong = wrong == NULL ? system_file_check(tar, &bytes) : wrong;
     wrong = wrong == NULL ? make_settings(arguments, config, options) : wrong;

@@ -10,7 +10,8 @@
 
 #include "cluster-sim/command/state/placement.h"
 
-enum { NO_TOOL = 90, NO_SOURCE = 91 };
+enum { NO_TOOL = 90, NO_SOURCE = 91, NO_PACKAGE = 92 };
+enum { SHELL_WORDS = 4, PACKAGE_BYTES_MAX = 128 };
 
 /* The script is data of this command, so that it needs no further file. */
 __asm__(".section .rodata\n"
@@ -18,8 +19,38 @@ __asm__(".section .rodata\n"
         ".previous\n");
 extern const char debian_script[];
 
-const char *debian_write(struct stretch *tar)
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyz0123456789"
+
+/* Debian Policy, 5.6.1. To apt a dash at the end means removal. */
+static bool is_package_name(const char *name)
 {
+    const size_t bytes = strspn(name, ALPHANUMERIC "+-.");
+    return name[bytes] == 0 && bytes >= 2 && bytes <= PACKAGE_BYTES_MAX &&
+           strspn(name, ALPHANUMERIC) > 0 && name[bytes - 1] != '-';
+}
+
+enum outcome debian_check_packages(const struct arguments *arguments, bool is_debian)
+{
+    if (arguments->package_count > 0 && !is_debian) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--package needs --system debian; add packages to another system where "
+                            "you build it, or later in the world");
+    }
+    for (unsigned at = 0; at < arguments->package_count; at++) {
+        if (!is_package_name(arguments->packages[at])) {
+            return outcome_fail(OUTCOME_USAGE,
+                                "--package takes the name of one Debian package, not `%.200s`; for "
+                                "several: --package nginx --package cron",
+                                arguments->packages[at]);
+        }
+    }
+    return OUTCOME_OK;
+}
+
+const char *debian_write(const struct arguments *arguments, struct stretch *tar)
+{
+    const char *words[SHELL_WORDS + ARGUMENT_VARIABLES_MAX + 1] = {"sh", "-c", debian_script, "sh"};
+    memcpy(words + SHELL_WORDS, arguments->packages, arguments->package_count * sizeof *words);
     char gateway[16];
     const uint8_t *address = private_gateway_address;
     int status = 0;
@@ -30,7 +61,7 @@ const char *debian_write(struct stretch *tar)
     if (maker == 0) {
         (void)signal(SIGPIPE, SIG_DFL);
         if (dup2(tar->file, STDOUT_FILENO) >= 0 && setenv("GATEWAY", gateway, 1) == 0) {
-            execl("/bin/sh", "sh", "-c", debian_script, (char *)NULL);
+            execv("/bin/sh", (char *const *)words);
         }
         _exit(NO_TOOL);
     }
@@ -47,6 +78,9 @@ const char *debian_write(struct stretch *tar)
         return fault(
             "this machine's apt knows no packages of Debian on a network mirror: sudo apt-get "
             "update; or set EIDOLON_DEBIAN_MIRROR; or bring Debian's image");
+    case NO_PACKAGE:
+        return fault("apt cannot install a --package from Debian 12 main, as it says above; to find "
+                     "a name: apt-cache search WORD");
     default:
         return fault(
             "mmdebstrap has failed, as it says above; it needs the network and, unless root "

@@ -3,9 +3,14 @@
 #ifndef EIDOLON_COMMAND_BRING_DEBIAN_H
 #define EIDOLON_COMMAND_BRING_DEBIAN_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 
-/* Into `tar`, which is empty. It takes a minute; what goes wrong the tool says itself. */
-const char *debian_write(struct stretch *tar);
+/* Are the values of --package names of packages, and is the system one that takes them? USAGE: said. */
+MUST_CHECK enum outcome debian_check_packages(const struct arguments *arguments, bool is_debian);
+
+/* Into `tar`, which is empty, with those packages. It takes a minute; what goes wrong the tool says
+ * itself. */
+const char *debian_write(const struct arguments *arguments, struct stretch *tar);
 
 #endif

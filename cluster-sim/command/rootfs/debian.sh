@@ -1,6 +1,7 @@
 # Writes a Debian 12 as a tar to standard output, from the sources that this machine's apt has, or
-# from EIDOLON_DEBIAN_MIRROR.
-# Exit status 90: mmdebstrap is missing; 91: apt knows no source of Debian.
+# from EIDOLON_DEBIAN_MIRROR. The arguments are further packages.
+# Exit status 90: mmdebstrap is missing; 91: apt knows no source of Debian; 92: it cannot install
+# such a package.
 set -eu
 suite=bookworm
 command -v mmdebstrap >/dev/null && command -v apt-get >/dev/null || exit 90
@@ -36,17 +37,27 @@ entries=$(for codename in $suite $suite-updates $suite-security; do
         awk -v codename="$codename" '$1 == codename && !seen[$2]++ { print "deb", $2, $1, "main" }'
 done)
 
-# Files are memory, so manuals and translations stay out. If a package ever brings systemd along, the
-# world's own systemctl stays. Where the world has this machine's loopback: docs/system.md.
-printf '%s\n' "$entries" | mmdebstrap --quiet --variant=minbase --format=tar --architectures=amd64 \
-    --include=ca-certificates,curl,less,nano,netbase,procps,vim-tiny \
+packages=ca-certificates,curl,less,nano,netbase,procps,vim-tiny
+packages=$packages,dbus,libnss-systemd,logrotate,systemd-sysv
+for name; do packages=$packages,$name; done
+
+# Files are memory, so manuals and translations stay out. Where the world has this machine's
+# loopback: docs/system.md.
+status=0
+exec 3>&1
+errors=$(printf '%s\n' "$entries" | mmdebstrap --quiet --variant=minbase --format=tar \
+    --architectures=amd64 --include="$packages" \
     --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-include=/usr/share/doc/*/copyright' \
     --dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-include=/usr/share/man/man[1-9]' \
     --dpkgopt='path-exclude=/usr/share/info/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
     --dpkgopt=force-unsafe-io \
     --aptopt='Acquire::Languages "none"' --aptopt='APT::Install-Recommends "false"' \
     --aptopt='Binary::apt::APT::Keep-Downloaded-Packages "false"' \
-    --customize-hook='chroot "$1" dpkg-divert --quiet --local --no-rename --add /bin/systemctl' \
-    --customize-hook='chroot "$1" dpkg-divert --quiet --local --no-rename --add /bin/journalctl' \
     --customize-hook='sed -i -E "s,//(127\.0\.0\.1|localhost)([:/]),//$GATEWAY\2," "$1"/etc/apt/sources.list' \
-    "$suite" - -
+    "$suite" - - 2>&1 >&3 3>&-) || status=$?
+[ -z "$errors" ] || printf '%s\n' "$errors" >&2
+case $status:$#:$errors in
+0:* | "$status":0:*) ;;
+*'Unable to locate package'* | *'no installation candidate'* | *'unmet dependencies'*) exit 92 ;;
+esac
+exit $status

@@ -54,6 +54,10 @@ enum outcome services_welcome(const struct cluster *cluster)
     }
     system_look_warn(cluster, &look);
     outcome = outcome == OUTCOME_OK && look.has_services ? rename_clone(cluster) : outcome;
+    if (outcome == OUTCOME_OK && strcmp(look.boot_state, "halted") == 0) {
+        progress("the system was halted, and boots again");
+        outcome = system_reboot(cluster, "start", false);
+    }
     for (unsigned count = 0; outcome == OUTCOME_OK && count < BRING_PORTS_MAX; count++) {
         unsigned long port = strtoul(rest, &rest, 10);
         if (port == 0 || port > UINT16_MAX) {

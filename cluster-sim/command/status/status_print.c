@@ -10,6 +10,7 @@
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_print.h"
+#include "cluster-sim/command/status/status_services.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 
@@ -129,6 +130,7 @@ static void print_ways_in(const struct cluster *cluster, const struct cluster_st
 static void print_linux(const struct cluster *cluster, const struct cluster_status *status)
 {
     system_look_print(&status->system);
+    status_print_services(cluster, &status->system);
     (void)fflush(stdout);
     system_look_warn(cluster, &status->system);
     if (status->system.state == SYSTEM_MISSING) {
@@ -217,6 +219,7 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     json_string_field("address", world_address(cluster), true);
     json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);
     system_look_print_json(&status->system);
+    status_print_services_json(&status->system);
     status_print_health_json(status);
     char attach[32];
     snprintf(attach, sizeof attach, "127.0.0.1:%u", status->attach_port);

@@ -101,9 +101,10 @@ enum outcome create_command(const struct arguments *arguments)
         options.profile = profile_of_option(options.system);
         options.system = "small";
     }
-    if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0)) {
+    if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0 ||
+                                   arguments->package_count > 0)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--protection-keys and --env are for Linux programs, and "
+                            "--protection-keys, --env and --package are for Linux programs, and "
                             "the kernel that EIDOLON_KERNEL names runs none");
     }
     const char *ntp = arguments_option(arguments, "--ntp");

@@ -4,6 +4,7 @@
 #include <asm/unistd.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/process/init.h"
 
 static int64_t answer_zero(void)
 {
@@ -221,7 +222,7 @@ const struct call calls[CALLS] = {
     PARTIAL(umount2, "No `MNT_EXPIRE`."),
     ABSENT(swapon),
     ABSENT(swapoff),
-    ABSENT(reboot),
+    PARTIAL(reboot, "Restarts or halts the programs, not the nodes. No kexec or suspend."),
     FULL(sethostname),
     FULL(setdomainname),
     ABSENT(iopl),

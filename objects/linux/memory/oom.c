@@ -9,6 +9,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/kmsg.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
@@ -18,7 +19,8 @@
 static bool can_end(const struct process *process)
 {
     return process->space != NULL && space_pages(process->space) > 0 &&
-           process->oom_score_adj > OOM_SCORE_ADJ_MIN && !process->is_builtin;
+           process->oom_score_adj > OOM_SCORE_ADJ_MIN && !process->is_builtin &&
+           !init_is_of_system(process);
 }
 
 static int64_t all_frames(void)

@@ -5,6 +5,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/init.h"
 #include "objects/linux/process/signal_numbers.h"
 
 static struct signal_info from_here(int number, int code)
@@ -24,11 +25,10 @@ static bool may_signal(const struct process *process, int number)
            effective == theirs->users[REAL] || effective == theirs->users[SAVED];
 }
 
-/* For kill(-1). The first process is no init if it is an ordinary user's. */
+/* For kill(-1). */
 static bool is_among_all(const struct process *process)
 {
-    bool is_init = process->id == 1 && process->identity.users[REAL] == 0;
-    return process != process_current() && !is_init && !process->is_builtin;
+    return process != process_current() && !process->is_builtin && !init_spares(process);
 }
 
 /* `id` 0 and below: a group of processes, 0 the caller's own; -1: all others. */
@@ -42,12 +42,14 @@ int64_t linux_kill(int id, int number)
     const struct task *task = id > 0 ? task_of(id) : NULL;
     struct process *only = task != NULL ? task->process : process_of(id);
     int group = id == 0 ? process_current()->group : -id, found = 0, sent = 0;
+    if (id == -1)
+        init_note_broadcast();
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
         bool meant = id > 0     ? process == only
                      : id == -1 ? is_among_all(process)
                                 : process->group == group;
-        if (!meant)
+        if (!meant || init_overlooks(process))
             continue;
         found++;
         if (!may_signal(process, number))
@@ -96,8 +98,10 @@ static int64_t signal_queue(int id, const struct signal_info *info)
     struct process *process = process_of(id);
     if (info->number < 0 || info->number >= SIGNALS)
         return -EINVAL;
-    if (process == NULL || !may_signal(process, info->number))
-        return process == NULL ? -ESRCH : -EPERM;
+    if (process == NULL || init_overlooks(process))
+        return -ESRCH;
+    if (!may_signal(process, info->number))
+        return -EPERM;
     return signal_send_info(process, NULL, info);
 }
 

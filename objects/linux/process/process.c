@@ -15,6 +15,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/process/init.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/terminals/terminal.h"
 #include "objects/linux/tracing/tracee.h"
@@ -85,7 +86,7 @@ int process_new_id(void)
 {
     do {
         last_id = last_id >= ID_MAX ? ID_AGAIN : last_id + 1;
-    } while (is_used(last_id));
+    } while (last_id == INIT_ID || is_used(last_id));
     return last_id;
 }
 
@@ -226,7 +227,7 @@ struct process *process_new(struct process *from, struct space *space)
     usage_begin_process(process);
     process->end_signal = SIGCHLD;
     process->space = space;
-    process->id = process_new_id();
+    process->id = init_take_reservation(from) ? INIT_ID : process_new_id();
     if (from == NULL)
         process->group = process->session = process->id;
     unsigned place = (unsigned)(process - processes);
@@ -307,12 +308,11 @@ void process_reap(struct process *process, bool counts)
     task_event(processes);
 }
 
-/* Who takes over the children of an ended process: the nearest of those above that wants them. 0: nobody,
- * and nobody will wait for them. */
+/* The nearest subreaper above an ended process and below process 1; 0: there is none. */
 static int adopter_of(const struct process *process)
 {
     const struct process *parent = process_of(process->parent);
-    for (unsigned i = 0; i < PROCESSES_MAX && parent != NULL; i++) {
+    for (unsigned i = 0; i < PROCESSES_MAX && parent != NULL && parent != init_process(); i++) {
         if (parent->adopts && !parent->ended && !parent->ending)
             return parent->id;
         parent = process_of(parent->parent);
@@ -327,10 +327,13 @@ static void leave_children(const struct process *process)
          child = processes_next(child)) {
         if (child->parent != process->id)
             continue;
-        child->parent = child->parent_task = adopter;
+        if (adopter == 0 || init_is_guest(child))
+            init_adopt(child);
+        else
+            child->parent = child->parent_task = adopter;
         child->end_signal = SIGCHLD; /* the adopter may be another user's */
-        if (child->ended && adopter == 0)
-            process_reap(child, false);
+        if (child->ended && child->tracer == 0)
+            process_announce_end(child);
     }
 }
 
@@ -352,13 +355,14 @@ void process_finish(struct process *process)
     process->ended = true;
     process->stopped = false;
     leave_children(process);
+    init_note_end(process);
     if (!tracees_hold_end(process))
         process_announce_end(process);
 }
 
 void process_announce_end(struct process *process)
 {
-    struct process *parent = process_of(process->parent);
+    struct process *parent = init_is_guest(process) ? NULL : process_of(process->parent);
     bool is_usual = process->end_signal == SIGCHLD;
     const struct signal_action *action = parent == NULL ? NULL : &parent->actions[SIGCHLD];
     bool forgotten =

@@ -9,6 +9,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/census.h"
+#include "objects/linux/process/init.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/core.h"
 #include "objects/linux/tracing/stops.h"
@@ -256,6 +257,8 @@ int64_t signal_send_info(struct process *process, struct task *task, const struc
         return 0;
     const struct task *taker = task == NULL ? taker_of(process, number) : task;
     bool is_taken = taker != NULL && ((taker->blocked | taker->awaited) & SIGNAL_BIT(number)) == 0;
+    if ((number == SIGKILL || (is_taken && !taker->is_traced)) && init_ignores(process, info))
+        return 0;
     if (ends(process, number) && (number == SIGKILL || (is_taken && !taker->is_traced))) {
         process->stopped = false;
         task_event(&process->stopped);
@@ -382,7 +385,7 @@ static void act_on(struct task *task, const struct signal_info *info)
 {
     struct process *process = task->process;
     const int number = info->number;
-    if (signal_is_ignored(process, number))
+    if (signal_is_ignored(process, number) || init_ignores(process, info))
         return;
     if (process->actions[number].handler != HANDLER_DEFAULT)
         call_handler(task, info);

@@ -12,6 +12,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/procfs/limits.h"
@@ -221,7 +222,6 @@ static int64_t fill_uuid(struct text *text, const struct node *node)
     return 0;
 }
 
-/* A world begins once. */
 static int64_t fill_birth(struct text *text, const struct node *node)
 {
     static uint16_t parts[8];
@@ -230,7 +230,10 @@ static int64_t fill_birth(struct text *text, const struct node *node)
     if (!is_known)
         abi_entropy(parts, sizeof parts);
     is_known = true;
-    add_uuid(text, parts);
+    uint16_t id[8];
+    memcpy(id, parts, sizeof id);
+    init_adjust_boot_id(id);
+    add_uuid(text, id);
     return 0;
 }
 

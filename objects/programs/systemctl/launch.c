@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/directories.h"
+#include "objects/programs/systemctl/init.h"
 #include "objects/programs/systemctl/notify.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/unit_support.h"
@@ -233,6 +234,8 @@ pid_t launch_command(const struct launch *launch)
     const char *fault = user_of(launch->unit, &user);
     struct list environment = first_variables(launch, &user);
     fault = fault != NULL ? fault : add_variables(launch, &environment);
+    if (fault == NULL)
+        init_before_fork(launch->unit->name, launch->key);
     pid_t process = fault == NULL ? fork_member() : -1;
     if (process == 0)
         run(launch, &user, &environment);

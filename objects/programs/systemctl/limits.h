@@ -31,4 +31,6 @@
 #define RESTART_MS_MAX 60000u /* ... up to this */
 #define QUICK_FAILURES_MAX 8u /* in a row, by itself: then one without `Restart=` is left alone */
 
+#define BOOT_AWAIT_S 300u /* `eidolon world reboot` waits no longer for services to start */
+
 #endif

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/crontab.h"
+#include "objects/programs/systemctl/init.h"
 #include "objects/programs/systemctl/jobs.h"
 #include "objects/programs/systemctl/keeper.h"
 #include "objects/programs/systemctl/limits.h"
@@ -22,6 +23,7 @@ static const char help[] =
     "systemctl status|is-active|is-failed|is-enabled|cat|show UNIT...\n"
     "systemctl list-units|list-unit-files [--all] [--type TYPE] [--state STATE] [PATTERN...]\n"
     "systemctl daemon-reload|reset-failed|is-system-running [--wait]\n"
+    "systemctl reboot|poweroff|halt [--force]\n"
     "journalctl -u UNIT [-n LINES]\n"
     "\n" SERVICES_SIGN ", by the units that systemd would read.\n";
 
@@ -350,6 +352,7 @@ int main(int count, char **words)
     const char *called = count > 0 ? path_name(words[0]) : "";
     if (strcmp(called, SERVICES_KEEPER) == 0)
         return keeper_main(count > 1 && strcmp(words[1], SERVICES_HANDOVER_OPTION) == 0);
+    init_dispatch(count, words);
     asked.signal = words_signal("TERM");
     opterr = 0;
     /* Letters such as -p and -t mean something else to journalctl. */

@@ -10,7 +10,8 @@
  * hears `o PORT...` behind `h 1`, if the system came with settings (../services/arrival.h), and then
  * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
  * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
- * Directly behind `h` it hears `z 1` if the warning of misc/random.h is due, else `z 0`.
+ * Directly behind `h` it hears `z 1` if the warning of misc/random.h is due, else `z 0`. The lines
+ * of boot_tell (../services/boot.h) follow those about the memory.
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
@@ -30,6 +31,7 @@
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
 #include "objects/world/services/arrival.h"
+#include "objects/world/services/boot.h"
 #include "objects/world/tar/tar_reader.h"
 
 struct request {
@@ -180,10 +182,11 @@ static void begin(struct connection *connection, uint64_t bytes, bool is_system)
     connection_expect(connection, WAY_PATIENCE_MS);
 }
 
-static void tell_memory(struct connection *connection)
+static void tell_memory_and_boot(struct connection *connection)
 {
     struct text text = {0};
     budget_tell(&text);
+    boot_tell(&text);
     if (!text.failed)
         (void)connection_write_whole(connection, text.at, text.bytes);
     text_free(&text);
@@ -202,7 +205,7 @@ static void begin_system(struct connection *connection, struct words words)
         (void)connection_write_whole(connection, "\n", 1);
     }
     if (bytes == 0) {
-        tell_memory(connection);
+        tell_memory_and_boot(connection);
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
         if (python_starts_ahead())
             say_line(connection, "a %llu\n", 1);

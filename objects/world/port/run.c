@@ -13,6 +13,8 @@
 #include "objects/linux/terminals/terminal.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/port/run_start.h"
+#include "objects/world/services/boot.h"
+#include "objects/world/services/utmp.h"
 
 enum { EXITED = 8 }; /* bits, of a status */
 
@@ -73,6 +75,8 @@ static void let_go(struct run *run)
     run->process = 0;
     if (process == NULL)
         return;
+    if (run->terminal != NULL)
+        utmp_log_out(process->id);
     process->watched = false;
     if (process->ended)
         process_reap(process, false);
@@ -304,7 +308,7 @@ void runs_poll(void)
     if (runs_are_due)
         runs_are_due = false;
     for (struct run *run = runs; run < runs + runs_used; run++) {
-        if (!run->used || run->thread != NULL)
+        if (!run->used || run->thread != NULL || (run->wish != NULL && boot_holds_programs()))
             continue;
         if (run->wish != NULL) /* no thread: many begin at once, and each is quick */
             run->thread = thread_create(THREAD_EXEC, gate_run_thread, run, NULL);

@@ -16,6 +16,7 @@
 #include "objects/world/port/users.h"
 #include "objects/world/services/arrival.h"
 #include "objects/world/services/places.h"
+#include "objects/world/services/utmp.h"
 
 enum { NOT_RUN = 126, NOT_FOUND = 127 }; /* exit statuses of shells */
 
@@ -244,6 +245,18 @@ static void warn_of_environment(const char *fault, char *warning, size_t warning
     (void)snprintf(warning, warning_bytes, "eidolon: %s\n", line);
 }
 
+static void record_login(const struct process *process, const struct wish *wish,
+                         const struct node *terminal)
+{
+    static const char name[] = "SSH_CLIENT=";
+    const char *host = "";
+    for (const char **variable = wish->environment; *variable != NULL; variable++) {
+        if (strncmp(*variable, name, sizeof name - 1) == 0)
+            host = *variable + sizeof name - 1;
+    }
+    utmp_log_in(process->id, terminal, wish->user.name, host);
+}
+
 struct process *run_start(const char *text, size_t bytes, struct file *const files[3], char *reason,
                           size_t reason_bytes, int *status)
 {
@@ -264,6 +277,8 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
     if (process != NULL) {
         process->watched = true;
         error = give_files(process, files) ? load(process, &wish, status) : -ENOMEM;
+        if (error == 0 && terminal != NULL)
+            record_login(process, &wish, terminal);
     }
     for (unsigned i = 0; i < 3; i++) {
         if (files[i] != NULL)

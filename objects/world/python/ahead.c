@@ -14,7 +14,6 @@ static void ahead_thread(void *argument)
     (void)argument;
     if (ahead == AHEAD_TO_START) {
         ahead = AHEAD_STARTS;
-        (void)process_new_id(); /* to programs process 1 is a system's first, which nothing ends */
         jobs_start_shared();
     }
 }

@@ -1,6 +1,5 @@
 #include "objects/world/services/arrival.h"
 
-#include <asm/fcntl.h>
 #include <assert.h>
 #include <linux/stat.h>
 #include <stdio.h>
@@ -10,14 +9,12 @@
 #include "include/system_settings.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
-#include "objects/core/gates.h"
 #include "objects/core/threads.h"
-#include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/network/network.h"
-#include "objects/world/port/run_start.h"
 #include "objects/world/python/python.h"
+#include "objects/world/services/boot.h"
 #include "objects/world/services/limits.h"
 #include "objects/world/services/names.h"
 #include "objects/world/services/own_text.h"
@@ -33,7 +30,7 @@ extern uintptr_t __stack_chk_guard;
 static_assert(OWN_TEXT_BYTES_MAX == TEXT_BYTES_MAX, "services and shells accept the same files");
 
 static struct {
-    enum { NO_SETTINGS, MARKED, TO_BOOT, SETTLED } stage;
+    enum { NO_SETTINGS, MARKED, TO_BOOT, SETTLED } stage; /* TO_BOOT: only in earlier releases */
     bool has_main;
     uint64_t history, resumed; /* when the world last looked where it is */
     char ports[ARRIVAL_PORTS_BYTES_MAX];
@@ -42,56 +39,7 @@ static struct {
     uint64_t reserved[6];
 } arrival;
 
-/* --- The first process -------------------------------------------------------------------------- */
-
-/* In a thread, as loading a program may take memory of its space. It does not wait. */
-static void boot_thread(void *argument)
-{
-    static const char with_main[] = "a" SERVICES_PROGRAM "\0aboot\0a" SERVICES_MAIN "\0d/",
-                      with_all[] = "a" SERVICES_PROGRAM "\0aboot\0amulti-user.target\0d/";
-    char reason[400] = "services cannot start: the world's memory is full";
-    int status;
-    (void)argument;
-    struct file *const files[3] = {file_new(&file_terminal, O_RDWR, NULL)};
-    struct process *process = files[0] == NULL
-                                  ? NULL
-                                  : run_start(arrival.has_main ? with_main : with_all,
-                                              arrival.has_main ? sizeof with_main : sizeof with_all,
-                                              files, reason, sizeof reason, &status);
-    if (process != NULL) {
-        process->watched = false;
-        return;
-    }
-    reason[strcspn(reason, "\n")] = 0;
-    console_log(reason);
-    own_remove(SERVICES_STARTING);
-}
-
-GATE(190, boot_thread);
-
 /* --- Settings ----------------------------------------------------------------------------------- */
-
-static void offer_link(const char *path)
-{
-    if (own_node(path, false) == NULL)
-        own_link(path, SERVICES_PROGRAM);
-}
-
-/* By the folder of systemd Debian's packages know that they may ask `systemctl`. */
-static void install_program(void)
-{
-    (void)program_install();
-    if (own_node("/usr/bin/systemctl", false) != NULL || own_node("/bin/systemctl", false) != NULL)
-        offer_link("/usr/local/bin/systemctl"); /* stands before systemd's own in PATH */
-    offer_link("/usr/bin/systemctl");
-    offer_link("/usr/bin/journalctl");
-    if (own_node("/usr/sbin/invoke-rc.d", true) != NULL)
-        offer_link("/sbin/init"); /* without one it starts and stops nothing for packages */
-    own_remove(SERVICES_STATE);
-    own_text_write(SERVICES_STARTING, "", 0);
-    (void)tree_make("/run/systemd/system", S_IFDIR | 0755, NULL, 0);
-    syslog_listen();
-}
 
 /* False: there is no such setting. */
 static bool copy_setting(const char *setting, const char *path)
@@ -131,10 +79,11 @@ static void settle(void)
     free(ports);
     (void)copy_setting(SETTING_ENVIRONMENT, SERVICES_ENVIRONMENT);
     arrival.has_main = copy_setting(SETTING_MAIN, SERVICES_UNITS "/" SERVICES_MAIN);
-    install_program();
+    own_remove(SERVICES_STATE);
     own_remove(SETTINGS_FOLDER);
     arrival.began_from_ns = abi_info()->history_from_ns;
-    arrival.stage = TO_BOOT;
+    arrival.stage = SETTLED;
+    boot_begin();
 }
 
 /* --- One image for many clusters ---------------------------------------------------------------- */
@@ -209,14 +158,9 @@ static void leave_cradle(void)
         keep_room();
         return;
     }
-    bool is_small = arrival.later != 0;
-    if (is_small)
+    if (arrival.later != 0)
         leave_others();
     settle();
-    if (is_small) { /* it has no unit to start */
-        own_remove(SERVICES_STARTING);
-        arrival.stage = SETTLED;
-    }
 }
 
 void arrival_poll(void)
@@ -231,9 +175,16 @@ void arrival_poll(void)
         else if (lives_again)
             leave_cradle();
     }
-    if (arrival.stage == TO_BOOT &&
-        thread_create(THREAD_EXEC, gate_boot_thread, NULL, NULL) != NULL)
-        arrival.stage = SETTLED;
+}
+
+bool arrival_has_settled(void)
+{
+    return arrival.stage >= TO_BOOT;
+}
+
+bool arrival_has_main(void)
+{
+    return arrival.has_main;
 }
 
 /* In place. Returns what is wrong, or NULL. */
@@ -275,7 +226,7 @@ char *arrival_environment(unsigned *count, const char **fault)
 
 bool arrival_upgrade(void)
 {
-    if (arrival.stage >= TO_BOOT)
+    if (arrival.stage >= TO_BOOT && own_node(SYSTEMD_SOCKET, false) == NULL)
         syslog_listen();
     return arrival.stage < TO_BOOT || program_upgrade();
 }

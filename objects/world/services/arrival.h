@@ -1,4 +1,4 @@
-/* A system becomes this world's own: it gets its names and `systemctl`, and its services start.
+/* A system becomes this world's own: it gets its names and boots (boot.h).
  *
  * All that follows from the settings that come with it (include/system_settings.h). A system that
  * comes without any is left as it is, and nothing of it starts. */
@@ -14,6 +14,10 @@ void arrival_take_settings(void);
 
 /* In each round of the scheduler, before programs run. */
 void arrival_poll(void);
+
+/* Has the system got its settings? Did they name an image's program? */
+bool arrival_has_settled(void);
+bool arrival_has_main(void);
 
 /* Variables that all programs of the system shall have: NAME=VALUE with a zero behind each, and
  * `*count` of them. From malloc. NULL: there are none, or their file cannot be used; then `*fault`

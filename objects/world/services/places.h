@@ -20,6 +20,27 @@
 #define SERVICES_LOG_BYTES (256u << 10) /* of NAME.log, which then becomes NAME.log.1 */
 #define SERVICES_OTHERS_LOG "messages"  /* the NAME for syslog messages from outside services */
 
+#define SERVICES_INIT "/usr/lib/eidolon/init" /* a link to the program (systemctl/init.h) */
+#define SERVICES_COMMANDS "/usr/local/sbin"   /* has the links `reboot`, `poweroff` and `halt` */
+#define SERVICES_UTMP "/run/utmp"
+
+#define SYSTEMD_PROGRAM "/lib/systemd/systemd" /* or that below /usr */
+#define SYSTEMD_SOCKET "/run/systemd/private"
+#define SERVICES_NO_SYSTEMD "/etc/eidolon/no-systemd" /* if it exists, systemd is not started */
+#define SERVICES_FAILED SERVICES_STATE "/failed"      /* systemd's failed units, one a line */
+#define SERVICES_FAILED_NEXT SERVICES_FAILED ".next"  /* exists while that is outdated */
+
+/* The option of prctl(2) by which the program asks the world; it needs CAP_SYS_BOOT. Running
+ * programs keep these numbers. */
+#define SERVICES_CONTROL 0x45494e49
+enum services_request {
+    SERVICES_REBOOT,        /* stop all programs in order, and boot */
+    SERVICES_HALT,          /* ... and do not boot */
+    SERVICES_COUNT_REBOOTS, /* returns 0 during the first boot */
+    SERVICES_PREPARED,      /* /run is that of this boot: clients' programs may start */
+    SERVICES_FORK_INIT,     /* the caller's next child is an image's program, and process 1 */
+};
+
 /* A drop-in below SERVICES_RUNTIME_UNITS, last in the order of names: the unit's keeper runs a
  * program that has been replaced (systemctl/handover.h). */
 #define SERVICES_HANDOVER "~eidolon-upgrade.conf"

@@ -75,9 +75,48 @@ static bool install(bool saves)
     return false;
 }
 
-bool program_install(void)
+static void offer_link(const char *path)
 {
-    return install(false);
+    if (own_node(path, false) == NULL)
+        own_link(path, SERVICES_PROGRAM);
+}
+
+static void offer_commands(void)
+{
+    offer_link(SERVICES_INIT);
+    if (own_node(SYSTEMD_SOCKET, false) != NULL)
+        return;
+    offer_link(SERVICES_COMMANDS "/reboot");
+    offer_link(SERVICES_COMMANDS "/poweroff");
+    offer_link(SERVICES_COMMANDS "/halt");
+}
+
+static bool is_other_program(const char *path)
+{
+    const struct node *node = own_node(path, true);
+    return node != NULL && node != own_node(SERVICES_PROGRAM, true);
+}
+
+void program_prepare_boot(bool for_systemd)
+{
+    const struct node *old = own_node(SERVICES_PROGRAM, false);
+    if (!own_has_content(old, systemctl_image, image_bytes()))
+        (void)install(old != NULL && !is_of_a_release(old));
+    own_remove(SYSTEMD_SOCKET);
+    offer_commands();
+    if (own_node("/usr/sbin/invoke-rc.d", true) != NULL)
+        offer_link("/sbin/init"); /* without one it starts and stops nothing for packages */
+    if (for_systemd)
+        return;
+    if (is_other_program("/usr/bin/systemctl") || is_other_program("/bin/systemctl")) {
+        offer_link("/usr/local/bin/systemctl"); /* stands before systemd's own in PATH */
+        offer_link("/usr/local/bin/journalctl");
+    }
+    offer_link("/usr/bin/systemctl");
+    offer_link("/usr/bin/journalctl");
+    own_text_write(SERVICES_STARTING, "", 0);
+    /* By this directory Debian's packages know that they may ask `systemctl`. */
+    (void)tree_make(SERVICES_RUNTIME_UNITS, S_IFDIR | 0755, NULL, 0);
 }
 
 /* Returns how many keepers run. */
@@ -109,6 +148,7 @@ bool program_upgrade(void)
                                      "mount is in its way; fix that and run `upgrade` again");
         return false;
     }
+    offer_commands();
     if (is_users)
         console_log(SERVICES_PROGRAM " was not Eidolon's own file; it is kept as " SAVED);
     console_log(mark_keepers() == 0

@@ -263,6 +263,15 @@ class OneNode(Commands):
                              (OK, "b'1EIDOLON'\n") if wanted == "off" else (139, ""))
         self.assertExit(self.cluster.try_command("world", "isolation", "half"), 2, "takes on|off")
 
+    @covers("world reboot")
+    def test_reboot_ends_programs_and_keeps_files_and_objects(self):
+        self.cluster.execute("before_reboot = 42")
+        self.cluster.command("shell", "--", "sh", "-c", "echo kept >/tmp/kept; httpd -p 8046")
+        self.assertIn("has rebooted", self.cluster.command("world", "reboot"))
+        self.assertEqual(
+            self.cluster.command("shell", "--", "sh", "-c", "pidof httpd; cat /tmp/kept"), "kept\n")
+        self.assertEqual(self.cluster.evaluate("before_reboot"), 42)
+
     @covers("world acknowledge")
     def test_acknowledge_leaves_a_sound_world_as_it_is(self):
         """test_defects has a damaged one."""

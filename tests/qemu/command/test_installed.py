@@ -93,8 +93,8 @@ class TestPackage(lab.TestCase):
             for words, offered in (
                 ([""], sorted({form.split()[0] for form in forms})),
                 (["sta"], ["start", "status"]),
-                (["world", ""], ["acknowledge", "isolation", "renew", "reset"]),
                 (["forward", "r"], ["remove"]),
+                (["world", ""], ["acknowledge", "isolation", "reboot", "renew", "reset"]),
                 (["history", "k"], ["keep"]),
                 (["history", "cl"], ["cluster/"]),
                 (["history", "keep", "cl"], ["cluster/"]),

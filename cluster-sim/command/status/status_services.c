@@ -1,0 +1,46 @@
+#include "cluster-sim/command/status/status_services.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/state/cluster.h"
+
+void status_print_services(const struct cluster *cluster, const struct system_look *look)
+{
+    if (strcmp(look->boot_state, "halted") == 0) {
+        printf("system: halted, so no service runs; to boot it: %s world reboot %s\n",
+               command_name(), cluster->shown);
+    } else if (strcmp(look->boot_state, "stopping") == 0) {
+        printf("system: shutting down\n");
+    }
+    if (look->failed_named == 0) {
+        return;
+    }
+    printf("failed services:");
+    for (unsigned i = 0; i < look->failed_named; i++) {
+        printf(" %s", look->failed[i]);
+    }
+    if (look->failed_count > look->failed_named) {
+        printf(" and %u more", look->failed_count - look->failed_named);
+    }
+    printf("\n  to see why: %s log %s --service %s\n", command_name(), cluster->shown,
+           look->failed[0]);
+}
+
+void status_print_services_json(const struct system_look *look)
+{
+    json_number_field("boots", look->boots, look->boots != 0);
+    json_string_field("boot_state", look->boot_state, look->boots != 0);
+    json_string_field("service_manager", look->manager, look->boots != 0);
+    if (look->failures != FAILURES_TOLD) {
+        printf(",\"failed_services\":null");
+        return;
+    }
+    printf(",\"failed_services\":[");
+    for (unsigned i = 0; i < look->failed_named; i++) {
+        printf("%s", i > 0 ? "," : "");
+        json_quoted(look->failed[i]);
+    }
+    printf("]");
+}

@@ -1,0 +1,12 @@
+/* What `status` says of the system's boot and of failed services. Neither changes its exit status. */
+#ifndef EIDOLON_COMMAND_STATUS_SERVICES_H
+#define EIDOLON_COMMAND_STATUS_SERVICES_H
+
+#include "cluster-sim/command/nodes/system_look.h"
+
+/* Lines for people; none if all is well. */
+void status_print_services(const struct cluster *cluster, const struct system_look *look);
+/* Members of the world's object. */
+void status_print_services_json(const struct system_look *look);
+
+#endif

@@ -1,0 +1,109 @@
+#include "cluster-sim/command/verbs/reboot.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/status/status_services.h"
+#include "include/boot_config.h"
+#include "objects/world/services/places.h"
+
+#define WHAT "world reboot"
+
+enum {
+    DEADLINE_S = 600, /* more than the world's own deadlines together */
+    LOOK_MS = 200,
+    SLOW_MS = 15000, /* then the user is told what takes so long */
+};
+
+static enum outcome require_reboots(const struct cluster *cluster, struct system_look *look)
+{
+    if (cluster->world_program != BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s runs MicroPython and has no system to reboot",
+                            cluster->shown);
+    }
+    enum outcome outcome = system_ask(cluster, WHAT, look);
+    if (outcome == OUTCOME_OK && look->boots == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s runs the code of a release that cannot reboot; first: "
+                            "%s upgrade %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
+    return outcome;
+}
+
+/* Until the system is up, in a later boot than `before`. */
+static enum outcome await_boot(const struct cluster *cluster, unsigned before,
+                               struct system_look *look)
+{
+    const uint64_t began_ms = clock_ms();
+    for (bool is_slow = false; clock_ms() < began_ms + DEADLINE_S * 1000ull; sleep_ms(LOOK_MS)) {
+        enum outcome outcome = system_ask(cluster, WHAT, look);
+        if (outcome != OUTCOME_OK ||
+            (look->boots != before && strcmp(look->boot_state, "up") == 0)) {
+            return outcome;
+        }
+        if (strcmp(look->boot_state, "halted") == 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "the system has halted instead of booting; shells still work, and "
+                                "the leader's log says why: %s log %s NODE",
+                                command_name(), cluster->shown);
+        }
+        if (!is_slow && look->boots == before && clock_ms() > began_ms + SLOW_MS) {
+            progress("services are still stopping; to kill them: %s " WHAT " %s --force",
+                     command_name(), cluster->shown);
+            is_slow = true;
+        }
+    }
+    return outcome_fail(OUTCOME_TIMED_OUT,
+                        "the system has not booted after %d s; look at: %s status %s", DEADLINE_S,
+                        command_name(), cluster->shown);
+}
+
+static enum outcome await_services(const struct cluster *cluster)
+{
+    char *words[] = {(char *)SERVICES_INIT, (char *)"await"};
+    const struct shell_program program = {.cluster = cluster,
+                                          .what = WHAT,
+                                          .words = words,
+                                          .count = sizeof words / sizeof *words,
+                                          .output = open("/dev/null", O_WRONLY | O_CLOEXEC)};
+    if (program.output < 0) {
+        return outcome_fail(OUTCOME_FAILED, "cannot open /dev/null: %s", strerror(errno));
+    }
+    const int status = shell_run(&program);
+    close(program.output);
+    if (status == 128 + SIGALRM) {
+        return outcome_fail(OUTCOME_TIMED_OUT,
+                            "the system has booted, but some services are still starting; look at: "
+                            "%s shell %s -- systemctl list-units",
+                            command_name(), cluster->shown);
+    }
+    return status == SHELL_FAILED ? OUTCOME_FAILED : OUTCOME_OK;
+}
+
+enum outcome command_world_reboot(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct system_look look = {.boots = 0};
+    enum outcome outcome = require_reboots(cluster, &look);
+    const unsigned before = look.boots;
+    if (outcome == OUTCOME_OK) {
+        outcome = system_reboot(cluster, WHAT, arguments_has(arguments, "--force"));
+    }
+    outcome = outcome == OUTCOME_OK ? await_boot(cluster, before, &look) : outcome;
+    outcome = outcome == OUTCOME_OK && look.has_services ? await_services(cluster) : outcome;
+    outcome = outcome == OUTCOME_OK ? await_boot(cluster, before, &look) : outcome;
+    if (outcome == OUTCOME_OK) {
+        printf("the system has rebooted%s\n",
+               strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
+        status_print_services(cluster, &look);
+    }
+    return outcome;
+}

@@ -1,0 +1,133 @@
+#include "objects/programs/systemctl/systemd_generator.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "objects/programs/systemctl/boot_files.h"
+#include "objects/programs/systemctl/unit.h"
+#include "objects/programs/systemctl/variables.h"
+#include "objects/world/services/places.h"
+
+#define WATCHER "eidolon-status.service"
+
+static const char *const masked[] = {
+    /* The console is the node's log, and no terminal. */
+    "console-getty.service", "getty@.service", "getty-static.service",
+    /* There are no modules, disks or settings of a kernel. */
+    "modprobe@.service", "systemd-modules-load.service", "systemd-sysctl.service",
+    "systemd-remount-fs.service", "systemd-journald-audit.socket", "e2scrub_reap.service",
+    "e2scrub_all.timer",
+    /* The world configures its network itself. */
+    "systemd-networkd.service", "systemd-networkd.socket", "systemd-networkd-wait-online.service",
+    "networking.service",
+    /* It would hide the files that are there. */
+    "tmp.mount"};
+
+static const char *const files[][2] = {
+    {"service.d/00-eidolon-users.conf",
+     "# A world has no user namespaces.\n[Service]\nPrivateUsers=no\n"},
+    {"systemd-.service.d/00-eidolon-watchdog.conf",
+     "# Each ping would wake an idle world.\n[Service]\nWatchdogSec=0\n"},
+    {WATCHER, "[Unit]\nDescription=List of failed units for `eidolon status`\n"
+              "DefaultDependencies=no\nIgnoreOnIsolate=yes\nStartLimitIntervalSec=0\n"
+              "Conflicts=shutdown.target\nBefore=shutdown.target\n"
+              "[Service]\nExecStart=" SERVICES_INIT " watch\nRestart=always\nRestartSec=1\n"}};
+
+/* --- Restarts --------------------------------------------------------------------------------- */
+
+/* With one of these the unit's author has decided what its end means. */
+static bool plans_its_end(const struct unit *unit)
+{
+    static const char *const keys[] = {"Restart",       "OnFailure",     "OnSuccess",
+                                       "FailureAction", "SuccessAction", "WatchdogSec",
+                                       "MemoryMax",     "MemoryLimit",   "RuntimeMaxSec",
+                                       "TasksMax",      "BusName",       "StandardInput"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (unit_value(unit, keys[i], NULL) != NULL)
+            return true;
+    }
+    return unit_says_yes(unit, "RemainAfterExit");
+}
+
+static bool starts_on_demand(const char *name, const struct list *names)
+{
+    static const char *const kinds[] = {"socket", "timer", "path"};
+    const int stem = (int)(strlen(name) - strlen(".service") - text_ends(name, "@.service"));
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        if (list_has(names, text_of("%.*s.%s", stem, name, kinds[i])))
+            return true;
+    }
+    return false;
+}
+
+/* NULL: the unit stays as it is. A package's unit that cannot be enabled is a helper of others. */
+static const char *restart_lines(const char *directory, const char *name)
+{
+    const char *text = text_of_file(text_of("%s/%s", directory, name));
+    if (text == NULL || strstr(text, "\nType=oneshot") != NULL ||
+        (strstr(text, "WantedBy") == NULL && strcmp(directory, SERVICES_UNITS) != 0))
+        return NULL;
+    const struct unit unit = unit_read(name);
+    if (unit.load == UNIT_MASKED || strcmp(unit.name, name) != 0 || plans_its_end(&unit) ||
+        unit_values(&unit, "ExecStart").count == 0)
+        return NULL;
+    const char *type = unit_value(&unit, "Type", "simple");
+    if (text_is_one_of(type, "simple exec idle"))
+        return "Restart=on-failure\nRestartForceExitStatus=SIGHUP SIGINT SIGTERM SIGPIPE";
+    return text_is_one_of(type, "forking notify notify-reload") ? "Restart=always" : NULL;
+}
+
+static void write_restarts(const char *output)
+{
+    static const char *const directories[] = {SERVICES_UNITS, "/usr/local/lib/systemd/system",
+                                              "/lib/systemd/system", "/usr/lib/systemd/system"};
+    enum { DIRECTORIES = sizeof directories / sizeof *directories };
+    struct list names = {0};
+    size_t ends[DIRECTORIES];
+    for (size_t i = 0; i < DIRECTORIES; i++) {
+        (void)list_add_entries(&names, directories[i], "");
+        ends[i] = names.count;
+    }
+    for (size_t at = 0, i = 0, mark = pool_mark(); at < names.count; at++, pool_back_to(mark)) {
+        const char *name = names.items[at];
+        while (i + 1 < DIRECTORIES && at >= ends[i])
+            i++;
+        if (!text_ends(name, ".service") || text_begins(name, "systemd-") ||
+            unit_name(name) == NULL || starts_on_demand(name, &names))
+            continue;
+        const char *lines = restart_lines(directories[i], name);
+        if (lines != NULL)
+            boot_files_write(
+                text_of("%s/%s.d/00-eidolon-restart.conf", output, name),
+                text_of("# The unit has no Restart= of its own.\n[Service]\n%s\n", lines));
+    }
+}
+
+/* --- The generators --------------------------------------------------------------------------- */
+
+int generator_write_units(const char *normal, const char *late)
+{
+    for (size_t i = 0; i < sizeof masked / sizeof *masked; i++)
+        boot_files_link(text_of("%s/%s", normal, masked[i]), "/dev/null");
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        boot_files_write(text_of("%s/%s", normal, files[i][0]), files[i][1]);
+    boot_files_link(text_of("%s/sysinit.target.wants/" WATCHER, normal), "../" WATCHER);
+    write_restarts(late);
+    return 0;
+}
+
+int generator_print_variables(void)
+{
+    struct list variables = {0};
+    const char *fault = variables_add_system(&variables);
+    if (fault != NULL)
+        return complain("%s", fault);
+    for (size_t i = 0; i < variables.count; i++) {
+        const char *name = variables.items[i], *value = name + strcspn(name, "=") + 1;
+        printf("%.*s\"", (int)(value - name), name);
+        for (; *value != 0; value++)
+            printf("%s%c", strchr("\"\\$`", *value) != NULL ? "\\" : "", *value);
+        puts("\"");
+    }
+    return fflush(stdout) != 0;
+}

@@ -1,0 +1,10 @@
+/* Keeps SERVICES_FAILED equal to the output of `systemctl --failed`, so that `eidolon status` runs no
+ * program in the world. It sleeps until systemd reports a change. */
+#ifndef OBJECTS_PROGRAMS_SYSTEMCTL_SYSTEMD_WATCH_H
+#define OBJECTS_PROGRAMS_SYSTEMCTL_SYSTEMD_WATCH_H
+
+/* Returns an exit code when systemd closes the connection, as at `daemon-reexec`, or after SIGTERM.
+ * The list is removed then. */
+int systemd_watch(void);
+
+#endif

@@ -1,0 +1,13 @@
+/* Which services have failed, for `status`. It reads files of the manager, and runs no program. */
+#ifndef OBJECTS_WORLD_SERVICES_FAILURES_H
+#define OBJECTS_WORLD_SERVICES_FAILURES_H
+
+#include <stdbool.h>
+
+struct text;
+
+/* Add `f UNIT` for the first FAILURES_NAMED_MAX, then `F COUNT` for all. `F -`: the list is being
+ * renewed, so ask again. No line: it is not known. */
+void failures_tell(struct text *text, bool of_systemd);
+
+#endif
