@@ -50,6 +50,13 @@ class Outage(unittest.TestCase):
         self.assertEqual(world.do("time.clock_gettime(time.CLOCK_BOOTTIME) // 86400"), 1)
         self.assertEqual(world.do("float(open('/proc/uptime').read().split()[0]) // 86400"), 1)
 
+    def test_no_clock_can_be_set(self):
+        world = PuppetWorld()
+        self.addCleanup(world.stop)
+        self.assertEqual(world.do("import time\ntime.clock_settime(time.CLOCK_REALTIME, 1)"), "EPERM")
+        self.assertEqual(world.do("time.clock_settime(time.CLOCK_REALTIME, -1)"), "EINVAL")
+        self.assertEqual(world.do("time.clock_settime(time.CLOCK_MONOTONIC, 1)"), "EINVAL")
+
 
 if __name__ == "__main__":
     unittest.main()

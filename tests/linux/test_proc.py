@@ -74,6 +74,19 @@ class Proc(unittest.TestCase):
         self.assertGreater(grown["bytes"], 1000)
         self.assertGreaterEqual(grown["OutSegs"], 3)
 
+    def test_locks_lists_each_until_the_file_is_closed(self):
+        pid = self.do("file = open('/tmp/file', 'wb', 0)\n"
+                      "for n in range(100): file.seek(10 * n); os.lockf(file.fileno(), os.F_LOCK, 5)\n"
+                      "os.getpid()")
+        lines = self.do("text('/proc/locks')").splitlines()
+        self.assertEqual(len(lines), 100)
+        self.assertRegex(lines[-1], rf"^100: POSIX  ADVISORY  WRITE {pid} 00:\w+:\d+ 990 994$")
+        self.assertEqual(self.do("file.close()\ntext('/proc/locks')"), "")
+
+    def test_a_process_enters_its_own_fd_directory_after_a_change_of_user(self):
+        self.assertEqual(self.do("outcome(lambda: (os.listdir('/proc/self/fd'), os.seteuid(1000), "
+                                 "os.listdir('/proc/self/fd/%d' % os.open('/tmp', os.O_PATH))))"), 0)
+
     def test_a_fixed_setting_accepts_only_its_value(self):
         self.do("setting = os.open('/proc/sys/net/ipv4/ip_forward', os.O_WRONLY | os.O_TRUNC)")
         self.assertEqual(self.do("os.write(setting, b'0')"), 1)
@@ -86,6 +99,7 @@ class Proc(unittest.TestCase):
         self.assertEqual(self.do("os.read(log, 999)"), "EAGAIN")
         self.assertEqual(self.do("outcome(lambda: [b'x' * (n << 20) for n in [1] * 999])"), -9)
         self.assertRegex(self.do("os.read(log, 999)"), rb"^3,\d+,\d+,-;Out of memory: Killed process")
+        self.assertEqual(self.do("os.read(log, 999)"), "EAGAIN")
         self.assertEqual(self.do("figure('/proc/vmstat', 'oom_kill')"), 1)
         self.do(r"[out.write(b'<2>%d\nmore\n' % n) for n in range(130)]")
         self.assertEqual(self.do("os.read(log, 999)"), "EPIPE")

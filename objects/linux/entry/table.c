@@ -11,15 +11,8 @@ static int64_t answer_zero(void)
     return 0;
 }
 
-static int64_t answer_not_permitted(void)
-{
-    return -EPERM;
-}
-
 #define linux_fdatasync linux_fsync
 #define linux_sync answer_zero
-#define linux_settimeofday answer_not_permitted
-#define linux_clock_settime answer_not_permitted
 
 /* No difference from the manual page of Linux 6.1 is known. */
 #define FULL(name) [__NR_##name] = {(linux_call *)(void *)linux_##name, #name}
@@ -215,7 +208,7 @@ const struct call calls[CALLS] = {
     FULL(chroot),
     PARTIAL(sync, "As `fsync`."),
     ABSENT(acct),
-    PARTIAL(settimeofday, "Always fails with `EPERM`."),
+    PARTIAL(settimeofday, "A valid call fails with `EPERM`."),
     PARTIAL(mount, "Only tmpfs, proc, sysfs, devtmpfs, devpts, mqueue and cgroup2; bind, move, "
                    "remount and propagation. All devpts mounts show the same terminals. A "
                    "namespace's file cannot be bound."),
@@ -281,7 +274,7 @@ const struct call calls[CALLS] = {
     FULL(timer_gettime),
     FULL(timer_getoverrun),
     FULL(timer_delete),
-    PARTIAL(clock_settime, "Always fails with `EPERM`."),
+    PARTIAL(clock_settime, "As `settimeofday`."),
     FULL(clock_gettime),
     FULL(clock_getres),
     FULL(clock_nanosleep),

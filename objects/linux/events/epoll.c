@@ -21,6 +21,7 @@
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/text.h"
 
 struct watched {
     struct observer observer; /* first: of the file */
@@ -202,12 +203,21 @@ static void epoll_close(struct file *file)
     free(epoll);
 }
 
+static void epoll_describe(const struct file *file, struct text *text)
+{
+    const struct watched *watched = ((const struct epoll *)file->state)->first;
+    for (unsigned i = 0; watched != NULL && i < FDINFO_LINES_MAX; watched = watched->next, i++)
+        text_add(text, "tfd: %8d events: %8x data: %16llx\n", watched->number,
+                 watched->event.events | EPOLLERR | EPOLLHUP, watched->event.data);
+}
+
 KEPT(137)
 static const struct file_kind epoll_kind = {.name = "[eventpoll]",
                                             .mode = 0600,
                                             .ready = epoll_ready,
                                             .due_ns = epoll_due_ns,
-                                            .close = epoll_close};
+                                            .close = epoll_close,
+                                            .describe = epoll_describe};
 
 void epolls_forget(struct file *file)
 {

@@ -8,6 +8,7 @@
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/misc/text.h"
 
 #define COUNTER_MAX (UINT64_MAX - 1)
 enum { EFD_SEMAPHORE = 1 };
@@ -58,13 +59,19 @@ static void free_state(struct file *file)
     free(file->state);
 }
 
+static void eventfd_describe(const struct file *file, struct text *text)
+{
+    text_add(text, "eventfd-count: %16lx\n", ((const struct eventfd *)file->state)->value);
+}
+
 KEPT(067)
 static const struct file_kind eventfd_kind = {.name = "[eventfd]",
                                               .mode = 0600,
                                               .read = eventfd_read,
                                               .write = eventfd_write,
                                               .ready = eventfd_ready,
-                                              .close = free_state};
+                                              .close = free_state,
+                                              .describe = eventfd_describe};
 
 int64_t eventfd_add(int number, uint64_t more)
 {

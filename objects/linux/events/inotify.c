@@ -17,6 +17,8 @@
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/text.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 
 #define NAME_ALIGNED(bytes) (((bytes) + 15) & ~(size_t)15)
@@ -210,13 +212,23 @@ static void watcher_close(struct file *file)
     shortage_released(SHORTAGE_INOTIFY_INSTANCES, watcher_count, WATCHERS_MAX);
 }
 
+static void watcher_describe(const struct file *file, struct text *text)
+{
+    const struct watch *watch = ((const struct watcher *)file->state)->watches;
+    for (unsigned i = 0; watch != NULL && i < FDINFO_LINES_MAX; watch = watch->next_of_watcher, i++)
+        text_add(text, "inotify wd:%x ino:%lx sdev:%x mask:%x ignored_mask:0\n",
+                 (unsigned)watch->number, watch->node->number, volume_of(watch->node)->number,
+                 watch->mask);
+}
+
 KEPT(140)
 static const struct file_kind watcher_kind = {.name = "inotify",
                                               .mode = 0600,
                                               .read = watcher_read,
                                               .ready = watcher_ready,
                                               .control = watcher_control,
-                                              .close = watcher_close};
+                                              .close = watcher_close,
+                                              .describe = watcher_describe};
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 

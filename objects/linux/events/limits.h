@@ -8,4 +8,6 @@
 #define EPOLL_WATCHES_MAX 65536 /* of all epolls, 16 for each connection: a call may visit all */
 #define EPOLLS_NESTED_MAX 4     /* below an epoll, one in another, as on Linux */
 
+#define FDINFO_LINES_MAX 1024 /* of watches: the file is made in one turn */
+
 #endif

@@ -14,6 +14,7 @@
 
 struct file;
 struct node;
+struct text;
 
 struct file_kind {
     const char *name; /* as /proc tells it, where there is no node; NULL: as its type */
@@ -31,6 +32,7 @@ struct file_kind {
     void (*close)(struct file *file);
     void (*leave)(struct file *file, const struct process *process); /* it closes a number of it */
     void (*end)(struct node *node); /* a node with this kind is freed */
+    void (*describe)(const struct file *file, struct text *text); /* more lines of fdinfo */
 };
 
 struct file {

@@ -8,18 +8,21 @@
 #include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/text.h"
+#include "objects/linux/mounts/volume.h"
 
 #define END INT64_MAX
 
 struct lock {
     struct lock *next;
     const void *owner; /* a process, or a file */
-    int process;       /* -1: it is the file's */
+    int process;       /* negative: it is the file's; of flock, the complement of who took it */
     bool whole;        /* flock's, which know nothing of the others */
     bool writes;
     int64_t first, end;
@@ -34,6 +37,66 @@ struct waiting {
 
 static struct waiting *all_waiting;
 static uint32_t lock_count;
+
+/* --- All files that have locks ---------------------------------------------------------------- */
+
+enum { BUCKETS = 251, PART_LINES = 64 };
+
+struct locked_node {
+    struct locked_node *next;
+    struct node *node; /* held */
+};
+
+/* Without those for which there was no memory, or that an earlier release has locked. */
+STATE_VARIABLE(struct locked_node *[BUCKETS], locked_nodes);
+
+/* The node's locks have changed. The caller has it open. */
+static void note_change(struct node *node)
+{
+    struct locked_node **link = &STATE(locked_nodes)[(uintptr_t)node % BUCKETS];
+    while (*link != NULL && (*link)->node != node)
+        link = &(*link)->next;
+    struct locked_node *found = *link;
+    if (found != NULL && node->locks == NULL) {
+        *link = found->next;
+        free(found);
+        node->opened--;
+    } else if (found == NULL && node->locks != NULL && (*link = malloc(sizeof **link)) != NULL) {
+        **link = (struct locked_node){.node = node};
+        node->opened++;
+    }
+    task_event(&node->locks);
+}
+
+static void add_line(struct text *text, uint64_t line, const struct node *node,
+                     const struct lock *lock)
+{
+    const char *kind = lock->whole ? "FLOCK " : lock->process < 0 ? "OFDLCK" : "POSIX ";
+    text_add(text, "%lu: %s ADVISORY  %s %d 00:%02x:%lu %ld ", line, kind,
+             lock->writes ? "WRITE" : "READ", lock->whole ? ~lock->process : lock->process,
+             volume_of(node)->number, node->number, lock->first);
+    if (lock->end == END)
+        text_add(text, "EOF\n");
+    else
+        text_add(text, "%ld\n", lock->end - 1);
+}
+
+int64_t proc_fill_locks(struct text *text, const struct node *node, uint64_t *next)
+{
+    uint64_t line = 0, first = *next;
+    (void)node;
+    for (unsigned i = 0; i < BUCKETS; i++) {
+        for (const struct locked_node *at = STATE(locked_nodes)[i]; at != NULL; at = at->next) {
+            for (const struct lock *lock = at->node->locks; lock != NULL; lock = lock->next) {
+                if (line++ >= first)
+                    add_line(text, ++*next, at->node, lock);
+                if (*next == first + PART_LINES)
+                    return 1;
+            }
+        }
+    }
+    return 0;
+}
 
 /* --- One file's ------------------------------------------------------------------------------- */
 
@@ -139,7 +202,7 @@ void locks_drop(struct node *node, const void *owner)
         dropped = true;
     }
     if (dropped)
-        task_event(&node->locks);
+        note_change(node);
 }
 
 /* --- Waiting ---------------------------------------------------------------------------------- */
@@ -197,7 +260,7 @@ static int64_t set(struct file *file, struct lock *wanted, bool unlocks, bool wa
     }
     lock_free(lock);
     lock_free(rest);
-    task_event(&node->locks);
+    note_change(node);
     return done ? 0 : -ENOLCK;
 }
 
@@ -276,8 +339,11 @@ int64_t linux_flock(int number, int operation)
         return -EBADF;
     if (kind != LOCK_SH && kind != LOCK_EX && kind != LOCK_UN)
         return -EINVAL;
-    struct lock wanted = {
-        .owner = file, .process = -1, .whole = true, .writes = kind == LOCK_EX, .end = END};
+    struct lock wanted = {.owner = file,
+                          .process = ~process_current()->id,
+                          .whole = true,
+                          .writes = kind == LOCK_EX,
+                          .end = END};
     const struct lock *own = file->node->locks;
     while (own != NULL && !is_kin(own, &wanted))
         own = own->next;

@@ -6,11 +6,15 @@
 
 struct file;
 struct node;
+struct text;
 
 /* What `owner`, a process or an open file, has locked of the node is locked no more. */
 void locks_drop(struct node *node, const void *owner);
 
 /* A command of fcntl, with its struct flock at the program's address `at`. */
 int64_t locks_control(struct file *file, int command, uint64_t at);
+
+/* /proc/locks, as `fill_part` of procfs/proc.h. */
+int64_t proc_fill_locks(struct text *text, const struct node *node, uint64_t *next);
 
 #endif

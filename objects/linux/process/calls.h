@@ -43,6 +43,7 @@ int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage);
 int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t usage);
 
 /* prctl.c */
+#define SLACK_USUAL_NS 50000
 int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, uint64_t fourth);
 int64_t linux_personality(uint32_t wanted);
 int64_t linux_arch_prctl(int what, uint64_t value);

@@ -146,6 +146,8 @@ static void log_end(const struct process *process, int number, const struct regi
                    registers->rsp);
     console_log(line);
     const struct task *task = task_current();
+    if (process->ending)
+        return; /* the OOM killer has refused the page */
     if (fault->vector == PAGE_FAULT && number == SIGSEGV)
         kmsg_print(KERN_INFO, "%s[%d]: segfault at %lx ip %016lx sp %016lx error %lx", task->name,
                    task->id, fault->address, registers->rip, registers->rsp, fault->error);

@@ -6,6 +6,7 @@
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/misc/text.h"
 
 #define ID_OF_NOBODY INT32_MAX
 
@@ -24,8 +25,15 @@ static unsigned pidfd_ready(struct file *file)
     return process == NULL ? POLLIN | POLLHUP : process->ended ? POLLIN : 0;
 }
 
+static void pidfd_describe(const struct file *file, struct text *text)
+{
+    const int id = process_of(id_of(file)) == NULL ? -1 : id_of(file);
+    text_add(text, "Pid:\t%d\nNSpid:\t%d\n", id, id);
+}
+
 KEPT(100)
-static const struct file_kind pidfd_kind = {.name = "[pidfd]", .mode = 0600, .ready = pidfd_ready};
+static const struct file_kind pidfd_kind = {
+    .name = "[pidfd]", .mode = 0600, .ready = pidfd_ready, .describe = pidfd_describe};
 
 int64_t pidfd_number(int process, uint32_t flags)
 {

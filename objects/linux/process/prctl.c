@@ -11,8 +11,6 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/capabilities.h"
 
-#define SLACK_USUAL_NS 50000
-
 static int64_t tell_number(uint64_t at, int32_t number)
 {
     return program_give(at, &number, sizeof number) ? 0 : -EFAULT;

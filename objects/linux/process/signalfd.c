@@ -9,6 +9,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/text.h"
 #include "objects/linux/process/signal_numbers.h"
 
 /* The scheduler asks, too, for signal-driven I/O. It has no signals. */
@@ -50,9 +51,18 @@ static void signals_close(struct file *file)
     free(file->state);
 }
 
+static void signals_describe(const struct file *file, struct text *text)
+{
+    text_add(text, "sigmask:\t%016lx\n", *(const uint64_t *)file->state);
+}
+
 KEPT(101)
-static const struct file_kind signals_kind = {
-    .mode = 0600, .read = signals_read, .ready = signals_ready, .close = signals_close};
+static const struct file_kind signals_kind = {.name = "[signalfd]",
+                                              .mode = 0600,
+                                              .read = signals_read,
+                                              .ready = signals_ready,
+                                              .close = signals_close,
+                                              .describe = signals_describe};
 
 int64_t linux_signalfd4(int number, uint64_t mask, size_t bytes, uint32_t flags)
 {

@@ -21,7 +21,9 @@ static void add_page(struct resident *sum, const struct region *region, uint64_t
     const uint32_t mappings = frame_user_count(frame) - (kind != PAGES_ANONYMOUS);
     sum->all[kind] += PAGE_BYTES;
     sum->shared[kind] += mappings > 1 ? PAGE_BYTES : 0;
-    sum->proportional[kind] += mappings > 1 ? PAGE_BYTES / mappings : PAGE_BYTES;
+    const uint64_t share = mappings > 1 ? PAGE_BYTES / mappings : PAGE_BYTES;
+    sum->proportional[kind] += share;
+    sum->locked += (region->flags & REGION_LOCKED) != 0 ? share : 0;
 }
 
 uint64_t resident_add(struct resident *sum, const struct space *space, const struct region *region,
@@ -50,8 +52,10 @@ static void add_region(struct footprint *sum, const struct region *region, bool 
     const uint64_t bytes = region->end - region->first;
     const bool is_data = (region->rights & PROT_WRITE) != 0 && !region->shared;
     const bool is_code = (region->rights & (PROT_WRITE | PROT_EXEC)) == PROT_EXEC;
+    const bool is_stack = region->end == STACK_END || (region->flags & REGION_GROWS_DOWN) != 0;
+    sum->locked += (region->flags & REGION_LOCKED) != 0 ? bytes : 0;
     if (is_data)
-        *(region->end == STACK_END ? &sum->stack : &sum->data) += bytes;
+        *(is_stack ? &sum->stack : &sum->data) += bytes;
     if (is_code)
         *(is_program ? &sum->program : &sum->libraries) += bytes;
     if (is_program && is_code && sum->code_end == 0) {

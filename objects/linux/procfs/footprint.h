@@ -16,6 +16,7 @@ struct resident {
     uint64_t all[PAGE_KINDS];
     uint64_t shared[PAGE_KINDS];       /* mapped more than once */
     uint64_t proportional[PAGE_KINDS]; /* each page divided by its mappings */
+    uint64_t locked;                   /* proportional, too */
 };
 
 /* Adds the region's pages from `at` on. Each page that is checked is taken from *budget, and it stops
@@ -25,7 +26,7 @@ uint64_t resident_add(struct resident *sum, const struct space *space, const str
 
 /* In bytes. */
 struct footprint {
-    uint64_t data, stack, program, libraries, tables;
+    uint64_t data, stack, program, libraries, tables, locked;
     uint64_t code_first, code_end, data_first, data_end; /* addresses of the program's own */
     uint64_t resident[PAGE_KINDS];
 };

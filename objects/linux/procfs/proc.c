@@ -64,28 +64,6 @@ struct task *proc_task(const struct node *node)
     return task != NULL && task->process->id == node->owner ? task : NULL;
 }
 
-/* Without printf, which would take most of the time of reading smaps. */
-void proc_add_sizes(struct text *text, const char *names, const uint64_t *bytes)
-{
-    enum { NAME_COLUMNS = 16, NUMBER_COLUMNS = 8, LINE_BYTES = 48 };
-    for (char *line; *names != 0 && (line = text_reserve(text, LINE_BYTES)) != NULL;) {
-        const size_t letters = strcspn(names, " ");
-        uint64_t kib = bytes == NULL ? 0 : *bytes++ / 1024;
-        size_t end = NAME_COLUMNS + NUMBER_COLUMNS;
-        for (uint64_t beyond = kib / 100000000; beyond > 0; beyond /= 10)
-            end++;
-        memset(line, ' ', end);
-        memcpy(line, names, letters);
-        line[letters] = ':';
-        memcpy(line + end, " kB\n", sizeof " kB\n");
-        text->bytes += end + strlen(" kB\n");
-        do {
-            line[--end] = (char)('0' + kib % 10);
-        } while ((kib /= 10) > 0);
-        names += letters + (names[letters] != 0);
-    }
-}
-
 /* --- Text that is made when it is read -------------------------------------------------------- */
 
 struct filled {
@@ -493,6 +471,8 @@ static void list_tasks(struct node *folder)
 {
     const struct process *process = proc_process(folder);
     unsigned needed = 0;
+    if (process != NULL && task_of(process->id) == NULL) /* its first task is a zombie */
+        needed += proc_add_number(folder, process->id, PROC_A_TASK, process, process->id) != NULL;
     for (const struct task *task = process == NULL ? NULL : process->first; task != NULL;
          task = task->next)
         needed += proc_add_number(folder, task->id, PROC_A_TASK, process, task->id) != NULL;

@@ -83,6 +83,9 @@ void proc_drop_gone(struct node *folder, unsigned needed, bool (*exists)(const s
 struct process *proc_process(const struct node *node);
 struct task *proc_task(const struct node *node);
 
+/* numbers.c */
+/* False: what was written is no number. */
+bool proc_parse_number(const char *text, size_t bytes, long *number);
 /* A line `NAME: N kB` for each word of `names`, which have 15 letters at most. NULL: zeros. */
 void proc_add_sizes(struct text *text, const char *names, const uint64_t *bytes);
 
@@ -124,6 +127,7 @@ void proc_list_network(struct node *folder);
 int64_t proc_fill_snmp(struct text *text, const struct node *node);
 int64_t proc_fill_sockstat(struct text *text, const struct node *node);
 int64_t proc_fill_netstat(struct text *text, const struct node *node);
+int64_t proc_fill_softnet(struct text *text, const struct node *node);
 int64_t proc_fill_arp(struct text *text, const struct node *node);
 
 /* proc_sysctl.c, sysfs.c: each adds what is missing below the root of its volume. */

@@ -61,6 +61,8 @@ int64_t proc_fill_file_state(struct text *text, const struct node *node)
     text_add(text, "pos:\t%lu\nflags:\t0%o\nmnt_id:\t%u\nino:\t%lu\n",
              file->kind->seeks ? file->position : 0, file->flags | (closes ? O_CLOEXEC : 0u),
              file->mount == NULL ? 0 : file->mount->number, opened->number);
+    if (file->kind->describe != NULL)
+        file->kind->describe(file, text);
     return 0;
 }
 

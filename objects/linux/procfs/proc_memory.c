@@ -2,7 +2,6 @@
 #include <asm-generic/errno.h>
 #include <linux/oom.h>
 #include <linux/stat.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/gates.h"
@@ -91,15 +90,19 @@ static void add_resident(struct text *text, const struct resident *sum, bool is_
                    "Shared_Clean Shared_Dirty Private_Clean Private_Dirty Referenced Anonymous",
                    (uint64_t[]){shared_clean, shared_dirty, clean - shared_clean,
                                 all - clean - shared_dirty, all, sum->all[PAGES_ANONYMOUS]});
-    proc_add_sizes(text, "AnonHugePages Shared_Hugetlb Private_Hugetlb Swap SwapPss Locked", NULL);
+    proc_add_sizes(text, "AnonHugePages Shared_Hugetlb Private_Hugetlb Swap SwapPss", NULL);
+    proc_add_sizes(text, "Locked", &sum->locked);
 }
 
 /* Returns how many pages it has checked. `space` NULL: the region has none. */
 static uint64_t add_sizes(struct text *text, const struct space *space, const struct region *region)
 {
-    static const char flags[][3] = {"rd", "wr", "ex", "sh", "mr", "mw", "me", "ms", "dc", "wf"};
+    /* By the bits of `rights`, of those that it may get, of `at_fork` and of `flags`. */
+    static const char flags[][3] = {"rd", "wr", "ex", "sh", "mr", "mw", "me",
+                                    "ms", "dc", "wf", "lo", "lf", "gd", "dd"};
     const unsigned set = (region->rights & 7) | (~region->refused & 7) << 4 |
-                         (region->shared ? 0x88u : 0) | (unsigned)region->at_fork << 8;
+                         (region->shared ? 0x88u : 0) | (unsigned)region->at_fork << 8 |
+                         (unsigned)region->flags << 10;
     struct resident sum = {0};
     int64_t budget = INT64_MAX;
     if (space != NULL)
@@ -224,16 +227,15 @@ int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node)
 int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size_t bytes)
 {
     struct process *process = proc_process(node);
-    char number[16] = {0}, *end;
-    memcpy(number, text, bytes < sizeof number ? bytes : sizeof number - 1);
-    long bias = strtol(number, &end, 0);
+    long bias;
+    if (!proc_parse_number(text, bytes, &bias))
+        return -EINVAL;
     if (is_oom_adj(node)) {
         if (bias < OOM_DISABLE || bias > OOM_ADJUST_MAX)
             return -EINVAL;
         bias = bias == OOM_ADJUST_MAX ? OOM_SCORE_ADJ_MAX : bias * OOM_SCORE_ADJ_MIN / OOM_DISABLE;
     }
-    if (end == number || end[strspn(end, " \t\n")] != 0 || bias < OOM_SCORE_ADJ_MIN ||
-        bias > OOM_SCORE_ADJ_MAX)
+    if (bias < OOM_SCORE_ADJ_MIN || bias > OOM_SCORE_ADJ_MAX)
         return -EINVAL;
     if (process == NULL)
         return -ESRCH;

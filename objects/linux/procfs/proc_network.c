@@ -262,6 +262,7 @@ const struct proc_file proc_network_files[] = {
     {"arp", S_IFREG | 0444, .fill = proc_fill_arp},
     {"netstat", S_IFREG | 0444, .fill = proc_fill_netstat},
     {"snmp", S_IFREG | 0444, .fill = proc_fill_snmp},
+    {"softnet_stat", S_IFREG | 0444, .fill = proc_fill_softnet},
     {"sockstat", S_IFREG | 0444, .fill = proc_fill_sockstat},
     {"sockstat6", S_IFREG | 0444, .fill = proc_fill_sockstat}};
 

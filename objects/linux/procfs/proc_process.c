@@ -155,7 +155,7 @@ static void add_memory(struct text *text, const struct process *process)
     const struct footprint sizes = footprint_of(process, PROC_STATUS_PAGES);
     add_size(text, "VmPeak", peaks.mapped_bytes);
     add_size(text, "VmSize", bytes_of(process));
-    add_size(text, "VmLck", 0);
+    add_size(text, "VmLck", sizes.locked);
     add_size(text, "VmPin", 0);
     add_size(text, "VmHWM", peaks.resident_pages * PAGE_BYTES);
     add_size(text, "VmRSS", pages_of(process) * PAGE_BYTES);
@@ -334,6 +334,35 @@ static int64_t fill_personality(struct text *text, const struct node *node)
     return 0;
 }
 
+static int64_t check_slack(const struct process *process)
+{
+    if (process == NULL)
+        return -ESRCH;
+    return process == process_current() || identity_can(identity_current(), CAP_SYS_NICE) ? 0
+                                                                                          : -EPERM;
+}
+
+static int64_t fill_slack(struct text *text, const struct node *node)
+{
+    const struct process *process = proc_process(node);
+    const int64_t error = check_slack(process);
+    if (error == 0)
+        text_add(text, "%lu\n", process->slack_ns == 0 ? SLACK_USUAL_NS : process->slack_ns);
+    return error;
+}
+
+static int64_t store_slack(const struct node *node, const char *text, size_t bytes)
+{
+    struct process *process = proc_process(node);
+    long ns;
+    const int64_t error =
+        proc_parse_number(text, bytes, &ns) && ns >= 0 ? check_slack(process) : -EINVAL;
+    if (error != 0)
+        return error;
+    process->slack_ns = (uint64_t)ns;
+    return (int64_t)bytes;
+}
+
 static int64_t fill_limits(struct text *text, const struct node *node)
 {
     static const char *const names[RLIM_NLIMITS][2] = {
@@ -456,6 +485,7 @@ const struct proc_file proc_process_files[] = {
     {"personality", S_IFREG | 0400, .fill = fill_personality, .secret = true},
     {"smaps_rollup", S_IFREG | 0444, .fill_part = proc_fill_rollup, .secret = true},
     {"syscall", S_IFREG | 0400, .fill = fill_syscall, .secret = true},
+    {"timerslack_ns", S_IFREG | 0666, .fill = fill_slack, .store = store_slack},
     {"wchan", S_IFREG | 0444, .fill = fill_wchan}};
 
 enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process_files };

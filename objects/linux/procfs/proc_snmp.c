@@ -116,6 +116,19 @@ int64_t proc_fill_sockstat(struct text *text, const struct node *node)
     return 0;
 }
 
+/* Packets processed. The other columns are about a backlog queue and other processors. */
+int64_t proc_fill_softnet(struct text *text, const struct node *node)
+{
+    enum { COLUMNS = 13 };
+    const struct network_counts *counts = network_counts();
+    (void)node;
+    text_add(text, "%08x", (uint32_t)(counts->came.packets + counts->within.packets));
+    for (unsigned i = 1; i < COLUMNS; i++)
+        text_add(text, " 00000000");
+    text_add(text, "\n");
+    return 0;
+}
+
 int64_t proc_fill_arp(struct text *text, const struct node *node)
 {
     struct neighbour all[ROUTES_NEIGHBOURS_MAX];

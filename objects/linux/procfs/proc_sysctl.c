@@ -1,8 +1,9 @@
-/* Files of /proc/sys that state how a world works, and tables of things that it does not have. */
+/* Files of /proc/sys that state how a world works, and small tables of /proc. */
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/linux/files/locks.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/process/load.h"
@@ -85,12 +86,13 @@ static int64_t fill_file_count(struct text *text, const struct node *node)
     return 0;
 }
 
-enum { TABLE, SETTING, FILE_COUNT };
+enum { TABLE, SETTING, FILE_COUNT, LOCKS };
 
 const struct proc_file proc_sysctl_files[] = {
     [TABLE] = {.mode = S_IFREG | 0444, .fill = fill_constant},
     [SETTING] = {.mode = S_IFREG | 0644, .fill = fill_constant, .store = store_constant},
-    [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count}};
+    [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count},
+    [LOCKS] = {.mode = S_IFREG | 0444, .fill_part = proc_fill_locks}};
 
 void proc_add_sysctl(struct node *root)
 {
@@ -100,4 +102,5 @@ void proc_add_sysctl(struct node *root)
                       (int)i);
     }
     proc_add_path(root, "sys/fs/file-nr", PROC_SYSCTL, FILE_COUNT, 0);
+    proc_add_path(root, "locks", PROC_SYSCTL, LOCKS, 0);
 }

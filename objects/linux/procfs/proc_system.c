@@ -158,9 +158,12 @@ static void add_flags(struct text *text)
                  {3, 26, "sse2"},    {2, 0, "pni"},     {2, 1, "pclmulqdq"}, {2, 9, "ssse3"},
                  {2, 12, "fma"},     {2, 13, "cx16"},   {2, 19, "sse4_1"},   {2, 20, "sse4_2"},
                  {2, 22, "movbe"},   {2, 23, "popcnt"}, {2, 25, "aes"},      {2, 26, "xsave"},
-                 {2, 28, "avx"},     {2, 29, "f16c"},   {2, 30, "rdrand"}};
-    uint32_t words[4] = {1};
-    __asm__("cpuid" : "+a"(words[0]), "=b"(words[1]), "=c"(words[2]), "=d"(words[3]) : "2"(0));
+                 {2, 28, "avx"},     {2, 29, "f16c"},   {2, 30, "rdrand"},   {5, 3, "bmi1"},
+                 {5, 5, "avx2"},     {5, 8, "bmi2"},    {5, 19, "adx"},      {5, 29, "sha_ni"},
+                 {10, 0, "lahf_lm"}, {10, 5, "abm"}};
+    uint32_t words[12] = {[0] = 1, [4] = 7, [8] = 0x80000001}; /* eax to edx of three leaves */
+    for (uint32_t *at = words; at < words + 12; at += 4)
+        __asm__("cpuid" : "+a"(at[0]), "=b"(at[1]), "+c"(at[2]), "=d"(at[3]));
     text_add(text, "flags\t\t:");
     for (unsigned i = 0; i < sizeof flags / sizeof *flags; i++) {
         if ((words[flags[i].word] >> flags[i].bit & 1) != 0)

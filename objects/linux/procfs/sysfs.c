@@ -123,8 +123,9 @@ const struct proc_file proc_sysfs_files[] = {
 
 void sysfs_add(struct node *root)
 {
-    static const char *const empty[] = {"block",    "bus",    "class/block", "dev/block",
-                                        "dev/char", "kernel", "module"};
+    static const char *const empty[] = {
+        "block",     "bus",      "class/block", "class/power_supply",
+        "dev/block", "dev/char", "kernel",      "module"};
     const uint32_t mode = S_IFDIR | 0755;
     for (unsigned i = 0; i < sizeof empty / sizeof *empty; i++)
         (void)proc_make_path(root, empty[i], mode);

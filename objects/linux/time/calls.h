@@ -27,6 +27,8 @@ int64_t linux_clock_gettime(int clock, uint64_t told);
 int64_t linux_clock_getres(int clock, uint64_t told);
 int64_t linux_gettimeofday(uint64_t time, uint64_t zone);
 int64_t linux_time(uint64_t told);
+int64_t linux_clock_settime(int clock, uint64_t time);
+int64_t linux_settimeofday(uint64_t time, uint64_t zone);
 int64_t linux_clock_adjtime(int clock, uint64_t at);
 int64_t linux_adjtimex(uint64_t at);
 int64_t linux_nanosleep(uint64_t time, uint64_t left);

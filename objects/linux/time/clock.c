@@ -153,6 +153,27 @@ int64_t linux_time(uint64_t told)
     return told != 0 && !program_give(told, &s, sizeof s) ? -EFAULT : s;
 }
 
+/* The wall clock is the nodes'. Linux checks the arguments before the permission. */
+int64_t linux_clock_settime(int clock, uint64_t time_at)
+{
+    struct linux_time time;
+    if (clock > CLOCK_REALTIME || !clock_exists(clock))
+        return -EINVAL;
+    if (!program_take(&time, time_at, sizeof time))
+        return -EFAULT;
+    return clock < 0 || time_is_valid(&time) ? -EPERM : -EINVAL;
+}
+
+int64_t linux_settimeofday(uint64_t time_at, uint64_t zone_at)
+{
+    struct timeval time = {0};
+    struct timezone zone;
+    if ((time_at != 0 && !program_take(&time, time_at, sizeof time)) ||
+        (zone_at != 0 && !program_take(&zone, zone_at, sizeof zone)))
+        return -EFAULT;
+    return time.tv_sec < 0 || time.tv_usec < 0 || time.tv_usec >= 1000000 ? -EINVAL : -EPERM;
+}
+
 /* How the wall clock is steered, as Linux has it. */
 struct steering {
     int64_t modes, offset, frequency, error_max_us, error_us, status, constant, precision_us;

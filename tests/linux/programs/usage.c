@@ -2,8 +2,12 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/times.h>
@@ -53,11 +57,11 @@ static void compute(void)
 
 static void call(void)
 {
-    char *buffer = touch(32 * MIB, MAP_PRIVATE);
+    char *buffer = touch(16 * MIB, MAP_PRIVATE);
     const int zero = open("/dev/zero", O_RDONLY);
-    for (struct tms used = {0}; used.tms_stime < 20 && read(zero, buffer, 32 * MIB) > 0;)
+    for (struct tms used = {0}; used.tms_stime < 20 && read(zero, buffer, 16 * MIB) > 0;)
         times(&used);
-    munmap(buffer, 32 * MIB);
+    munmap(buffer, 16 * MIB);
     for (struct rusage usage = {0}; usage.ru_nvcsw == 0; getrusage(RUSAGE_SELF, &usage))
         usleep(1000);
 }
@@ -83,7 +87,7 @@ static void check_times(void)
     struct rusage computes = usage_of(compute), calls = usage_of(call), both;
     SAY(us_of(computes.ru_utime) > us_of(computes.ru_stime));
     SAY(us_of(calls.ru_stime) >= 200000);
-    SAY(calls.ru_maxrss > 24 * 1024L && calls.ru_minflt > 0 && calls.ru_nvcsw > 0);
+    SAY(calls.ru_maxrss > 8 * 1024L && calls.ru_minflt > 0 && calls.ru_nvcsw > 0);
     SAY(getrusage(RUSAGE_CHILDREN, &both));
     SAY(both.ru_minflt == computes.ru_minflt + calls.ru_minflt);
     SAY(us_of(both.ru_stime) >= 200000 && both.ru_maxrss == calls.ru_maxrss);
@@ -91,17 +95,19 @@ static void check_times(void)
 
 static void check_memory_and_states(void)
 {
-    munmap(touch(32 * MIB, MAP_PRIVATE), 32 * MIB);
-    SAY(own("status", "VmHWM:") - own("status", "VmRSS:") > 16 * 1024L);
-    SAY(own("status", "VmPeak:") - own("status", "VmSize:") > 16 * 1024L);
-    touch(40 * MIB, MAP_PRIVATE);
-    touch(16 * MIB, MAP_SHARED);
-    SAY(own("status", "RssAnon:") > 30 * 1024L && own("status", "RssShmem:") > 8 * 1024L);
-    SAY(own("smaps_rollup", "Pss_Anon:") / 10240);
+    munmap(touch(16 * MIB, MAP_PRIVATE), 16 * MIB);
+    SAY(own("status", "VmHWM:") - own("status", "VmRSS:") > 8 * 1024L);
+    SAY(own("status", "VmPeak:") - own("status", "VmSize:") > 8 * 1024L);
+    touch(12 * MIB, MAP_PRIVATE);
+    for (int i = 0; i < 100; i++) /* so that smaps_rollup is made in several parts */
+        (void)mmap(NULL, 2 * MIB, i % 2 * PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    touch(8 * MIB, MAP_SHARED);
+    SAY(own("status", "RssAnon:") > 6 * 1024L && own("status", "RssShmem:") > 2 * 1024L);
+    SAY(own("smaps_rollup", "Pss_Anon:") / 6144);
     const pid_t runs = fork();
     while (runs == 0)
         ;
-    SAY(own("smaps_rollup", "Pss_Anon:") / 10240);
+    SAY(own("smaps_rollup", "Pss_Anon:") / 6144);
     const pid_t sleeps = fork();
     while (sleeps == 0)
         pause();
@@ -110,6 +116,26 @@ static void check_memory_and_states(void)
     SAY(kill(runs, SIGKILL) + kill(sleeps, SIGKILL));
     while (wait(NULL) > 0)
         ;
+}
+
+static long described(long file, const char *name)
+{
+    dup2((int)file, 51);
+    return own("fdinfo/51", name);
+}
+
+static void check_descriptors(void)
+{
+    struct epoll_event event = {.events = EPOLLIN};
+    const int epoll = epoll_create1(0), watcher = inotify_init();
+    const sigset_t hangup = {{1}};
+    SAY(described(syscall(SYS_pidfd_open, getpid(), 0), "Pid:") == getpid());
+    SAY(described(signalfd(-1, &hangup, 0), "sigmask:"));
+    SAY(described(eventfd(7, 0), "eventfd-count:"));
+    SAY(epoll_ctl(epoll, EPOLL_CTL_ADD, 51, &event));
+    SAY(described(epoll, "tfd:"));
+    SAY(inotify_add_watch(watcher, "/", IN_ATTRIB));
+    SAY(described(watcher, " mask:"));
 }
 
 int main(void)
@@ -125,6 +151,12 @@ int main(void)
     SAY(lstat("/proc/self/fd/50", &link) == 0 ? link.st_mode & 0777 : 0);
     SAY(write(open("/proc/self/oom_adj", O_WRONLY), "15", 2));
     SAY(own("oom_score_adj", ""));
+    SAY(write(open("/proc/self/timerslack_ns", O_WRONLY), "777\n", 4));
+    SAY(own("timerslack_ns", ""));
+    touch(8192, MAP_PRIVATE | MAP_LOCKED);
+    SAY(own("status", "VmLck:"));
+    SAY(own("smaps_rollup", "Locked:"));
+    check_descriptors();
     check_times();
     check_memory_and_states();
     return 0;
