@@ -29,3 +29,15 @@ class Tracing(unittest.TestCase):
             tracer.send(".")
         tracer.wait_end()
         self.assertEqual(tracer.received.decode(), expected)
+
+    def test_core_files_follow_limits_filters_and_permissions(self):
+        made = self.world_with(os.path.join(world.BUILD, "tests", "linux-alone", "cores"))
+        self.assertEqual(made.run("/tests/program").splitlines(), [
+            "usual: status 83, mode 600, 2 MiB, 2 threads, has x",
+            "limit 0: status 3",
+            "small limit: status 83, mode 600, 0 MiB, 2 threads",
+            "not dumpable: status 3",
+            "MADV_DONTDUMP: status 83, mode 600, 0 MiB, 2 threads",
+            "filter: status 83, mode 600, 0 MiB, 2 threads",
+            "link: status 83, mode 600, 2 MiB, 2 threads, has x",
+            "another's link: status 3"])

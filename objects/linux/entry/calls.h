@@ -16,6 +16,7 @@
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/calls.h"
 #include "objects/linux/sockets/calls.h"
+#include "objects/linux/terminals/terminal.h"
 #include "objects/linux/time/calls.h"
 #include "objects/linux/tracing/seccomp.h"
 

@@ -41,7 +41,8 @@ const struct call calls[CALLS] = {
     FULL(rt_sigprocmask),
     FULL(rt_sigreturn),
     PARTIAL(ioctl, "Only requests for terminals, the generic `FIO` requests, and reading network "
-                   "interfaces. `TCSBRK` and `TCXONC` have no effect."),
+                   "interfaces. `TIOCSTI` needs `CAP_SYS_ADMIN`. No `TIOCCONS`, locked "
+                   "termios, `ECHOPRT`, `EXTPROC` or case mapping."),
     FULL(pread64),
     FULL(pwrite64),
     FULL(readv),
@@ -191,18 +192,19 @@ const struct call calls[CALLS] = {
     FULL(munlock),
     FULL(mlockall),
     FULL(munlockall),
-    ABSENT(vhangup),
+    FULL(vhangup),
     ABSENT(modify_ldt),
     PARTIAL(pivot_root, "The world's own root stays, like Linux's rootfs: make a mount "
                         "namespace first."),
     ABSENT(_sysctl),
-    PARTIAL(prctl,
-            "Only the name, parent-death signal, dumpable flag, subreaper, "
-            "`no_new_privs`, capabilities, seccomp and `PR_GET_TID_ADDRESS`. Timer slack and "
-            "`PR_SET_THP_DISABLE` are stored without effect."),
+    PARTIAL(prctl, "Timer slack, `PR_SET_THP_DISABLE` and `PR_MCE_KILL` are stored without "
+                   "effect. `PR_SET_MM` moves only the arguments and the environment. The "
+                   "parent-death signal belongs to the process. No `PR_TSC_SIGSEGV`, "
+                   "`PR_SET_VMA`, `PR_SET_IO_FLUSHER`, `PR_SCHED_CORE`, "
+                   "`PR_SET_SYSCALL_USER_DISPATCH` or options for perf events."),
     PARTIAL(arch_prctl, "Only the FS and GS bases."),
     PARTIAL(adjtimex, "Only reads. The clock is reported as unsynchronized."),
-    PARTIAL(setrlimit, "`RLIMIT_CORE`, `RLIMIT_RSS`, `RLIMIT_RTPRIO` and `RLIMIT_RTTIME` have no "
+    PARTIAL(setrlimit, "`RLIMIT_RSS`, `RLIMIT_RTPRIO` and `RLIMIT_RTTIME` have no "
                        "effect. `RLIMIT_DATA` does not limit `mprotect`. A process has at most "
                        "4,096 file descriptors, whatever `RLIMIT_NOFILE` says."),
     FULL(chroot),
@@ -330,8 +332,7 @@ const struct call calls[CALLS] = {
     ABSENT(move_pages),
     FULL(utimensat),
     FULL(epoll_pwait),
-    PARTIAL(signalfd, "Records lack the fields for timers, I/O, faults and the CPU time of "
-                      "children."),
+    FULL(signalfd),
     FULL(timerfd_create),
     FULL(eventfd),
     PARTIAL(fallocate, "No `FALLOC_FL_COLLAPSE_RANGE`, `FALLOC_FL_INSERT_RANGE` or "
@@ -339,7 +340,7 @@ const struct call calls[CALLS] = {
     FULL(timerfd_settime),
     FULL(timerfd_gettime),
     FULL(accept4),
-    PARTIAL(signalfd4, "As `signalfd`."),
+    FULL(signalfd4),
     FULL(eventfd2),
     FULL(epoll_create1),
     FULL(dup3),

@@ -244,6 +244,8 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
                                      task->keeps_blocked ? task->kept_blocked : task->blocked,
                                  .info = *info};
     frame.machine.fpu = fpu != NULL ? kept : 0;
+    frame.machine.old_mask = frame.blocked;
+    frame.stack.flags |= frame.stack.bytes == 0 ? SS_DISABLE : 0;
     if (at == 0 || (fpu != NULL && !program_give(kept, fpu, fpu_bytes())) ||
         !program_give(at, &frame, sizeof frame))
         return false;
@@ -266,6 +268,20 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
     return true;
 }
 
+static int64_t set_alternate(struct task *task, struct alternate_stack wanted)
+{
+    uint32_t mode = (uint32_t)wanted.flags & ~SS_AUTODISARM;
+    if (is_on(&task->alternate, task->registers->rsp))
+        return -EPERM;
+    if (mode > SS_DISABLE)
+        return -EINVAL;
+    if (mode != SS_DISABLE && wanted.bytes < MINSIGSTKSZ)
+        return -ENOMEM;
+    wanted.flags = (int32_t)((uint32_t)wanted.flags & SS_AUTODISARM);
+    task->alternate = mode == SS_DISABLE ? (struct alternate_stack){.flags = 0} : wanted;
+    return 0;
+}
+
 int64_t linux_rt_sigreturn(void)
 {
     struct task *task = task_current();
@@ -276,8 +292,8 @@ int64_t linux_rt_sigreturn(void)
         signal_force(&(struct signal_info){.number = SIGSEGV, .code = SI_KERNEL});
         return 0;
     }
-    task->alternate = frame.stack;
     *task->registers = registers_of(&frame.machine);
+    (void)set_alternate(task, frame.stack);
     signals_block(frame.blocked);
     return (int64_t)task->registers->rax;
 }
@@ -291,15 +307,9 @@ int64_t linux_sigaltstack(uint64_t new, uint64_t old)
     if (new != 0) {
         if (!program_take(&wanted, new, sizeof wanted))
             return -EFAULT;
-        uint32_t mode = (uint32_t)wanted.flags & ~SS_AUTODISARM;
-        if (in_use)
-            return -EPERM;
-        if (mode > SS_DISABLE)
-            return -EINVAL;
-        if (mode != SS_DISABLE && wanted.bytes < MINSIGSTKSZ)
-            return -ENOMEM;
-        wanted.flags = (int32_t)((uint32_t)wanted.flags & SS_AUTODISARM);
-        task->alternate = mode == SS_DISABLE ? (struct alternate_stack){.flags = 0} : wanted;
+        const int64_t error = set_alternate(task, wanted);
+        if (error != 0)
+            return error;
     }
     return old != 0 && !program_give(old, &before, sizeof before) ? -EFAULT : 0;
 }

@@ -76,6 +76,74 @@ static int64_t control_identity(struct identity *identity, int what, uint64_t va
     }
 }
 
+/* PR_SET_MM: where /proc/PID/cmdline and environ are read. */
+static int64_t move_texts(struct process *process, uint64_t which, uint64_t address)
+{
+    if (!identity_can(identity_current(), CAP_SYS_RESOURCE))
+        return -EPERM;
+    if (which < PR_SET_MM_ARG_START || which > PR_SET_MM_ENV_END || address == 0 ||
+        address >= PROGRAM_END)
+        return -EINVAL;
+    uint64_t *range = which < PR_SET_MM_ENV_START ? process->arguments : process->environment;
+    const bool is_end = which == PR_SET_MM_ARG_END || which == PR_SET_MM_ENV_END;
+    if (is_end ? address < range[0] : address > range[1])
+        return -EINVAL;
+    range[is_end] = address;
+    return 0;
+}
+
+/* No memory error ever reaches a program, so the policy is only kept. */
+static int64_t set_mce_policy(struct task *task, uint64_t how, uint64_t policy)
+{
+    if (how == PR_MCE_KILL_CLEAR ? policy != 0
+                                 : how != PR_MCE_KILL_SET || policy > PR_MCE_KILL_DEFAULT)
+        return -EINVAL;
+    task->mce_policy = how == PR_MCE_KILL_CLEAR ? 0 : (uint8_t)(policy ^ PR_MCE_KILL_DEFAULT);
+    return 0;
+}
+
+/* Options of which a world has only one setting. */
+static int64_t control_machine(int what, uint64_t value)
+{
+    switch (what) {
+    case PR_GET_TIMING:
+        return PR_TIMING_STATISTICAL;
+    case PR_SET_TIMING:
+        return value == PR_TIMING_STATISTICAL ? 0 : -EINVAL;
+    case PR_GET_TSC:
+        return tell_number(value, PR_TSC_ENABLE);
+    case PR_SET_TSC:
+        return value == PR_TSC_ENABLE ? 0 : -EINVAL;
+    case PR_GET_SPECULATION_CTRL:
+        return value <= PR_SPEC_INDIRECT_BRANCH ? (int64_t)PR_SPEC_ENABLE : -ENODEV;
+    case PR_SET_SPECULATION_CTRL:
+        return value <= PR_SPEC_INDIRECT_BRANCH ? -ENXIO : -ENODEV;
+    default:
+        return -EINVAL;
+    }
+}
+
+/* The arguments behind so many must be 0. */
+static unsigned argument_count(int what)
+{
+    switch (what) {
+    case PR_GET_NO_NEW_PRIVS:
+    case PR_GET_THP_DISABLE:
+    case PR_MCE_KILL_GET:
+        return 0;
+    case PR_SET_NO_NEW_PRIVS:
+    case PR_SET_THP_DISABLE:
+    case PR_GET_SPECULATION_CTRL:
+        return 1;
+    case PR_MCE_KILL:
+    case PR_SET_MM:
+    case PR_SET_SPECULATION_CTRL:
+        return 2;
+    default:
+        return 4;
+    }
+}
+
 int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, uint64_t fourth)
 {
     const uint64_t arguments[] = {value, second, third, fourth};
@@ -85,10 +153,10 @@ int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, u
     result = capabilities_control(what, arguments);
     if (result != -ENOSYS)
         return result;
-    bool takes_one =
-        what == PR_SET_NO_NEW_PRIVS || what == PR_GET_NO_NEW_PRIVS || what == PR_SET_THP_DISABLE;
-    if (takes_one && (second | third | fourth) != 0)
-        return -EINVAL;
+    for (unsigned i = argument_count(what); i < 4; i++) {
+        if (arguments[i] != 0)
+            return -EINVAL;
+    }
     struct task *task = task_current();
     char name[sizeof task->name] = {0};
     switch (what) {
@@ -99,6 +167,12 @@ int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, u
         return 0;
     case PR_GET_NAME:
         return program_give(value, task->name, sizeof task->name) ? 0 : -EFAULT;
+    case PR_SET_MM:
+        return move_texts(task->process, value, second);
+    case PR_MCE_KILL:
+        return set_mce_policy(task, value, second);
+    case PR_MCE_KILL_GET:
+        return task->mce_policy ^ PR_MCE_KILL_DEFAULT;
     case PR_GET_SECCOMP:
         return task->seccomp_mode;
     case PR_SET_SECCOMP:
@@ -114,8 +188,13 @@ int64_t linux_prctl(int what, uint64_t value, uint64_t second, uint64_t third, u
     case PR_SET_CHILD_SUBREAPER:
     case PR_GET_CHILD_SUBREAPER:
         return control_process(task->process, what, value);
-    default:
+    case PR_SET_DUMPABLE:
+    case PR_GET_DUMPABLE:
+    case PR_SET_NO_NEW_PRIVS:
+    case PR_GET_NO_NEW_PRIVS:
         return control_identity(&task->identity, what, value);
+    default:
+        return control_machine(what, value);
     }
 }
 

@@ -332,6 +332,7 @@ static void leave_children(const struct process *process)
         else
             child->parent = child->parent_task = adopter;
         child->end_signal = SIGCHLD; /* the adopter may be another user's */
+        group_note_separation(child, process);
         if (child->ended && child->tracer == 0)
             process_announce_end(child);
     }
@@ -355,6 +356,7 @@ void process_finish(struct process *process)
     process->ended = true;
     process->stopped = false;
     leave_children(process);
+    group_note_separation(process, process_of(process->parent));
     init_note_end(process);
     if (!tracees_hold_end(process))
         process_announce_end(process);

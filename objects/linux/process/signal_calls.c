@@ -6,6 +6,11 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/signal_numbers.h"
 
+/* Others are cleared, by which a program can probe for them. */
+#define ACTION_FLAGS                                                                   \
+    (SA_NOCLDSTOP | SA_NOCLDWAIT | SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER | \
+     SA_RESETHAND | SA_EXPOSE_TAGBITS | SA_RESTORER)
+
 int64_t linux_rt_sigaction(int number, uint64_t new, uint64_t old, size_t set_bytes)
 {
     struct process *process = process_current();
@@ -19,6 +24,7 @@ int64_t linux_rt_sigaction(int number, uint64_t new, uint64_t old, size_t set_by
     struct signal_action *action = &process->actions[number], before = *action;
     if (new != 0) {
         *action = wanted;
+        action->flags &= ACTION_FLAGS;
         action->blocked &= ~SIGNALS_ALWAYS;
         if (signal_is_ignored(process, number))
             signals_forget(process, SIGNAL_BIT(number));

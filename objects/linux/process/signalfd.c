@@ -2,6 +2,7 @@
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
+#include <linux/signalfd.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,7 +20,41 @@ static uint64_t told_by(const struct file *file)
     return task == NULL ? 0 : signals_waiting(task) & *(const uint64_t *)file->state;
 }
 
-/* As signalfd has it: number, error, code, process, user, number of a file, ... */
+/* What the words mean depends on the code, and for the kernel's own codes on the signal. */
+static struct signalfd_siginfo record_of(const struct signal_info *info)
+{
+    const uint64_t *words = info->words;
+    const int kind = info->code > 0 && info->code < SI_KERNEL ? info->number : 0;
+    struct signalfd_siginfo record = {
+        .ssi_signo = (uint32_t)info->number, .ssi_errno = info->error, .ssi_code = info->code};
+    if (kind == SIGSYS) {
+        record.ssi_call_addr = words[0];
+        record.ssi_syscall = (int32_t)words[1];
+        record.ssi_arch = (uint32_t)(words[1] >> 32);
+    } else if (kind == SIGILL || kind == SIGTRAP || kind == SIGBUS || kind == SIGFPE ||
+               kind == SIGSEGV) {
+        record.ssi_addr = words[0];
+    } else if ((kind != 0 && kind != SIGCHLD) || info->code == SI_SIGIO) {
+        record.ssi_band = (uint32_t)words[0];
+        record.ssi_fd = (int32_t)words[1];
+    } else if (info->code == SI_TIMER) {
+        record.ssi_tid = (uint32_t)words[0];
+        record.ssi_overrun = (uint32_t)(words[0] >> 32);
+    } else {
+        record.ssi_pid = (uint32_t)words[0];
+        record.ssi_uid = (uint32_t)(words[0] >> 32);
+    }
+    if (kind == SIGCHLD) {
+        record.ssi_status = (int32_t)words[1];
+        record.ssi_utime = words[2];
+        record.ssi_stime = words[3];
+    } else if (info->code < 0 && info->code != SI_SIGIO) {
+        record.ssi_int = (int32_t)words[1];
+        record.ssi_ptr = words[1];
+    }
+    return record;
+}
+
 static int64_t signals_read(struct file *file, void *buffer, size_t bytes)
 {
     size_t done = 0;
@@ -28,15 +63,9 @@ static int64_t signals_read(struct file *file, void *buffer, size_t bytes)
         return -EINVAL;
     bytes = bytes / 128 < SIGNALS_A_TURN ? bytes : (size_t)SIGNALS_A_TURN * 128;
     for (uint64_t due; (due = told_by(file)) != 0 && bytes - done >= 128; done += 128) {
-        uint32_t told[32] = {(uint32_t)signals_take(task_current(), due, &info)};
-        told[1] = (uint32_t)info.error;
-        told[2] = (uint32_t)info.code;
-        told[3] = (uint32_t)info.words[0];
-        told[4] = (uint32_t)(info.words[0] >> 32);
-        told[10] = (uint32_t)info.words[1];                    /* a child's status */
-        told[11] = (uint32_t)info.words[1];                    /* a value, as a number, */
-        memcpy(told + 12, &info.words[1], sizeof *info.words); /* ... and as an address */
-        memcpy((char *)buffer + done, told, sizeof told);
+        (void)signals_take(task_current(), due, &info);
+        const struct signalfd_siginfo record = record_of(&info);
+        memcpy((char *)buffer + done, &record, sizeof record);
     }
     return done > 0 ? (int64_t)done : -EAGAIN;
 }

@@ -67,7 +67,8 @@ static bool has_room(const struct process *process, const struct signals *signal
     return shortage_admits(SHORTAGE_SIGNALS, STATE(queued_count), SIGNALS_ALL_MAX);
 }
 
-/* False: there is no room. Then it comes all the same, and tells nothing. */
+/* False: there is no room. Then it comes all the same, and tells nothing, unless sigqueue(3) sent
+ * it. */
 static bool queue(const struct process *process, struct signals *signals,
                   const struct signal_info *info)
 {
@@ -76,9 +77,10 @@ static bool queue(const struct process *process, struct signals *signals,
         return true;
     if (info->number < SIGRTMIN && waits)
         return info->code != SI_TIMER; /* which counts those that are lost */
-    signals->bits |= SIGNAL_BIT(info->number);
     bool fits = info->number < SIGRTMIN || has_room(process, signals);
     struct queued_signal *queued = fits ? malloc(sizeof *queued) : NULL;
+    if (queued != NULL || info->code != SI_QUEUE)
+        signals->bits |= SIGNAL_BIT(info->number);
     if (queued == NULL)
         return false;
     *queued = (struct queued_signal){.info = *info};
@@ -272,10 +274,13 @@ int64_t signal_send_info(struct process *process, struct task *task, const struc
     return kept ? 0 : -EAGAIN;
 }
 
-/* What comes of a call of its own looks as if the program had sent it. */
+/* What comes of a call of its own looks as if the program had sent it. SIGPIPE and SIGXFSZ go to
+ * the thread that made the call. */
 void signal_send(struct process *process, struct task *task, int number)
 {
     bool own = process_current() == process;
+    if (own && task == NULL && (number == SIGPIPE || number == SIGXFSZ))
+        task = task_current();
     uint64_t user = own ? identity_current()->users[REAL] : 0;
     const struct signal_info info = {.number = number,
                                      .code = own ? SI_USER : SI_KERNEL,
@@ -329,21 +334,6 @@ static void settle_call(struct task *task, const struct signal_action *action)
     task->resumed_ns = action == NULL ? task->deadline_ns : 0;
 }
 
-/* Nobody in the session but outside of its group could let it go on: so no key stops it. */
-static bool is_orphaned(const struct process *process)
-{
-    for (const struct process *member = processes_next(NULL); member != NULL;
-         member = processes_next(member)) {
-        if (member->group != process->group || member->ended)
-            continue;
-        const struct process *parent = process_of(member->parent);
-        if (parent != NULL && parent->session == process->session &&
-            parent->group != process->group)
-            return false;
-    }
-    return true;
-}
-
 /* The next signal to act on, after all stops. False: there is none. *taken counts those of this
  * turn. */
 static bool next_signal(struct task *task, unsigned *taken, struct signal_info *info)
@@ -391,7 +381,7 @@ static void act_on(struct task *task, const struct signal_info *info)
         call_handler(task, info);
     else if ((SIGNAL_BIT(number) & SIGNALS_STOP) == 0)
         core_end_process(info);
-    else if (number == SIGSTOP || !is_orphaned(process))
+    else if (number == SIGSTOP || !group_is_orphaned(process->group))
         process_stop(process, number);
 }
 
@@ -409,6 +399,8 @@ void signals_deliver(struct registers *registers, int64_t restart)
     if (task->keeps_blocked) {
         task->keeps_blocked = false;
         signals_block(task->kept_blocked);
+        while (next_signal(task, &taken, &info))
+            act_on(task, &info);
     }
     if (!registers_have_way_back(registers)) {
         core_end_process(&(struct signal_info){.number = SIGSEGV, .code = SI_KERNEL});

@@ -127,7 +127,7 @@ struct process {
     uint8_t stop_signal;      /* by which it has stopped */
     bool dumps_core;
     bool ends_at_once;                /* SIGKILL came while it was ending */
-    int16_t left_terminal;            /* by TIOCNOTTY: that terminal's number plus 1 */
+    bool has_left_terminal;           /* that of its session, by TIOCNOTTY */
     struct identity identity;         /* of its first task */
     uint64_t limits[RLIM_NLIMITS][2]; /* what holds, and how far the program may raise it */
     struct signal_action actions[SIGNALS];
@@ -149,7 +149,10 @@ struct call_record {
     uint32_t proc_listed, proc_removed; /* work spent on directories of /proc (procfs/limits.h) */
     uint64_t call;                      /* its number plus 1; 0: the task is in none */
     bool must_not_wait;                 /* for a file, as with RWF_NOWAIT */
-    uint64_t reserved[5];
+    uint64_t terminal_due_ns;           /* when VTIME ends its read; 0: it does not, */
+    uint32_t terminal_bytes;            /* ... and how many were ready when that was set */
+    bool reads_terminal;                /* job control has allowed it */
+    uint64_t reserved[3];
 };
 
 /* The session (objects/session) for which a task works; the layer above sets it. Zeros: none. */
@@ -318,6 +321,16 @@ void futexes_leave(struct task *task);
 /* Memory that is given back when the call ends, however it does. NULL: there is none. */
 void *task_scratch(size_t bytes);
 void task_drop_scratch(struct task *task);
+
+/* -- groups.c -- */
+
+/* No member has a parent in another group of the same session, which could continue it. */
+bool group_is_orphaned(int group);
+/* The session counts, too: the group may have ended, and its id be another user's by now. */
+void group_signal(int group, int session, int number);
+/* One of the two has ended. If that has orphaned the child's group, and a member is stopped, all
+ * get SIGHUP and SIGCONT. `parent` may be NULL. */
+void group_note_separation(const struct process *child, const struct process *parent);
 
 /* -- signals.c -- */
 

@@ -107,18 +107,22 @@ static bool search_tracees(int id, unsigned options, struct change *found)
     return any;
 }
 
-/* If it returns 0 and found->id is 0, nothing has changed yet. */
+/* If it returns 0 and found->id is 0, nothing has changed yet. A change comes before the SIGCHLD
+ * that announces it. */
 static int64_t find_change(int id, unsigned options, struct change *found)
 {
     *found = (struct change){0};
-    for (;;) {
+    for (bool is_interrupted = false;;) {
         bool any = search_tracees(id, options, found);
         any = search_children(id, options, found) || any;
         if (!any)
             return -ECHILD;
         if (found->id != 0 || (options & WNOHANG) != 0)
             return 0;
-        if (task_wait(processes_events(), ABI_NEVER) != 0)
+        if (is_interrupted)
+            return -ERESTARTSYS;
+        is_interrupted = task_wait(processes_events(), ABI_NEVER) != 0;
+        if (task_is_ending(task_current()))
             return -ERESTARTSYS;
     }
 }

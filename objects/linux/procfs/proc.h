@@ -134,4 +134,12 @@ int64_t proc_fill_arp(struct text *text, const struct node *node);
 void proc_add_sysctl(struct node *root);
 void sysfs_add(struct node *root);
 
+/* proc_core.c */
+int64_t proc_fill_core_pattern(struct text *text, const struct node *node);
+int64_t proc_store_core_pattern(const struct node *node, const char *text, size_t bytes);
+int64_t proc_fill_core_uses_pid(struct text *text, const struct node *node);
+int64_t proc_store_core_uses_pid(const struct node *node, const char *text, size_t bytes);
+int64_t proc_fill_coredump_filter(struct text *text, const struct node *node);
+int64_t proc_store_coredump_filter(const struct node *node, const char *text, size_t bytes);
+
 #endif

@@ -230,7 +230,8 @@ static int64_t fill_stat(struct text *text, const struct node *node)
     if (process == NULL)
         return -ESRCH;
     int front = -1;
-    uint32_t terminal = terminal_of_session(process->session, &front);
+    uint32_t terminal =
+        process->has_left_terminal ? 0 : terminal_of_session(process->session, &front);
     text_add(text, "%d (%s) %c %d %d %d %u %d 0 ", node->item != 0 ? node->item : process->id,
              name_of(process, task), state_of(process, task), process->parent, process->group,
              process->session, terminal, front);
@@ -403,14 +404,6 @@ static int64_t fill_children(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_zero(struct text *text, const struct node *node)
-{
-    if (proc_process(node) == NULL)
-        return -ESRCH;
-    text_add(text, "0\n");
-    return 0;
-}
-
 static int64_t fill_group(struct text *text, const struct node *node)
 {
     const struct process *process = proc_process(node);
@@ -427,12 +420,6 @@ static int64_t fill_ids(struct text *text, const struct node *node)
     (void)node;
     text_add(text, "%10u %10u %10u\n", 0, 0, UINT32_MAX);
     return 0;
-}
-
-static int64_t store_nothing(const struct node *node, const char *text, size_t bytes)
-{
-    (void)node, (void)text;
-    return (int64_t)bytes;
 }
 
 /* --- All -------------------------------------------------------------------------------------- */
@@ -453,7 +440,8 @@ const struct proc_file proc_process_files[] = {
     {"cmdline", S_IFREG | 0444, .fill = fill_command},
     {"cgroup", S_IFREG | 0444, .fill = fill_group},
     {"comm", S_IFREG | 0644, .fill = fill_name, .store = store_name},
-    {"coredump_filter", S_IFREG | 0644, .fill = fill_zero, .store = store_nothing},
+    {"coredump_filter", S_IFREG | 0644, .fill = proc_fill_coredump_filter,
+     .store = proc_store_coredump_filter},
     {"cwd", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_folder},
     {"environ", S_IFREG | 0400, .fill = fill_environment, .secret = true},
     {"exe", S_IFLNK | 0777, .fill = proc_fill_folder, .target = proc_target_program},

@@ -86,13 +86,19 @@ static int64_t fill_file_count(struct text *text, const struct node *node)
     return 0;
 }
 
-enum { TABLE, SETTING, FILE_COUNT, LOCKS };
+enum { TABLE, SETTING, FILE_COUNT, LOCKS, CORE_PATTERN, CORE_USES_PID };
 
 const struct proc_file proc_sysctl_files[] = {
     [TABLE] = {.mode = S_IFREG | 0444, .fill = fill_constant},
     [SETTING] = {.mode = S_IFREG | 0644, .fill = fill_constant, .store = store_constant},
-    [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count},
-    [LOCKS] = {.mode = S_IFREG | 0444, .fill_part = proc_fill_locks}};
+    [LOCKS] = {.mode = S_IFREG | 0444, .fill_part = proc_fill_locks},
+    [CORE_PATTERN] = {.mode = S_IFREG | 0644,
+                      .fill = proc_fill_core_pattern,
+                      .store = proc_store_core_pattern},
+    [CORE_USES_PID] = {.mode = S_IFREG | 0644,
+                       .fill = proc_fill_core_uses_pid,
+                       .store = proc_store_core_uses_pid},
+    [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count}};
 
 void proc_add_sysctl(struct node *root)
 {
@@ -103,4 +109,6 @@ void proc_add_sysctl(struct node *root)
     }
     proc_add_path(root, "sys/fs/file-nr", PROC_SYSCTL, FILE_COUNT, 0);
     proc_add_path(root, "locks", PROC_SYSCTL, LOCKS, 0);
+    proc_add_path(root, "sys/kernel/core_pattern", PROC_SYSCTL, CORE_PATTERN, 0);
+    proc_add_path(root, "sys/kernel/core_uses_pid", PROC_SYSCTL, CORE_USES_PID, 0);
 }

@@ -1,11 +1,15 @@
 #include "objects/linux/terminals/line.h"
 
 #include <asm-generic/errno.h>
+#include <asm-generic/ioctls.h>
 #include <asm/signal.h>
 #include <string.h>
 
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/terminals/limits.h"
+
+#define TAB_COLUMNS 8
+#define DELETE 127
 
 void line_init(struct line *line, struct pipe *typed, struct pipe *screen)
 {
@@ -38,7 +42,49 @@ static bool edits(const struct line *line)
 
 bool line_is_ready(const struct line *line)
 {
-    return line->count > 0;
+    const cc_t *keys = line->modes.c_cc;
+    return line->count > 0 && (edits(line) || keys[VTIME] > 0 || line->ready_bytes >= keys[VMIN]);
+}
+
+/* All of these local modes are on. */
+static bool has(const struct line *line, tcflag_t modes)
+{
+    return (line->modes.c_lflag & modes) == modes;
+}
+
+/* A control character of 0 is disabled. */
+static bool is_key(const struct line *line, uint8_t key, unsigned which)
+{
+    return key != 0 && key == line->modes.c_cc[which];
+}
+
+/* --- Flow control ----------------------------------------------------------------------------- */
+
+static void set_stopped(struct line *line, bool stopped)
+{
+    if (line->is_stopped == stopped || line->is_suspended)
+        return;
+    line->is_stopped = stopped;
+    line_note(line, stopped ? TIOCPKT_STOP : TIOCPKT_START);
+}
+
+void line_suspend(struct line *line, bool suspends)
+{
+    if (line->is_suspended == suspends)
+        return;
+    line->is_suspended = false;
+    set_stopped(line, suspends);
+    line->is_suspended = suspends;
+}
+
+static bool take_flow_key(struct line *line, uint8_t key)
+{
+    const bool starts = is_key(line, key, VSTART), stops = !starts && is_key(line, key, VSTOP);
+    if ((line->modes.c_iflag & IXON) == 0)
+        return false;
+    if (starts || stops || (line->modes.c_iflag & IXANY) != 0)
+        set_stopped(line, stops);
+    return starts || stops;
 }
 
 /* --- The screen ------------------------------------------------------------------------------- */
@@ -47,7 +93,7 @@ bool line_is_ready(const struct line *line)
 static bool put(struct line *line, char letter)
 {
     tcflag_t modes = line->modes.c_oflag;
-    char out[2] = {letter};
+    char out[TAB_COLUMNS] = {letter};
     size_t bytes = 1;
     if ((modes & OPOST) != 0 && letter == '\n' && (modes & ONLCR) != 0) {
         out[0] = '\r';
@@ -58,6 +104,9 @@ static bool put(struct line *line, char letter)
             return true;
         if ((modes & OCRNL) != 0)
             out[0] = '\n';
+    } else if ((modes & OPOST) != 0 && letter == '\t' && (modes & TABDLY) == XTABS) {
+        bytes = TAB_COLUMNS - line->column % TAB_COLUMNS;
+        memset(out, ' ', bytes);
     }
     if (pipe_room(line->screen) < bytes)
         return false;
@@ -65,17 +114,20 @@ static bool put(struct line *line, char letter)
     if (letter == '\n' || letter == '\r')
         line->column = 0;
     else
-        line->column++;
+        line->column += (unsigned)bytes;
     return true;
 }
 
 int64_t line_write(struct line *line, const char *text, size_t bytes)
 {
     bool changes = (line->modes.c_oflag & OPOST) != 0;
+    if (line->is_stopped && bytes > 0)
+        return -EAGAIN;
     if (changes && bytes > TERMINAL_PIECE_BYTES)
         bytes = TERMINAL_PIECE_BYTES;
+    const char tab = (line->modes.c_oflag & TABDLY) == XTABS ? '\t' : '\n'; /* if it is expanded */
     size_t plain = changes ? 0 : bytes, done = 0;
-    while (plain < bytes && text[plain] != '\n' && text[plain] != '\r')
+    while (plain < bytes && text[plain] != '\n' && text[plain] != '\r' && text[plain] != tab)
         plain++;
     if (plain > 0) {
         size_t room = pipe_room(line->screen);
@@ -90,15 +142,20 @@ int64_t line_write(struct line *line, const char *text, size_t bytes)
     return done > 0 || bytes == 0 ? (int64_t)done : -EAGAIN;
 }
 
+static bool has_caret(const struct line *line, uint8_t key)
+{
+    return has(line, ECHOCTL) && (key < ' ' || key == DELETE) && key != '\n' && key != '\t';
+}
+
 /* What finds no room is lost: nobody reads the screen. */
 static void echo(struct line *line, uint8_t key)
 {
-    if ((line->modes.c_lflag & ECHO) == 0)
+    if (!has(line, ECHO) && !(key == '\n' && has(line, ECHONL | ICANON)))
         return;
-    bool shown = (line->modes.c_lflag & ECHOCTL) != 0 && key < 32 && key != '\n' && key != '\t';
+    bool shown = has_caret(line, key);
     if (shown)
         (void)put(line, '^');
-    (void)put(line, (char)(uint8_t)(shown ? key + '@' : key));
+    (void)put(line, (char)(uint8_t)(shown ? key ^ '@' : key));
 }
 
 /* --- Editing ---------------------------------------------------------------------------------- */
@@ -109,7 +166,7 @@ static bool is_rest(const struct line *line, char letter)
 }
 
 /* The last letter, which may have several bytes. False: there is none, or no whole one. */
-static bool erase(struct line *line)
+static bool erase(struct line *line, bool on_screen)
 {
     size_t left = line->edited_bytes;
     while (left > 0 && is_rest(line, line->edited[--left]) &&
@@ -118,8 +175,9 @@ static bool erase(struct line *line)
     if (line->edited_bytes == 0 || is_rest(line, line->edited[left]))
         return false;
     line->edited_bytes = left;
-    if ((line->modes.c_lflag & ECHO) != 0)
-        (void)pipe_put(line->screen, "\b \b", 3);
+    if (on_screen && has(line, ECHO))
+        (void)pipe_put(line->screen, "\b \b\b \b",
+                       has_caret(line, (uint8_t)line->edited[left]) ? 6 : 3);
     return true;
 }
 
@@ -135,7 +193,7 @@ static void erase_word(struct line *line)
     bool seen = false;
     while (line->edited_bytes > 0) {
         bool in_word = is_of_word(line->edited[line->edited_bytes - 1]);
-        if ((seen && !in_word) || !erase(line))
+        if ((seen && !in_word) || !erase(line, true))
             return;
         seen = seen || in_word;
     }
@@ -161,39 +219,80 @@ static bool take_signal(struct line *line, uint8_t key, uint32_t *sent)
                                       : 0;
     if ((line->modes.c_lflag & ISIG) == 0 || number == 0 || key == 0)
         return false;
+    set_stopped(line, false);
     echo(line, key);
-    line->edited_bytes = 0;
+    if (!has(line, NOFLSH))
+        line->edited_bytes = line->ready_bytes = line->count = 0;
     if ((*sent >> number & 1) == 0)
         line_signal(line, number);
     *sent |= 1u << number;
     return true;
 }
 
+static void erase_line(struct line *line, uint8_t key)
+{
+    while (has(line, ECHOK | ECHOKE | ECHOE) && erase(line, true))
+        ;
+    if (line->edited_bytes == 0)
+        return;
+    line->edited_bytes = 0;
+    echo(line, key);
+    if (has(line, ECHO | ECHOK))
+        echo(line, '\n');
+}
+
+/* It ends where the screen is full, which bounds the work of many such keys. */
+static void reprint(struct line *line, uint8_t key)
+{
+    echo(line, key);
+    echo(line, '\n');
+    for (size_t i = 0; i < line->edited_bytes && pipe_room(line->screen) >= TAB_COLUMNS; i++)
+        echo(line, (uint8_t)line->edited[i]);
+}
+
+static void append(struct line *line, uint8_t key, bool ends)
+{
+    echo(line, key);
+    if (ends || line->edited_bytes < LINE_BYTES_MAX - 1)
+        line->edited[line->edited_bytes++] = (char)key;
+    if (ends)
+        finish(line);
+}
+
 static void edit(struct line *line, uint8_t key)
 {
-    const cc_t *keys = line->modes.c_cc;
-    if (key == keys[VERASE]) {
-        (void)erase(line);
-    } else if (key == keys[VWERASE]) {
+    if (is_key(line, key, VERASE)) {
+        if (erase(line, has(line, ECHOE)) && !has(line, ECHOE))
+            echo(line, key);
+    } else if (is_key(line, key, VWERASE) && has(line, IEXTEN)) {
         erase_word(line);
-    } else if (key == keys[VKILL]) {
-        while (erase(line))
-            ;
-    } else if (key == keys[VEOF]) {
+    } else if (is_key(line, key, VKILL)) {
+        erase_line(line, key);
+    } else if (is_key(line, key, VLNEXT) && has(line, IEXTEN)) {
+        line->quotes = true;
+        if (has(line, ECHO | ECHOCTL))
+            (void)pipe_put(line->screen, "^\b", 2);
+    } else if (is_key(line, key, VREPRINT) && has(line, ECHO | IEXTEN)) {
+        reprint(line, key);
+    } else if (is_key(line, key, VEOF)) {
         finish(line);
     } else {
-        bool ends = key == '\n' || (key != 0 && (key == keys[VEOL] || key == keys[VEOL2]));
-        echo(line, key);
-        if (ends || line->edited_bytes < LINE_BYTES_MAX - 1)
-            line->edited[line->edited_bytes++] = (char)key;
-        if (ends)
-            finish(line);
+        append(line, key, key == '\n' || is_key(line, key, VEOL) || is_key(line, key, VEOL2));
     }
 }
 
 static void take_key(struct line *line, uint8_t key, uint32_t *sent)
 {
     tcflag_t modes = line->modes.c_iflag;
+    if ((modes & ISTRIP) != 0)
+        key &= 127;
+    if (line->quotes) {
+        line->quotes = false;
+        append(line, key, false);
+        return;
+    }
+    if (take_flow_key(line, key))
+        return;
     if (key == '\r' && (modes & IGNCR) != 0)
         return;
     if (key == '\r' && (modes & ICRNL) != 0)
@@ -228,7 +327,10 @@ void line_set_modes(struct line *line, const struct termios *modes)
 {
     bool before = edits(line);
     line->modes = *modes;
+    if ((modes->c_iflag & IXON) == 0)
+        set_stopped(line, false);
     if (edits(line) != before) {
+        line->quotes = false;
         if (before && line->edited_bytes > 0)
             finish(line);
         line->lengths[0] = (uint16_t)line->ready_bytes;

@@ -17,6 +17,9 @@ struct line {
     struct pipe *typed;  /* not looked at yet: there was no room */
     struct pipe *screen; /* gets the echo */
     unsigned column;     /* on the screen */
+    bool is_stopped;     /* output, by the STOP key or by tcflow(3); */
+    bool is_suspended;   /* ... by the latter, which no key undoes */
+    bool quotes;         /* the last key was LNEXT */
     size_t edited_bytes, ready_bytes;
     uint16_t
         lengths[LINES_MAX]; /* of the lines that are ready; without line editing there is one */
@@ -24,8 +27,10 @@ struct line {
     char edited[LINE_BYTES_MAX], ready[LINE_BYTES_MAX + 1];
 };
 
-/* A key sends this signal: terminal.c knows to whom. */
+/* A key sends this signal: jobs.c knows to whom. */
 void line_signal(struct line *line, int number);
+/* Output has stopped or started: TIOCPKT_STOP or TIOCPKT_START. (terminal.c) */
+void line_note(struct line *line, uint8_t change);
 
 void line_init(struct line *line, struct pipe *typed, struct pipe *screen);
 /* Look at what was typed, as far as there is room. */
@@ -37,6 +42,8 @@ int64_t line_read(struct line *line, void *buffer, size_t bytes);
 int64_t line_write(struct line *line, const char *text, size_t bytes);
 /* These keys were typed, and there was no room for all: the last one that sends a signal does so. */
 void line_interrupt(struct line *line, const char *keys, size_t bytes);
+/* TCOOFF, or TCOON. */
+void line_suspend(struct line *line, bool suspends);
 void line_flush(struct line *line);
 bool line_is_ready(const struct line *line);
 

@@ -10,56 +10,26 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/terminals/limits.h"
-#include "objects/linux/terminals/line.h"
+#include "objects/linux/terminals/pty.h"
 
+#define VTIME_NS 100000000ull
 #define TTY_GROUP 5 /* as Debian mounts devpts: only that group may write to others' terminals */
-
-struct terminal {
-    struct line line; /* first: its signals come back here */
-    struct terminal *next;
-    struct pipe *keys, *screen; /* typed; written and not shown yet */
-    uint16_t window[4];         /* rows, columns */
-    int number, session, group; /* the session whose terminal it is, and who is in front there */
-    unsigned files;             /* of programs */
-    bool was_used;              /* by one of them */
-    bool user_gone;
-    bool packets; /* the user's end gets a byte before the others, */
-    uint8_t news; /* ... which tells of this */
-    struct node *node;
-};
 
 static struct terminal *terminals;
 
 static int64_t program_open(struct file *file);
 static const struct file_kind program_kind;
 
-/* --- Who has it ------------------------------------------------------------------------------- */
-
-static void signal_group(const struct terminal *terminal, int number)
-{
-    for (struct process *process = processes_next(NULL); process != NULL && terminal->group > 0;
-         process = processes_next(process)) {
-        /* The group may have ended, and its id be that of another user's by now. */
-        if (process->group == terminal->group && process->session == terminal->session)
-            signal_send(process, NULL, number);
-    }
-}
-
-void line_signal(struct line *line, int number)
-{
-    signal_group((const struct terminal *)line, number);
-}
-
-static struct terminal *terminal_of(int session)
+struct terminal *terminal_controlling(int session)
 {
     struct terminal *terminal = terminals;
     while (terminal != NULL && terminal->session != session)
@@ -67,228 +37,85 @@ static struct terminal *terminal_of(int session)
     return terminal;
 }
 
-void terminal_set_session(struct terminal *terminal, int session)
+bool terminal_file_is_revoked(const struct file *file)
 {
-    terminal->session = terminal->group = session;
+    return file->position != ((const struct terminal *)file->state)->hangups;
 }
 
-void terminal_set_window(struct terminal *terminal, uint16_t rows, uint16_t columns)
+void line_note(struct line *line, uint8_t change)
 {
-    if (terminal->window[0] == rows && terminal->window[1] == columns)
-        return;
-    terminal->window[0] = rows;
-    terminal->window[1] = columns;
-    signal_group(terminal, SIGWINCH);
-}
-
-uint32_t terminal_of_session(int session, int *group)
-{
-    const struct terminal *terminal = terminal_of(session);
-    if (terminal == NULL || session == 0)
-        return 0;
-    *group = terminal->group;
-    return terminal->node == NULL ? 0 : terminal->node->device_number;
-}
-
-void terminals_end_session(int session)
-{
-    struct terminal *terminal = terminal_of(session);
-    if (terminal == NULL)
-        return;
-    signal_group(terminal, SIGHUP);
-    signal_group(terminal, SIGCONT);
-    terminal->session = terminal->group = 0;
-}
-
-/* Only the first process of a session that has no terminal yet may take one; root also one that
- * others have. As /dev/tty then opens it for reading, the file must allow that. */
-static int64_t take(const struct file *file, bool steals)
-{
-    struct terminal *terminal = file->state;
-    const struct process *process = process_current();
-    bool is_admin = identity_can(identity_current(), CAP_SYS_ADMIN);
-    bool reads = (file->flags & O_ACCMODE) == O_RDONLY || (file->flags & O_ACCMODE) == O_RDWR;
-    if (terminal->session == process->session)
-        return 0;
-    if (process->session != process->id || terminal_of(process->session) != NULL ||
-        (terminal->session != 0 && !(steals && is_admin)) || (!reads && !is_admin))
-        return -EPERM;
-    terminal_set_session(terminal, process->session);
-    return 0;
-}
-
-static int64_t release(struct terminal *terminal)
-{
-    const struct process *process = process_current();
-    if (terminal->session != process->session)
-        return -ENOTTY;
-    if (process->session == process->id)
-        terminals_end_session(process->session);
-    return 0;
-}
-
-static int64_t set_group(struct terminal *terminal, int group)
-{
-    const struct process *self = process_current(), *found = NULL;
-    if (terminal->session != self->session)
-        return -ENOTTY;
-    if (group < 0)
-        return -EINVAL;
-    for (const struct process *process = processes_next(NULL); process != NULL;
-         process = processes_next(process))
-        found = process->group == group && !process->ended ? process : found;
-    if (found == NULL)
-        return -ESRCH;
-    if (found->session != self->session)
-        return -EPERM;
-    bool blocked = (task_current()->blocked >> (SIGTTOU - 1) & 1) != 0;
-    if (self->group != terminal->group && !blocked &&
-        self->actions[SIGTTOU].handler != HANDLER_IGNORE) {
-        signal_send(process_current(), NULL, SIGTTOU);
-        return -ERESTARTSYS;
-    }
-    terminal->group = group;
-    return 0;
-}
-
-/* --- Both ends -------------------------------------------------------------------------------- */
-
-static void empty(struct pipe *pipe)
-{
-    char lost[256];
-    while (pipe_take(pipe, lost, sizeof lost) > 0)
-        ;
-}
-
-static int64_t flush(struct terminal *terminal, uint64_t which, bool by_user)
-{
-    if (which > TCIOFLUSH)
-        return -EINVAL;
-    bool reads = which != TCOFLUSH, writes = which != TCIFLUSH;
-    if (by_user ? writes : reads)
-        line_flush(&terminal->line);
-    if (by_user ? reads : writes)
-        empty(terminal->screen);
-    task_event(terminal->keys);
+    struct terminal *terminal = (struct terminal *)line;
+    if ((change & (TIOCPKT_STOP | TIOCPKT_START)) != 0)
+        terminal->news &= (uint8_t) ~(TIOCPKT_STOP | TIOCPKT_START);
+    if (terminal->packets)
+        terminal->news |= change;
     task_event(terminal->screen);
-    if (!by_user && terminal->packets)
-        terminal->news |= (reads ? TIOCPKT_FLUSHREAD : 0) | (writes ? TIOCPKT_FLUSHWRITE : 0);
-    return 0;
-}
-
-/* An ioctl request without its direction and size. */
-#define NUMBER_OF(request) ((request)&0xffff)
-
-/* The newer calls have the speed of both directions behind the modes. */
-struct newer_modes {
-    struct termios modes;
-    uint32_t speeds[2];
-};
-
-static int64_t move_modes(struct terminal *terminal, uint32_t request, uint64_t argument)
-{
-    struct newer_modes told = {.modes = terminal->line.modes, .speeds = {38400, 38400}};
-    uint32_t kind = NUMBER_OF(request);
-    if (kind == TCGETS || kind == NUMBER_OF(TCGETS2)) {
-        size_t bytes = kind == NUMBER_OF(TCGETS2) ? sizeof told : sizeof told.modes;
-        return program_give(argument, &told, bytes) ? 0 : -EFAULT;
-    }
-    if (!program_take(&told.modes, argument, sizeof told.modes))
-        return -EFAULT;
-    if (kind == TCSETSF || kind == NUMBER_OF(TCSETSF2))
-        line_flush(&terminal->line);
-    line_set_modes(&terminal->line, &told.modes);
-    task_event(terminal->keys);
-    return 0;
-}
-
-static int64_t set_window(struct terminal *terminal, uint64_t argument)
-{
-    uint16_t window[4];
-    if (!program_take(window, argument, sizeof window))
-        return -EFAULT;
-    if (memcmp(terminal->window, window, sizeof window) == 0)
-        return 0;
-    memcpy(terminal->window, window, sizeof window);
-    signal_group(terminal, SIGWINCH);
-    return 0;
-}
-
-static int64_t control(const struct file *file, uint64_t request, uint64_t argument)
-{
-    struct terminal *terminal = file->state;
-    switch (NUMBER_OF((uint32_t)request)) {
-    case TCGETS:
-    case TCSETS:
-    case TCSETSW:
-    case TCSETSF:
-    case NUMBER_OF(TCGETS2):
-    case NUMBER_OF(TCSETS2):
-    case NUMBER_OF(TCSETSW2):
-    case NUMBER_OF(TCSETSF2):
-        return move_modes(terminal, (uint32_t)request, argument);
-    case TIOCGWINSZ:
-        return program_give(argument, terminal->window, sizeof terminal->window) ? 0 : -EFAULT;
-    case TIOCSWINSZ:
-        return set_window(terminal, argument);
-    case TIOCSCTTY:
-        return take(file, argument != 0);
-    case TCSBRK:
-    case TCSBRKP:
-    case TCXONC:
-        return 0;
-    default:
-        return -ENOTTY;
-    }
 }
 
 /* --- The programs' end ------------------------------------------------------------------------ */
 
+/* VMIN and VTIME (termios(3)). The timer begins with the call, or again with each byte. */
+static bool waits_for_more(const struct file *file, size_t bytes)
+{
+    const struct line *line = &((const struct terminal *)file->state)->line;
+    const size_t least = line->modes.c_cc[VMIN], tenths = line->modes.c_cc[VTIME];
+    const size_t ready = line->ready_bytes;
+    struct call_record *record = &task_current()->record;
+    uint64_t due_ns = record->terminal_due_ns;
+    record->terminal_due_ns = 0;
+    if ((line->modes.c_lflag & ICANON) != 0 ||
+        (ready > 0 && (ready >= least || ready >= bytes || (file->flags & O_NONBLOCK) != 0)))
+        return false;
+    if (tenths == 0 || (least > 0 && ready == 0))
+        return least > 0;
+    if (due_ns == 0 || record->terminal_bytes != ready)
+        due_ns = abi_clock() + tenths * VTIME_NS;
+    record->terminal_due_ns = due_ns;
+    record->terminal_bytes = (uint32_t)ready;
+    return abi_clock() < due_ns;
+}
+
+static uint64_t program_due_ns(const struct file *file)
+{
+    const struct task *task = task_current();
+    (void)file;
+    return task == NULL || task->record.terminal_due_ns == 0 ? ABI_NEVER
+                                                             : task->record.terminal_due_ns;
+}
+
+/* A read that waits already is not stopped when its job moves to the background. */
 static int64_t programs_read(struct file *file, void *buffer, size_t bytes)
 {
     struct terminal *terminal = file->state;
-    int64_t got = line_read(&terminal->line, buffer, bytes);
-    return got == -EAGAIN && terminal->user_gone ? -EIO : got;
+    struct call_record *record = &task_current()->record;
+    if (terminal_file_is_revoked(file))
+        return 0;
+    if (terminal->user_gone)
+        return record->reads_terminal ? -EIO : 0;
+    const int64_t error = record->reads_terminal ? 0 : jobs_check(terminal, SIGTTIN);
+    if (error != 0 || bytes == 0)
+        return error;
+    record->reads_terminal = true;
+    return waits_for_more(file, bytes) ? -EAGAIN : line_read(&terminal->line, buffer, bytes);
 }
 
 static int64_t programs_write(struct file *file, const void *data, size_t bytes)
 {
     struct terminal *terminal = file->state;
-    return terminal->user_gone ? -EIO : line_write(&terminal->line, data, bytes);
+    if (terminal->user_gone || terminal_file_is_revoked(file))
+        return -EIO;
+    const bool stops = (terminal->line.modes.c_lflag & TOSTOP) != 0;
+    const int64_t error = stops ? jobs_check(terminal, SIGTTOU) : 0;
+    return error != 0 ? error : line_write(&terminal->line, data, bytes);
 }
 
 static unsigned program_ready(struct file *file)
 {
     const struct terminal *terminal = file->state;
+    if (terminal->user_gone || terminal_file_is_revoked(file))
+        return POLLIN | POLLOUT | POLLERR | POLLHUP;
     return (line_is_ready(&terminal->line) ? POLLIN : 0) |
-           (terminal->user_gone               ? POLLHUP | POLLIN | POLLOUT
-            : pipe_room(terminal->screen) > 0 ? POLLOUT
-                                              : 0);
-}
-
-static int64_t program_control(struct file *file, uint64_t request, uint64_t argument)
-{
-    int32_t group;
-    struct terminal *terminal = file->state;
-    bool is_own = terminal->session == process_current()->session;
-    switch ((uint32_t)request) {
-    case TIOCNOTTY:
-        return release(terminal);
-    case TIOCGPGRP:
-    case TIOCGSID:
-        if (!is_own)
-            return -ENOTTY;
-        return control_tell(argument,
-                            (uint32_t)request == TIOCGPGRP ? terminal->group : terminal->session);
-    case TIOCSPGRP:
-        return program_take(&group, argument, sizeof group) ? set_group(terminal, group) : -EFAULT;
-    case FIONREAD:
-        return control_tell(argument, (int32_t)terminal->line.ready_bytes);
-    case TCFLSH:
-        return flush(terminal, argument, false);
-    default:
-        return control(file, request, argument);
-    }
+           (pipe_room(terminal->screen) > 0 && !terminal->line.is_stopped ? POLLOUT : 0);
 }
 
 static unsigned count_terminals(void)
@@ -339,7 +166,8 @@ static const struct file_kind program_kind = {.mode = S_IFCHR | 0620,
                                               .read = programs_read,
                                               .write = programs_write,
                                               .ready = program_ready,
-                                              .control = program_control,
+                                              .due_ns = program_due_ns,
+                                              .control = terminal_program_ioctl,
                                               .close = program_close,
                                               .open = program_open};
 
@@ -347,6 +175,7 @@ static void attach(struct file *file, struct terminal *terminal)
 {
     file->state = terminal;
     file_await(file, terminal->keys, terminal->screen);
+    file->position = terminal->hangups;
     terminal->files++;
     terminal->was_used = true;
 }
@@ -355,18 +184,20 @@ static void attach(struct file *file, struct terminal *terminal)
 static int64_t program_open(struct file *file)
 {
     struct terminal *terminal = file->node->bound;
-    if (terminal == NULL)
+    if (terminal == NULL || terminal->is_locked)
         return -EIO;
+    if (terminal->is_exclusive && !identity_can(identity_current(), CAP_SYS_ADMIN))
+        return -EBUSY;
     attach(file, terminal);
     if ((file->flags & O_NOCTTY) == 0)
-        (void)take(file, false);
+        (void)jobs_acquire(file, false);
     return 0;
 }
 
 /* /dev/tty is the terminal of whoever opens it. */
 static int64_t own_open(struct file *file)
 {
-    struct terminal *terminal = terminal_of(process_current()->session);
+    struct terminal *terminal = jobs_own_terminal();
     if (terminal == NULL)
         return -ENXIO;
     file->kind = &program_kind;
@@ -489,8 +320,8 @@ void terminal_leave(struct terminal *terminal)
     char name[16];
     (void)snprintf(name, sizeof name, "%d", terminal->number);
     terminal->user_gone = true;
-    signal_group(terminal, SIGHUP);
-    signal_group(terminal, SIGCONT);
+    jobs_hang_up(terminal);
+    terminal->session = terminal->group = 0;
     struct node *node = terminal->node;
     terminal->node = NULL;
     node->bound = NULL;
@@ -537,33 +368,6 @@ static unsigned user_ready(struct file *file)
            (terminal->news != 0 ? POLLIN | POLLPRI : 0) | (is_over(terminal) ? POLLHUP : 0);
 }
 
-static int64_t user_control(struct file *file, uint64_t request, uint64_t argument)
-{
-    int32_t on;
-    struct terminal *terminal = file->state;
-    switch ((uint32_t)request) {
-    case TIOCGPTN:
-        return control_tell(argument, terminal->number);
-    case TIOCSPTLCK:
-        return 0;
-    case TIOCPKT:
-        if (!program_take(&on, argument, sizeof on))
-            return -EFAULT;
-        terminal->packets = on != 0;
-        return 0;
-    case TIOCGPGRP:
-        return control_tell(argument, terminal->group);
-    case TIOCGPTPEER:
-        return node_open(terminal->node, (uint32_t)argument);
-    case FIONREAD:
-        return control_tell(argument, (int32_t)pipe_bytes(terminal->screen));
-    case TCFLSH:
-        return flush(terminal, argument, true);
-    default:
-        return control(file, request, argument);
-    }
-}
-
 static void user_close(struct file *file)
 {
     terminal_leave(file->state);
@@ -575,6 +379,7 @@ static int64_t user_open(struct file *file)
     if (terminal == NULL)
         return (shortages_now() >> SHORTAGE_TERMINALS & 1) != 0 ? -ENOSPC : -ENOMEM;
     file->state = terminal;
+    terminal->is_locked = true;
     file_await(file, terminal->screen, terminal->keys);
     return 0;
 }
@@ -584,7 +389,7 @@ static const struct file_kind user_kind = {.mode = S_IFCHR | 0666,
                                            .read = user_read,
                                            .write = user_write,
                                            .ready = user_ready,
-                                           .control = user_control,
+                                           .control = terminal_user_ioctl,
                                            .close = user_close,
                                            .open = user_open};
 

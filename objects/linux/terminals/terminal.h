@@ -37,6 +37,8 @@ void terminals_end_session(int session);
 /* The device number of a session's terminal, and who is in front there. 0: it has none. */
 uint32_t terminal_of_session(int session, int *group);
 
+int64_t linux_vhangup(void);
+
 /* /dev/tty or /dev/ptmx, by its number. NULL: it is neither. */
 const struct file_kind *terminal_device(uint32_t number);
 /* Into the tree. */

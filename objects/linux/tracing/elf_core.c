@@ -204,6 +204,8 @@ static uint64_t wanted_bytes(struct dump *dump, const struct region *region)
     const unsigned filter = dump->process->coredump_filter ^ CORE_FILTER_DEFAULT;
     const uint64_t whole = region->end - region->first;
     const bool is_named = has_named_file(region);
+    if ((region->flags & REGION_NO_DUMP) != 0)
+        return 0;
     if (region->shared)
         return (filter & (is_named ? CORE_FILE_SHARED : CORE_ANONYMOUS_SHARED)) != 0 ? whole : 0;
     if (region->node != NULL && (filter & CORE_FILE_PRIVATE) != 0)

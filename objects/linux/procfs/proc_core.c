@@ -1,0 +1,70 @@
+/* The settings of core files (core(5)). */
+#include <asm-generic/errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/linux/misc/text.h"
+#include "objects/linux/process/task.h"
+#include "objects/linux/procfs/proc.h"
+#include "objects/linux/tracing/core.h"
+
+/* Negative: it is no number, or a negative one. */
+static long number_of(const char *text, size_t bytes)
+{
+    char digits[24] = {0}, *end;
+    memcpy(digits, text, bytes < sizeof digits ? bytes : sizeof digits - 1);
+    const long number = strtol(digits, &end, 0);
+    return end == digits || end[strspn(end, " \t\n")] != 0 ? -1 : number;
+}
+
+int64_t proc_fill_core_pattern(struct text *text, const struct node *node)
+{
+    (void)node;
+    text_add(text, "%s\n", core_pattern());
+    return 0;
+}
+
+int64_t proc_store_core_pattern(const struct node *node, const char *text, size_t bytes)
+{
+    (void)node;
+    core_set_pattern(text, bytes);
+    return (int64_t)bytes;
+}
+
+int64_t proc_fill_core_uses_pid(struct text *text, const struct node *node)
+{
+    (void)node;
+    text_add(text, "%d\n", core_uses_pid());
+    return 0;
+}
+
+int64_t proc_store_core_uses_pid(const struct node *node, const char *text, size_t bytes)
+{
+    const long number = number_of(text, bytes);
+    (void)node;
+    if (number < 0)
+        return -EINVAL;
+    core_set_uses_pid(number != 0);
+    return (int64_t)bytes;
+}
+
+int64_t proc_fill_coredump_filter(struct text *text, const struct node *node)
+{
+    const struct process *process = proc_process(node);
+    if (process == NULL)
+        return -ESRCH;
+    text_add(text, "%08x\n", (unsigned)(process->coredump_filter ^ CORE_FILTER_DEFAULT));
+    return 0;
+}
+
+int64_t proc_store_coredump_filter(const struct node *node, const char *text, size_t bytes)
+{
+    struct process *process = proc_process(node);
+    const long filter = number_of(text, bytes);
+    if (process == NULL || filter < 0)
+        return process == NULL ? -ESRCH : -EINVAL;
+    if (!proc_may_look_into(node))
+        return -EACCES;
+    process->coredump_filter = (uint16_t)((filter & CORE_FILTER_ALL) ^ CORE_FILTER_DEFAULT);
+    return (int64_t)bytes;
+}
