@@ -117,9 +117,10 @@ const struct help_topic help_topics[] = {
     {.name = "start",
      .details = "Programs resume where they were when the cluster stopped. It waits for as long "
                 "as a node makes progress, and 60 seconds more.",
-     .options = OPTIONS(
-         {"--timeout S",
-          "seconds to wait at most; then the exit code is 5, and the nodes keep running", NULL}),
+     .options =
+         OPTIONS({"--timeout S",
+                  "seconds to wait at most; then the exit code is 5, and the nodes keep running",
+                  "60 without progress"}),
      .example = "start demo --timeout 120"},
     {.name = "status",
      .details =

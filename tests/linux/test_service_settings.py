@@ -61,7 +61,8 @@ class Settings(Starting):
             "PIDFile=s.pid", "ExecStopPost=echo $RUNTIME_DIRECTORY $EXIT_CODE $EXIT_STATUS"),
             *unit("r", SLEEPS, "RuntimeDirectory=r", "RuntimeDirectoryPreserve=restart"))
         self.sh("systemctl start s r; cd /run; mkdir c/d; touch s.pid r/f; ln -s /kept c/d/out")
-        self.assertIn("/run/a/b:/run/c killed RTMIN+3", self.sh("systemctl stop s; journalctl -u s"))
+        self.assertIn("/run/a/b:/run/c killed RTMIN+3",
+                      self.sh("systemctl stop s; journalctl -u s"))
         self.assertEqual(self.run_sh("cd /run; ls -d a a/b c s.pid /kept/*")[0], "/kept/file\na\n")
         self.sh("systemctl restart r && test -e /run/r/f && systemctl stop r && test ! -e /run/r")
 
@@ -98,7 +99,8 @@ class Settings(Starting):
     def test_a_restriction_of_identity_is_applied_or_stops_the_start(self):
         lines = "RootDirectory=/srv", "PAMName=login", "SecureBits=noroot", "PrivateUsers=yes"
         self.begin(*(file for at, line in enumerate(lines) for file in unit(f"u{at}", *ID, line)),
-                   *unit("redis", *ID, "User=nobody", "PrivateUsers=true", "CapabilityBoundingSet="),
+                   *unit("redis", *ID, "User=nobody", "PrivateUsers=true",
+                         "CapabilityBoundingSet="),
                    *unit("bound", ONCE, "ExecStart=grep CapEff /proc/self/status",
                          "CapabilityBoundingSet=CAP_KILL CAP_CHOWN",
                          "CapabilityBoundingSet=~CAP_CHOWN"),
@@ -124,6 +126,7 @@ class Settings(Starting):
                 ("start own.target", "", 0), ("is-active own.target", "active", 0),
                 ("start none.target", "", 5), ("show -P ExecMainStatus fails", "7", 0),
                 ("show -p MemoryPeak runs", "", 1), ("list-units -o json", "", 1),
+                ("start rests", "", 0), ("stop rests", "", 0), ("is-active 'r*'", "active", 0),
                 ("start --wait rests", "", 1), ("log -n 0 runs", "", 0), ("log -q runs", "--", 0)):
             output, _, status = self.run_sh("systemctl " + question)
             self.assertEqual(([line.split()[0] for line in output.splitlines()], status),
@@ -147,10 +150,16 @@ class Settings(Starting):
 
 class Syslog(Starting):
     def test_a_message_reaches_the_log_of_its_service_also_after_an_update(self):
-        self.begin(*unit("s", ONCE, "User=nobody", r"ExecStart=sh -c 'logger -t tag \"a\nb\"; id -u'"))
+        self.begin(*unit("s", ONCE, "User=nobody",
+                         r"ExecStart=sh -c 'logger -t tag \"a\nb\"; id -u'"))
         self.assertRegex(self.said("s"), r"^\w{3} [ \d:]+ tag: a b\n65534$")
         self.world.renew()
         self.assertIn("tag: a b", self.said("s"))
+
+    def test_a_message_of_an_images_program_reaches_its_log(self):
+        self.begin(main=b"[Service]\nExecStart=sh -c 'logger hello; exec sleep 100000'\n")
+        self.world.rest()
+        self.assertIn(": hello", self.sh("journalctl -u main"))
 
     def test_other_messages_reach_a_bounded_log_of_roots(self):
         self.begin()

@@ -1,5 +1,9 @@
 #include "cluster-sim/command/base/progress.h"
 
+#include <poll.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/limits.h"
 
@@ -12,4 +16,15 @@ bool progress_is_due(void)
         last_ms = now_ms;
     }
     return is_due;
+}
+
+bool progress_await(pid_t child)
+{
+    const int ended = (int)syscall(SYS_pidfd_open, child, 0);
+    if (ended < 0) {
+        return false;
+    }
+    const bool runs = !descriptor_wait(ended, POLLIN, clock_ms() + COMMAND_PROGRESS_MS);
+    close(ended);
+    return runs;
 }

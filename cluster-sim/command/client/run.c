@@ -117,24 +117,21 @@ static enum outcome bring(const struct program *program)
 
 /* --- Python for the world --- */
 
-/* `text` as a Python literal. */
+/* `text` as a Python literal. Bytes that are not UTF-8 become surrogates, as in sys.argv. */
 static void write_literal(FILE *source, const char *text)
 {
-    char *world = malloc(strlen(text) * 3 + 1);
-    if (world == NULL || !name_to_world(text, world, strlen(text) * 3 + 1)) {
-        free(world);
-        return;
-    }
     fputc('\'', source);
-    for (const char *at = world; *at != 0; at++) {
-        if (*at == '\'' || *at == '\\' || (unsigned char)*at < ' ') {
-            fprintf(source, "\\x%02x", (unsigned char)*at);
+    for (size_t bytes; *text != 0; text += bytes == 0 ? 1 : bytes) {
+        bytes = name_character_bytes(text);
+        if (bytes == 0) {
+            fprintf(source, "\\udc%02x", (unsigned char)*text);
+        } else if (*text == '\'' || *text == '\\' || (unsigned char)*text < ' ') {
+            fprintf(source, "\\x%02x", (unsigned char)*text);
         } else {
-            fputc(*at, source);
+            (void)fwrite(text, 1, bytes, source);
         }
     }
     fputc('\'', source);
-    free(world);
 }
 
 /* What runs the program, as Python; to be freed. NULL: no memory. */

@@ -91,8 +91,7 @@ bool run_linux_is_program(const char *file)
 /* A first line that names a place of its own, as that of a venv, is meant as it is. */
 bool run_linux_is_python(const char *file)
 {
-    static const char *const usual[] = {"#!/usr/bin/env python", "#!/usr/bin/python"};
-    char begin[32] = "";
+    char begin[256] = "", program[64] = "", argument[64] = "";
     int descriptor = open(file, O_RDONLY | O_CLOEXEC);
     ssize_t got = descriptor < 0 ? 0 : read(descriptor, begin, sizeof begin - 1);
     const char *end = strrchr(file, '.');
@@ -102,8 +101,11 @@ bool run_linux_is_python(const char *file)
     if (got < 2 || strncmp(begin, "#!", 2) != 0) {
         return end != NULL && strcmp(end, ".py") == 0;
     }
-    return strncmp(begin, usual[0], strlen(usual[0])) == 0 ||
-           strncmp(begin, usual[1], strlen(usual[1])) == 0;
+    begin[strcspn(begin, "\n")] = 0;
+    (void)sscanf(begin, "#!%63s%63s", program, argument);
+    return strcmp(program, "/usr/bin/env") == 0
+               ? strncmp(argument, "python", strlen("python")) == 0
+               : strncmp(program, "/usr/bin/python", strlen("/usr/bin/python")) == 0;
 }
 
 int run_linux_execute(const struct run_linux *program)

@@ -8,6 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/state/placement.h"
 
 enum { NO_TOOL = 90, NO_SOURCE = 91, NO_PACKAGE = 92 };
@@ -64,6 +66,10 @@ const char *debian_write(const struct arguments *arguments, struct stretch *tar)
             execv("/bin/sh", (char *const *)words);
         }
         _exit(NO_TOOL);
+    }
+    for (const uint64_t began_ms = clock_ms(); progress_await(maker);) {
+        progress("  downloading and installing packages: %u s",
+                 (unsigned)((clock_ms() - began_ms) / 1000));
     }
     if (maker < 0 || waitpid(maker, &status, 0) != maker) {
         return fault("no process can make it: %s", strerror(errno));

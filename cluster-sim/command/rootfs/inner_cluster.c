@@ -3,11 +3,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,21 +19,14 @@
 static void follow_start(pid_t pid)
 {
     char line[256];
-    const int ended = (int)syscall(SYS_pidfd_open, pid, 0);
-    if (ended < 0) {
-        return;
-    }
-    while (!descriptor_wait(ended, POLLIN, clock_ms() + COMMAND_PROGRESS_MS / 10)) {
+    while (progress_await(pid)) {
         if (interrupt_waits()) {
             (void)kill(pid, SIGINT);
-            break;
+            return;
         }
-        if (progress_is_due()) {
-            file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
-            progress("  on a temporary node: %s", line + strspn(line, " "));
-        }
+        file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
+        progress("  on a temporary node: %s", line + strspn(line, " "));
     }
-    close(ended);
 }
 
 /* `option` NULL: there is none, nor a `value`. */

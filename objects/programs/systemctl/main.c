@@ -287,8 +287,16 @@ static void take_option(int letter, const char *typed)
     }
 }
 
+/* systemd forgets a unit that is inactive, unless another one wants it. */
+static bool is_in_memory(const char *name)
+{
+    const struct unit unit = unit_read(name);
+    const struct record record = record_read(name);
+    return record.keeper != 0 || record.failed || strcmp(links_state(&unit), "enabled") == 0;
+}
+
 /* Each pattern becomes the services that match it, of those that were started. */
-static struct list expand_patterns(const struct list *typed)
+static struct list expand_patterns(const struct list *typed, bool with_forgotten)
 {
     struct list names = {0};
     for (size_t i = 0; i < typed->count; i++) {
@@ -297,7 +305,8 @@ static struct list expand_patterns(const struct list *typed)
         if (!is_pattern)
             list_add(&names, typed->items[i]);
         for (size_t at = 0; at < started.count; at++) {
-            if (fnmatch(typed->items[i], started.items[at], FNM_NOESCAPE) == 0)
+            if (fnmatch(typed->items[i], started.items[at], FNM_NOESCAPE) == 0 &&
+                (with_forgotten || is_in_memory(started.items[at])))
                 list_add(&names, started.items[at]);
         }
     }
@@ -307,7 +316,8 @@ static struct list expand_patterns(const struct list *typed)
 static int obey_for_each(const struct verb *verb)
 {
     const bool takes_patterns = (verb->traits & LINKS) == 0 && verb->each != tell_is_enabled;
-    const struct list names = takes_patterns ? expand_patterns(&asked.units) : asked.units;
+    const struct list names =
+        takes_patterns ? expand_patterns(&asked.units, verb->each == print_log) : asked.units;
     int result = 0;
     bool any_succeeded = false;
     for (size_t i = 0; i < names.count; i++) {

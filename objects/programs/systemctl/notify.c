@@ -38,10 +38,11 @@ int notify_open(const char *name)
 bool notify_receive(int listener, struct notice *notice)
 {
     char text[NOTICE_BYTES_MAX + 1] = "";
-    struct {
+    struct ucred sender;
+    union {
         struct cmsghdr header;
-        struct ucred sender;
-    } control = {0}; /* has no room for file descriptors, so those are closed */
+        char room[CMSG_SPACE(sizeof sender)]; /* none for file descriptors, so those are closed */
+    } control = {0};
     struct msghdr message = {.msg_iov = &(struct iovec){text, NOTICE_BYTES_MAX},
                              .msg_iovlen = 1,
                              .msg_control = &control,
@@ -49,7 +50,8 @@ bool notify_receive(int listener, struct notice *notice)
     if (recvmsg(listener, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC) < 0 ||
         control.header.cmsg_type != SCM_CREDENTIALS)
         return false;
-    *notice = (struct notice){.sender = control.sender.pid, .user = control.sender.uid};
+    memcpy(&sender, control.room + CMSG_LEN(0), sizeof sender);
+    *notice = (struct notice){.sender = sender.pid, .user = sender.uid};
     for (char *rest = text; rest != NULL;) {
         const char *line = strsep(&rest, "\n");
         if (strcmp(line, "READY=1") == 0)

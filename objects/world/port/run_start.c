@@ -200,6 +200,25 @@ static const char *sentence_of(int64_t error)
     }
 }
 
+/* Name the missing interpreter of a script. False: the program is no script. */
+static bool explain_script(struct node *folder, const struct wish *wish, char *reason,
+                           size_t reason_bytes)
+{
+    char path[PATH_BYTES_MAX], line[128] = "";
+    const struct node *node = find_on_path(folder, wish, path) ? find(folder, path) : NULL;
+    if (node == NULL || !S_ISREG(node->mode) || node_read(node, 0, line, sizeof line - 1) < 2 ||
+        strncmp(line, "#!", 2) != 0)
+        return false;
+    const char *name = line + 2 + strspn(line + 2, " \t");
+    const int bytes = (int)strcspn(name, " \t\r\n");
+    (void)snprintf(reason, reason_bytes, "%.100s cannot be run: its interpreter %.*s %s\n",
+                   wish->program, bytes, name,
+                   name[bytes] == '\r'
+                       ? "is followed by a carriage return; save it with LF line ends, not CRLF"
+                       : "is not in this world's system, or lacks its loader");
+    return true;
+}
+
 /* False: there is no memory. */
 static bool give_files(struct process *process, struct file *const files[3])
 {
@@ -286,13 +305,15 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
     }
     warn_of_environment(fault, reason, reason_bytes);
     if (error != 0) {
+        const bool is_explained = error == -ENOENT && process != NULL &&
+                                  explain_script(process->folder.node, &wish, reason, reason_bytes);
         if (process != NULL)
             process_drop(process);
         process = NULL;
         if (*status == NOT_FOUND)
             (void)snprintf(reason, reason_bytes,
                            "%.200s: this world's system has no such program\n", name);
-        else
+        else if (!is_explained)
             (void)snprintf(reason, reason_bytes, "%.200s cannot be run: %s\n", name,
                            sentence_of(error));
     }

@@ -10,7 +10,8 @@ import subprocess
 import tarfile
 import urllib.request
 
-from container_images import builds, configuration, digest, docker, link, member, oci, other_name, tar
+from container_images import (builds, configuration, digest, docker, link, member, oci, other_name,
+                              tar)
 from lab import (FAILED, NOT_FOUND, OK, ROOT, UNBORN, USAGE, Cluster, TestCase, eidolon,
                  wait_until)
 
