@@ -3,6 +3,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/text.h"
@@ -86,7 +87,14 @@ static int64_t fill_file_count(struct text *text, const struct node *node)
     return 0;
 }
 
-enum { TABLE, SETTING, FILE_COUNT, LOCKS, CORE_PATTERN, CORE_USES_PID };
+static int64_t fill_cgroups(struct text *text, const struct node *node)
+{
+    (void)node;
+    cgroupfs_add_summary(text);
+    return 0;
+}
+
+enum { TABLE, SETTING, FILE_COUNT, LOCKS, CORE_PATTERN, CORE_USES_PID, CGROUPS };
 
 const struct proc_file proc_sysctl_files[] = {
     [TABLE] = {.mode = S_IFREG | 0444, .fill = fill_constant},
@@ -98,7 +106,8 @@ const struct proc_file proc_sysctl_files[] = {
     [CORE_USES_PID] = {.mode = S_IFREG | 0644,
                        .fill = proc_fill_core_uses_pid,
                        .store = proc_store_core_uses_pid},
-    [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count}};
+    [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count},
+    [CGROUPS] = {.mode = S_IFREG | 0444, .fill = fill_cgroups}};
 
 void proc_add_sysctl(struct node *root)
 {
@@ -111,4 +120,5 @@ void proc_add_sysctl(struct node *root)
     proc_add_path(root, "locks", PROC_SYSCTL, LOCKS, 0);
     proc_add_path(root, "sys/kernel/core_pattern", PROC_SYSCTL, CORE_PATTERN, 0);
     proc_add_path(root, "sys/kernel/core_uses_pid", PROC_SYSCTL, CORE_USES_PID, 0);
+    proc_add_path(root, "cgroups", PROC_SYSCTL, CGROUPS, 0);
 }

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
@@ -240,13 +239,6 @@ static int64_t fill_birth(struct text *text, const struct node *node)
     return 0;
 }
 
-static int64_t fill_cgroups(struct text *text, const struct node *node)
-{
-    (void)node;
-    cgroupfs_add_summary(text);
-    return 0;
-}
-
 static int64_t fill_fixed(struct text *text, const struct node *node);
 
 /* --- All ---------------------------------------------------------------------------------------- */
@@ -260,8 +252,7 @@ enum {
     HOST = FIXED_END + 7,
     RANDOM = HOST + 2,
     KEYED = RANDOM + 2,
-    CGROUPS = KEYED + 3,
-    END
+    END = KEYED + 3
 };
 
 const struct proc_file proc_system_files[] = {
@@ -284,8 +275,7 @@ const struct proc_file proc_system_files[] = {
     {"boot_id", S_IFREG | 0444, .fill = fill_birth},
     [KEYED] = {"shm", S_IFREG | 0444, .fill_part = proc_fill_segments},
     {"sem", S_IFREG | 0444, .fill_part = proc_fill_semaphores},
-    {"msg", S_IFREG | 0444, .fill_part = proc_fill_queues},
-    [CGROUPS] = {"cgroups", S_IFREG | 0444, .fill = fill_cgroups}};
+    {"msg", S_IFREG | 0444, .fill_part = proc_fill_queues}};
 
 _Static_assert(sizeof proc_system_files / sizeof *proc_system_files == END, "each has its place");
 
@@ -360,9 +350,8 @@ static void add_to(const char *path, unsigned first, unsigned end)
 void proc_add_system(struct node *folder)
 {
     proc_add_files(folder, PROC_SYSTEM, COMMAND, HOST, 0, 0);
-    proc_add_files(folder, PROC_SYSTEM, CGROUPS, END, 0, 0);
     add_settings();
-    add_to("/proc/sysvipc", KEYED, CGROUPS);
+    add_to("/proc/sysvipc", KEYED, END);
     add_to("/proc/sys/kernel", HOST, RANDOM);
     add_to("/proc/sys/kernel/random", RANDOM, KEYED);
     (void)tree_make("/proc/mounts", S_IFLNK | 0777, "self/mounts", strlen("self/mounts"));
