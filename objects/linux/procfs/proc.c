@@ -533,6 +533,7 @@ void generated_nodes_update(void)
 {
     proc_add_sysctl(volume_of_type(VOLUME_PROC)->root);
     sysfs_add(volume_of_type(VOLUME_SYSTEM)->root);
+    (void)proc_make_path(volume_of_type(VOLUME_SYSTEM)->root, "fs/cgroup", S_IFDIR | 0555);
     struct node *kmsg =
         proc_make_path(volume_of_type(VOLUME_DEVICES)->root, "kmsg", file_kmsg.mode);
     if (kmsg != NULL && kmsg->device == NULL) {
