@@ -12,6 +12,7 @@ import system_files
 from linux_world import LinuxWorld
 
 TOOLS = "mount umount findmnt mountpoint df cp ls tar stat install mkdir ipcmk ipcs grep".split()
+TOOLS += ["unshare", "nsenter", "lsns"]
 LIST = "system.posix_acl_access"
 # The owner and user 7 may write, the group may read.
 RIGHTS = struct.pack("<I" + "HHi" * 5, 2, 1, 6, -1, 2, 6, 7, 4, 4, -1, 16, 6, -1, 32, 0, -1)
@@ -48,6 +49,14 @@ class Tools(unittest.TestCase):
             "Filesystem 1K-blocks Used Mounted on", "small 2048 0 /a", "1K-blocks", "3072",
             "umount: /b: target is busy.", "/a is not a mountpoint",
             "/", "/proc", "/sys", "/dev", "/dev/pts", "/dev/shm", "/dev/mqueue", "/sys/fs/cgroup"])
+
+    def test_namespaces_are_made_listed_and_entered(self):
+        said = self.run_script("""
+            unshare -muiC lsns -nro TYPE
+            unshare -m /bin/sh -c "mount -t tmpfs own /tmp; nsenter -a -t $$ mountpoint /tmp"
+            """)
+        self.assertEqual(said.pop(), "/tmp is not a mountpoint")
+        self.assertCountEqual(said, ["net", "pid", "user"] + 2 * ["mnt", "uts", "ipc", "cgroup"])
 
     def test_holes_attributes_and_lists_of_rights_outlive_copies(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -24,12 +24,13 @@
 static const struct {
     const char *name;
     uint32_t flag, first_number;
-} kinds[NAMESPACE_KINDS] = {[NAMESPACE_MOUNT] = {"mnt", CLONE_NEWNS, 4026531841},
-                            [NAMESPACE_UTS] = {"uts", CLONE_NEWUTS, 4026531838},
-                            [NAMESPACE_IPC] = {"ipc", CLONE_NEWIPC, 4026531839},
-                            [NAMESPACE_CGROUP] = {"cgroup", CLONE_NEWCGROUP, 4026531835},
-                            [NAMESPACE_PID] = {"pid", CLONE_NEWPID, 4026531836},
-                            [NAMESPACE_NETWORK] = {"net", CLONE_NEWNET, 4026531840}};
+} kinds[] = {[NAMESPACE_MOUNT] = {"mnt", CLONE_NEWNS, 4026531841},
+             [NAMESPACE_UTS] = {"uts", CLONE_NEWUTS, 4026531838},
+             [NAMESPACE_IPC] = {"ipc", CLONE_NEWIPC, 4026531839},
+             [NAMESPACE_CGROUP] = {"cgroup", CLONE_NEWCGROUP, 4026531835},
+             [NAMESPACE_PID] = {"pid", CLONE_NEWPID, 4026531836},
+             [NAMESPACE_NETWORK] = {"net", CLONE_NEWNET, 4026531840},
+             [NAMESPACE_USER] = {"user", CLONE_NEWUSER, 4026531837}};
 
 STATE_VARIABLE(struct node[CONTEXT_NAMESPACES], first_namespaces);
 STATE_VARIABLE(uint32_t, namespace_count);
@@ -93,6 +94,11 @@ static void describe(struct node *node, unsigned kind, uint64_t number)
     node->device = &namespace_kind;
     node->item = (int)kind;
     node->number = number;
+}
+
+void namespace_describe_user(struct node *node)
+{
+    describe(node, NAMESPACE_USER, kinds[NAMESPACE_USER].first_number);
 }
 
 static struct node *node_of(const struct process *process, unsigned kind)

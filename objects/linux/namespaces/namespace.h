@@ -13,7 +13,7 @@ struct context;
 struct node;
 struct process;
 
-/* Of PID and network namespaces there is only the first. */
+/* Of PID, network and user namespaces there is only the first. */
 enum namespace_kind {
     NAMESPACE_MOUNT,
     NAMESPACE_UTS,
@@ -21,9 +21,10 @@ enum namespace_kind {
     NAMESPACE_CGROUP,
     NAMESPACE_PID,
     NAMESPACE_NETWORK,
+    NAMESPACE_USER,
 };
 
-#define NAMESPACE_KINDS (NAMESPACE_NETWORK + 1)
+#define NAMESPACE_KINDS NAMESPACE_USER /* that a task can enter */
 #define NAMESPACES_PRESENT (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP)
 
 /* What the process's namespace contains: a struct mount_namespace, uts_namespace, ipc_namespace or
@@ -31,8 +32,10 @@ enum namespace_kind {
 void *namespace_of(const struct process *process, enum namespace_kind kind);
 /* Likewise, of the caller. */
 void *namespace_current(enum namespace_kind kind);
-/* By its name in /proc/PID/ns. NULL: there is no such kind. */
+/* By its name in /proc/PID/ns. NULL: it is the user namespace. */
 struct node *namespace_node(const struct process *process, const char *name);
+/* Makes a node that is never released the file of the user namespace. */
+void namespace_describe_user(struct node *node);
 
 /* Whether the caller may make the namespaces that CLONE_NEW... in `flags` name: 0 or -EPERM. Absent
  * kinds are refused as in a container, where service managers warn and go on. */

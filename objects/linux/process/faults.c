@@ -175,7 +175,7 @@ void entry_on_fault(struct registers *registers)
     struct task *task = task_current();
     struct process *process = task->process;
     task->registers = registers;
-    if (!old_call(registers, &fault)) {
+    if (!task_is_ending(task) && !old_call(registers, &fault)) { /* the OOM killer may end it */
         task->fault = fault;
         const struct signal_info info = fault_info(&fault, registers);
         bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&

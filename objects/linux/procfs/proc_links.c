@@ -122,16 +122,16 @@ struct spot proc_target_root(const struct node *link)
 
 /* --- Namespaces ------------------------------------------------------------------------------- */
 
-#define USER_NAMESPACE_NUMBER 4026531837u /* as Linux numbers its first one */
-
 int64_t proc_fill_name_space(struct text *text, const struct node *link)
 {
     const struct process *process = proc_process(link);
     const char *name = proc_file_of(link)->name;
     if (process == NULL || process->ended)
         return process == NULL ? -ESRCH : -ENOENT;
-    const struct node *node = namespace_node(process, name);
-    text_add(text, "%s:[%lu]", name, node != NULL ? node->number : USER_NAMESPACE_NUMBER);
+    const struct node *node = proc_target_name_space(link).node;
+    if (node == NULL)
+        return -ENOMEM;
+    text_add(text, "%s:[%lu]", name, node->number);
     return 0;
 }
 
@@ -146,10 +146,9 @@ struct spot proc_target_name_space(const struct node *link)
         if (node != NULL)
             return (struct spot){NULL, node};
     }
-    if (all == NULL && (all = node_new(S_IFREG | 0444)) != NULL) {
+    if (all == NULL && (all = node_new(S_IFREG | 0444)) != NULL)
         all->opened++;
-        all->user = all->group = 0;
-        all->number = USER_NAMESPACE_NUMBER;
-    }
+    if (all != NULL && all->device == NULL)
+        namespace_describe_user(all);
     return (struct spot){NULL, all};
 }

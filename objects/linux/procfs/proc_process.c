@@ -387,7 +387,8 @@ static int64_t fill_limits(struct text *text, const struct node *node)
             else
                 text_add(text, "%-21lu", process->limits[i][j]);
         }
-        text_add(text, "%-10s\n", names[i][1]);
+        /* pam_limits knows a line without a unit by its length. */
+        text_add(text, "%-*s\n", *names[i][1] == 0 ? 0 : 10, names[i][1]);
     }
     return 0;
 }

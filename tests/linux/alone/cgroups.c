@@ -3,6 +3,7 @@
 #include <linux/sched.h>
 #include <poll.h>
 #include <sched.h>
+#include <sys/klog.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/syscall.h>
@@ -181,6 +182,9 @@ static void memory_limit(void)
     small = start("a/b", 0, 0);
     REQUIRE(put("a/memory.oom.group", "1") == 0 && was_killed(start("a", 8 * MIB, MAP_PRIVATE)));
     REQUIRE(was_killed(small) && says("a/memory.current", "0\n") && waitpid(-1, 0, WNOHANG) == 0);
+    static char log[8192];
+    REQUIRE(klogctl(3, log, sizeof log - 1) > 0 && strstr(log, "Memory cgroup out of") != NULL);
+    REQUIRE(strstr(log, "segfault") == NULL);
 }
 
 static void write_file(const char *path, long bytes)
