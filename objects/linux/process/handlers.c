@@ -229,6 +229,21 @@ static uint64_t place_frame(const struct registers *registers, const struct sign
     return (changes || was_on) && (frame >= top || frame < other->base) ? 0 : frame;
 }
 
+/* Runtimes that read or change the AVX state in a frame find it by these words (struct
+ * _fpx_sw_bytes). Returns the size with them. */
+static size_t mark_xstate(uint8_t *fpu)
+{
+    enum { SW_BYTES = 464, FP_XSTATE_MAGIC1 = 0x46505853, FP_XSTATE_MAGIC2 = 0x46505845 };
+    if (entry_xsave == 0)
+        return fpu_bytes();
+    const uint32_t bytes = fpu_bytes() < FPU_BYTES_SAVED ? (uint32_t)fpu_bytes() : FPU_BYTES_SAVED;
+    const uint32_t last = FP_XSTATE_MAGIC2, marked_bytes = bytes + (uint32_t)sizeof last;
+    const uint32_t words[] = {FP_XSTATE_MAGIC1, marked_bytes, (uint32_t)fpu_parts(), 0, bytes};
+    memcpy(fpu + SW_BYTES, words, sizeof words);
+    memcpy(fpu + bytes, &last, sizeof last);
+    return marked_bytes;
+}
+
 bool handler_call(struct registers *registers, const struct signal_info *info)
 {
     struct task *task = task_current();
@@ -244,9 +259,10 @@ bool handler_call(struct registers *registers, const struct signal_info *info)
                                      task->keeps_blocked ? task->kept_blocked : task->blocked,
                                  .info = *info};
     frame.machine.fpu = fpu != NULL ? kept : 0;
+    frame.context_flags = fpu != NULL && entry_xsave != 0; /* UC_FP_XSTATE */
     frame.machine.old_mask = frame.blocked;
     frame.stack.flags |= frame.stack.bytes == 0 ? SS_DISABLE : 0;
-    if (at == 0 || (fpu != NULL && !program_give(kept, fpu, fpu_bytes())) ||
+    if (at == 0 || (fpu != NULL && !program_give(kept, fpu, mark_xstate(fpu))) ||
         !program_give(at, &frame, sizeof frame))
         return false;
     if (((uint32_t)task->alternate.flags & SS_AUTODISARM) != 0)
