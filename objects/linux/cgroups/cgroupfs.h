@@ -15,7 +15,7 @@ struct cgroup *cgroupfs_group(const struct node *node);
 /* mkdir(2) and rmdir(2) in the directory of a group. 0, or a negative error number. */
 int64_t cgroupfs_mkdir(const struct place *place, uint32_t mode);
 int64_t cgroupfs_rmdir(const struct place *place);
-/* Moves all processes to the root group and removes all others. */
+/* For the fuzzer: moves all processes to the root group and removes all others. */
 void cgroupfs_reset(void);
 
 /* Whether `who` may move a process between these groups: 0, -EACCES, or -EBUSY: `to` has handed

@@ -52,14 +52,6 @@ void ipc_namespace_free(struct ipc_namespace *namespace)
     free(namespace);
 }
 
-void ipc_namespace_clear_first(void)
-{
-    struct node *queues = volume_of_type(VOLUME_QUEUES)->root;
-    remove_keyed(0);
-    while (queues->first != NULL)
-        folder_remove(queues, queues->first->name);
-}
-
 uint32_t ipc_namespace_number(void)
 {
     const struct ipc_namespace *namespace = namespace_current(NAMESPACE_IPC);

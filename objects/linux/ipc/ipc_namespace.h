@@ -14,8 +14,6 @@ struct volume;
 struct ipc_namespace *ipc_namespace_new(void);
 /* With all its objects. */
 void ipc_namespace_free(struct ipc_namespace *namespace);
-/* Removes all objects of the first namespace. */
-void ipc_namespace_clear_first(void);
 
 /* Of the caller's namespace: its number, 0 for the first; its POSIX message queues. */
 uint32_t ipc_namespace_number(void);

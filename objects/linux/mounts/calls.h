@@ -10,7 +10,7 @@ int64_t linux_mount(uint64_t source, uint64_t target, uint64_t type, uint64_t fl
                     uint64_t options);
 int64_t linux_umount2(uint64_t target, int flags);
 int64_t linux_pivot_root(uint64_t new_path, uint64_t old_path);
-/* Of the first namespace only the root stays, private and writable. */
+/* For the fuzzer: of the first namespace only the root stays, private and writable. */
 void mounts_remove_all(void);
 /* /proc, /sys, /dev and what is below it, unless they are there. */
 void mounts_add_usual(void);

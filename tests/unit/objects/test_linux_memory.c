@@ -64,6 +64,17 @@ void memcg_uncharge(uint64_t frame)
     (void)frame;
 }
 
+void usage_note_fault(void)
+{
+}
+
+bool stack_may_grow(const struct space *space, const struct region *stack,
+                    const struct region *below, uint64_t page)
+{
+    (void)space, (void)stack, (void)below, (void)page;
+    return false;
+}
+
 bool oom_kill_one(const struct space *wanting, bool for_file)
 {
     (void)wanting, (void)for_file;
