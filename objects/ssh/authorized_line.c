@@ -1,6 +1,7 @@
 #include "objects/ssh/authorized_line.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <sodium.h>
@@ -93,12 +94,55 @@ static bool take_command(struct part *options, struct ssh_grant *grant)
     return true;
 }
 
-static bool take_option(struct part *options, struct ssh_grant *grant)
+/* In the form that struct ssh_grant has them. */
+struct permits {
+    char text[SSH_COMMAND_BYTES_MAX];
+    size_t bytes;
+};
+
+static bool is_port(const char *text)
 {
+    size_t digits = strspn(text, "0123456789");
+    return digits > 0 && text[digits] == 0 && text[0] != '0' &&
+           (digits < 5 || (digits == 5 && strcmp(text, "65535") <= 0));
+}
+
+/* HOST:PORT up to the quote that ends it; to listen, PORT alone will do. */
+static bool take_permit(struct part *options, char kind, struct permits *permits)
+{
+    char value[sizeof permits->text] = "";
+    for (size_t bytes = 0; !skip(options, "\""); bytes++, options->bytes--) {
+        if (options->bytes == 0 || *options->at == 0 || bytes == sizeof value - 1)
+            return false;
+        value[bytes] = *options->at++;
+    }
+    char *colon = strrchr(value, ':');
+    const char *host = colon == NULL ? "*" : value, *port = colon == NULL ? value : colon + 1;
+    if (colon != NULL) {
+        bool has_brackets = value[0] == '[' && colon[-1] == ']';
+        host += has_brackets;
+        *(colon - has_brackets) = 0;
+    }
+    if ((colon == NULL && kind != SSH_PERMIT_LISTEN) ||
+        (strcmp(host, "*") != 0 && host[strcspn(host, "*?[]\\")] != 0) ||
+        (strcmp(port, "*") != 0 && !is_port(port)))
+        return false;
+    size_t room = sizeof permits->text - permits->bytes;
+    int bytes = snprintf(permits->text + permits->bytes, room, "%c%s:%s", kind, host, port);
+    permits->bytes += (size_t)bytes + 1;
+    return (size_t)bytes < room;
+}
+
+static bool take_option(struct part *options, struct ssh_grant *grant, struct permits *permits)
+{
+    if (skip(options, "permitopen=\""))
+        return take_permit(options, SSH_PERMIT_OPEN, permits);
+    if (skip(options, "permitlisten=\""))
+        return take_permit(options, SSH_PERMIT_LISTEN, permits);
     if (skip(options, "command=\""))
         return take_command(options, grant);
     if (skip(options, "restrict")) {
-        grant->no_terminal = grant->no_ways = true;
+        grant->no_terminal = grant->no_ways = grant->no_agent = true;
         return true;
     }
     bool forbids = skip(options, "no-");
@@ -106,19 +150,25 @@ static bool take_option(struct part *options, struct ssh_grant *grant)
         grant->no_terminal = forbids;
     else if (skip(options, "port-forwarding"))
         grant->no_ways = forbids;
+    else if (skip(options, "agent-forwarding"))
+        grant->no_agent = forbids;
     else /* nobody gets these */
-        return skip(options, "agent-forwarding") || skip(options, "x11-forwarding") ||
-               skip(options, "user-rc");
+        return skip(options, "x11-forwarding") || skip(options, "user-rc");
     return true;
 }
 
 static bool take_options(struct part options, struct ssh_grant *grant)
 {
+    struct permits permits = {.bytes = 0};
     do {
-        if (!take_option(&options, grant))
+        if (!take_option(&options, grant, &permits))
             return false;
     } while (skip(&options, ","));
-    return options.bytes == 0;
+    size_t used = strlen(grant->command) + 1;
+    if (options.bytes != 0 || permits.bytes > sizeof grant->command - used)
+        return false;
+    memcpy(grant->command + used, permits.text, permits.bytes);
+    return true;
 }
 
 /* --- Lines ------------------------------------------------------------------------------------ */
@@ -155,8 +205,9 @@ enum status authorized_line_parse_options(const char *line, size_t bytes, uint8_
         return STATUS_UNSUPPORTED;
     }
     if (options.bytes > 0 && !take_options(options, grant)) {
-        *why = "it has an option that is not enforced here, or a command that is too long; these "
-               "are: command, restrict, pty, port-forwarding, no-...";
+        *why = "it has an option that is not enforced here, malformed or too long; these are: "
+               "command, restrict, pty, port-forwarding, agent-forwarding, permitopen, "
+               "permitlisten, no-...";
         return STATUS_UNSUPPORTED;
     }
     return STATUS_OK;

@@ -19,7 +19,8 @@ struct ssh_grant;
  * UNSUPPORTED: it has options, or a key for which no signatures are checked. The key is there too, as
  * far as it could be found (*key_bytes 0: it could not); INVALID: no key.
  * With a `grant`, which is zeros, options that can be enforced are taken into it: `command`,
- * `restrict`, `pty`, `port-forwarding`, and those that forbid something. Others are UNSUPPORTED. */
+ * `restrict`, `pty`, `port-forwarding`, `agent-forwarding`, `permitopen`, `permitlisten`, and those
+ * that forbid something. Others are UNSUPPORTED. */
 MUST_CHECK enum status authorized_line_parse_options(const char *line, size_t bytes, uint8_t *key,
                                                      size_t *key_bytes, struct ssh_grant *grant,
                                                      const char **why);

@@ -4,6 +4,7 @@
  *   key_exchange.c  which keys packets have
  *   login.c         who the client is
  *   ssh_channels.c  what it is there for
+ *   forwarding.c    remote forwards, and which forwards its key permits
  *   settings.c      what it says of a channel before that: terminal and environment */
 #ifndef OBJECTS_SSH_ENGINE_H
 #define OBJECTS_SSH_ENGINE_H
@@ -35,6 +36,7 @@ enum message {
     MESSAGE_LOGIN_BANNER = 53,
     MESSAGE_LOGIN_KEY_OK = 60,
     MESSAGE_GLOBAL_REQUEST = 80,
+    MESSAGE_REQUEST_SUCCESS = 81,
     MESSAGE_REQUEST_FAILURE = 82,
     MESSAGE_CHANNEL_OPEN = 90,
     MESSAGE_CHANNEL_OPENED = 91,
@@ -82,6 +84,8 @@ struct ssh_channel {
     bool has_status;
     bool refuses;    /* the reason is to be told; it stands in `input`, which takes no more */
     char signal[16]; /* that is told in place of the status; empty: none */
+    bool offered;    /* we opened it: while `opening`, the client has not answered */
+    bool has_agent;
     uint64_t wanted; /* the round in which it found no room; 0: it has had some since */
     uint64_t served; /* when it last wrote */
     unsigned columns, rows, port, status;
@@ -115,6 +119,7 @@ struct ssh {
 
     bool greeted, login_begun, logged_in, told_how;
     unsigned tries;
+    bool may_forward_agent; /* false, too, if older code has read the key's options */
     struct ssh_channel *channels[SSH_CHANNELS_MAX];
     uint64_t turns;  /* counts what channels wrote */
     uint64_t rounds; /* counts when output left */
@@ -170,7 +175,6 @@ void login_take_request(struct ssh *ssh, struct wire_text payload);
 
 /* --- ssh_channels.c --------------------------------------------------------------------------- */
 
-void channels_take_global(struct ssh *ssh, struct wire_reader *reader);
 void channels_take_open(struct ssh *ssh, struct wire_reader *reader);
 void channels_take_message(struct ssh *ssh, enum message message, struct wire_reader *reader);
 /* Say what is due and has room: windows, ends. */
@@ -178,6 +182,13 @@ void channels_tend(struct ssh *ssh);
 /* Output is taken again. */
 void channels_tell_writable(struct ssh *ssh);
 void channels_forget(struct ssh *ssh);
+
+/* --- forwarding.c ----------------------------------------------------------------------------- */
+
+void forwarding_take_global(struct ssh *ssh, struct wire_reader *reader);
+/* `kind`: SSH_PERMIT_OPEN or SSH_PERMIT_LISTEN. */
+bool forwarding_is_permitted(const struct ssh_grant *grant, char kind, struct wire_text host,
+                             uint32_t port);
 
 /* --- settings.c: each takes the rest of a request; false: it is refused ----------------------- */
 

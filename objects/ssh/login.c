@@ -92,6 +92,7 @@ static void take_key(struct ssh *ssh, struct wire_text request, struct wire_text
     } else if (may_enter && is_signed(ssh, request, algorithm, key, reader)) {
         memcpy(ssh->login, name, sizeof name);
         ssh->grant = grant;
+        ssh->may_forward_agent = !grant.no_agent;
         ssh->logged_in = true;
         (void)message_begin(ssh, MESSAGE_LOGIN_SUCCESS);
         message_end(ssh);

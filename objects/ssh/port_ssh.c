@@ -53,6 +53,7 @@ static const struct ssh_host host = {.shell = &way_shell,
                                      .command = &way_command,
                                      .files = &way_files,
                                      .way = &way_port,
+                                     .listeners = &way_listeners,
                                      .reserve = reserve,
                                      .release = ssh_memory_give,
                                      .due = note_due};

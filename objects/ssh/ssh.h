@@ -51,7 +51,28 @@ struct ssh_grant {
     bool no_terminal, no_ways;
     bool no_world_port; /* no way leads to WORLD_PORT and WEB_PORT, where everybody is root */
     bool has_command;   /* which runs in place of whatever the client asks for */
+    /* Behind the command's zero stand the key's permits, up to an empty one or the end. Each is its
+     * kind, HOST:PORT and a zero; either part may be `*`. If there are any of a kind, one must match. */
     char command[SSH_COMMAND_BYTES_MAX + 1];
+    bool no_agent;
+};
+
+#define SSH_PERMIT_OPEN 'o'
+#define SSH_PERMIT_LISTEN 'l'
+
+struct ssh_address {
+    char host[256];
+    uint16_t port;
+};
+
+/* Who listens for a client's remote forwards. */
+struct ssh_listening {
+    /* A port of 0 becomes the chosen one. Returns why not, as a short sentence; NULL: it listens. */
+    const char *(*listen)(struct ssh *ssh, struct ssh_address *address);
+    /* False: there is no such forward. */
+    bool (*cancel)(struct ssh *ssh, const struct ssh_address *address);
+    /* The client has gone. */
+    void (*forget)(struct ssh *ssh);
 };
 
 /* What the engine asks for. `owner` is that of ssh_begin. */
@@ -64,6 +85,7 @@ struct ssh_host {
     void (*release)(void *memory);
     /* There is output, or it is over. Only to be noted. */
     void (*due)(void *owner);
+    const struct ssh_listening *listeners; /* NULL: there are no remote forwards */
 };
 
 /* --- For who carries the bytes ---------------------------------------------------------------- */
@@ -98,6 +120,18 @@ void ssh_forget(struct ssh *ssh);
 
 /* --- For services ----------------------------------------------------------------------------- */
 
+/* The user who has logged in. NULL: the name is a session's. */
+const char *ssh_user(const struct ssh *ssh);
+
+/* Open a channel to the client, for a connection from `origin` to its remote forward `bound`, or to
+ * its agent if `bound` is NULL. The service's `begin` is not called: `writable` follows if the client
+ * accepts, else `gone`. NULL: there is no room now. No other client has to go for it. */
+struct ssh_channel *ssh_channel_offer(struct ssh *ssh, const struct ssh_service *service,
+                                      const struct ssh_address *bound,
+                                      const struct ssh_address *origin);
+/* The channel's connection, if the client forwards its agent for this channel; else NULL. */
+struct ssh *ssh_channel_agent(const struct ssh_channel *channel);
+
 /* What the service keeps of a channel, zero when it begins; and back. */
 #define SSH_STATE_BYTES 256
 void *ssh_channel_state(struct ssh_channel *channel);
@@ -128,6 +162,7 @@ void ssh_channel_refuse(struct ssh_channel *channel, const char *reason);
 /* Copy input that was not taken yet, from the `from`th byte on; returns how much of `bytes` there
  * is. */
 size_t ssh_channel_peek(const struct ssh_channel *channel, size_t from, void *buffer, size_t bytes);
+size_t ssh_channel_unread(const struct ssh_channel *channel);
 /* The first `bytes` are done with: the client may send so much more. */
 void ssh_channel_take(struct ssh_channel *channel, size_t bytes);
 /* No more input comes. */

@@ -35,9 +35,9 @@ static void confirm_open(struct ssh_channel *channel)
     message_end(channel->ssh);
 }
 
-static struct ssh_channel *new_channel(struct ssh *ssh)
+/* With the first free number from `number` on. */
+static struct ssh_channel *new_channel(struct ssh *ssh, unsigned number)
 {
-    unsigned number = 0;
     while (number < SSH_CHANNELS_MAX && ssh->channels[number] != NULL)
         number++;
     struct ssh_channel *channel =
@@ -79,12 +79,11 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
         refuse_open(ssh, peer, FAILURE_KIND, "there are no channels of this kind");
         return;
     }
-    bool is_owners = port == WORLD_PORT || port == WEB_PORT;
-    if (is_way && (ssh->grant.no_ways || (ssh->grant.no_world_port && is_owners))) {
+    if (is_way && !forwarding_is_permitted(&ssh->grant, SSH_PERMIT_OPEN, host, port)) {
         refuse_open(ssh, peer, FAILURE_PROHIBITED, "your key opens no way to this port");
         return;
     }
-    struct ssh_channel *channel = new_channel(ssh);
+    struct ssh_channel *channel = new_channel(ssh, 0);
     if (channel == NULL) {
         refuse_open(ssh, peer, FAILURE_SHORTAGE, "too many channels are open");
         return;
@@ -118,6 +117,49 @@ void ssh_channel_refuse(struct ssh_channel *channel, const char *reason)
         channel->refuses = true;
         ssh_channel_close(channel, REFUSED_STATUS);
     }
+}
+
+struct ssh_channel *ssh_channel_offer(struct ssh *ssh, const struct ssh_service *service,
+                                      const struct ssh_address *bound,
+                                      const struct ssh_address *origin)
+{
+    bool has_room = output_room(ssh) >= 2 * (sizeof *bound + SSH_PACKET_BYTES_MORE);
+    struct ssh_channel *channel = has_room ? new_channel(ssh, SSH_CHANNELS_SURE) : NULL;
+    if (channel == NULL)
+        return NULL;
+    channel->is_way = channel->opening = channel->started = channel->offered = true;
+    channel->service = service;
+    struct wire_writer *writer = message_begin(ssh, MESSAGE_CHANNEL_OPEN);
+    wire_put_word(writer, bound != NULL ? "forwarded-tcpip" : "auth-agent@openssh.com");
+    wire_put_number(writer, channel->number);
+    wire_put_number(writer, SSH_WINDOW_BYTES);
+    wire_put_number(writer, SSH_DATA_BYTES_MAX);
+    if (bound != NULL) {
+        wire_put_word(writer, bound->host);
+        wire_put_number(writer, bound->port);
+        wire_put_word(writer, origin->host);
+        wire_put_number(writer, origin->port);
+    }
+    message_end(ssh);
+    return channel;
+}
+
+static void take_answer(struct ssh_channel *channel, bool accepts, struct wire_reader *reader)
+{
+    if (!accepts) {
+        channel->service->gone(channel);
+        free_channel(channel);
+        return;
+    }
+    channel->peer = wire_take_number(reader);
+    channel->room = wire_take_number(reader);
+    channel->packet_bytes_max = wire_take_number(reader);
+    if (reader->bad) {
+        ssh_fail(channel->ssh, "the confirmation of a channel is malformed");
+        return;
+    }
+    channel->opening = false;
+    channel->service->writable(channel);
 }
 
 /* --- What the client asks of a channel -------------------------------------------------------- */
@@ -190,6 +232,9 @@ static void take_request(struct ssh_channel *channel, struct wire_reader *reader
         answer(channel, wants_answer, settings_take_terminal(channel, reader));
     } else if (wire_is(kind, "env") && !channel->started) {
         answer(channel, wants_answer, settings_take_variable(channel, reader));
+    } else if (wire_is(kind, "auth-agent-req@openssh.com") && !channel->started) {
+        channel->has_agent = channel->ssh->may_forward_agent;
+        answer(channel, wants_answer, channel->has_agent);
     } else if (wire_is(kind, "window-change")) {
         settings_take_size(channel, reader);
         if (service != NULL && service->resized != NULL)
@@ -239,6 +284,11 @@ size_t ssh_channel_peek(const struct ssh_channel *channel, size_t from, void *bu
     return bytes;
 }
 
+size_t ssh_channel_unread(const struct ssh_channel *channel)
+{
+    return channel->input_bytes;
+}
+
 void ssh_channel_take(struct ssh_channel *channel, size_t bytes)
 {
     channel->input_bytes -= bytes;
@@ -280,11 +330,15 @@ void channels_take_message(struct ssh *ssh, enum message message, struct wire_re
 {
     uint32_t number = wire_take_number(reader);
     struct ssh_channel *channel = number < SSH_CHANNELS_MAX ? ssh->channels[number] : NULL;
-    if (reader->bad || channel == NULL || channel->opening) {
+    bool is_answer = message == MESSAGE_CHANNEL_OPENED || message == MESSAGE_CHANNEL_OPEN_FAILURE;
+    if (reader->bad || channel == NULL || channel->opening != is_answer ||
+        (is_answer && !channel->offered)) {
         ssh_fail(ssh, "the client speaks of a channel that there is not");
         return;
     }
-    if (message == MESSAGE_CHANNEL_WINDOW) {
+    if (is_answer) {
+        take_answer(channel, message == MESSAGE_CHANNEL_OPENED, reader);
+    } else if (message == MESSAGE_CHANNEL_WINDOW) {
         take_window(channel, wire_take_number(reader));
     } else if (message == MESSAGE_CHANNEL_DATA) {
         take_data(channel, wire_take_text(reader));
@@ -299,16 +353,6 @@ void channels_take_message(struct ssh *ssh, enum message message, struct wire_re
     } else {
         ssh_fail(ssh, "a client has no errors to tell");
     }
-}
-
-void channels_take_global(struct ssh *ssh, struct wire_reader *reader)
-{
-    (void)wire_take_text(reader);
-    /* Among them the question whether we are there: any answer says so. */
-    if (!wire_take_flag(reader) || reader->bad)
-        return;
-    (void)message_begin(ssh, MESSAGE_REQUEST_FAILURE);
-    message_end(ssh);
 }
 
 /* --- Output ----------------------------------------------------------------------------------- */
@@ -521,6 +565,11 @@ const char *ssh_channel_login(const struct ssh_channel *channel)
 const struct ssh_grant *ssh_channel_grant(const struct ssh_channel *channel)
 {
     return &channel->ssh->grant;
+}
+
+struct ssh *ssh_channel_agent(const struct ssh_channel *channel)
+{
+    return channel->has_agent ? channel->ssh : NULL;
 }
 
 bool ssh_channel_terminal(const struct ssh_channel *channel, unsigned *columns, unsigned *rows)

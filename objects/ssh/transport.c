@@ -54,6 +54,8 @@ void ssh_forget(struct ssh *ssh)
 {
     ssh->over = true;
     channels_forget(ssh);
+    if (ssh->host->listeners != NULL)
+        ssh->host->listeners->forget(ssh);
     drop_long_input(ssh);
     sodium_memzero(ssh, sizeof *ssh);
 }
@@ -295,10 +297,10 @@ static void take_message(struct ssh *ssh, struct wire_text payload)
     } else if (!ssh->logged_in) {
         ssh_fail(ssh, "the client has not logged in");
     } else if (message == MESSAGE_GLOBAL_REQUEST) {
-        channels_take_global(ssh, &reader);
+        forwarding_take_global(ssh, &reader);
     } else if (message == MESSAGE_CHANNEL_OPEN) {
         channels_take_open(ssh, &reader);
-    } else if (message >= MESSAGE_CHANNEL_WINDOW && message <= MESSAGE_CHANNEL_REQUEST) {
+    } else if (message >= MESSAGE_CHANNEL_OPENED && message <= MESSAGE_CHANNEL_REQUEST) {
         channels_take_message(ssh, message, &reader);
     } else {
         wire_put_number(message_begin(ssh, MESSAGE_UNIMPLEMENTED), ssh->in.sequence - 1);

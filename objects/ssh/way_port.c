@@ -67,11 +67,6 @@ static void forget(struct way *way)
     stream_close(way->stream);
 }
 
-static void gone(struct ssh_channel *channel)
-{
-    forget(ssh_channel_state(channel));
-}
-
 /* --- Bytes ------------------------------------------------------------------------------------ */
 
 /* From the client to the port; true: something moved. */
@@ -151,6 +146,20 @@ void ways_poll(void)
             ssh_channel_close(channel, 0);
         }
     }
+}
+
+/* A client may close right behind its last bytes, which the stream must still take. */
+static void gone(struct ssh_channel *channel)
+{
+    struct way *way = ssh_channel_state(channel);
+    if (ssh_channel_unread(channel) > 0) {
+        (void)stream_set_option(way->stream, STREAM_MORE_ROOM, 2 * SSH_WINDOW_BYTES);
+        while (carry_in(way, channel)) {
+        }
+        (void)stream_set_option(way->stream, STREAM_RESET_AT_CLOSE,
+                                ssh_channel_unread(channel) > 0);
+    }
+    forget(way);
 }
 
 static void note(struct ssh_channel *channel)

@@ -30,6 +30,7 @@
 #include "objects/web/port_web.h"
 #include "objects/world/defects.h"
 #include "objects/world/health.h"
+#include "objects/world/login/ssh_listeners.h"
 #include "objects/world/port/renew.h"
 #include "objects/world/port/run.h"
 #include "objects/world/python/desktop.h"
@@ -76,7 +77,7 @@ static bool poll_is_due(void)
     return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() ||
            port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
            dues_poll_is_due() || desktop_poll_is_due() || renewal_poll_is_due() ||
-           dropping_is_due() || boot_poll_is_due();
+           dropping_is_due() || boot_poll_is_due() || ssh_listeners_poll_is_due();
 }
 
 static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
@@ -106,6 +107,7 @@ static uint64_t poll(uint64_t now_ns)
     uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();
     port_ssh_poll();
+    ssh_listeners_poll();
     python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);

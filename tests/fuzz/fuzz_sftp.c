@@ -1,5 +1,6 @@
 /* What a client of sftp sends to the server of files. Input: the size of the pieces in which it
- * comes, then the bytes.
+ * comes, then the bytes. A first byte of WITH_COMMAND is followed by a command line, which starts
+ * scp or sftp; only the sanitizers and the check of descriptors watch that.
  *
  * This file is the server's Linux: no call reaches the machine. It has no tree. The last letter of a
  * path says what is there, and each buffer is used to its end, for the sanitizer.
@@ -17,6 +18,7 @@
 #include "tests/fuzz/support/fuzz.h"
 
 enum { FIRST_FILE = 3, FILES_MAX = 8, LARGE_BYTES = 300000, NAME_PLACE = 19, HEAD_BYTES = 9 };
+enum { WITH_COMMAND = '$' };
 enum { FOLDER = 0040755, PLAIN = 0104644, LINK = 0120777 };
 
 static const char users[] = "root:x:0:0::/root:/bin/sh\nshort\nanna:x:1000:1000::/home/anna:";
@@ -36,6 +38,7 @@ static struct {
     uint64_t asked_bytes, told_bytes;
     int opened; /* meanwhile, less those that were closed */
     bool has_changed;
+    bool has_command;
 } machine;
 
 static jmp_buf end;
@@ -68,6 +71,11 @@ static void check_answer(void)
 /* Never beyond a length or a request, so that nothing stays in the server for the next input. */
 static int64_t hear(uint8_t *to, size_t most)
 {
+    if (machine.has_command) {
+        bool has_more = machine.input.left > 0;
+        *to = fuzz_byte(&machine.input);
+        return has_more;
+    }
     if (is_asked()) {
         check_answer();
     }
@@ -204,6 +212,7 @@ static int64_t look(int64_t letter, struct stat *facts)
     }
     memset(facts, letter == 'l' ? 0x7f : 0, sizeof *facts); /* the longest numbers */
     facts->st_mode = letter == 'd' ? FOLDER : letter == 'l' ? LINK : PLAIN;
+    facts->st_size += letter == 'b' ? LARGE_BYTES + 1 : 100;
     facts->st_mtime = letter == 'l' ? 100000000 : 0;
     return 0;
 }
@@ -266,7 +275,7 @@ int64_t system_call(int64_t number, int64_t a, int64_t b, int64_t c, int64_t d, 
     if (number == __NR_read && a == 0) {
         return hear(address(b), (size_t)c);
     }
-    if (number == __NR_write && a == 1) {
+    if (number == __NR_write && (a == 1 || (a == 2 && machine.has_command))) {
         return say(address(b), (size_t)c);
     }
     switch (number) {
@@ -274,6 +283,8 @@ int64_t system_call(int64_t number, int64_t a, int64_t b, int64_t c, int64_t d, 
         longjmp(end, 1);
     case __NR_time:
         return 100000001;
+    case __NR_umask:
+        return 022;
     case __NR_open:
         return open_file(a, b);
     case __NR_stat:
@@ -287,6 +298,7 @@ int64_t system_call(int64_t number, int64_t a, int64_t b, int64_t c, int64_t d, 
         return read_link(a, address(b), (size_t)c);
     case __NR_truncate:
     case __NR_chmod:
+    case __NR_chdir:
     case __NR_mkdir:
     case __NR_rmdir:
     case __NR_unlink:
@@ -305,15 +317,34 @@ int64_t system_call(int64_t number, int64_t a, int64_t b, int64_t c, int64_t d, 
     }
 }
 
+static _Noreturn void serve_command(void)
+{
+    static char line[2 * PATH_MAX], option[] = "-c", home[] = "HOME=/d", user[] = "USER=anna";
+    size_t bytes = 0;
+    while (machine.input.left > 0 && bytes < sizeof line - 1) {
+        line[bytes] = (char)fuzz_byte(&machine.input);
+        if (line[bytes] == '\n') {
+            break;
+        }
+        bytes++;
+    }
+    line[bytes] = 0;
+    machine.has_command = true;
+    command_line_serve((char *[]){option, line, NULL}, (char *[]){home, user, NULL});
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
     memset(&machine, 0, sizeof machine);
     machine.input = (struct fuzz_input){data, bytes};
     machine.piece = 1u + fuzz_byte(&machine.input);
     if (setjmp(end) == 0) {
-        sftp_serve();
+        if (machine.piece == 1u + WITH_COMMAND) {
+            serve_command();
+        }
+        sftp_serve(false);
     }
     CHECK(!is_asked());
-    CHECK(machine.told_bytes == 0);
+    CHECK(machine.has_command || machine.told_bytes == 0);
     return 0;
 }

@@ -19,7 +19,8 @@ enum {
     MARK_ACCEPT,
     MARK_SENT,
     MARK_WORN,
-    MARK_RENEW
+    MARK_RENEW,
+    MARK_OFFER
 };
 
 static uint64_t seed;
@@ -37,6 +38,8 @@ bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes
 {
     (void)login;
     grant->user_shell = &service; /* so that variables are taken, too */
+    static const char permits[] = "\0llocalhost:*\0l*:80";
+    memcpy(grant->command, permits, sizeof permits);
     return key_bytes == 51 && memcmp(key_blob + 19, owner_key + 32, 32) == 0;
 }
 
@@ -85,6 +88,26 @@ static void due(void *owner)
     (void)owner;
 }
 
+static bool cancel(struct ssh *ssh, const struct ssh_address *address)
+{
+    CHECK(ssh_is_logged_in(ssh));
+    CHECK(strlen(address->host) < sizeof address->host);
+    return address->port % 2 == 0;
+}
+
+static const char *listen_at(struct ssh *ssh, struct ssh_address *address)
+{
+    CHECK(address->port == 80 || strcmp(address->host, "localhost") == 0);
+    address->port |= 1024;
+    return cancel(ssh, address) ? NULL : "refused";
+}
+
+static void forget(struct ssh *ssh)
+{
+    CHECK(ssh_is_over(ssh));
+}
+
+static const struct ssh_listening listeners = {listen_at, cancel, forget};
 static const struct ssh_service service = {.begin = begin,
                                            .arrived = note,
                                            .writable = note,
@@ -95,6 +118,7 @@ static const struct ssh_host host = {.shell = &service,
                                      .command = &service,
                                      .way = &service,
                                      .files = &service,
+                                     .listeners = &listeners,
                                      .reserve = reserve,
                                      .release = release,
                                      .due = due};
@@ -150,10 +174,10 @@ static void act(uint8_t mark, struct ssh_channel *channel, size_t bytes)
     } else if (mark == MARK_CLOSE && !channel->opening) {
         served[channel->number] = NULL;
         ssh_channel_close(channel, (unsigned)bytes);
-    } else if (mark == MARK_REFUSE) {
+    } else if (mark == MARK_REFUSE && !channel->offered) {
         served[channel->number] = NULL;
         ssh_channel_refuse(channel, "refused");
-    } else if (mark == MARK_ACCEPT && channel->opening) {
+    } else if (mark == MARK_ACCEPT && channel->opening && !channel->offered) {
         ssh_channel_accept(channel);
     }
 }
@@ -172,6 +196,13 @@ static void take_mark(struct ssh *ssh, uint8_t mark, struct fuzz_input *input)
         ssh_sent(ssh, 0);
     } else if (mark == MARK_RENEW && ssh->exchange == EXCHANGE_NONE && !ssh_is_over(ssh)) {
         ssh_client_renew_keys(&client);
+    } else if (mark == MARK_OFFER && ssh_is_logged_in(ssh)) {
+        struct ssh_address address = {.port = 80};
+        memset(address.host, 'h', bytes % sizeof address.host);
+        channel = ssh_channel_offer(ssh, &service, bytes == 0 ? NULL : &address, &address);
+        CHECK(!ssh_is_over(ssh));
+        if (channel != NULL)
+            begin(channel, "", 0);
     } else if (channel != NULL) {
         act(mark, channel, bytes);
     }

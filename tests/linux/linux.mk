@@ -1,6 +1,6 @@
 # Tests of the Linux layer: its parts without a world, and programs in a world.
 
-sftp_fuzzed := $(call objects_of,fuzz,$(addprefix objects/programs/file_server/,facts.c sftp.c system.c))
+sftp_fuzzed := $(call objects_of,fuzz,$(addprefix objects/programs/file_server/,command_line.c facts.c scp.c sftp.c system.c))
 # Beside the host's C library Linux's headers leave the modes of files out.
 $(sftp_fuzzed): private own_flags += '-DS_ISLNK(mode)=((mode) >> 12 == 012)'
 $(build)/fuzz/tests/fuzz/fuzz_sftp: $(sftp_fuzzed) $(call objects_of,fuzz,objects/ssh/wire.c)

@@ -46,6 +46,11 @@ class SshTest(unittest.TestCase):
         assert status == 0, errors
         return output
 
+    def allow_ann(self, options):
+        """The key `other` logs in as ann, with these options."""
+        self.as_root("mkdir -p /home/ann/.ssh; cat >/home/ann/.ssh/authorized_keys <<'E'\n"
+                     f"{options} {ssh_clients.public_text(self.other)}\nE")
+
     def options(self, key=None):
         """The cheapest exchange of keys: the others have their tests."""
         return [*ssh_clients.options(self.folder, self.world.forwards[22], key),

@@ -51,6 +51,10 @@ class Case(unittest.TestCase):
 
 
 class Wire(Case):
+    def test_no_program_shares_the_port_of_the_built_in_ssh_server(self):
+        self.do("s = socket(AF_INET6); s.setsockopt(IPPROTO_IPV6, IPV6_V6ONLY, 1)")
+        self.assertEqual(self.do("s.bind(('::', 22))"), "EADDRINUSE")
+
     def test_a_connection_goes_on_after_a_takeover_and_ends_in_another_history(self):
         self.tap.ping(self.near)
         self.assertTrue(Connection6(self.tap, self.own, 7000).first.flags & self.tap.RST)

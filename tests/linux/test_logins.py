@@ -33,6 +33,14 @@ print(channel.recv_exit_status())
 
 
 class Commands(SshTest):
+    more_programs = ("/usr/bin/who",)
+
+    def test_who_lists_a_login_with_a_terminal_and_its_address(self):
+        self.as_root("mkdir -p /run; : >/run/utmp")
+        self.assertRegex(self.ssh("-tt", "ann@w", "who /run/utmp").stdout,
+                         rb"^ann +pts/\d+ .*\(10\.0\.2\.2\)\r\n$")
+        self.assertEqual(self.ssh("ann@w", "who /run/utmp").stdout, b"")
+
     def test_a_command_is_its_users_with_input_errors_and_status(self):
         data = os.urandom(300000)
         result = self.ssh("ann@w", "id -un; id -G; pwd; cat; echo wrong >&2; exit 3", said=data)
@@ -221,8 +229,12 @@ class Keys(SshTest):
             self.assert_refused("ann", "No key of yours")
 
     def test_a_key_with_an_option_that_is_not_enforced_opens_nothing(self):
-        self.allow('from="10.1.1.1"', "")
+        self.allow('from="10.1.1.1"')
         self.assert_refused("ann", "line 2 of ~/.ssh/authorized_keys does not count")
+
+    def test_a_line_that_does_not_count_hides_no_later_one(self):
+        self.allow('from="10.1.1.1"', "")
+        self.assertEqual(self.enter("ann").stdout, b"ann\n")
 
     def test_a_key_for_one_command_runs_nothing_else(self):
         self.allow(r'restrict,command="echo \"only, $SSH_ORIGINAL_COMMAND.\" $SSH_TTY"')

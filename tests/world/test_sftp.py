@@ -54,6 +54,13 @@ class SftpTest(unittest.TestCase):
         with open(self.path(name), "rb") as file:
             return file.read()
 
+    def test_legacy_scp_under_a_sessions_name_is_not_taken_for_python(self):
+        self.write("old", b"text")
+        self.scp("-O", self.path("old"), ":")
+        self.scp("-O", ":/old", self.path("back"))
+        with open(self.path("back"), "rb") as file:
+            self.assertEqual(file.read(), b"text")
+
     def test_scp_brings_files_in_and_back_byte_for_byte(self):
         for name, data in (("empty", b""), ("text", "Köln\n".encode()), ("large", LARGE)):
             with self.subTest(file=name):

@@ -115,7 +115,10 @@ static enum outcome print_config(const struct ssh_settings *settings)
 {
     puts("Host " HOST);
     for (size_t at = 0; at < settings->count; at++) {
-        printf("    %s\n", settings->lines[at]);
+        /* That line would turn `ssh -A` off. IdentitiesOnly keeps the agent's keys out of a login. */
+        if (strcmp(settings->lines[at], "IdentityAgent none") != 0) {
+            printf("    %s\n", settings->lines[at]);
+        }
     }
     return OUTCOME_OK;
 }

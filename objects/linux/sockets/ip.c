@@ -153,6 +153,8 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
     if (local->port != 0 && local->port < PORT_OF_ALL_MIN &&
         !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
+    if (socket->kind == KIND_TCP && local->port == SSH_PORT)
+        return -EADDRINUSE; /* also of IPv6: clients would meet two servers, with two host keys */
     const struct endpoint wanted = ip_as_bound(socket, *local);
     return ip_is_another_users(socket, &wanted) ? -EADDRINUSE : 0;
 }

@@ -162,13 +162,11 @@ void socket_init(struct socket *socket, uint32_t kind, int family, int type, int
     options_init(socket);
 }
 
-static struct file *open_socket(struct socket *socket, uint32_t flags)
+struct file *socket_add_file(struct socket *socket, uint32_t flags)
 {
     struct file *file = file_new(&socket_kind, (flags & O_NONBLOCK) | O_RDWR, socket);
-    if (file == NULL) {
-        kind_of(socket)->close(socket);
+    if (file == NULL)
         return NULL;
-    }
     socket->file = file;
     file->quiet = socket->type != SOCK_STREAM;
     kind_of(socket)->opened(socket, file);
@@ -177,7 +175,10 @@ static struct file *open_socket(struct socket *socket, uint32_t flags)
 
 int64_t socket_number(struct socket *socket, uint32_t flags)
 {
-    return file_number(open_socket(socket, flags), 0, (flags & O_CLOEXEC) != 0);
+    struct file *file = socket_add_file(socket, flags);
+    if (file == NULL)
+        kind_of(socket)->close(socket);
+    return file_number(file, 0, (flags & O_CLOEXEC) != 0);
 }
 
 struct credentials credentials_own(void)

@@ -148,6 +148,8 @@ struct socket *socket_of_file(const struct file *file);
 /* Of a program's number. NULL: *error says why there is none. */
 struct socket *socket_of_number(int number, int64_t *error);
 void socket_init(struct socket *socket, uint32_t kind, int family, int type, int protocol);
+/* Its file, which owns it from then on. NULL: there is no memory, and it stays the caller's. */
+struct file *socket_add_file(struct socket *socket, uint32_t flags);
 /* A number for a socket, which is taken. */
 int64_t socket_number(struct socket *socket, uint32_t flags);
 /* Before its memory is given back. */

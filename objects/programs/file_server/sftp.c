@@ -482,7 +482,22 @@ static int64_t serve(uint8_t type)
     return -ENOSYS;
 }
 
-_Noreturn void sftp_serve(void)
+/* Does the request leave all files as they are? `rest` is what follows its number. */
+static bool only_reads(uint8_t type, struct wire_reader rest)
+{
+    struct wire_text first = wire_take_text(&rest);
+    if (type == SFTP_OPEN)
+        return (wire_take_number(&rest) & ~(uint32_t)OPEN_READ) == 0;
+    if (type == SFTP_EXTENDED)
+        return wire_is(first, "statvfs@openssh.com") || wire_is(first, "fstatvfs@openssh.com") ||
+               wire_is(first, "limits@openssh.com") || wire_is(first, "expand-path@openssh.com") ||
+               wire_is(first, "users-groups-by-id@openssh.com");
+    return type == SFTP_INIT || type == SFTP_CLOSE || type == SFTP_READ || type == SFTP_LSTAT ||
+           type == SFTP_FSTAT || type == SFTP_STAT || type == SFTP_OPENDIR ||
+           type == SFTP_READDIR || type == SFTP_REALPATH || type == SFTP_READLINK;
+}
+
+_Noreturn void sftp_serve(bool is_read_only)
 {
     for (;;) {
         client_hear(request, 4);
@@ -493,7 +508,7 @@ _Noreturn void sftp_serve(void)
         in = wire_reader(request, bytes);
         uint8_t type = wire_take_byte(&in);
         request_id = wire_take_number(&in);
-        int64_t result = serve(type);
+        int64_t result = is_read_only && !only_reads(type, in) ? -EACCES : serve(type);
         if (result != ANSWERED || in.bad)
             answer_status(in.bad ? -EBADMSG : result);
         wire_store(answer, (uint32_t)(out.at - answer - 4));

@@ -3,7 +3,7 @@
 
 #include "objects/programs/file_server/system.h"
 
-_Noreturn void server_main(const char *const *stack);
+_Noreturn void server_main(char *const *stack);
 _Noreturn void __stack_chk_fail(void);
 
 uintptr_t __stack_chk_guard;
@@ -11,18 +11,14 @@ uintptr_t __stack_chk_guard;
 __asm__(".pushsection .text._start,\"ax\",@progbits\n\t.globl _start\n_start:\n\tmovq %rsp, %rdi\n"
         "\tcall server_main\n\t.popsection");
 
-/* On the stack: the number of arguments, then each. */
-__attribute__((no_stack_protector)) _Noreturn void server_main(const char *const *stack)
+/* On the stack: the number of arguments, then each, NULL, and the environment. */
+__attribute__((no_stack_protector)) _Noreturn void server_main(char *const *stack)
 {
-    static const char usage[] = "usage: file-server sftp|files\n";
-    const char *protocol = (uintptr_t)stack[0] == 2 ? stack[2] : "";
+    uintptr_t count = (uintptr_t)stack[0];
     (void)CALL(getrandom, &__stack_chk_guard, sizeof __stack_chk_guard);
-    if (strcmp(protocol, "sftp") == 0)
-        sftp_serve();
-    if (strcmp(protocol, "files") == 0)
+    if (count == 2 && strcmp(stack[2], "files") == 0)
         files_serve();
-    (void)system_write(2, usage, sizeof usage - 1);
-    system_exit(2);
+    command_line_serve(stack + 1 + (count > 0), stack + count + 2);
 }
 
 _Noreturn void __stack_chk_fail(void)

@@ -16,6 +16,19 @@ static struct {
     size_t from, end;
     char bytes[BUFFER_BYTES];
 } heard, said;
+static bool has_failed;
+
+bool text_take_number(const char **text, unsigned base, char end, uint64_t *number)
+{
+    size_t digits = strspn(*text, base == 8 ? "01234567" : "0123456789");
+    if (digits == 0 || digits > 18 || (*text)[digits] != end)
+        return false;
+    *number = 0;
+    for (size_t i = 0; i < digits; i++)
+        *number = *number * base + (unsigned)((*text)[i] - '0');
+    *text += digits + 1;
+    return true;
+}
 
 /* --- The end ---------------------------------------------------------------------------------- */
 
@@ -30,7 +43,12 @@ _Noreturn void system_exit(int status)
 {
     (void)flush();
     for (;;)
-        (void)CALL(exit_group, status);
+        (void)CALL(exit_group, status != 0 ? status : has_failed);
+}
+
+void system_note_failure(void)
+{
+    has_failed = true;
 }
 
 /* --- Calls ------------------------------------------------------------------------------------ */
@@ -95,7 +113,7 @@ int64_t system_resolve(const char *path, char resolved[PATH_MAX])
 int64_t system_list(int64_t folder, void (*visit)(void *context, int64_t folder, const char *name),
                     void *context)
 {
-    static uint64_t piece[FOLDER_PIECE_BYTES / sizeof(uint64_t)];
+    uint64_t piece[FOLDER_PIECE_BYTES / sizeof(uint64_t)] = {0}; /* `visit` may list, too */
     int64_t bytes = CALL(getdents64, folder, piece, sizeof piece), count = 0;
     for (int64_t at = 0; at < bytes; count++) {
         const struct folder_entry *entry = (const void *)((const char *)piece + at);

@@ -25,6 +25,12 @@ int64_t system_call(int64_t number, int64_t a, int64_t b, int64_t c, int64_t d, 
     system_call(number, (int64_t)(a), (int64_t)(b), (int64_t)(c), (int64_t)(d), (int64_t)(e))
 
 _Noreturn void system_exit(int status);
+/* From now on an exit status of 0 becomes 1. */
+void system_note_failure(void);
+
+/* Take digits of `base` (8 or 10) and the character `end` off the text. False: they are not there,
+ * or there are more than 18. */
+bool text_take_number(const char **text, unsigned base, char end, uint64_t *number);
 
 /* Up to `bytes`, less only at the end. */
 int64_t system_read(int64_t file, void *to, size_t bytes);
@@ -45,8 +51,17 @@ int64_t system_list(int64_t folder, void (*visit)(void *context, int64_t folder,
 void client_hear(void *to, size_t bytes);
 void client_say(const void *from, size_t bytes);
 
-/* The two protocols. They end the program. */
-_Noreturn void sftp_serve(void);
+/* Start sftp or scp as the arguments say. Both lists end with NULL. */
+_Noreturn void command_line_serve(char *const *words, char *const *environment);
+
+struct scp_options {
+    bool is_recursive, preserves, needs_directory; /* -r, -p, -d */
+};
+
+/* The protocols. They end the program. */
+_Noreturn void sftp_serve(bool is_read_only);
+_Noreturn void scp_receive(struct scp_options given, const char *target);
+_Noreturn void scp_send(struct scp_options given, char *const *paths);
 _Noreturn void files_serve(void);
 
 #endif

@@ -14,6 +14,14 @@
 #define LOGIN_NAMES_BYTES_MAX 131072u
 /* Of a file that does not tell its length, as those of /proc, for `eidolon get`. */
 #define LOGIN_UNTOLD_BYTES_MAX (1u << 20)
+/* Directories within each other in one scp; each takes 9 KiB of the file server's stack. */
+#define LOGIN_SCP_DEPTH_MAX 64
+/* Of a command line that the file server splits itself, where there is no shell. */
+#define LOGIN_WORDS_MAX 256
+/* Remote forwards and the agent of one ssh connection; each is looked at in every round. */
+#define LOGIN_LISTENERS_MAX 16
+/* Closed channels whose last input waits for a program to read it: SSH_WINDOW_BYTES each. */
+#define LOGIN_DRAINING_MAX 64
 
 static_assert(LOGIN_HANG_UP_MS + VIEWER_STALL_MS < SESSION_END_MS, "a session ends in time");
 

@@ -5,8 +5,8 @@
  * user alone. No key opens a user's account that is closed, as an expired one. Files are read at
  * each login.
  *
- * Of a file the first line with the key decides. As for sshd it counts only if nobody but its user and
- * root can change it. Options stand in a user's file only: a key for everything has none. */
+ * The first usable line with the key decides. As for sshd a file counts only if nobody but its user
+ * and root can change it. Options stand in a user's file only: a key for everything has none. */
 #include <linux/stat.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -86,13 +86,15 @@ static bool has_key(struct key_search *search, const char *path, uint32_t user, 
         if (status == STATUS_OK && is_guarded(file.node, user, top)) {
             if (grant != NULL)
                 *grant = said;
+            why_not[0] = 0;
             return true;
         }
         if (status == STATUS_OK)
             why = "others own the file or a folder above it, or may write there (chmod go-w)";
         (void)snprintf(why_not, sizeof why_not, "line %u of %s does not count: %s", file.line,
                        grant == NULL ? path : "~" USER_KEYS, why);
-        return false;
+        if (status == STATUS_OK)
+            break;
     }
     return false;
 }

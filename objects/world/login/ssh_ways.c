@@ -10,15 +10,17 @@
 #include "objects/session/session.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/world/login/file_server.h"
+#include "objects/world/login/ssh_listeners.h"
 #include "objects/world/login/ssh_terminal.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/port/run.h"
 #include "objects/world/port/system.h"
 #include "objects/world/port/users.h"
 #include "objects/world/python/python.h"
+#include "objects/world/services/own_text.h"
 
-#define FILES_COMMAND FILE_SERVER_PATH " sftp"
-#define WISH_BYTES_MORE 512u /* besides commands and variables: a user, addresses, a size */
+#define INTERNAL "internal-"
+#define WISH_BYTES_MORE 640u /* besides commands and variables: a user, addresses, paths, a size */
 
 enum asked { ASKED_SHELL, ASKED_COMMAND, ASKED_FILES };
 
@@ -127,15 +129,57 @@ static void add_surroundings(struct wishing *wishing, const struct ssh_channel *
     }
 }
 
-/* By the user's shell, so that one which allows little allows no files either. Root needs none. */
-static void add_files(struct wishing *wishing, const struct user *user)
+static void add_agent(struct wishing *wishing, struct ssh_channel *channel, const struct user *user)
 {
-    if (user->id != 0) {
-        add(wishing, "c", FILES_COMMAND);
-        return;
+    static const char failure[] = "Agent forwarding is off: no socket can be made in /tmp.\r\n";
+    struct ssh *ssh = ssh_channel_agent(channel);
+    const char *path = ssh == NULL ? NULL : ssh_listeners_agent(ssh, user);
+    if (path != NULL)
+        add(wishing, "eSSH_AUTH_SOCK=", path);
+    else if (ssh != NULL)
+        (void)ssh_channel_write(channel, SSH_ERRORS, failure, sizeof failure - 1);
+}
+
+/* By the user's shell, so that one which allows little allows no files either. Root needs none, but
+ * scp's wildcards do. False: there is no memory. */
+static bool add_file_server(struct wishing *wishing, const struct user *user, bool wants_shell,
+                            const char *line, size_t bytes)
+{
+    if (user->id != 0 || (wants_shell && own_node(user->shell, true) != NULL)) {
+        add_part(wishing, "c" FILE_SERVER_PATH " ", line, bytes);
+    } else {
+        add(wishing, "a", FILE_SERVER_PATH);
+        add(wishing, "a", "-c");
+        add_part(wishing, "a", line, bytes);
     }
-    add(wishing, "a", FILE_SERVER_PATH);
-    add(wishing, "a", "sftp");
+    return file_server_provide();
+}
+
+static bool system_has_scp(const struct user *user)
+{
+    return own_node(user->shell, true) != NULL &&
+           (own_node("/usr/bin/scp", true) != NULL || own_node("/bin/scp", true) != NULL ||
+            own_node("/usr/local/bin/scp", true) != NULL);
+}
+
+/* False: there is no memory. */
+static bool add_program(struct wishing *wishing, const struct ssh_grant *grant,
+                        const struct user *user, enum asked asked, const char *command,
+                        size_t bytes)
+{
+    if (grant->has_command) {
+        asked = ASKED_COMMAND;
+        command = grant->command;
+        if (word_is((struct word){command, strcspn(command, " \t")}, INTERNAL "sftp")) {
+            asked = ASKED_FILES;
+            command += strlen(INTERNAL);
+        }
+        bytes = strlen(command);
+    }
+    if (asked == ASKED_FILES || (file_server_is_scp(command, bytes) && !system_has_scp(user)))
+        return add_file_server(wishing, user, asked != ASKED_FILES, command, bytes);
+    add_part(wishing, asked == ASKED_COMMAND ? "c" : "l", command, bytes);
+    return true;
 }
 
 /* Is the login's name that of a session of Python, which may still have to be made? */
@@ -147,30 +191,25 @@ static bool speaks_python(const struct ssh_channel *channel)
 }
 
 /* From malloc; NULL: there is no memory. */
-static struct wishing write_wish(const struct ssh_channel *channel, const struct user *user,
+static struct wishing write_wish(struct ssh_channel *channel, const struct user *user,
                                  enum asked asked, const char *command, size_t bytes)
 {
     const struct ssh_grant *grant = ssh_channel_grant(channel);
-    bool serves_files =
-        grant->has_command ? strcmp(grant->command, "internal-sftp") == 0 : asked == ASKED_FILES;
     size_t most = bytes + SSH_COMMAND_BYTES_MAX + 2 * (size_t)SSH_VARIABLES_BYTES + WISH_BYTES_MORE;
-    struct wishing wishing = {.wish = serves_files && !file_server_provide() ? NULL : malloc(most)};
+    struct wishing wishing = {.wish = malloc(most)};
     if (wishing.wish == NULL)
         return wishing;
     add(&wishing, "u", user->name);
     add_surroundings(&wishing, channel);
+    add_agent(&wishing, channel, user);
     if (speaks_python(channel))
         add(&wishing, "d", "/"); /* `root` */
     if (grant->has_command && asked == ASKED_COMMAND)
         add_part(&wishing, "eSSH_ORIGINAL_COMMAND=", command, bytes);
-    if (serves_files)
-        add_files(&wishing, user);
-    else if (grant->has_command)
-        add(&wishing, "c", grant->command);
-    else if (asked == ASKED_COMMAND)
-        add_part(&wishing, "c", command, bytes);
-    else
-        add(&wishing, "l", "");
+    if (!add_program(&wishing, grant, user, asked, command, bytes)) {
+        free(wishing.wish);
+        wishing.wish = NULL;
+    }
     return wishing;
 }
 
@@ -224,7 +263,7 @@ static void begin_shell(struct ssh_channel *channel, const char *text, size_t by
 
 static void begin_command(struct ssh_channel *channel, const char *text, size_t bytes)
 {
-    if (speaks_python(channel))
+    if (speaks_python(channel) && !file_server_is_scp(text, bytes))
         ssh_channel_hand_over(channel, &way_source, text, bytes);
     else
         begin(channel, ASKED_COMMAND, text, bytes);

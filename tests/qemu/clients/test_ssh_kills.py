@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 import time
 
+import conversations
 import ssh_clients
 from lab import wait_until
 from scenario import Scenario
@@ -19,6 +20,18 @@ STEPS = (
     "SSH2_MSG_NEWKEYS sent",
     "Offering public key",
 )
+# Asks an agent for its keys, at its own socket and through a remote forward, on all connections so
+# far and on two new ones.
+ASK_AGENT = r"""
+import glob, socket
+direct = socket.socket(socket.AF_UNIX)
+direct.connect(*glob.glob('/tmp/ssh-*/agent'))
+peers = [*globals().get('peers', []), direct, socket.create_connection(('127.0.0.1', 5400))]
+for peer in peers:
+    peer.sendall(b'\0\0\0\1\x0b')
+    print(peer.recv(9, socket.MSG_WAITALL).hex())
+"""
+NO_KEYS = "000000050c00000000"
 
 
 class Ssh(Scenario):
@@ -99,6 +112,18 @@ class Ssh(Scenario):
                 output, errors = client.communicate(timeout=120)
                 self.assertEqual((client.returncode, output), (0, "42\n"), said + errors)
                 self.restart(host)
+
+    def test_host_killed_remote_forward_and_agent_go_on(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        agent = os.path.join(folder.name, "agent")
+        conversations.read_line(conversations.start(self, "ssh-agent", "-D", "-a", agent))
+        client = conversations.start(self, "env", f"SSH_AUTH_SOCK={agent}", *self.command, "-A",
+                                     "-R", f"5400:{agent}", "root@eidolon", "echo; cat")
+        conversations.read_line(client)
+        self.assertEqual(self.cluster.execute(ASK_AGENT).split(), [NO_KEYS] * 2)
+        self.restart(self.kill_host())
+        self.assertEqual(self.cluster.execute(ASK_AGENT).split(), [NO_KEYS] * 4)
 
     def progress(self):
         nodes = self.cluster.status()["nodes"]

@@ -95,7 +95,11 @@ static void test_line_with_other_options_opens_nothing(void **state)
 {
     static const char *const others[] = {"from=\"a\"",
                                          "cert-authority",
-                                         "restrict,permitopen=\"a:1\"",
+                                         "permitopen=\"1\"",
+                                         "permitopen=\"a:65536\"",
+                                         "permitlisten=\"a*:1\"",
+                                         "permitlisten=\"[:1\"",
+                                         "permitlisten=\"\"",
                                          "no-ptys",
                                          "no-restrict",
                                          "pty,",

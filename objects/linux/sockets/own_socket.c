@@ -1,0 +1,115 @@
+#include "objects/linux/sockets/own_socket.h"
+
+#include <asm-generic/errno.h>
+#include <linux/poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/limits.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/misc/shortage.h"
+#include "objects/linux/sockets/ip.h"
+#include "objects/linux/sockets/unix.h"
+#include "objects/network/network.h"
+#include "objects/network/stream.h"
+
+enum { BACKLOG = 128 };
+
+int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct socket **listener)
+{
+    if (user != 0 && local->port != 0 && local->port < PORT_OF_ALL_MIN)
+        return -EACCES;
+    if (!sockets_admit() || !ip_admits_connection(user, true) ||
+        (user != 0 && network_listeners_used() >= shortage_share(NETWORK_LISTENERS_MAX)))
+        return -ENOBUFS;
+    struct stream *stream = stream_new();
+    int family = local->version == ENDPOINT_IP6 ? AF_INET6 : AF_INET;
+    struct socket *socket = stream == NULL ? NULL : ip_socket_of_stream(stream, family);
+    if (socket == NULL)
+        return -ENOBUFS;
+    socket->user = user;
+    (void)stream_set_option(stream, STREAM_ORDINARY, user != 0);
+    (void)stream_set_option(stream, STREAM_REUSE_ADDRESS, 1);
+    int64_t error = error_of(stream_bind(stream, local));
+    if (error == 0)
+        error = error_of(stream_listen(stream, BACKLOG));
+    if (error != 0 || socket_add_file(socket, 0) == NULL) {
+        stream_close(stream); /* the kind's `close` would run the network's callbacks */
+        socket_end(socket);
+        free(socket);
+        return error != 0 ? error : -ENOBUFS;
+    }
+    stream_local(stream, local);
+    ip_of(socket)->bound = *local;
+    ip_of(socket)->is_bound = socket->listens = true;
+    *listener = socket;
+    return 0;
+}
+
+struct socket *own_socket_listen_unix(struct node *node, const char *path)
+{
+    struct socket *socket = sockets_admit() ? unix_socket_new(SOCK_STREAM) : NULL;
+    if (socket == NULL)
+        return NULL;
+    if (socket_add_file(socket, 0) == NULL) {
+        socket_end(socket);
+        free(socket);
+        return NULL;
+    }
+    struct end *end = end_of(socket);
+    socket->user = node->user;
+    socket->peer = (struct credentials){0, node->user, node->group};
+    socket->listens = true;
+    end->backlog = BACKLOG;
+    end->name.family = AF_UNIX;
+    end->name.bytes = (uint32_t)(UNIX_PATH_FIRST + strlen(path) + 1);
+    memcpy(end->name.data + UNIX_PATH_FIRST, path, strlen(path) + 1);
+    end->node = node;
+    node->bound = end;
+    node->opened++;
+    return socket;
+}
+
+struct socket *own_socket_accept(struct socket *listener)
+{
+    struct socket *socket;
+    if (!own_socket_is_readable(listener) || kind_of(listener)->accept(listener, &socket) != 0)
+        return NULL;
+    socket->user = listener->user;
+    if (socket->kind == KIND_TCP) {
+        (void)stream_set_option(ip_of(socket)->stream, STREAM_ORDINARY, socket->user != 0);
+        (void)stream_set_option(ip_of(socket)->stream, STREAM_NO_DELAY, 1);
+    }
+    if (socket_add_file(socket, 0) != NULL)
+        return socket;
+    kind_of(socket)->close(socket);
+    return NULL;
+}
+
+bool own_socket_is_readable(const struct socket *socket)
+{
+    return (kind_of(socket)->ready(socket) & (POLLIN | POLLERR | POLLHUP)) != 0;
+}
+
+int64_t own_socket_receive(struct socket *socket, void *buffer, size_t bytes)
+{
+    return kind_of(socket)->receive(socket, buffer, bytes, 0, NULL);
+}
+
+int64_t own_socket_send(struct socket *socket, const void *data, size_t bytes)
+{
+    if (socket->kind != KIND_UNIX)
+        return kind_of(socket)->send(socket, data, bytes, NULL);
+    struct letter letter = {.has_sender = true, .sender = end_of(socket)->peer->socket.peer};
+    return unix_send(socket, data, bytes, &letter);
+}
+
+void own_socket_close(struct socket *socket, bool resets)
+{
+    if (socket == NULL)
+        return;
+    if (resets && socket->kind == KIND_TCP)
+        (void)stream_set_option(ip_of(socket)->stream, STREAM_RESET_AT_CLOSE, 1);
+    file_release(socket->file);
+}

@@ -1,0 +1,30 @@
+/* Stream sockets that the world holds on a user's behalf, without a process.
+ *
+ * Programs connect to them as to any other, and /proc/net lists them. Nothing here waits. Call these
+ * from the scheduler's poll. All but the two that listen may run the network's callbacks. */
+#ifndef OBJECTS_LINUX_SOCKETS_OWN_SOCKET_H
+#define OBJECTS_LINUX_SOCKETS_OWN_SOCKET_H
+
+#include "objects/linux/sockets/socket.h"
+
+struct node;
+
+/* A port of 0 in `local` becomes the chosen one. `*listener` is returned. 0; -EACCES: a privileged
+ * port; -EADDRINUSE; -ENOBUFS, also where only root's reserve is left. */
+int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct socket **listener);
+/* On a new node of type S_IFSOCK, as its owner. `path` fits an address. NULL: there is no memory. */
+struct socket *own_socket_listen_unix(struct node *node, const char *path);
+
+/* Returned. NULL: nobody waits, or there is no memory. */
+struct socket *own_socket_accept(struct socket *listener);
+
+/* Whether a receive or an accept would return something. Writes no memory. */
+bool own_socket_is_readable(const struct socket *socket);
+/* As recv(2) and send(2) on a non-blocking socket. */
+int64_t own_socket_receive(struct socket *socket, void *buffer, size_t bytes);
+int64_t own_socket_send(struct socket *socket, const void *data, size_t bytes);
+
+/* `resets`: a peer of TCP is to see that data was lost. `socket` may be NULL. */
+void own_socket_close(struct socket *socket, bool resets);
+
+#endif
