@@ -44,7 +44,7 @@ class Proc(unittest.TestCase):
         self.assertEqual(self.do("figure('/proc/stat', 'processes')"), forks + 3)
         self.assertEqual(self.do("figure('/proc/stat', 'procs_running')"), 4)
         self.world.command("forward 600000")
-        self.assertAlmostEqual(self.do(load), 3, delta=0.2)
+        self.assertIn(round(self.do(load)), (3, 4))  # the parent may not have blocked yet
         before = self.do(cpu)
         self.do("[(os.kill(pid, 9), os.waitpid(pid, 0)) for pid in busy]")
         self.world.rest()

@@ -44,6 +44,9 @@ int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old)
     int64_t error = new != 0 ? set_limit(limits, resource, wanted) : 0;
     if (error != 0)
         return error;
+    /* If it is exceeded already, the signal must not interrupt the caller's next wait. */
+    if (new != 0 && resource == RLIMIT_CPU && task->process == process_current())
+        timers_note_computing(task->process);
     return old != 0 && !program_give(old, before, sizeof before) ? -EFAULT : 0;
 }
 
