@@ -10,6 +10,7 @@
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/init.h"
+#include "objects/linux/process/signal_choice.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/core.h"
 #include "objects/linux/tracing/stops.h"
@@ -290,7 +291,7 @@ void signal_send(struct process *process, struct task *task, int number)
 
 bool signal_is_due(const struct task *task)
 {
-    return task_is_ending(task) || (signals_waiting(task) & ~task->blocked) != 0 ||
+    return task_is_ending(task) || signals_chosen_for(task) != 0 ||
            (task->is_traced ? task->due_stops != 0 : task->process->stopped) ||
            cgroup_freezes(task->process);
 }
@@ -343,7 +344,7 @@ static bool next_signal(struct task *task, unsigned *taken, struct signal_info *
             task_exit();
         if (task->is_traced && stops_serve(task, info))
             return true;
-        const uint64_t due = signals_waiting(task) & ~task->blocked;
+        const uint64_t due = signals_chosen_for(task);
         if ((task->process->stopped && !task->is_traced) || cgroup_freezes(task->process)) {
             task_hold(&task->process->stopped, REST_PROGRAM);
         } else if (due == 0) {

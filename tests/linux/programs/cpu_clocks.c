@@ -1,4 +1,4 @@
-/* Timers and sleeps on CPU clocks, and clocks that have neither. */
+/* Timers and sleeps on CPU clocks, clocks that have neither, and who gets an alarm. */
 #include <pthread.h>
 #include <signal.h>
 #include <sys/syscall.h>
@@ -9,12 +9,12 @@
 #include "said.h"
 
 static const struct timespec moment = {.tv_nsec = 20000000};
-static volatile sig_atomic_t is_done, signal_code;
+static volatile sig_atomic_t is_computing, is_done, signal_code;
 
 static void *compute(void *nothing)
 {
     while (!is_done)
-        ;
+        is_computing = 1;
     return nothing;
 }
 
@@ -65,12 +65,40 @@ static void count_a_child(const sigset_t *alarm)
     SAY(timer_create(clock, NULL, &timer));
 }
 
+static _Thread_local volatile sig_atomic_t own_alarms;
+static volatile sig_atomic_t all_alarms;
+
+static void on_alarm(int number)
+{
+    (void)number;
+    own_alarms++;
+    all_alarms++;
+}
+
+static void alarm_the_main_thread(void)
+{
+    const struct itimerval soon = {.it_value.tv_usec = 1000};
+    pthread_t thread;
+    (void)signal(SIGALRM, on_alarm);
+    SAY(pthread_create(&thread, NULL, compute, NULL));
+    while (!is_computing)
+        nanosleep(&moment, NULL);
+    SAY(setitimer(ITIMER_REAL, &soon, NULL));
+    while (all_alarms == 0)
+        nanosleep(&moment, NULL);
+    SAY(own_alarms);
+    is_done = 1;
+    SAY(pthread_join(thread, NULL));
+    is_done = 0;
+}
+
 int main(void)
 {
     sigset_t alarm;
     pthread_t thread;
     clockid_t clock;
     timer_t timer;
+    alarm_the_main_thread();
     sigemptyset(&alarm);
     sigaddset(&alarm, SIGALRM);
     sigprocmask(SIG_BLOCK, &alarm, NULL);

@@ -45,6 +45,20 @@ static void test_world_output_waits_for_the_commit_of_its_epoch(void **state)
     assert_int_equal(sides->last_frame_byte, 9);
 }
 
+static void test_world_is_woken_by_a_step_of_the_wall_clock_but_not_by_slewing(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    world_real_time(host->world, CLOCK_REAL_NS_MIN);
+    (void)wait_call(host, 0);
+    assert_false(wait_call(host, UINT64_MAX));
+    world_real_time(host->world, world_wall_clock_ns(host->world) + 1000000);
+    assert_false(world_runnable(host->world));
+    world_real_time(host->world, world_wall_clock_ns(host->world) + 5000000000);
+    assert_true(world_runnable(host->world));
+}
+
 /* BOUND, and nothing polls: a full ring is waited for, and the wait ends by itself. */
 static void test_world_that_filled_its_ring_is_woken_when_a_quarter_is_free(void **state)
 {
@@ -584,6 +598,7 @@ int main(void)
         TEST(test_world_dirty_age_out_of_range_is_refused),
         TEST(test_world_times_count_each_epoch_once),
         TEST(test_world_wait_ends_at_its_deadline),
+        TEST(test_world_is_woken_by_a_step_of_the_wall_clock_but_not_by_slewing),
         TEST(test_world_past_its_pipeline_waits),
         TEST(test_world_without_room_in_the_log_tries_again),
         TEST(test_world_closes_no_epoch_that_the_log_could_not_take_whole),
