@@ -53,7 +53,8 @@ class Outage(unittest.TestCase):
     def test_no_clock_can_be_set(self):
         world = PuppetWorld()
         self.addCleanup(world.stop)
-        self.assertEqual(world.do("import time\ntime.clock_settime(time.CLOCK_REALTIME, 1)"), "EPERM")
+        world.do("import time")
+        self.assertEqual(world.do("time.clock_settime(time.CLOCK_REALTIME, 1)"), "EPERM")
         self.assertEqual(world.do("time.clock_settime(time.CLOCK_REALTIME, -1)"), "EINVAL")
         self.assertEqual(world.do("time.clock_settime(time.CLOCK_MONOTONIC, 1)"), "EINVAL")
 

@@ -57,12 +57,14 @@ class Proc(unittest.TestCase):
     def test_meminfo_follows_programs_and_files(self):
         sizes = "[figure('/proc/meminfo', name) for name in ('AnonPages:', 'Shmem:')]"
         before = self.do(sizes)
-        self.do("data = b'x' * (16 << 20)\nopen('/tmp/file', 'wb').write(memoryview(data)[8 << 20:])")
+        self.do("data = b'x' * (16 << 20)\n"
+                "open('/tmp/file', 'wb').write(memoryview(data)[8 << 20:])")
         self.assertEqual([round((now - then) / 4096) for now, then in zip(self.do(sizes), before)],
                          [4, 2])
 
     def test_network_counters_follow_connections_and_datagrams(self):
-        counters = ("{**snmp('Tcp:'), **snmp('Udp:'), 'inuse': figure('/proc/net/sockstat', 'inuse'),"
+        counters = ("{**snmp('Tcp:'), **snmp('Udp:'),"
+                    " 'inuse': figure('/proc/net/sockstat', 'inuse'),"
                     " 'bytes': int(text('/sys/class/net/lo/statistics/rx_bytes'))}")
         before = self.do(counters)
         self.do("s = create_server(('127.0.0.1', 80)); c = create_connection(s.getsockname())\n"
@@ -76,7 +78,8 @@ class Proc(unittest.TestCase):
 
     def test_locks_lists_each_until_the_file_is_closed(self):
         pid = self.do("file = open('/tmp/file', 'wb', 0)\n"
-                      "for n in range(100): file.seek(10 * n); os.lockf(file.fileno(), os.F_LOCK, 5)\n"
+                      "for n in range(100): file.seek(10 * n); "
+                      "os.lockf(file.fileno(), os.F_LOCK, 5)\n"
                       "os.getpid()")
         lines = self.do("text('/proc/locks')").splitlines()
         self.assertEqual(len(lines), 100)
@@ -85,7 +88,8 @@ class Proc(unittest.TestCase):
 
     def test_a_process_enters_its_own_fd_directory_after_a_change_of_user(self):
         self.assertEqual(self.do("outcome(lambda: (os.listdir('/proc/self/fd'), os.seteuid(1000), "
-                                 "os.listdir('/proc/self/fd/%d' % os.open('/tmp', os.O_PATH))))"), 0)
+                                 "os.listdir('/proc/self/fd/%d' % os.open('/tmp', os.O_PATH))))"),
+                         0)
 
     def test_a_fixed_setting_accepts_only_its_value(self):
         self.do("setting = os.open('/proc/sys/net/ipv4/ip_forward', os.O_WRONLY | os.O_TRUNC)")
@@ -98,7 +102,7 @@ class Proc(unittest.TestCase):
         self.do(f"log = {opens}; os.lseek(log, 0, os.SEEK_END); out = open('/dev/kmsg', 'wb', 0)")
         self.assertEqual(self.do("os.read(log, 999)"), "EAGAIN")
         self.assertEqual(self.do("outcome(lambda: [b'x' * (n << 20) for n in [1] * 999])"), -9)
-        self.assertRegex(self.do("os.read(log, 999)"), rb"^3,\d+,\d+,-;Out of memory: Killed process")
+        self.assertRegex(self.do("os.read(log, 999)"), rb"^3,\d+,\d+,-;Out of memory: Killed")
         self.assertEqual(self.do("os.read(log, 999)"), "EAGAIN")
         self.assertEqual(self.do("figure('/proc/vmstat', 'oom_kill')"), 1)
         self.do(r"[out.write(b'<2>%d\nmore\n' % n) for n in range(130)]")

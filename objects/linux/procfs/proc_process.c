@@ -105,7 +105,9 @@ static char state_of(const struct process *process, const struct task *task)
         return 't';
     if (process->stopped)
         return 'T';
-    return task == NULL ? 'Z' : task->thread->state == THREAD_RUNNABLE ? 'R' : 'S';
+    if (task == NULL)
+        return 'Z';
+    return task->thread->state == THREAD_RUNNABLE ? 'R' : 'S';
 }
 
 static uint64_t signals_with_action(const struct process *process, bool caught)

@@ -9,11 +9,11 @@
 
 /* A line of names, and a line with a value for each. */
 static void add_table(struct text *text, const char *protocol, const char *names,
-                      const uint64_t *values)
+                      const uint64_t *values, size_t bytes)
 {
     text_add(text, "%s: %s\n%s:", protocol, names, protocol);
-    for (; names != NULL; names = strchr(names + 1, ' '))
-        text_add(text, " %ld", (long)*values++);
+    for (size_t i = 0; i < bytes / sizeof *values; i++)
+        text_add(text, " %ld", (long)values[i]);
     text_add(text, "\n");
 }
 
@@ -46,7 +46,7 @@ int64_t proc_fill_snmp(struct text *text, const struct node *node)
               "Forwarding DefaultTTL InReceives InHdrErrors InAddrErrors ForwDatagrams "
               "InUnknownProtos InDiscards InDelivers OutRequests OutDiscards OutNoRoutes "
               "ReasmTimeout ReasmReqds ReasmOKs ReasmFails FragOKs FragFails",
-              ip);
+              ip, sizeof ip);
     const uint64_t icmp[] = {
         mib->icmpinmsgs,         mib->icmpinerrors,        0,
         mib->icmpindestunreachs, mib->icmpintimeexcds,     mib->icmpinparmprobs,
@@ -58,7 +58,7 @@ int64_t proc_fill_snmp(struct text *text, const struct node *node)
               "InMsgs InErrors InCsumErrors InDestUnreachs InTimeExcds InParmProbs InSrcQuenchs"
               " InRedirects InEchos InEchoReps InTimestamps InTimestampReps InAddrMasks "
               "InAddrMaskReps OutMsgs OutErrors OutDestUnreachs OutTimeExcds",
-              icmp);
+              icmp, sizeof icmp);
     const uint64_t tcp[] = {ALGORITHM_OTHER,
                             0,
                             0,
@@ -76,19 +76,21 @@ int64_t proc_fill_snmp(struct text *text, const struct node *node)
     add_table(text, "Tcp",
               "RtoAlgorithm RtoMin RtoMax MaxConn ActiveOpens PassiveOpens AttemptFails "
               "EstabResets CurrEstab InSegs OutSegs RetransSegs InErrs OutRsts",
-              tcp);
+              tcp, sizeof tcp);
     const uint64_t udp[] = {mib->udpindatagrams, mib->udpnoports, mib->udpinerrors,
                             mib->udpoutdatagrams};
-    add_table(text, "Udp", "InDatagrams NoPorts InErrors OutDatagrams", udp);
+    add_table(text, "Udp", "InDatagrams NoPorts InErrors OutDatagrams", udp, sizeof udp);
     return 0;
 }
 
 /* Of Linux's further counters, those for mechanisms that a world does not have. */
 int64_t proc_fill_netstat(struct text *text, const struct node *node)
 {
+    const uint64_t zeros[3] = {0};
     (void)node;
-    add_table(text, "TcpExt", "SyncookiesSent SyncookiesRecv SyncookiesFailed", (uint64_t[3]){0});
-    add_table(text, "IpExt", "InNoRoutes", (uint64_t[1]){0});
+    add_table(text, "TcpExt", "SyncookiesSent SyncookiesRecv SyncookiesFailed", zeros,
+              sizeof zeros);
+    add_table(text, "IpExt", "InNoRoutes", zeros, sizeof *zeros);
     return 0;
 }
 

@@ -93,6 +93,15 @@ static void check_times(void)
     SAY(us_of(both.ru_stime) >= 200000 && both.ru_maxrss == calls.ru_maxrss);
 }
 
+static pid_t fork_repeating(int (*work)(void))
+{
+    const pid_t child = fork();
+    if (child != 0)
+        return child;
+    for (;;)
+        work();
+}
+
 static void check_memory_and_states(void)
 {
     munmap(touch(16 * MIB, MAP_PRIVATE), 16 * MIB);
@@ -104,13 +113,9 @@ static void check_memory_and_states(void)
     touch(8 * MIB, MAP_SHARED);
     SAY(own("status", "RssAnon:") > 6 * 1024L && own("status", "RssShmem:") > 2 * 1024L);
     SAY(own("smaps_rollup", "Pss_Anon:") / 6144);
-    const pid_t runs = fork();
-    while (runs == 0)
-        ;
+    const pid_t runs = fork_repeating(getpid);
     SAY(own("smaps_rollup", "Pss_Anon:") / 6144);
-    const pid_t sleeps = fork();
-    while (sleeps == 0)
-        pause();
+    const pid_t sleeps = fork_repeating(pause);
     while (*after(runs, "stat", ") ") != 'R' || *after(sleeps, "stat", ") ") != 'S')
         sched_yield();
     SAY(kill(runs, SIGKILL) + kill(sleeps, SIGKILL));
