@@ -6,6 +6,7 @@
 enum {
     UNREACHABLE = 1,
     TOO_BIG = 2,
+    TIME_EXCEEDED = 3,
     ECHO_REQUEST = 128,
     ECHO_REPLY = 129,
     GROUP_QUERY = 130,
@@ -258,8 +259,9 @@ static enum world_ipv6_fate sort_message(struct world_ipv6 *world, const uint8_t
                  advertisement_is_news(world, frame);
         break;
     default:
-        passes = is_own &&
-                 (message[0] == UNREACHABLE || message[0] == TOO_BIG || message[0] == ECHO_REQUEST);
+        passes = is_own && (message[0] == UNREACHABLE || message[0] == TOO_BIG ||
+                            message[0] == TIME_EXCEEDED || message[0] == ECHO_REQUEST ||
+                            message[0] == ECHO_REPLY);
     }
     return passes ? WORLD_IPV6_PASSES : WORLD_IPV6_DROPPED;
 }

@@ -12,9 +12,11 @@
 #include "drivers/segment_size.h"
 #include "drivers/tcp_reset.h"
 #include "drivers/timer.h"
+#include "drivers/world_groups.h"
 #include "drivers/world_ipv6.h"
 
 static const uint64_t announce_after_ns[WORLD_ANNOUNCEMENTS] = {0, 50000000, 150000000, 350000000};
+static const uint64_t report_again_after_ns = 1000000000; /* the first report of a group may be lost */
 static const uint64_t log_interval_ns = 1000000000;
 
 static const struct boot_config *boot;
@@ -25,6 +27,11 @@ static uint64_t held_since_ns;
 static unsigned announced = WORLD_ANNOUNCEMENTS;
 static uint64_t logged_at_ns;
 static struct world_ipv6 ipv6;
+static struct world_groups groups;
+static struct world_groups_sender reporter;
+static uint64_t report_again_ns = UINT64_MAX;
+
+static void send_copy(const uint8_t *frame, size_t bytes);
 
 /* Who asked for the world's address last, and whose question the world has seen. */
 struct neighbour {
@@ -39,6 +46,7 @@ void world_port_start(const struct boot_config *boot_config,
     boot = boot_config;
     network = boot_network;
     events = net_events;
+    reporter = (struct world_groups_sender){boot->world_mac, boot->world_address, send_copy};
     held_since_ns = timer_now_ns();
 }
 
@@ -99,6 +107,8 @@ void world_port_hold(bool hold)
     held_since_ns = timer_now_ns();
     memset(neighbours, 0, sizeof neighbours); /* another node may have heard more since */
     memset(&ipv6, 0, sizeof ipv6);            /* the world tells its addresses at each resume */
+    memset(&groups, 0, sizeof groups);        /* ... and its groups */
+    report_again_ns = UINT64_MAX;
     if (boot != NULL) { /* held before the network starts: announced when it does */
         world_port_tick(held_since_ns);
         card_flush();
@@ -111,11 +121,15 @@ void world_port_tick(uint64_t now_ns)
         announced++;
         announce();
     }
+    if (now_ns >= report_again_ns) {
+        report_again_ns = UINT64_MAX;
+        world_groups_report(&groups, &reporter);
+    }
 }
 
 uint64_t world_port_next_deadline_ns(void)
 {
-    return announced < WORLD_ANNOUNCEMENTS ? held_since_ns + announce_after_ns[announced] : UINT64_MAX;
+    return announced < WORLD_ANNOUNCEMENTS ? held_since_ns + announce_after_ns[announced] : report_again_ns; /* which is later */
 }
 
 /* Switches must hear of the world's group before neighbours can ask for an address. */
@@ -192,8 +206,35 @@ static void send_pieces(const uint8_t *frame)
     }
 }
 
+static void send_copy(const uint8_t *frame, size_t bytes)
+{
+    uint8_t *place = card_place();
+    if (place != NULL) {
+        memcpy(place, frame, bytes);
+        send_placed(place, bytes);
+    }
+}
+
+/* False: the frame is no filter. */
+static bool take_filter(const uint8_t *frame, size_t bytes)
+{
+    if (bytes < ETHERNET_HEADER_BYTES || ethernet_read16(frame + ETHERNET_TYPE) != FRAME_FILTER_TYPE) {
+        return false;
+    }
+    int joined = world_groups_set(&groups, frame, bytes, &reporter);
+    if (joined < 0) {
+        log_dropped(bytes, "a malformed filter");
+    } else if (joined > 0) {
+        report_again_ns = timer_now_ns() + report_again_after_ns;
+    }
+    return true;
+}
+
 void world_port_send(const void *frame, size_t bytes)
 {
+    if (take_filter(frame, bytes)) {
+        return;
+    }
     if (!sender_is_world(frame, bytes)) {
         log_dropped(bytes, "not under the world's own addresses");
         return;
@@ -206,11 +247,7 @@ void world_port_send(const void *frame, size_t bytes)
         }
         return;
     }
-    uint8_t *place = card_place();
-    if (place != NULL) {
-        memcpy(place, frame, bytes);
-        send_placed(place, bytes);
-    }
+    send_copy(frame, bytes);
 }
 
 /* The world's stack keeps a neighbour's hardware address for minutes, and learns a new one only from
@@ -265,8 +302,16 @@ static bool is_for_world(const uint8_t *frame, size_t bytes)
     return for_whom != NULL && ethernet_same_ipv4(for_whom, boot->world_address);
 }
 
+static bool is_for_many(const uint8_t *frame)
+{
+    return (frame[ETHERNET_DESTINATION] & 1) != 0;
+}
+
 bool world_port_owns(const uint8_t *frame, size_t bytes)
 {
+    if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV4 && is_for_many(frame)) { /* the node itself wants none */
+        return true;
+    }
     if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV6) { /* the node itself has none */
         return frame[ETHERNET_DESTINATION] == IPV6_GROUP_HARDWARE || ethernet_same(frame + ETHERNET_DESTINATION, world_hardware());
     }
@@ -306,14 +351,27 @@ static bool passes_ipv6(const uint8_t *frame, size_t bytes)
     return fate == WORLD_IPV6_PASSES;
 }
 
+/* Some networks reflect the world's own frames. */
+static bool passes_groups(const uint8_t *frame, size_t bytes)
+{
+    if (groups.filter.group_count > 0 && events->majority(events->context)) {
+        world_groups_answer(&groups, frame, bytes, &reporter);
+    }
+    return !ethernet_same(frame + ETHERNET_SOURCE, world_hardware()) && world_groups_pass(&groups, frame, bytes);
+}
+
 void world_port_receive(uint8_t *frame, size_t bytes)
 {
     /* What the world's stack would throw away must not cost an epoch. */
     if (!held || bytes > ABI_FRAME_BYTES_MAX) {
         return;
     }
+    if (is_for_many(frame) && passes_groups(frame, bytes)) {
+        events->world_frame(events->context, frame, bytes);
+        return;
+    }
     bool six = ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_IPV6;
-    if (six ? !passes_ipv6(frame, bytes) : !is_for_world(frame, bytes) || refused(frame, bytes)) {
+    if (six ? !passes_ipv6(frame, bytes) : is_for_many(frame) || !is_for_world(frame, bytes) || refused(frame, bytes)) {
         return;
     }
     if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_ARP && ethernet_read16(frame + ARP_OPERATION) == ARP_OPERATION_REQUEST) {

@@ -91,6 +91,9 @@
 #define MAILBOX_DATAGRAM_COSTS 512u    /* of a program's room for them, besides its bytes: about what Linux counts */
 #define MAILBOX_DATAGRAM_BYTES_MAX 65507 /* what IPv4 and UDP leave: 45 frames */
 #define MAILBOX_DATAGRAM6_BYTES_MAX 65487 /* of IPv6, whose head is longer: lwIP counts a packet in 16 bits */
+#define GROUPS_MEMBERSHIPS_MAX 256u    /* of all mailboxes: each multicast datagram goes through them */
+#define GROUPS_OF_MAILBOX_MAX 20u      /* igmp_max_memberships of Linux */
+#define GROUPS_SOURCES_MAX 10u         /* of one membership: igmp_max_msf */
 #define MAILBOX_COMPLAINTS_MAX 64      /* that were not taken yet; later ones are lost */
 #define IPV6_GRACE_S 10                /* for which routers are asked before something ends by its lifetime: three questions */
 #define NETWORK_ANSWER_WAIT_MS 40      /* for an answer that takes the acknowledgement of a lone segment along, as on Linux: who sends a

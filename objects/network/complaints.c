@@ -15,14 +15,6 @@
 
 enum { NO_NETWORK = 0, NO_PORT = 3, TOO_LONG = 4, NO_PORT6 = 4 }; /* codes */
 
-static struct endpoint endpoint_at(bool six, const uint8_t *address, unsigned port)
-{
-    struct endpoint endpoint = {.port = (uint16_t)port,
-                                .version = six ? ENDPOINT_IP6 : ENDPOINT_IP4};
-    memcpy(endpoint.address6, address, six ? sizeof endpoint.address6 : sizeof endpoint.address);
-    return endpoint;
-}
-
 /* That of IPv6 counts both addresses, the length and the protocol, too. */
 static bool has_its_checksum(const struct heads *heads)
 {
@@ -53,8 +45,10 @@ void complaints_hear(const struct heads *heads)
 {
     const uint8_t *message = heads->content;
     if (heads->protocol != (heads->six ? IP6_NEXTH_ICMP6 : IP_PROTO_ICMP) ||
-        heads->told_bytes < HEAD_BYTES || heads->told_bytes > heads->bytes ||
-        message[0] != (heads->six ? ICMP6_TYPE_DUR : ICMP_DUR) ||
+        heads->told_bytes < HEAD_BYTES || heads->told_bytes > heads->bytes)
+        return;
+    bool has_expired = message[0] == (heads->six ? ICMP6_TYPE_TE : ICMP_TE);
+    if ((!has_expired && message[0] != (heads->six ? ICMP6_TYPE_DUR : ICMP_DUR)) ||
         (!heads->six && message[1] == TOO_LONG) || !has_its_checksum(heads))
         return;
     struct heads sent = heads_of_packet(message + HEAD_BYTES, heads->told_bytes - HEAD_BYTES);
@@ -65,10 +59,17 @@ void complaints_hear(const struct heads *heads)
                                                                   : NETWORK_NO_HOST,
                                   .type = message[0],
                                   .code = message[1]};
-    if (message[1] == (heads->six ? NO_PORT6 : NO_PORT))
+    if (has_expired)
+        complaint.why = NETWORK_NO_HOST;
+    else if (message[1] == (heads->six ? NO_PORT6 : NO_PORT))
         complaint.why = NETWORK_REFUSED;
-    if (sent.protocol == IP_PROTO_TCP)
+    if (sent.protocol == IP_PROTO_TCP && !has_expired)
         fail_connection(&sent, complaint.why);
+    if (sent.protocol == heads->protocol) {
+        struct endpoint from = endpoint_at(sent.six, sent.source, heads_read16(sent.content + 4));
+        complaint.to = endpoint_at(sent.six, sent.target, 0);
+        mailboxes_note_icmp_complaint(&from, &complaint, sent.content, sent.bytes);
+    }
     if (sent.protocol != IP_PROTO_UDP)
         return;
     struct endpoint from = endpoint_at(sent.six, sent.source, heads_read16(sent.content));

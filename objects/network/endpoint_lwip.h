@@ -31,6 +31,15 @@ static inline struct endpoint endpoint_of(const ip_addr_t *address, u16_t port)
     return endpoint;
 }
 
+/* Of an address in a packet. */
+static inline struct endpoint endpoint_at(bool six, const uint8_t *address, unsigned port)
+{
+    struct endpoint endpoint = {.port = (uint16_t)port,
+                                .version = six ? ENDPOINT_IP6 : ENDPOINT_IP4};
+    memcpy(endpoint.address6, address, six ? sizeof endpoint.address6 : sizeof endpoint.address);
+    return endpoint;
+}
+
 static inline enum network_status network_status_of(err_t error)
 {
     switch (error) {

@@ -3,6 +3,10 @@
 #include <lwip/priv/tcp_priv.h>
 #include <lwip/udp.h>
 
+#include "objects/network/ipv6/routes.h"
+
+#define LOOPBACK_INDEX 1 /* lwIP adds that interface first */
+
 _Static_assert(((SOF_SHARES | SOF_ORDINARY) & (SOF_REUSEADDR | SOF_KEEPALIVE | SOF_BROADCAST)) == 0,
                "they are free");
 
@@ -15,12 +19,26 @@ bool ports_overlap(const ip_addr_t *one, const ip_addr_t *other)
     return ip_addr_isany_val(*one) || ip_addr_isany_val(*other) || ip_addr_eq(one, other);
 }
 
+/* lwIP has an interface for each loopback address; such an address implies the link. */
+u8_t ports_interface(unsigned link, const ip_addr_t *local)
+{
+    if (link == LINK_WIRE)
+        return netif_get_index(netif_default);
+    return link == LINK_LOOP && !ip_addr_isloopback(local) ? LOOPBACK_INDEX : NETIF_NO_INDEX;
+}
+
+static bool interfaces_overlap(u8_t one, u8_t other)
+{
+    return one == NETIF_NO_INDEX || other == NETIF_NO_INDEX || one == other;
+}
+
 bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16_t port)
 {
     for (unsigned list = 0; list < NUM_TCP_PCB_LISTS; list++) {
         for (const struct tcp_pcb *other = *tcp_pcb_lists[list]; other != NULL;
              other = other->next) {
             if (other == own || other->local_port != port || other->state == SYN_RCVD ||
+                !interfaces_overlap(own->netif_idx, other->netif_idx) ||
                 !ports_overlap(address, &other->local_ip))
                 continue;
             unsigned both = own->so_options & other->so_options;
@@ -35,6 +53,7 @@ bool ports_udp_is_taken(const struct udp_pcb *own, const ip_addr_t *address, u16
 {
     for (const struct udp_pcb *other = udp_pcbs; other != NULL; other = other->next) {
         if (other != own && other->local_port == port && ports_overlap(address, &other->local_ip) &&
+            interfaces_overlap(own->netif_idx, other->netif_idx) &&
             (own->so_options & other->so_options & (SOF_SHARES | SOF_REUSEADDR)) == 0)
             return true;
     }

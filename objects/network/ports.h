@@ -22,4 +22,7 @@ bool ports_udp_is_taken(const struct udp_pcb *own, const ip_addr_t *address, u16
 /* Whether something can be for both addresses, each of which may be any. */
 bool ports_overlap(const ip_addr_t *one, const ip_addr_t *other);
 
+/* lwIP's netif_idx for a socket at `local` that is bound to `link`; 0: to none. */
+u8_t ports_interface(unsigned link, const ip_addr_t *local);
+
 #endif

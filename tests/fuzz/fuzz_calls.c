@@ -13,8 +13,7 @@
 #define CHOICES_MAX 2048
 #define DEPTH_MAX 16
 #define TEXT_BYTES_MAX 4096
-#define RIGHTS "4:1 4:1 " /* SOL_SOCKET and SCM_RIGHTS in a script */
-#define WILD_ONE_IN 60    /* of all arguments */
+#define WILD_ONE_IN 60 /* of all arguments */
 
 size_t LLVMFuzzerMutate(uint8_t *data, size_t bytes, size_t bytes_max);
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t bytes, size_t bytes_max, unsigned seed);
@@ -184,8 +183,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     hosted_begin();
     hosted_run((const char *)data, bytes);
     hosted_end();
-    /* A known leak: Unix sockets that only their own queues refer to (SCM_RIGHTS) stay open. */
-    if (memmem(data, bytes, RIGHTS, strlen(RIGHTS)) == NULL)
-        hosted_check_level();
+    hosted_check_level();
     return 0;
 }

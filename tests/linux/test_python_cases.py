@@ -12,16 +12,6 @@ LIBRARIES = ("bottle.py", "tinydb", "tomli", "croniter", "dateutil", "six.py", "
              "construct", "simplejson", "apscheduler", "tzlocal",
              "pkg_resources", "pytz_deprecation_shim")
 ZONES = ("Europe", "UTC", "tzdata.zi", "zone1970.tab")
-# A world hears no multicast, and says so: joining a group is ENODEV.
-DIFFERENT = {"'0.0.0.0')))]\") => [None, None, None]":
-             "'0.0.0.0')))]\") => [None, None, ('OSError', 19)]"}
-
-
-def expected_of(case):
-    text = case.with_suffix(".expected").read_text()
-    for on_linux, here in DIFFERENT.items():
-        text = text.replace(on_linux, here)
-    return text
 
 
 def files_of(*paths):
@@ -39,7 +29,7 @@ class Cases(PythonTest):
         for case in cases:
             with self.subTest(case.name):
                 self.assertEqual(ending_of(self.world.start_file(f"/cases/{case.stem}.py"), b"o"),
-                                 (expected_of(case), 0))
+                                 (case.with_suffix(".expected").read_text(), 0))
 
     def check_programs(self, directory, least):
         programs = sorted(directory.glob("*.py"))

@@ -9,6 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "include/frame_filter.h"
 #include "tests/world/world_run.h"
 
 #define SILENCE_MAX_S 3600 /* of a client at a port for those that speak */
@@ -129,6 +130,9 @@ void bridge_frames_from_world(void)
         const struct abi_frame_slot *slot = &slots[run.transmit_taken++ % ABI_FRAME_SLOTS];
         if (slot->bytes < 14 || slot->bytes > ABI_FRAME_BYTES_MAX) {
             stop_world("the world broke the rules of its transmit ring");
+        }
+        if ((slot->frame[12] << 8 | slot->frame[13]) == FRAME_FILTER_TYPE) {
+            continue; /* for a node; here all frames pass */
         }
         run.frames_out++;
         if (!frame_to_neighbour(slot)) {

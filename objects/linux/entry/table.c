@@ -67,13 +67,14 @@ const struct call calls[CALLS] = {
     FULL(setitimer),
     FULL(getpid),
     PARTIAL(sendfile, "The input must be a regular file outside `/proc`."),
-    PARTIAL(socket, "Only `AF_UNIX`, TCP and UDP over `AF_INET` and `AF_INET6`, and "
-                    "`NETLINK_ROUTE` for reading. No raw, packet or ICMP sockets."),
-    PARTIAL(connect, "`AF_UNSPEC` does not disconnect a TCP socket."),
+    PARTIAL(socket, "Only `AF_UNIX`; TCP, UDP, ICMP echo and raw ICMP over `AF_INET` and "
+                    "`AF_INET6`; `NETLINK_ROUTE` for reading, and a silent "
+                    "`NETLINK_KOBJECT_UEVENT`. No other raw sockets, and no packet sockets."),
+    FULL(connect),
     FULL(accept),
-    PARTIAL(sendto, "No `MSG_FASTOPEN`. `MSG_OOB` sends ordinary data on TCP. `MSG_MORE` and "
-                    "`MSG_ZEROCOPY` are ignored."),
-    PARTIAL(recvfrom, "No `MSG_OOB`. `MSG_ERRQUEUE` only for UDP."),
+    PARTIAL(sendto, "No `MSG_FASTOPEN`. `MSG_OOB` sends ordinary data on TCP. "
+                    "`MSG_ZEROCOPY` is ignored."),
+    PARTIAL(recvfrom, "No `MSG_OOB`. `MSG_ERRQUEUE` only for UDP and ICMP."),
     PARTIAL(sendmsg, "As `sendto`."),
     PARTIAL(recvmsg, "As `recvfrom`."),
     FULL(shutdown),
@@ -82,11 +83,10 @@ const struct call calls[CALLS] = {
     FULL(getsockname),
     FULL(getpeername),
     FULL(socketpair),
-    PARTIAL(setsockopt, "No multicast groups, `SO_BINDTODEVICE` or IP options. Some options are "
-                        "stored without effect, among them `SO_ATTACH_FILTER` (all packets "
-                        "pass), `SO_RCVLOWAT`, `SO_MARK`, `TCP_MAXSEG`, `TCP_CONGESTION` and "
-                        "`TCP_FASTOPEN`. `TCP_USER_TIMEOUT` applies only while connecting."),
-    PARTIAL(getsockopt, "Of `TCP_INFO` only the state is real; the other fields are constants. "
+    PARTIAL(setsockopt, "No IP options, `IP_HDRINCL` or `MCAST_MSFILTER`. Some options are only "
+                        "stored, such as `SO_MARK` and `TCP_CONGESTION`: see "
+                        "[Sockets](sockets.md#options)."),
+    PARTIAL(getsockopt, "`TCP_INFO` has no totals of segments or retransmissions, and no rates. "
                         "No `SO_PEERSEC`."),
     PARTIAL(clone, "No PID, network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
                    "capabilities. `CLONE_SIGHAND` and `CLONE_SYSVSEM` follow `CLONE_THREAD`."),

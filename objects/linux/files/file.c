@@ -464,6 +464,9 @@ int64_t linux_read(int number, uint64_t to, size_t bytes)
     struct file *file = file_of(number);
     if (file == NULL || (file->flags & O_ACCMODE) == O_WRONLY)
         return -EBADF;
+    const struct socket *socket = socket_of_file(file);
+    if (socket != NULL && socket->has_low_water && bytes > 0)
+        return linux_recvfrom(number, to, bytes, 0, 0, 0);
     return file_read(file, to, bytes);
 }
 

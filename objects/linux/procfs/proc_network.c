@@ -87,8 +87,9 @@ static void add_ip(struct text *text, const struct socket *socket, unsigned line
 /* Those without a port are not there yet, nor are those of TCP that neither listen nor connect. */
 static bool is_told(const struct socket *socket)
 {
-    return socket->kind == KIND_TCP ? kind_of(socket)->phase(socket) != TCP_CLOSE
-                                    : ip_has_port(socket);
+    if (socket->kind == KIND_TCP)
+        return kind_of(socket)->phase(socket) != TCP_CLOSE;
+    return socket->type == SOCK_RAW || (socket->protocol == IPPROTO_UDP && ip_has_port(socket));
 }
 
 #define TCP_HEAD_BYTES 149 /* as Linux pads its lines there */
@@ -160,11 +161,16 @@ static int64_t fill_interfaces(struct text *text, const struct node *node)
     return 0;
 }
 
-/* Raw sockets: there are none. */
 static int64_t fill_raw(struct text *text, const struct node *node, uint64_t *next)
 {
     (void)node;
-    return fill_ip(text, AF_INET, 0, next);
+    return fill_ip(text, AF_INET, SOCK_RAW, next);
+}
+
+static int64_t fill_raw6(struct text *text, const struct node *node, uint64_t *next)
+{
+    (void)node;
+    return fill_ip(text, AF_INET6, SOCK_RAW, next);
 }
 
 static void add_address6(struct text *text, const struct endpoint *endpoint)
@@ -255,7 +261,7 @@ const struct proc_file proc_network_files[] = {
     {"udp6", S_IFREG | 0444, .fill_part = fill_udp6},
     {"unix", S_IFREG | 0444, .fill_part = fill_unix},
     {"raw", S_IFREG | 0444, .fill_part = fill_raw},
-    {"raw6", S_IFREG | 0444, .fill_part = fill_raw},
+    {"raw6", S_IFREG | 0444, .fill_part = fill_raw6},
     {"if_inet6", S_IFREG | 0444, .fill = fill_addresses6},
     {"route", S_IFREG | 0444, .fill = fill_routes},
     {"ipv6_route", S_IFREG | 0444, .fill = fill_routes6},

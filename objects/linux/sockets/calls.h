@@ -18,6 +18,8 @@ int64_t linux_connect(int number, uint64_t address, uint32_t bytes);
 int64_t linux_getsockname(int number, uint64_t address, uint64_t room_at);
 int64_t linux_getpeername(int number, uint64_t address, uint64_t room_at);
 int64_t linux_shutdown(int number, int how);
+
+/* transfer.c */
 int64_t linux_sendto(int number, uint64_t data, size_t bytes, int flags, uint64_t to,
                      uint32_t to_bytes);
 int64_t linux_recvfrom(int number, uint64_t buffer, size_t bytes, int flags, uint64_t from,

@@ -55,14 +55,26 @@ void ip_opened(struct socket *socket, struct file *file)
 
 /* --- Addresses -------------------------------------------------------------------------------- */
 
+unsigned ip_device(const struct socket *socket)
+{
+    return (unsigned)option_value(socket, SOL_SOCKET, SO_BINDTOIFINDEX);
+}
+
+static bool is_icmp(const struct socket *socket)
+{
+    return socket->protocol == IPPROTO_ICMP || socket->protocol == IPPROTO_ICMPV6;
+}
+
 static bool is_only6(const struct socket *socket)
 {
-    return socket->family == AF_INET6 && option_value(socket, IPPROTO_IPV6, IPV6_V6ONLY) != 0;
+    return socket->family == AF_INET6 &&
+           (is_icmp(socket) || option_value(socket, IPPROTO_IPV6, IPV6_V6ONLY) != 0);
 }
 
 static bool is_known(const struct endpoint *endpoint)
 {
     return endpoint->version != ENDPOINT_IP4 || !endpoint_is_loopback(endpoint) ||
+           routes_is_broadcast(endpoint) ||
            network_add_loopback(endpoint->address, !shortage_is_exempt());
 }
 
@@ -100,6 +112,8 @@ static int64_t bind_to(struct socket *socket, struct endpoint told)
 {
     struct ip_socket *ip = ip_of(socket);
     struct endpoint local = ip_as_bound(socket, told);
+    if (socket->type == SOCK_RAW)
+        local.port = (uint16_t)socket->protocol; /* as Linux shows it */
     return error_of(ip->stream != NULL ? stream_bind(ip->stream, &local)
                                        : mailbox_bind(ip->mailbox, &local));
 }
@@ -130,7 +144,8 @@ bool ip_is_another_users(const struct socket *socket, const struct endpoint *loc
     bool reuses = option_value(socket, SOL_SOCKET, SO_REUSEADDR) != 0;
     for (const struct socket *other = sockets_next(NULL); other != NULL;
          other = sockets_next(other)) {
-        if (other->kind != socket->kind || other->user == socket->user ||
+        if (other->kind != socket->kind || other->protocol != socket->protocol ||
+            other->user == socket->user ||
             (other->kind == KIND_TCP && !other->listens && !ip_of(other)->is_bound))
             continue;
         const struct endpoint its = ip_as_bound(other, local_of(other));
@@ -145,11 +160,16 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
 {
     bool is_free = option_value(socket, IPPROTO_IP, IP_FREEBIND) != 0 ||
                    option_value(socket, IPPROTO_IPV6, IPV6_FREEBIND) != 0;
-    if (ip_of(socket)->is_bound || ip_has_port(socket) || /* who has sent something has one, too */
+    bool has_port = ip_of(socket)->is_bound || ip_has_port(socket); /* who has sent has one, too */
+    if (socket->protocol == IPPROTO_UDP && routes_is_for_many(local))
+        is_free = true;
+    if ((has_port && socket->type != SOCK_RAW) ||
         (local->version == ENDPOINT_IP4 && is_only6(socket)))
         return -EINVAL;
     if ((!endpoint_is_any(local) && !routes_is_own(local) && !is_free) || !is_known(local))
         return -EADDRNOTAVAIL;
+    if (is_icmp(socket))
+        return 0;
     if (local->port != 0 && local->port < PORT_OF_ALL_MIN &&
         !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
@@ -208,9 +228,13 @@ int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
 {
     if (!routes_find(remote, route))
         return -ENETUNREACH;
+    unsigned device = ip_device(socket);
+    if ((device != 0 && device != routes_link_of(remote)) ||
+        (!endpoint_is_any(&route->gateway) && option_value(socket, SOL_SOCKET, SO_DONTROUTE) != 0))
+        return -ENETUNREACH;
     if (source == NULL || endpoint_is_any(source))
         source = &ip_of(socket)->bound;
-    if (endpoint_is_any(source))
+    if (endpoint_is_any(source) || routes_is_for_many(source))
         return 0;
     bool loops = endpoint_is_loopback(source);
     if (source->version != remote->version || !routes_is_own(source) || !is_known(source) ||
@@ -321,7 +345,10 @@ struct socket *ip_socket_new(int family, int type, int protocol)
     if (!shortage_admits(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX))
         return NULL;
     struct ip_socket *ip = calloc(1, sizeof *ip);
-    struct mailbox *mailbox = ip == NULL ? NULL : mailbox_new();
+    enum mailbox_type its = protocol == IPPROTO_UDP ? MAILBOX_UDP
+                            : type == SOCK_RAW      ? MAILBOX_RAW_ICMP
+                                                    : MAILBOX_ECHO;
+    struct mailbox *mailbox = ip == NULL ? NULL : mailbox_new(its);
     if (mailbox == NULL) {
         free(ip);
         return NULL;
@@ -331,5 +358,7 @@ struct socket *ip_socket_new(int family, int type, int protocol)
     if (user != 0)
         mailbox_set_ordinary(mailbox);
     mailbox_listen(mailbox, MAILBOX_HEARS_PEER);
+    if (type == SOCK_RAW)
+        (void)ip_take_port(&ip->socket); /* it receives from now on */
     return &ip->socket;
 }

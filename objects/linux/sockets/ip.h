@@ -1,5 +1,5 @@
-/* Sockets of the network: TCP (tcp.c) and UDP (udp.c) by the world's own stack, and what both share
- * (ip.c). */
+/* Sockets of the network: TCP (tcp.c), and UDP and ICMP (udp.h), by the world's own stack; and what
+ * they share (ip.c). */
 #ifndef OBJECTS_LINUX_SOCKETS_IP_H
 #define OBJECTS_LINUX_SOCKETS_IP_H
 
@@ -8,6 +8,7 @@
 
 struct mailbox;
 struct stream;
+struct udp_annex;
 
 struct ip_socket {
     struct socket socket;
@@ -15,17 +16,21 @@ struct ip_socket {
     struct mailbox *mailbox; /* likewise */
     struct endpoint bound;   /* as the program said it; else any of its family */
     bool is_bound;
-    bool was_refused; /* then it reads as if it had ended */
-    bool connecting;  /* nobody was told yet how that ended */
-    bool tells_left;  /* with what is read: how much more there is */
-    uint64_t last_ns; /* by the wall clock: the last datagram that was read had come */
-    uint64_t reserved;
+    bool was_refused;        /* then it reads as if it had ended */
+    bool connecting;         /* nobody was told yet how that ended */
+    bool tells_left;         /* with what is read: how much more there is */
+    uint64_t last_ns;        /* by the wall clock: the last datagram that was read had come */
+    struct udp_annex *annex; /* owned; NULL: it has needed none */
 };
 
 /* NULL: there is no memory, or no port. */
 struct socket *ip_socket_new(int family, int type, int protocol);
 /* Takes the stream. */
 struct socket *ip_socket_of_stream(struct stream *stream, int family);
+/* TCP_INFO. */
+void tcp_describe(const struct socket *socket, struct tcp_info *info);
+/* The link of SO_BINDTODEVICE; 0: none. */
+unsigned ip_device(const struct socket *socket);
 /* When the datagram came that was read last. 0: none was. */
 uint64_t udp_last_ns(const struct socket *socket);
 /* -EMSGSIZE; of IPv6 it stands in the queue of errors, too. */

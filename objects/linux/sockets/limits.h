@@ -8,6 +8,7 @@
 #define CONTROL_BYTES_MAX 20480u    /* beside a message that is sent */
 #define PASSED_MAX 253              /* files in one message */
 #define BACKLOG_MAX 4096u           /* somaxconn */
+#define UDP_SEGMENTS_MAX 64u        /* of one call with UDP_SEGMENT */
 #define QUOTED_BYTES_MAX 520        /* of a datagram that nobody took, as ICMP has room for */
 #define PORT_OF_ALL_MIN 1024        /* ip_unprivileged_port_start */
 #define PRIORITY_OF_ALL_MAX 6u      /* SO_PRIORITY without a capability */
@@ -21,13 +22,15 @@
 #define SEND_MORE_BYTES_SURE (128u << 10)
 #define SEND_MORE_PARTS 32u
 #define SEND_PIECE_BYTES 65536u /* of a stream's data, taken at once: what a connection takes */
-#define OPTIONS_MAX 96          /* that are kept of each socket: some 75 are known */
+#define OPTIONS_MAX 96          /* that are kept of each socket: some 85 are known */
 #define OPTION_WORDS_MAX 58     /* of the longest one, TCP's facts */
 #define NOTES_MAX 8             /* beside a datagram: so many kinds can come together */
 #define NOTE_BYTES_MAX 44       /* an error, with who told of it */
 
 #define NETLINK_MESSAGE_BYTES_MAX 1024  /* of an answer: a link's has some 450 */
 #define NETLINK_QUEUED_BYTES_MAX 65536u /* in a socket: all that there is to tell, ten times */
+
+#define FILTER_INSTRUCTIONS_MAX 65536u /* of all socket filters: a broadcast may run them all */
 
 #define SOCKETS_MAX 65536u          /* of all kinds: binding a port and /proc go through them */
 #define CALL_PIECE_BYTES (1u << 20) /* that one call sends or receives before others run, */

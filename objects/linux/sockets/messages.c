@@ -1,5 +1,7 @@
 /* Messages of sockets in several pieces, and what goes beside the bytes: files, and who sent it. */
 #include <asm-generic/errno.h>
+#include <linux/ipv6.h>
+#include <linux/udp.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
@@ -75,37 +77,65 @@ static int64_t take_credentials(const void *data, size_t bytes, struct letter *l
     return process_of(sender->process) != NULL ? 0 : -ESRCH;
 }
 
-/* What one datagram says in its head. */
-static void take_head(const struct control *control, const uint8_t *data, size_t bytes,
-                      struct letter *letter)
+/* A byte of the IP header. With IPv6, -1 means the socket's own. */
+static int64_t take_byte(const struct control *control, const uint8_t *data, size_t bytes,
+                         int *value, bool *has_value)
 {
-    int32_t value = bytes > 0 ? *data : 0;
-    if (bytes >= sizeof value)
-        memcpy(&value, data, sizeof value);
-    if ((control->level == IPPROTO_IP && control->type == IP_TOS) ||
-        (control->level == IPPROTO_IPV6 && control->type == IPV6_TCLASS))
-        letter->service = value;
-    if ((control->level == IPPROTO_IP && control->type == IP_TTL) ||
-        (control->level == IPPROTO_IPV6 && control->type == IPV6_HOPLIMIT))
-        letter->hops = value;
-    if (control->level == IPPROTO_IP && control->type == IP_PKTINFO &&
-        bytes >= 12) /* struct in_pktinfo */
-        memcpy(letter->source.address, data + 4, sizeof letter->source.address);
-    if (control->level == IPPROTO_IPV6 && control->type == IPV6_PKTINFO &&
-        bytes >= 20) { /* in6_pktinfo */
-        struct address source = {.bytes = 28, .family = AF_INET6};
-        memcpy(source.data + 8, data, sizeof letter->source.address6);
-        (void)address_endpoint(&source, AF_INET6, &letter->source);
+    bool six = control->level == IPPROTO_IPV6;
+    if (bytes == sizeof *value)
+        memcpy(value, data, sizeof *value);
+    else if (bytes == 1 && !six && control->type == IP_TOS)
+        *value = *data;
+    else
+        return -EINVAL;
+    *has_value = *value >= 0;
+    int least = six ? -1 : control->type == IP_TTL ? 1 : 0;
+    return *value < least || *value > UINT8_MAX ? -EINVAL : 0;
+}
+
+static int64_t take_packet_info(bool six, const uint8_t *data, size_t bytes, struct letter *letter)
+{
+    struct address source = {.bytes = sizeof(struct sockaddr_in6), .family = AF_INET6};
+    if (bytes < (six ? sizeof(struct in6_pktinfo) : sizeof(struct in_pktinfo)))
+        return -EINVAL;
+    memcpy(&letter->link, data + (six ? offsetof(struct in6_pktinfo, ipi6_ifindex) : 0),
+           sizeof letter->link);
+    if (!six) {
+        memcpy(letter->source.address, data + offsetof(struct in_pktinfo, ipi_spec_dst),
+               sizeof letter->source.address);
+        return 0;
     }
+    memcpy(source.data + offsetof(struct sockaddr_in6, sin6_addr), data, sizeof(struct in6_addr));
+    return address_endpoint(&source, AF_INET6, &letter->source);
+}
+
+/* How one datagram is to be sent. */
+static int64_t take_head(const struct socket *socket, const struct control *control,
+                         const uint8_t *data, size_t bytes, struct letter *letter)
+{
+    bool six = control->level == IPPROTO_IPV6 && socket->family == AF_INET6;
+    if (control->level == IPPROTO_UDP && socket->protocol == IPPROTO_UDP) {
+        if (control->type != UDP_SEGMENT || bytes != sizeof letter->segment_bytes)
+            return -EINVAL;
+        memcpy(&letter->segment_bytes, data, bytes);
+        letter->has_segment = true;
+    }
+    if (control->level != IPPROTO_IP && !six)
+        return 0;
+    if (control->type == (six ? IPV6_TCLASS : IP_TOS))
+        return take_byte(control, data, bytes, &letter->service, &letter->has_service);
+    if (control->type == (six ? IPV6_HOPLIMIT : IP_TTL))
+        return take_byte(control, data, bytes, &letter->hops, &letter->has_hops);
+    if (control->type == (six ? IPV6_PKTINFO : IP_PKTINFO))
+        return take_packet_info(six, data, bytes, letter);
+    return 0;
 }
 
 static int64_t take_one(const struct socket *socket, const struct control *control,
                         const uint8_t *data, size_t bytes, struct letter *letter)
 {
-    if (socket->family != AF_UNIX) {
-        take_head(control, data, bytes, letter);
-        return 0;
-    }
+    if (socket->family != AF_UNIX)
+        return socket->kind == KIND_UDP ? take_head(socket, control, data, bytes, letter) : 0;
     if (control->level != SOL_SOCKET)
         return 0;
     if (control->type == SCM_RIGHTS)
@@ -320,6 +350,15 @@ int64_t linux_sendmmsg(int number, uint64_t messages, unsigned count, int flags)
     return count;
 }
 
+/* False: none is left. */
+static bool give_time_left(uint64_t to, uint64_t deadline_ns)
+{
+    uint64_t now_ns = abi_clock(), ns = deadline_ns > now_ns ? deadline_ns - now_ns : 0;
+    const uint64_t left[2] = {ns / 1000000000u, ns % 1000000000u};
+    (void)program_give(to, left, sizeof left);
+    return ns > 0;
+}
+
 /* The time is looked at behind each message only, as on Linux. */
 int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags, uint64_t timeout)
 {
@@ -339,7 +378,7 @@ int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags,
             return i > 0 ? (int64_t)i : got;
         if ((flags & MSG_WAITFORONE) != 0)
             flags |= MSG_DONTWAIT;
-        if (abi_clock() >= deadline_ns || !end_message(bytes, &work))
+        if ((timeout != 0 && !give_time_left(timeout, deadline_ns)) || !end_message(bytes, &work))
             return i + 1;
     }
     return count;

@@ -8,6 +8,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/sockets/filter.h"
 
 struct told {
     struct told *next;
@@ -136,6 +137,10 @@ static void queue(const struct netlink_request *request, unsigned type, unsigned
     *told = (struct told){.bytes = head.nlmsg_len};
     memcpy(told->data, &head, sizeof head);
     memcpy(told->data + sizeof head, answer->data, answer->bytes);
+    if (!filter_passes(request->socket, told->data, &told->bytes)) {
+        free(told);
+        return;
+    }
     if (netlink->first == NULL)
         netlink->first = told;
     else

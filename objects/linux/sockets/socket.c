@@ -3,7 +3,6 @@
 
 #include <asm-generic/errno.h>
 #include <asm/ioctls.h>
-#include <asm/signal.h>
 #include <linux/fcntl.h>
 #include <linux/sockios.h>
 #include <linux/stat.h>
@@ -17,7 +16,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/sockets/calls.h"
-#include "objects/linux/sockets/cursor.h"
+#include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/netlink.h"
 #include "objects/linux/sockets/unix.h"
@@ -83,18 +82,29 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
     case FIONREAD:
         if (socket->listens)
             return -EINVAL;
-        told = (int32_t)kind_of(socket)->unread(socket);
+        told = (int32_t)(socket->type == SOCK_SEQPACKET ? end_of(socket)->unread
+                                                        : kind_of(socket)->unread(socket));
         return give(argument, &told, sizeof told);
     case TIOCOUTQ:
         if (socket->kind == KIND_TCP && socket->listens)
             return -EINVAL;
-        told = (int32_t)ip_under_way(socket);
+        told = (int32_t)(socket->kind == KIND_UNIX ? unix_under_way(socket) : ip_under_way(socket));
         return give(argument, &told, sizeof told);
+    case SIOCOUTQNSD: {
+        struct tcp_info info;
+        if (socket->kind != KIND_TCP || socket->listens)
+            return socket->kind == KIND_TCP ? -EINVAL : -ENOTTY;
+        tcp_describe(socket, &info);
+        return give(argument, &info.tcpi_notsent_bytes, sizeof info.tcpi_notsent_bytes);
+    }
     case SIOCATMARK:
         return give(argument, &told, sizeof told);
+    case SIOCGSTAMPNS_OLD:
     case SIOCGSTAMP_OLD: {
+        uint64_t unit_ns = (uint32_t)request == SIOCGSTAMP_OLD ? 1000 : 1;
         uint64_t ns = socket->kind == KIND_UDP ? udp_last_ns(socket) : 0;
-        const int64_t time[2] = {(int64_t)(ns / 1000000000u), (int64_t)(ns % 1000000000u / 1000)};
+        const int64_t time[2] = {(int64_t)(ns / 1000000000u),
+                                 (int64_t)(ns % 1000000000u / unit_ns)};
         return ns == 0 ? -ENOENT : give(argument, time, sizeof time);
     }
     default:
@@ -138,6 +148,7 @@ const struct socket *sockets_next(const struct socket *previous)
 void socket_end(struct socket *socket)
 {
     free(socket->peer_groups);
+    filter_release(socket);
     socket_count -= socket_count > 0;
     shortage_released(SHORTAGE_SOCKETS, socket_count, SOCKETS_MAX);
     *socket->link = socket->next;
@@ -214,12 +225,16 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
             return -ESOCKTNOSUPPORT;
         *socket = unix_socket_new(kind);
     } else if (family == AF_INET || family == AF_INET6) {
-        if (kind != SOCK_STREAM && kind != SOCK_DGRAM)
+        if (kind != SOCK_STREAM && kind != SOCK_DGRAM && kind != SOCK_RAW)
             return -ESOCKTNOSUPPORT;
-        int wanted = kind == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
-        if (protocol != 0 && protocol != wanted)
+        int usual = kind == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
+        bool is_icmp = protocol == (family == AF_INET ? IPPROTO_ICMP : IPPROTO_ICMPV6);
+        if (kind == SOCK_RAW && protocol != 0 && !identity_can(identity_current(), CAP_NET_RAW))
+            return -EPERM;
+        if (is_icmp ? kind == SOCK_STREAM
+                    : kind == SOCK_RAW || (protocol != 0 && protocol != usual))
             return -EPROTONOSUPPORT;
-        *socket = ip_socket_new(family, kind, wanted);
+        *socket = ip_socket_new(family, kind, is_icmp ? protocol : usual);
     } else {
         return family == AF_NETLINK ? netlink_socket_new(kind, protocol, socket) : -EAFNOSUPPORT;
     }
@@ -285,8 +300,7 @@ int64_t linux_listen(int number, int backlog)
     return error;
 }
 
-/* Wait for the file, or say how the call ends instead. */
-static int64_t wait_for(struct file *file, const void *what, int flags, uint64_t deadline_ns)
+int64_t socket_wait(struct file *file, const void *what, int flags, uint64_t deadline_ns)
 {
     if ((file->flags & O_NONBLOCK) != 0 || (flags & MSG_DONTWAIT) != 0 ||
         abi_clock() >= deadline_ns)
@@ -310,7 +324,7 @@ int64_t linux_accept4(int number, uint64_t told, uint64_t room_at, uint32_t flag
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->read_patience_ns);
     while ((error = kind->accept(socket, &accepted)) == -EAGAIN) {
-        error = wait_for(file, file->awaited, 0, deadline_ns);
+        error = socket_wait(file, file->awaited, 0, deadline_ns);
         if (error != 0)
             return error;
     }
@@ -318,7 +332,12 @@ int64_t linux_accept4(int number, uint64_t told, uint64_t room_at, uint32_t flag
         return error;
     memcpy(accepted->values, socket->values, sizeof accepted->values);
     memcpy(accepted->linger, socket->linger, sizeof accepted->linger);
+    accepted->has_low_water = socket->has_low_water;
     int64_t given = socket_number(accepted, flags);
+    if (given >= 0 && socket->kind == KIND_TCP) {
+        accepted->file->read_patience_ns = file->read_patience_ns;
+        accepted->file->write_patience_ns = file->write_patience_ns;
+    }
     if (given < 0 || told == 0)
         return given;
     struct address address;
@@ -347,7 +366,7 @@ int64_t linux_connect(int number, uint64_t told, uint32_t bytes)
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->write_patience_ns);
     while ((error = kind->connect(socket, &address)) == -EAGAIN) { /* others are first */
-        error = wait_for(file, file->awaited_too, 0, deadline_ns);
+        error = socket_wait(file, file->awaited_too, 0, deadline_ns);
         if (error != 0)
             return error;
     }
@@ -356,7 +375,7 @@ int64_t linux_connect(int number, uint64_t told, uint32_t bytes)
     if (error != -EINPROGRESS || (file->flags & O_NONBLOCK) != 0)
         return error;
     while ((error = kind->connected(socket)) == -EAGAIN) {
-        error = wait_for(file, file->awaited, 0, deadline_ns);
+        error = socket_wait(file, file->awaited, 0, deadline_ns);
         if (error != 0)
             return error == -EAGAIN ? -EINPROGRESS : error == -ERESTARTSYS ? -EINTR : error;
     }
@@ -396,201 +415,4 @@ int64_t linux_shutdown(int number, int how)
     if (how < SHUT_RD || how > SHUT_RDWR)
         return -EINVAL;
     return kind_of(socket)->shutdown(socket, how + 1);
-}
-
-/* --- Data ------------------------------------------------------------------------------------- */
-
-/* Returns how much of the pieces went, or an error: of a message all or nothing. */
-static int64_t send_once(struct socket *socket, struct cursor *cursor, struct letter *letter)
-{
-    const struct socket_kind *kind = kind_of(socket);
-    bool is_stream = socket->type == SOCK_STREAM;
-    const void *data;
-    size_t bytes = cursor->bytes;
-    if (is_stream && bytes > SEND_PIECE_BYTES)
-        bytes = SEND_PIECE_BYTES;
-    if (!is_stream && bytes > kind->message_max(socket))
-        return socket->kind == KIND_UDP ? udp_refuse_length(socket, letter) : -EMSGSIZE;
-    int64_t error = cursor_read(cursor, bytes, &data);
-    if (error != 0)
-        return error;
-    int64_t sent = kind->send(socket, data, bytes, letter);
-    if (sent > 0)
-        cursor_pass(cursor, (size_t)sent);
-    return sent;
-}
-
-/* A call that is made again has dealt with the first bytes already (struct call_record). */
-static int64_t pass_done(struct cursor *cursor)
-{
-    struct call_record *record = &task_current()->record;
-    uint64_t left = record->done - record->passed;
-    size_t bytes = cursor->bytes < left ? cursor->bytes : left;
-    cursor_pass(cursor, bytes);
-    record->passed += bytes;
-    return (int64_t)bytes;
-}
-
-static void note_done(int64_t bytes)
-{
-    struct call_record *record = &task_current()->record;
-    record->done += (uint64_t)bytes;
-    record->passed += (uint64_t)bytes;
-}
-
-static int64_t end_with(int64_t done, int64_t error, int flags)
-{
-    return done > 0 && (flags & LATER_ONE) != 0 ? done : task_part(done, error);
-}
-
-int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct letter *letter)
-{
-    struct file *file = socket->file;
-    uint64_t deadline_ns = file_deadline(file->write_patience_ns);
-    if ((flags & (socket->kind == KIND_TCP ? MSG_FASTOPEN : MSG_OOB)) != 0)
-        return -EOPNOTSUPP;
-    int64_t done = pass_done(cursor);
-    if (done > 0 && cursor->bytes == 0)
-        return done;
-    if (done > 0) /* they went with the first bytes */
-        letter_drop_files(letter);
-    for (int64_t paused_at = done;;) {
-        if (done - paused_at >= CALL_PIECE_BYTES) {
-            paused_at = done;
-            /* A wait that is over at once lets others run, and keeps the file open meanwhile. */
-            if (file_wait(file, socket, abi_clock()) != 0)
-                return end_with(done, -ERESTARTSYS, flags);
-        }
-        int64_t sent = send_once(socket, cursor, letter);
-        if (sent >= 0) {
-            done += sent;
-            note_done(sent);
-            if (cursor->bytes == 0 || socket->type != SOCK_STREAM)
-                return done;
-            continue;
-        }
-        if (sent == -EPIPE && done == 0 && !file->quiet && (flags & MSG_NOSIGNAL) == 0)
-            signal_send(process_current(), NULL, SIGPIPE);
-        if (sent == -EAGAIN)
-            sent = wait_for(file, file->awaited_too != NULL ? file->awaited_too : file->awaited,
-                            flags, deadline_ns);
-        if (sent != 0)
-            return end_with(done, sent, flags);
-    }
-}
-
-/* What is there now, as far as it has room. */
-static int64_t receive_once(struct socket *socket, struct cursor *cursor, int flags,
-                            struct letter *letter)
-{
-    const struct socket_kind *kind = kind_of(socket);
-    bool throws_away = socket->kind == KIND_TCP && (flags & MSG_TRUNC) != 0;
-    size_t bytes = kind->unread(socket);
-    bytes = bytes < cursor->bytes ? bytes : cursor->bytes;
-    void *room;
-    int64_t error = cursor_room(cursor, throws_away ? 0 : bytes, &room);
-    if (error != 0 && socket->type != SOCK_STREAM) { /* the message is lost, as on Linux */
-        (void)kind->receive(socket, cursor, 0, flags, letter);
-        letter_drop_files(letter);
-    }
-    if (error != 0)
-        return error;
-    int64_t got = kind->receive(socket, room, bytes, flags, letter);
-    if (got <= 0)
-        return got;
-    size_t given = (size_t)got < bytes ? (size_t)got : bytes;
-    if (throws_away)
-        cursor_pass(cursor, given);
-    else
-        cursor_give(cursor, room, given);
-    return socket->type != SOCK_STREAM && (flags & MSG_TRUNC) != 0 ? got : (int64_t)given;
-}
-
-int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
-                       struct letter *letter)
-{
-    struct file *file = socket->file;
-    uint64_t deadline_ns = file_deadline(file->read_patience_ns);
-    bool wants_all =
-        (flags & MSG_WAITALL) != 0 && (flags & MSG_PEEK) == 0 && socket->type == SOCK_STREAM;
-    if ((flags & MSG_OOB) != 0)
-        return socket->family == AF_UNIX ? -EOPNOTSUPP : -EINVAL;
-    if ((flags & MSG_ERRQUEUE) != 0)
-        return socket->kind == KIND_UDP ? udp_receive_error(socket, cursor, letter) : -EAGAIN;
-    int64_t done = pass_done(cursor);
-    if (done > 0 && cursor->bytes == 0)
-        return done;
-    for (;;) {
-        int64_t got = receive_once(socket, cursor, flags, letter);
-        if (got > 0) {
-            done += got;
-            note_done(got);
-            if (!wants_all || cursor->bytes == 0 || letter->file_count > 0)
-                return done;
-            continue;
-        }
-        if (got == -EAGAIN)
-            got = wait_for(file, file->awaited, flags, deadline_ns);
-        else
-            return done > 0 ? done : got;
-        if (got != 0)
-            return end_with(done, got, flags);
-    }
-}
-
-void letter_add_note(struct letter *letter, int level, int type, const void *data, uint32_t bytes)
-{
-    unsigned place = 0;
-    while (place < letter->note_count &&
-           (letter->notes[place].level != level || letter->notes[place].type != type))
-        place++;
-    if (place == NOTES_MAX)
-        return;
-    letter->notes[place] = (struct note){.level = level, .type = type, .bytes = bytes};
-    memcpy(letter->notes[place].data, data, bytes);
-    if (place == letter->note_count)
-        letter->note_count++;
-}
-
-void letter_drop_files(struct letter *letter)
-{
-    while (letter->file_count > 0)
-        file_release(letter->files[--letter->file_count]);
-}
-
-int64_t linux_sendto(int number, uint64_t data, size_t bytes, int flags, uint64_t to,
-                     uint32_t to_bytes)
-{
-    int64_t error;
-    struct cursor cursor;
-    struct socket *socket = socket_of_number(number, &error);
-    struct letter letter = {.file_count = 0};
-    if (!program_could_have(data, bytes))
-        return -EFAULT;
-    if (error == 0 && to != 0)
-        error = address_take(&letter.address, to, to_bytes);
-    if (error != 0)
-        return error;
-    cursor_of_buffer(&cursor, data, bytes);
-    return socket_send(socket, &cursor, flags, &letter);
-}
-
-int64_t linux_recvfrom(int number, uint64_t buffer, size_t bytes, int flags, uint64_t from,
-                       uint64_t room_at)
-{
-    int64_t error;
-    struct cursor cursor;
-    struct socket *socket = socket_of_number(number, &error);
-    if (!program_could_have(buffer, bytes))
-        return -EFAULT;
-    if (error != 0)
-        return error;
-    struct letter letter = {.file_count = 0};
-    cursor_of_buffer(&cursor, buffer, bytes);
-    int64_t got = socket_receive(socket, &cursor, flags, &letter);
-    letter_drop_files(&letter);
-    if (got < 0 || from == 0)
-        return got;
-    error = address_tell(&letter.address, from, room_at);
-    return error != 0 ? error : got;
 }

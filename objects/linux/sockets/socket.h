@@ -1,8 +1,8 @@
 /* Sockets: what those of the network (ip.h), those within the world (unix.h) and netlink.h's have in
  * common.
  *
- * socket.c has the calls, messages.c those with control messages, sockopt.c what is set; cursor.h
- * is their way through a program's buffers. */
+ * socket.c has the calls, transfer.c those with data, messages.c those with control messages,
+ * sockopt.c what is set; cursor.h is their way through a program's buffers. */
 #ifndef OBJECTS_LINUX_SOCKETS_SOCKET_H
 #define OBJECTS_LINUX_SOCKETS_SOCKET_H
 
@@ -42,12 +42,14 @@ enum { RCV_SHUTDOWN = 1, SEND_SHUTDOWN = 2 };
 enum {
     MSG_OOB = 1,
     MSG_PEEK = 2,
+    MSG_DONTROUTE = 4,
     MSG_CTRUNC = 8,
     MSG_TRUNC = 0x20,
     MSG_DONTWAIT = 0x40,
     MSG_WAITALL = 0x100,
     MSG_ERRQUEUE = 0x2000,
     MSG_NOSIGNAL = 0x4000,
+    MSG_MORE = 0x8000,
     MSG_WAITFORONE = 0x10000,
     LATER_ONE = 0x1000000, /* own: the call has dealt with another message before */
     MSG_FASTOPEN = 0x20000000,
@@ -57,6 +59,7 @@ enum {
 struct file;
 struct cursor;
 struct socket;
+struct socket_filter;
 struct stream;
 
 struct credentials {
@@ -82,9 +85,13 @@ struct letter {
     struct address address; /* to whom it goes, or from whom it came */
     bool has_sender;
     struct credentials sender;
-    int flags;              /* of what came: CUT, ... */
-    int service, hops;      /* for its head; 0: as the socket has them */
-    struct endpoint source; /* likewise, if it is any */
+    int flags; /* of the call that sends it; or of what came: MSG_TRUNC, ... */
+    /* What control messages choose instead of the socket's options. */
+    bool has_service, has_hops, has_segment;
+    int service, hops;
+    uint16_t segment_bytes;
+    struct endpoint source; /* unless it is any */
+    unsigned link;          /* unless it is 0 */
     unsigned note_count;
     struct note notes[NOTES_MAX];
     unsigned file_count;
@@ -137,11 +144,15 @@ struct socket {
     int32_t values[OPTIONS_MAX];
     int32_t linger[2];
     struct peer_groups *peer_groups; /* owned; NULL: the peer has none */
-    uint64_t reserved[3];
+    struct socket_filter *filter;    /* with a reference; earlier releases only set has_filter */
+    bool has_low_water;              /* a stream whose SO_RCVLOWAT is above 1 */
+    bool has_peek_offset;            /* SO_PEEK_OFF is not negative */
+    uint32_t peek_offset;
+    uint64_t reserved[1];
 };
 
 const struct socket_kind *kind_of(const struct socket *socket);
-/* Of TCP or UDP. */
+/* Of TCP, UDP or ICMP. */
 bool socket_is_ip(const struct socket *socket);
 /* NULL: the file is no socket. */
 struct socket *socket_of_file(const struct file *file);
@@ -160,6 +171,10 @@ struct credentials credentials_own(void);
 bool sockets_admit(void);
 /* In each round of the scheduler: frees sockets that are lost, and notes what is exhausted. */
 void sockets_tidy(void);
+/* Wait for the file, or say how a call with these `flags` ends instead. */
+int64_t socket_wait(struct file *file, const void *what, int flags, uint64_t deadline_ns);
+
+/* -- transfer.c -- */
 
 /* Wait as long as the socket may, if it may. They return what was sent or came, or an error. */
 int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct letter *letter);
@@ -179,5 +194,7 @@ void letter_add_stamp(const struct socket *socket, uint64_t wall_ns, struct lett
 
 void options_init(struct socket *socket);
 int option_value(const struct socket *socket, int level, int option);
+/* Only stores it. The socket must have that option. */
+void option_store(struct socket *socket, int level, int option, int value);
 
 #endif

@@ -1,17 +1,24 @@
-/* Options of sockets. What is in the table is kept and told again; a few change something. */
+/* Options of sockets. Those of the table are stored here, and read where they apply. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
+#include <linux/ipv6.h>
 #include <linux/netlink.h>
 #include <string.h>
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/sockets/calls.h"
-#include "objects/linux/sockets/ip.h"
+#include "objects/linux/sockets/filter.h"
+#include "objects/linux/sockets/interfaces.h"
+#include "objects/linux/sockets/udp.h"
+
+#define TCP_MIN_MSS 88
+#define INET_ECN_MASK 3
 
 enum { ANY, SWITCH, BUFFER }; /* a switch is 0 or 1 */
 
-/* A socket stores each value at the index of its row: add rows only at the end. */
+/* A socket stores each value at the index of its row: add rows only at the end. In sockets of
+ * earlier releases a new row is 0. */
 static const struct option {
     int level, number, kind, initial, least, most;
 } options[] = {
@@ -25,7 +32,7 @@ static const struct option {
     {SOL_SOCKET, SO_NO_CHECK, SWITCH, 0, 0, 0},
     {SOL_SOCKET, SO_PRIORITY, ANY, 0, 0, 1 << 30},
     {SOL_SOCKET, SO_PASSCRED, SWITCH, 0, 0, 0},
-    {SOL_SOCKET, SO_RCVLOWAT, ANY, 1, 0, INT32_MAX},
+    {SOL_SOCKET, SO_RCVLOWAT, ANY, 1, INT32_MIN, INT32_MAX},
     {SOL_SOCKET, SO_TIMESTAMP, SWITCH, 0, 0, 0},
     {SOL_SOCKET, SO_PASSSEC, SWITCH, 0, 0, 0},
     {SOL_SOCKET, SO_MARK, ANY, 0, 0, INT32_MAX},
@@ -53,7 +60,7 @@ static const struct option {
     {IPPROTO_IPV6, IPV6_TCLASS, ANY, 0, 0, 255},
     {IPPROTO_IPV6, IPV6_RECVORIGDSTADDR, SWITCH, 0, 0, 0},
     {IPPROTO_TCP, TCP_NODELAY, SWITCH, 0, 0, 0},
-    {IPPROTO_TCP, TCP_MAXSEG, ANY, 536, 88, 32767},
+    {IPPROTO_TCP, TCP_MAXSEG, ANY, 0, 0, 32767},
     {IPPROTO_TCP, TCP_CORK, SWITCH, 0, 0, 0},
     {IPPROTO_TCP, TCP_KEEPIDLE, ANY, 7200, 1, 32767},
     {IPPROTO_TCP, TCP_KEEPINTVL, ANY, 75, 1, 32767},
@@ -79,15 +86,24 @@ static const struct option {
     {IPPROTO_TCP, TCP_FASTOPEN, ANY, 0, 0, INT32_MAX},
     {IPPROTO_TCP, TCP_FASTOPEN_CONNECT, SWITCH, 0, 0, 0},
     {IPPROTO_TCP, TCP_NOTSENT_LOWAT, ANY, 0, INT32_MIN, INT32_MAX},
-    /* Of groups: they have one interface, and nothing comes from them. */
+    /* No more hints. */
     {IPPROTO_IP, IP_MULTICAST_IF, ANY, 0, INT32_MIN, INT32_MAX},
     {IPPROTO_IP, IP_MULTICAST_ALL, SWITCH, 1, 0, 0},
-    {IPPROTO_IPV6, IPV6_MULTICAST_IF, ANY, 0, 0, LINK_WIRE},
+    {IPPROTO_IPV6, IPV6_MULTICAST_IF, ANY, 0, INT32_MIN, INT32_MAX},
     {IPPROTO_IPV6, IPV6_MULTICAST_ALL, SWITCH, 1, 0, 0},
     {SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, ANY, 0, 1, 64},
     {SOL_NETLINK, NETLINK_DROP_MEMBERSHIP, ANY, 0, 1, 64},
     {SOL_NETLINK, NETLINK_PKTINFO, SWITCH, 0, 0, 0},
     {SOL_NETLINK, NETLINK_EXT_ACK, SWITCH, 0, 0, 0},
+    {SOL_SOCKET, SO_BINDTOIFINDEX, ANY, 0, 0, INT32_MAX},
+    {SOL_SOCKET, SO_LOCK_FILTER, SWITCH, 0, 0, 0},
+    {IPPROTO_UDP, UDP_CORK, SWITCH, 0, 0, 0},
+    {IPPROTO_UDP, UDP_SEGMENT, ANY, 0, 0, UINT16_MAX},
+    {IPPROTO_UDP, UDP_GRO, SWITCH, 0, 0, 0},   /* a permission, which is not used */
+    {IPPROTO_IP, IP_RETOPTS, SWITCH, 0, 0, 0}, /* for ping; IP options are never reported */
+    {IPPROTO_IPV6, IPV6_MTU, ANY, 0, 0, INT32_MAX},
+    {IPPROTO_IPV6, IPV6_2292HOPLIMIT, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_2292PKTINFO, SWITCH, 0, 0, 0},
 };
 
 _Static_assert(sizeof options / sizeof *options <= OPTIONS_MAX, "each has a place");
@@ -97,7 +113,13 @@ static bool has_level(const struct socket *socket, int level)
     return level == SOL_SOCKET || (level == IPPROTO_IP && socket_is_ip(socket)) ||
            (level == IPPROTO_IPV6 && socket->family == AF_INET6) ||
            (level == IPPROTO_TCP && socket->kind == KIND_TCP) ||
+           (level == IPPROTO_UDP && socket->kind == KIND_UDP && socket->protocol == level) ||
            (level == SOL_NETLINK && socket->kind == KIND_NETLINK);
+}
+
+static bool is_raw(const struct socket *socket)
+{
+    return socket->kind == KIND_UDP && socket->type == SOCK_RAW;
 }
 
 static int place_of(const struct socket *socket, int level, int number)
@@ -120,6 +142,11 @@ int option_value(const struct socket *socket, int level, int option)
 {
     int place = place_of(socket, level, option);
     return place < 0 ? 0 : socket->values[place];
+}
+
+void option_store(struct socket *socket, int level, int option, int value)
+{
+    socket->values[place_of(socket, level, option)] = value;
 }
 
 static int64_t unknown(const struct socket *socket, int level)
@@ -172,18 +199,11 @@ static int64_t set_congestion(struct socket *socket, const char *name, uint32_t 
     return -ENOENT;
 }
 
-/* Which packets pass is not looked at: all do. */
-static int64_t set_filter(struct socket *socket, bool attach, uint32_t bytes)
-{
-    if (attach ? bytes != 16 : !socket->has_filter)
-        return attach ? -EINVAL : -ENOENT;
-    socket->has_filter = attach;
-    return 0;
-}
-
 /* Some have bounds that depend on more than the number. */
 static int64_t bound_of_tcp(const struct socket *socket, int option, int *wanted)
 {
+    if (option == TCP_MAXSEG && *wanted != 0 && *wanted < TCP_MIN_MSS)
+        return -EINVAL;
     if (option == TCP_LINGER2)
         *wanted = *wanted < 0 ? -1 : *wanted == 0 ? 60 : *wanted > 120 ? 120 : *wanted;
     if (option == TCP_DEFER_ACCEPT && *wanted < 0)
@@ -193,6 +213,46 @@ static int64_t bound_of_tcp(const struct socket *socket, int option, int *wanted
     if (option == TCP_WINDOW_CLAMP && *wanted != 0 && *wanted < 1152)
         *wanted = 1152;
     return 0;
+}
+
+static int64_t bound_of_ip(const struct socket *socket, bool six, int option, int *wanted)
+{
+    bool is_tcp = socket->kind == KIND_TCP;
+    if (option == (six ? IPV6_TCLASS : IP_TOS))
+        *wanted &= is_tcp ? UINT8_MAX & ~INET_ECN_MASK : UINT8_MAX;
+    if (!six)
+        return is_tcp && option == IP_MULTICAST_TTL ? -EINVAL : 0;
+    if (is_tcp && (option == IPV6_MULTICAST_HOPS || option == IPV6_MULTICAST_IF))
+        return -ENOPROTOOPT;
+    if (option == IPV6_MULTICAST_IF && (unsigned)*wanted > LINK_WIRE)
+        return -ENODEV;
+    bool is_invalid = (option == IPV6_V6ONLY && ip_has_port(socket)) ||
+                      (option == IPV6_MTU && *wanted != 0 && *wanted < IPV6_MIN_MTU);
+    return is_invalid ? -EINVAL : 0;
+}
+
+/* With what else changes by it, if it is accepted. */
+static int64_t bound_of_socket(struct socket *socket, int option, int *wanted)
+{
+    bool is_set = option_value(socket, SOL_SOCKET, option) != 0;
+    switch (option) {
+    case SO_LOCK_FILTER:
+        return is_set && *wanted == 0 ? -EPERM : 0;
+    case SO_BINDTOIFINDEX:
+        if (is_set && !identity_can(identity_current(), CAP_NET_RAW))
+            return -EPERM;
+        return *wanted > LINK_WIRE ? -ENODEV : 0;
+    case SO_RCVLOWAT:
+        *wanted = *wanted < 0 ? INT32_MAX : *wanted == 0 ? 1 : *wanted;
+        socket->has_low_water = *wanted > 1 && socket->type == SOCK_STREAM;
+        return 0;
+    case SO_TIMESTAMP:
+    case SO_TIMESTAMPNS:
+        option_store(socket, SOL_SOCKET, option == SO_TIMESTAMP ? SO_TIMESTAMPNS : SO_TIMESTAMP, 0);
+        return 0;
+    default:
+        return 0;
+    }
 }
 
 static int buffer_bytes(const struct option *option, int wanted, bool forced)
@@ -210,24 +270,30 @@ static int64_t set_known(struct socket *socket, int place, bool forced, const in
                          uint32_t bytes)
 {
     const struct option *known = &options[place];
+    bool is_ip = known->level == IPPROTO_IP || known->level == IPPROTO_IPV6;
     int wanted = 0;
     if (bytes >= sizeof wanted)
         wanted = *value;
-    else if (known->level == IPPROTO_IP && bytes > 0)
-        wanted = *(const uint8_t *)value;
+    else if (known->level == IPPROTO_IP && (bytes > 0 || (known->number != IP_MULTICAST_TTL &&
+                                                          known->number != IP_MULTICAST_LOOP)))
+        wanted = *(const uint8_t *)value; /* 0 without any byte */
     else
         return -EINVAL;
     if (known->kind == SWITCH)
         wanted = wanted != 0;
     else if (known->kind == BUFFER)
         wanted = buffer_bytes(known, wanted, forced);
-    else if (wanted == -1 && (known->level == IPPROTO_IP || known->level == IPPROTO_IPV6))
+    else if (wanted == -1 && is_ip && known->most == UINT8_MAX)
         wanted = known->initial;
     else if (wanted < known->least || wanted > known->most)
         return -EINVAL;
-    int64_t error = known->level == IPPROTO_TCP ? bound_of_tcp(socket, known->number, &wanted) : 0;
-    if (known->level == IPPROTO_IPV6 && known->number == IPV6_V6ONLY && ip_has_port(socket))
-        error = -EINVAL;
+    int64_t error = 0;
+    if (is_ip)
+        error = bound_of_ip(socket, known->level == IPPROTO_IPV6, known->number, &wanted);
+    else if (known->level == IPPROTO_TCP)
+        error = bound_of_tcp(socket, known->number, &wanted);
+    else if (known->level == SOL_SOCKET)
+        error = bound_of_socket(socket, known->number, &wanted);
     if (error != 0)
         return error;
     socket->values[place] = wanted;
@@ -247,11 +313,33 @@ static int64_t may_set(int option, int value)
     return is_privileged && !identity_can(identity, CAP_NET_RAW) ? -EPERM : 0;
 }
 
+static int64_t set_device(struct socket *socket, const char name[INTERFACE_NAME_BYTES])
+{
+    const int32_t link = (int32_t)interface_named(name, INTERFACE_NAME_BYTES - 1);
+    if (link == 0 && name[0] != 0)
+        return -ENODEV;
+    return set_known(socket, place_of(socket, SOL_SOCKET, SO_BINDTOIFINDEX), false, &link,
+                     sizeof link);
+}
+
+static int64_t set_peek_offset(struct socket *socket, int32_t offset)
+{
+    if (socket->kind != KIND_UNIX)
+        return -EOPNOTSUPP;
+    socket->has_peek_offset = offset >= 0;
+    socket->peek_offset = offset >= 0 ? (uint32_t)offset : 0;
+    return 0;
+}
+
 static int64_t set_of_socket(struct socket *socket, int option, const int32_t *value,
                              uint32_t bytes)
 {
     struct file *file = socket->file;
     bool forced = option == SO_SNDBUFFORCE || option == SO_RCVBUFFORCE;
+    if (option == SO_BINDTODEVICE)
+        return set_device(socket, (const char *)value);
+    if (bytes < sizeof *value)
+        return -EINVAL;
     switch (option) {
     case SO_RCVTIMEO_OLD:
     case SO_RCVTIMEO_NEW:
@@ -262,14 +350,17 @@ static int64_t set_of_socket(struct socket *socket, int option, const int32_t *v
     case SO_LINGER:
         return set_linger(socket, value, bytes);
     case SO_ATTACH_FILTER:
+        return filter_attach(socket, value, bytes);
     case SO_DETACH_FILTER:
-        return set_filter(socket, option == SO_ATTACH_FILTER, bytes);
+        return filter_detach(socket);
+    case SO_PEEK_OFF:
+        return set_peek_offset(socket, *value);
     default:
         break;
     }
     if (forced && !identity_can(identity_current(), CAP_NET_ADMIN))
         return -EPERM;
-    int64_t error = bytes < sizeof *value ? 0 : may_set(option, *value);
+    int64_t error = may_set(option, *value);
     if (error != 0)
         return error;
     if (forced)
@@ -287,19 +378,20 @@ int64_t linux_setsockopt(int number, int level, int option, uint64_t told, uint3
         return error;
     if ((int32_t)bytes < 0)
         return -EINVAL;
-    if (!program_take(value, told, bytes < sizeof value ? bytes : sizeof value))
+    bool is_zero = level == IPPROTO_IPV6 && told == 0; /* as Linux reads it */
+    if (!is_zero && !program_take(value, told, bytes < sizeof value ? bytes : sizeof value))
         return -EFAULT;
     if (level == SOL_SOCKET)
         return set_of_socket(socket, option, value, bytes);
     if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
         return set_congestion(socket, (const char *)value,
                               bytes < sizeof value ? bytes : sizeof value);
-    if (level == IPPROTO_IP && (option == IP_ADD_MEMBERSHIP || option == IP_DROP_MEMBERSHIP))
-        return bytes < 8 || (*value & 0xf0) != 0xe0 ? -EINVAL : -ENODEV;
-    if (level == IPPROTO_IPV6 &&
-        (option == IPV6_ADD_MEMBERSHIP || option == IPV6_DROP_MEMBERSHIP) &&
+    error = is_raw(socket) ? icmp_set(socket, level, option, told, bytes) : -ENOPROTOOPT;
+    if (error == -ENOPROTOOPT && (level == IPPROTO_IP || level == IPPROTO_IPV6) &&
         has_level(socket, level))
-        return bytes < 20 || (*value & 0xff) != 0xff ? -EINVAL : -ENODEV;
+        error = multicast_set(socket, level, option, told, bytes);
+    if (error != -ENOPROTOOPT)
+        return error;
     if (level == IPPROTO_IP && option == IP_OPTIONS && bytes == 0 && has_level(socket, level))
         return 0; /* none, as always */
     int place = place_of(socket, level, option);
@@ -321,6 +413,16 @@ static int64_t tell_patience(uint64_t ns, void *value, uint32_t *bytes)
     return tell(time, sizeof time, value, bytes);
 }
 
+static int64_t tell_device(unsigned link, void *value, uint32_t *bytes)
+{
+    if (link == 0)
+        return tell("", 0, value, bytes);
+    const struct interface interface = interface_of(link);
+    return *bytes < sizeof interface.name
+               ? -EINVAL
+               : tell(interface.name, (uint32_t)strlen(interface.name) + 1, value, bytes);
+}
+
 static int64_t tell_of_socket(struct socket *socket, int option, void *value, uint32_t *bytes)
 {
     const struct file *file = socket->file;
@@ -337,6 +439,13 @@ static int64_t tell_of_socket(struct socket *socket, int option, void *value, ui
         return tell(socket->linger, sizeof socket->linger, value, bytes);
     case SO_PEERCRED:
         return tell(&socket->peer, sizeof socket->peer, value, bytes);
+    case SO_BINDTODEVICE:
+        return tell_device(ip_device(socket), value, bytes);
+    case SO_PEEK_OFF:
+        if (socket->kind != KIND_UNIX)
+            return -EOPNOTSUPP;
+        told = socket->has_peek_offset ? (int)socket->peek_offset : -1;
+        break;
     case SO_SNDLOWAT:
         told = 1;
         break;
@@ -361,28 +470,42 @@ static int64_t tell_of_socket(struct socket *socket, int option, void *value, ui
     return tell(&told, sizeof told, value, bytes);
 }
 
-/* What TCP knows of the connection; most is a guess that is good enough for programs that look. */
-static int64_t tell_facts(const struct socket *socket, void *value, uint32_t *bytes)
+/* TCP_INFO or TCP_MAXSEG. */
+static int64_t tell_of_connection(const struct socket *socket, int option, void *value,
+                                  uint32_t *bytes)
 {
-    uint32_t facts[OPTION_WORDS_MAX] = {0};
-    facts[0] = kind_of(socket)->phase(socket);
-    facts[2] = facts[3] = 200000; /* microseconds until something is sent again */
-    facts[4] = facts[5] = facts[21] = 1460;
-    facts[15] = 1500;
-    facts[17] = 100; /* there and back, and how much that varies */
-    facts[18] = 50;
-    facts[19] = INT32_MAX;
-    facts[20] = 10; /* segments under way */
-    return tell(facts, sizeof facts, value, bytes);
+    struct tcp_info info;
+    _Static_assert(sizeof info >= OPTION_WORDS_MAX * sizeof(uint32_t), "newer headers have more");
+    tcp_describe(socket, &info);
+    if (option == TCP_INFO)
+        return tell(&info, OPTION_WORDS_MAX * sizeof(uint32_t), value, bytes);
+    uint32_t segment = info.tcpi_snd_mss;
+    if (info.tcpi_state == TCP_CLOSE || info.tcpi_state == TCP_LISTEN)
+        segment = (uint32_t)option_value(socket, IPPROTO_TCP, TCP_MAXSEG);
+    segment = segment == 0 ? TCP_MSS_DEFAULT : segment;
+    return tell(&segment, sizeof segment, value, bytes);
 }
 
 static int64_t tell_any(struct socket *socket, int level, int option, void *value, uint32_t *bytes)
 {
     int place = place_of(socket, level, option);
-    if (level == IPPROTO_IPV6 && socket->family == AF_INET)
+    int64_t got = is_raw(socket) ? icmp_get(socket, level, option, value) : -ENOPROTOOPT;
+    if (got >= 0) {
+        *bytes = *bytes < got ? *bytes : (uint32_t)got;
+        return 0;
+    }
+    if (socket->family == AF_INET && !has_level(socket, level))
         return -EOPNOTSUPP;
+    if (level == IPPROTO_TCP && (option == TCP_INFO || option == TCP_MAXSEG) &&
+        socket->kind == KIND_TCP)
+        return tell_of_connection(socket, option, value, bytes);
+    if (option == (level == IPPROTO_IP ? IP_MTU : IPV6_MTU) &&
+        (level == IPPROTO_IP || level == IPPROTO_IPV6) && has_level(socket, level)) {
+        const int32_t told = (int32_t)ip_packet_bytes_max(socket);
+        return told < 0 ? told : tell(&told, sizeof told, value, bytes);
+    }
     if (place >= 0 && level == IPPROTO_IP && *bytes > 0 && *bytes < 4 &&
-        socket->values[place] < 256) {
+        option != IP_MULTICAST_IF && socket->values[place] < 256) {
         *(uint8_t *)value = (uint8_t)socket->values[place];
         *bytes = 1;
         return 0;
@@ -391,15 +514,8 @@ static int64_t tell_any(struct socket *socket, int level, int option, void *valu
         return tell(&socket->values[place], sizeof socket->values[place], value, bytes);
     if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
         return tell(congestion[socket->congestion], sizeof congestion[0], value, bytes);
-    if (level == IPPROTO_TCP && option == TCP_INFO && socket->kind == KIND_TCP)
-        return tell_facts(socket, value, bytes);
     if (level == IPPROTO_IP && option == IP_OPTIONS && has_level(socket, level))
         return tell("", 0, value, bytes);
-    if (option == (level == IPPROTO_IP ? IP_MTU : IPV6_MTU) &&
-        (level == IPPROTO_IP || level == IPPROTO_IPV6) && has_level(socket, level)) {
-        const int32_t told = (int32_t)ip_packet_bytes_max(socket);
-        return told < 0 ? told : tell(&told, sizeof told, value, bytes);
-    }
     return level == SOL_SOCKET ? tell_of_socket(socket, option, value, bytes)
                                : unknown(socket, level);
 }
@@ -430,6 +546,8 @@ int64_t linux_getsockopt(int number, int level, int option, uint64_t told, uint6
         return -EFAULT;
     if ((int32_t)bytes < 0)
         return -EINVAL;
+    if (level == SOL_SOCKET && option == SO_GET_FILTER)
+        return filter_give(socket, told, bytes, room_at);
     if (level == SOL_SOCKET && option == SO_PEERGROUPS)
         return give_peer_groups(socket, told, bytes, room_at);
     error = tell_any(socket, level, option, value, &bytes);

@@ -5,8 +5,10 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/entry/hooks.h"
+#include "objects/linux/files/file.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
@@ -20,6 +22,9 @@ static const struct {
              {SOL_SOCKET, SO_KEEPALIVE, STREAM_KEEP_ALIVE, true},
              {SOL_SOCKET, SO_LINGER, STREAM_RESET_AT_CLOSE, false},
              {SOL_SOCKET, SO_REUSEPORT, STREAM_SHARE_PORT, false},
+             {SOL_SOCKET, SO_BINDTOIFINDEX, STREAM_LINK, false},
+             {IPPROTO_TCP, TCP_MAXSEG, STREAM_SEGMENT_BYTES, false},
+             {IPPROTO_TCP, TCP_USER_TIMEOUT, STREAM_USER_TIMEOUT_MS, true},
              {IPPROTO_TCP, TCP_NODELAY, STREAM_NO_DELAY, true},
              {IPPROTO_TCP, TCP_CORK, STREAM_CORK, true},
              {IPPROTO_TCP, TCP_KEEPIDLE, STREAM_KEEP_IDLE_S, true},
@@ -34,6 +39,32 @@ static void set_room(struct stream *stream, int buffer_bytes)
     unsigned asked = buffer_bytes > SEND_BUFFER_BYTES ? (unsigned)buffer_bytes / 2 : 0;
     unsigned whole = asked < SEND_MORE_BYTES_SURE ? asked : SEND_MORE_BYTES_SURE;
     (void)stream_set_option(stream, STREAM_MORE_ROOM, whole + asked / SEND_MORE_PARTS);
+}
+
+/* Which options count depends on the connection's version of IP. */
+static void set_head(const struct socket *socket, struct stream *stream, const struct endpoint *end)
+{
+    bool six = end->version != ENDPOINT_IP4;
+    int level = six ? IPPROTO_IPV6 : IPPROTO_IP;
+    (void)stream_set_option(stream, STREAM_SERVICE,
+                            (unsigned)option_value(socket, level, six ? IPV6_TCLASS : IP_TOS));
+    (void)stream_set_option(
+        stream, STREAM_HOPS,
+        (unsigned)option_value(socket, level, six ? IPV6_UNICAST_HOPS : IP_TTL));
+}
+
+/* Give a new stream the socket's options: `all`, or those that an accepted one inherits. */
+static void apply_options(const struct socket *socket, struct stream *stream, bool all)
+{
+    for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
+        int value =
+            all || known[i].inherited ? option_value(socket, known[i].level, known[i].option) : 0;
+        if (value != 0)
+            (void)stream_set_option(stream, known[i].known, (unsigned)value);
+    }
+    set_room(stream, option_value(socket, SOL_SOCKET, SO_SNDBUF));
+    (void)stream_set_option(stream, STREAM_RESET_AT_CLOSE,
+                            socket->linger[0] != 0 && socket->linger[1] == 0);
 }
 
 static int64_t tcp_listen(struct socket *socket, int backlog)
@@ -51,6 +82,7 @@ static int64_t tcp_listen(struct socket *socket, int backlog)
     if (!socket->listens &&
         !shortage_admits(SHORTAGE_LISTENERS, network_listeners_used(), NETWORK_LISTENERS_MAX))
         return -ENOBUFS;
+    (void)stream_set_option(stream, STREAM_LINK, ip_device(socket)); /* for its address */
     enum network_status status = stream_listen(stream, waiting);
     if (status == NETWORK_OK)
         stream_limit_backlog(stream, waiting + 1);
@@ -64,10 +96,38 @@ static void limit_connect(struct socket *socket)
                          (unsigned)option_value(socket, IPPROTO_TCP, TCP_USER_TIMEOUT));
 }
 
+/* The connection is reset, and the socket begins again with its options and its bound address. */
+static int64_t disconnect(struct socket *socket)
+{
+    struct ip_socket *ip = ip_of(socket);
+    enum stream_phase phase = stream_phase(ip->stream);
+    struct stream *stream = ip_admits_connection(socket->user, true) ? stream_new() : NULL;
+    if (stream == NULL)
+        return -ENOBUFS;
+    (void)stream_set_option(ip->stream, STREAM_RESET_AT_CLOSE, 1);
+    stream_close(ip->stream);
+    network_deliver();
+    ip->stream = stream;
+    ip->connecting = ip->was_refused = socket->listens = false;
+    socket->shut = 0;
+    ip_opened(socket, socket->file);
+    (void)stream_set_option(stream, STREAM_AS_LINUX, 1);
+    (void)stream_set_option(stream, STREAM_ORDINARY, socket->user != 0);
+    (void)stream_set_screener(stream, socket->filter != NULL ? socket : NULL);
+    apply_options(socket, stream, true);
+    if (phase != STREAM_CLOSED && phase != STREAM_LISTENS)
+        stream_set_failure(stream, NETWORK_RESET);
+    const struct endpoint local = ip_as_bound(socket, ip->bound);
+    ip->is_bound = local.port != 0 && stream_bind(stream, &local) == NETWORK_OK;
+    return 0;
+}
+
 static int64_t tcp_connect(struct socket *socket, const struct address *address)
 {
     struct ip_socket *ip = ip_of(socket);
     struct endpoint remote;
+    if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC)
+        return disconnect(socket);
     int64_t error = remote_of(socket, address, &remote);
     if (error != 0)
         return error;
@@ -93,6 +153,7 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
     bool is_new = stream_has_failed(ip->stream);
     if (stream_phase(ip->stream) == STREAM_CLOSED && !ip_admits_connection(socket->user, is_new))
         return -ENOBUFS;
+    set_head(socket, ip->stream, &remote);
     status = stream_connect_from(ip->stream, &remote, &route.source);
     if (is_new)
         (void)stream_set_option(ip->stream, STREAM_ORDINARY, socket->user != 0);
@@ -122,18 +183,15 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
     enum network_status status = stream_accept(ip_of(socket)->stream, &stream);
     if (status != NETWORK_OK)
         return error_of(status);
-    for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
-        int value = known[i].inherited ? option_value(socket, known[i].level, known[i].option) : 0;
-        if (value != 0)
-            (void)stream_set_option(stream, known[i].known, (unsigned)value);
-    }
-    set_room(stream, option_value(socket, SOL_SOCKET, SO_SNDBUF));
+    struct endpoint local;
+    stream_local(stream, &local);
+    set_head(socket, stream, &local);
+    apply_options(socket, stream, false);
     (void)stream_set_option(stream, STREAM_ORDINARY, !shortage_is_exempt());
-    (void)stream_set_option(stream, STREAM_RESET_AT_CLOSE,
-                            socket->linger[0] != 0 && socket->linger[1] == 0);
     *accepted = ip_socket_of_stream(stream, socket->family);
     if (*accepted == NULL)
         return -ENOMEM;
+    filter_inherit(*accepted, socket);
     ip_of(*accepted)->tells_left = ip_of(socket)->tells_left;
     return 0;
 }
@@ -146,9 +204,11 @@ static uint64_t tcp_due_ns(const struct socket *socket)
 static int64_t tcp_send(struct socket *socket, const void *data, size_t bytes,
                         struct letter *letter)
 {
-    (void)letter; /* a connected socket has one peer, whatever address is told */
+    struct stream *stream = ip_of(socket)->stream;
     size_t taken;
-    enum network_status status = stream_write(ip_of(socket)->stream, data, bytes, &taken);
+    enum network_status status = letter != NULL && (letter->flags & MSG_MORE) != 0
+                                     ? stream_write_part(stream, data, bytes, &taken)
+                                     : stream_write(stream, data, bytes, &taken);
     network_deliver();
     return status == NETWORK_OK              ? (int64_t)taken
            : status == NETWORK_NOT_CONNECTED ? -EPIPE
@@ -214,7 +274,13 @@ static int64_t tcp_shutdown(struct socket *socket, int directions)
 
 static unsigned tcp_ready(const struct socket *socket)
 {
-    return events_of(stream_ready(ip_of(socket)->stream)) |
+    const struct stream *stream = ip_of(socket)->stream;
+    unsigned ready = stream_ready(stream);
+    if (socket->has_low_water && !socket->listens && (ready & NETWORK_ENDED) == 0 &&
+        stream_unread(stream) < (size_t)option_value(socket, SOL_SOCKET, SO_RCVLOWAT) &&
+        !stream_is_full(stream))
+        ready &= ~(unsigned)NETWORK_READABLE;
+    return events_of(ready) |
            ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
            (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) ? POLLHUP : 0);
 }
@@ -236,6 +302,11 @@ static size_t tcp_unread(const struct socket *socket)
 
 static int64_t tcp_set(struct socket *socket, int level, int option, int value)
 {
+    struct endpoint remote;
+    if ((level == IPPROTO_IP || level == IPPROTO_IPV6) && ip_remote(socket, &remote))
+        set_head(socket, ip_of(socket)->stream, &remote);
+    if (level == SOL_SOCKET && option == SO_RCVLOWAT)
+        task_event(ip_of(socket)->stream);
     if (level == SOL_SOCKET && option == SO_SNDBUF)
         set_room(ip_of(socket)->stream, value);
     if (level == IPPROTO_TCP && option == TCP_INQ)

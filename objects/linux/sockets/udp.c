@@ -1,4 +1,5 @@
-/* Sockets of UDP. */
+#include "objects/linux/sockets/udp.h"
+
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
@@ -8,20 +9,15 @@
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/sockets/cursor.h"
-#include "objects/linux/sockets/ip.h"
-#include "objects/network/mailbox.h"
-#include "objects/network/network.h"
 
-enum { HEAD_BYTES = 20 + 8, HEAD6_BYTES = 40 + 8 }; /* of a datagram */
 enum { SO_EE_ORIGIN_LOCAL = 1, SO_EE_ORIGIN_ICMP = 2, SO_EE_ORIGIN_ICMP6 = 3 };
 
-static int64_t route_to(const struct socket *socket, const struct endpoint *remote,
-                        const struct endpoint *source, struct route *route)
+struct udp_annex *udp_annex(struct socket *socket)
 {
-    int64_t error = ip_route_to(socket, remote, source, route);
-    bool is_refused =
-        routes_is_broadcast(remote) && !option_value(socket, SOL_SOCKET, SO_BROADCAST);
-    return error == 0 && is_refused ? -EACCES : error;
+    struct ip_socket *ip = ip_of(socket);
+    if (ip->annex == NULL)
+        ip->annex = calloc(1, sizeof *ip->annex);
+    return ip->annex;
 }
 
 static int64_t udp_connect(struct socket *socket, const struct address *address)
@@ -30,17 +26,18 @@ static int64_t udp_connect(struct socket *socket, const struct address *address)
     struct endpoint remote;
     struct route route;
     if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC) {
-        mailbox_disconnect(ip->mailbox, !ip->is_bound || ip->bound.port == 0);
+        mailbox_disconnect(ip->mailbox,
+                           socket->type != SOCK_RAW && (!ip->is_bound || ip->bound.port == 0));
         const struct endpoint local = ip_as_bound(socket, ip->bound);
         mailbox_set_address(ip->mailbox, &local);
         return 0;
     }
     int64_t error = remote_of(socket, address, &remote);
     if (error == 0)
-        error = route_to(socket, &remote, NULL, &route);
+        error = udp_route_to(socket, &remote, &ip->bound, 0, &route);
     if (error == 0)
         error = ip_take_port(socket);
-    if (error == 0)
+    if (error == 0 && !routes_is_for_many(&ip->bound))
         mailbox_set_address(ip->mailbox, &route.source);
     return error != 0 ? error : error_of(mailbox_connect(ip->mailbox, &remote));
 }
@@ -48,93 +45,6 @@ static int64_t udp_connect(struct socket *socket, const struct address *address)
 static int udp_take_failure(struct socket *socket)
 {
     return (int)-error_of(mailbox_take_failure(ip_of(socket)->mailbox));
-}
-
-/* --- Sending ---------------------------------------------------------------------------------- */
-
-static int64_t target_of(const struct socket *socket, const struct letter *letter,
-                         struct endpoint *remote)
-{
-    if (letter == NULL || letter->address.bytes == 0)
-        return ip_remote(socket, remote) ? 0 : -EDESTADDRREQ;
-    int64_t error = remote_of(socket, &letter->address, remote);
-    return error == 0 && remote->port == 0 ? -EINVAL : error;
-}
-
-int64_t udp_refuse_length(struct socket *socket, const struct letter *letter)
-{
-    struct complaint complaint = {.why = NETWORK_TOO_LONG};
-    if (target_of(socket, letter, &complaint.to) == 0 && complaint.to.version == ENDPOINT_IP6)
-        mailbox_keep_complaint(ip_of(socket)->mailbox, &complaint, "", 0);
-    return -EMSGSIZE;
-}
-
-static bool is_too_long(const struct socket *socket, const struct route *route, size_t bytes)
-{
-    bool six = route->target.version == ENDPOINT_IP6;
-    if (bytes + (six ? HEAD6_BYTES : HEAD_BYTES) <= route->packet_bytes_max)
-        return false;
-    int discovery = option_value(socket, six ? IPPROTO_IPV6 : IPPROTO_IP,
-                                 six ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER);
-    return discovery == IP_PMTUDISC_DO || discovery == IP_PMTUDISC_PROBE ||
-           route->link == LINK_LOOP ||
-           (six && option_value(socket, IPPROTO_IPV6, IPV6_DONTFRAG) != 0);
-}
-
-static void set_head(const struct socket *socket, const struct letter *letter, bool six)
-{
-    int service = option_value(socket, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_TCLASS : IP_TOS);
-    int hops =
-        option_value(socket, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_UNICAST_HOPS : IP_TTL);
-    service = letter != NULL && letter->service != 0 ? letter->service : service;
-    hops = letter != NULL && letter->hops != 0 ? letter->hops : hops;
-    mailbox_set_head(ip_of(socket)->mailbox, (uint8_t)service, (uint8_t)hops);
-}
-
-/* This machine says at once that nobody takes it, in ICMP's numbers. */
-static void complain_if_unheard(const struct socket *socket, struct endpoint from,
-                                const struct endpoint *to, const void *data, size_t bytes)
-{
-    struct endpoint local;
-    mailbox_local(ip_of(socket)->mailbox, &local);
-    from.port = local.port;
-    if (mailbox_is_heard(to, &from))
-        return;
-    bool six = to->version == ENDPOINT_IP6;
-    struct complaint complaint = {*to, *to, NETWORK_REFUSED, six ? 1 : 3, six ? 4 : 3};
-    complaint.by.port = 0;
-    mailboxes_note_complaint(&from, &complaint, data,
-                             bytes < QUOTED_BYTES_MAX ? bytes : QUOTED_BYTES_MAX);
-}
-
-static int64_t udp_send(struct socket *socket, const void *data, size_t bytes,
-                        struct letter *letter)
-{
-    struct endpoint remote, source;
-    struct route route;
-    if ((socket->shut & SEND_SHUTDOWN) != 0)
-        return -EPIPE;
-    mailbox_local(ip_of(socket)->mailbox, &source);
-    if (letter != NULL && !endpoint_is_any(&letter->source))
-        source = letter->source;
-    int64_t error = -udp_take_failure(socket);
-    if (error == 0)
-        error = ip_take_port(socket);
-    if (error == 0)
-        error = target_of(socket, letter, &remote);
-    if (error == 0)
-        error = route_to(socket, &remote, &source, &route);
-    if (error != 0)
-        return error;
-    if (is_too_long(socket, &route, bytes))
-        return udp_refuse_length(socket, letter);
-    set_head(socket, letter, remote.version == ENDPOINT_IP6);
-    error =
-        error_of(mailbox_send_from(ip_of(socket)->mailbox, data, bytes, &remote, &route.source));
-    network_deliver();
-    if (error == 0 && route.link == LINK_LOOP)
-        complain_if_unheard(socket, route.source, &remote, data, bytes);
-    return error != 0 ? error : (int64_t)bytes;
 }
 
 /* --- Receiving -------------------------------------------------------------------------------- */
@@ -151,7 +61,9 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
                       struct letter *letter)
 {
     const int32_t service = facts->service, hops = facts->hops;
-    const uint32_t link = endpoint_is_loopback(&facts->to) ? LINK_LOOP : LINK_WIRE;
+    bool is_for_many = routes_is_for_many(&facts->to);
+    const uint32_t link =
+        is_for_many && facts->link == LINK_LOOP ? LINK_LOOP : routes_link_of(&facts->to);
     uint32_t place[3] = {link}, place6[5] = {0, 0, 0, 0, link};
     struct address to;
     letter_add_stamp(socket, facts->wall_ns, letter);
@@ -160,6 +72,10 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
     note_if(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, letter, IPV6_PKTINFO, place6, sizeof place6);
     if (facts->to.version == ENDPOINT_IP6) {
         note_if(socket, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, letter, IPV6_HOPLIMIT, &hops, sizeof hops);
+        note_if(socket, IPPROTO_IPV6, IPV6_2292HOPLIMIT, letter, IPV6_2292HOPLIMIT, &hops,
+                sizeof hops);
+        note_if(socket, IPPROTO_IPV6, IPV6_2292PKTINFO, letter, IPV6_2292PKTINFO, place6,
+                sizeof place6);
         note_if(socket, IPPROTO_IPV6, IPV6_RECVTCLASS, letter, IPV6_TCLASS, &service,
                 sizeof service);
         note_if(socket, IPPROTO_IPV6, IPV6_ORIGDSTADDR, letter, IPV6_ORIGDSTADDR, to.data,
@@ -167,6 +83,11 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
         return;
     }
     place[1] = place[2] = place6[3];
+    if (is_for_many) { /* the address to answer from */
+        struct own_address own[ROUTES_ADDRESSES_MAX];
+        (void)routes_addresses(own);
+        memcpy(&place[1], own[link - LINK_LOOP].address.address, sizeof place[1]);
+    }
     address_of_endpoint(&facts->to, AF_INET, &to);
     note_if(socket, IPPROTO_IP, IP_PKTINFO, letter, IP_PKTINFO, place, sizeof place);
     note_if(socket, IPPROTO_IP, IP_RECVTTL, letter, IP_TTL, &hops, sizeof hops);
@@ -273,7 +194,7 @@ static size_t udp_unread(const struct socket *socket)
 
 uint64_t udp_last_ns(const struct socket *socket)
 {
-    return socket->type == SOCK_DGRAM ? ip_of(socket)->last_ns : 0;
+    return ip_of(socket)->last_ns;
 }
 
 static size_t udp_message_max(const struct socket *socket)
@@ -282,8 +203,20 @@ static size_t udp_message_max(const struct socket *socket)
     return MAILBOX_DATAGRAM_BYTES_MAX;
 }
 
+static unsigned mailbox_flags_of(const struct socket *socket)
+{
+    return (option_value(socket, SOL_SOCKET, SO_BROADCAST) != 0 ? MAILBOX_BROADCASTS : 0) |
+           (option_value(socket, IPPROTO_IP, IP_MULTICAST_ALL) == 0 ? MAILBOX_OWN_GROUPS4 : 0) |
+           (option_value(socket, IPPROTO_IPV6, IPV6_MULTICAST_ALL) == 0 ? MAILBOX_OWN_GROUPS6 : 0);
+}
+
 static int64_t udp_set(struct socket *socket, int level, int option, int value)
 {
+    mailbox_set_flags(ip_of(socket)->mailbox, mailbox_flags_of(socket));
+    if (level == SOL_SOCKET && option == SO_BINDTOIFINDEX)
+        mailbox_set_link(ip_of(socket)->mailbox, (unsigned)value);
+    if (level == IPPROTO_UDP && option == UDP_CORK && value == 0)
+        udp_uncork(socket);
     if (level == SOL_SOCKET && (option == SO_REUSEPORT || option == SO_REUSEADDR))
         mailbox_share_port(ip_of(socket)->mailbox, option_value(socket, level, SO_REUSEADDR) != 0,
                            option_value(socket, level, SO_REUSEPORT) != 0);
@@ -300,6 +233,10 @@ static int64_t udp_set(struct socket *socket, int level, int option, int value)
 
 static void udp_close(struct socket *socket)
 {
+    struct udp_annex *annex = ip_of(socket)->annex;
+    if (annex != NULL)
+        free(annex->corked);
+    free(annex);
     mailbox_close(ip_of(socket)->mailbox);
     socket_end(socket);
     free(socket);
@@ -307,7 +244,7 @@ static void udp_close(struct socket *socket)
 
 const struct socket_kind udp_kind = {.bind = ip_bind,
                                      .connect = udp_connect,
-                                     .send = udp_send,
+                                     .send = udp_socket_send,
                                      .receive = udp_receive,
                                      .shutdown = udp_shutdown,
                                      .name = ip_name,

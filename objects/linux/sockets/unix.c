@@ -47,6 +47,12 @@ static size_t unix_unread(const struct socket *socket)
     return end->first->bytes;
 }
 
+size_t unix_under_way(const struct socket *socket)
+{
+    const struct end *end = end_of(socket);
+    return end->peer != NULL && end->peer->peer == end ? end->peer->queued : 0;
+}
+
 /* --- Connections ------------------------------------------------------------------------------ */
 
 /* False: there is no memory, and nothing has changed. */
@@ -126,6 +132,7 @@ static int64_t connect_datagrams(struct end *end, const struct address *address)
 static int64_t unix_connect(struct socket *socket, const struct address *address)
 {
     struct end *end = end_of(socket), *listener;
+    unix_autobind(socket);
     if (socket->type == SOCK_DGRAM)
         return connect_datagrams(end, address);
     int64_t error = find_end(address, socket->type, &listener);

@@ -48,6 +48,9 @@ struct socket *unix_socket_new(int type);
 /* As socketpair. False: there is no memory. */
 bool unix_sockets_pair(struct socket *one, struct socket *other);
 
+/* What its peer has not read yet, with what the packets cost. */
+size_t unix_under_way(const struct socket *socket);
+
 /* -- within these files -- */
 
 struct end *end_of(const struct socket *socket);
@@ -58,6 +61,8 @@ void set_peer(struct end *end, struct end *peer);
 void end_release(struct end *end);
 
 int64_t unix_bind(struct socket *socket, const struct address *address);
+/* With SO_PASSCRED a socket gets a name when it connects or sends a datagram. */
+void unix_autobind(struct socket *socket);
 int64_t unix_name(const struct socket *socket, bool peer, struct address *address);
 /* Who has a name. -EINVAL, -ENOENT, -EACCES and the like;
  * -ECONNREFUSED: nobody; -EPROTOTYPE: another type. */

@@ -154,6 +154,13 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
     return 0;
 }
 
+void unix_autobind(struct socket *socket)
+{
+    static const struct address none = {.bytes = UNIX_PATH_FIRST, .family = AF_UNIX};
+    if (option_value(socket, SOL_SOCKET, SO_PASSCRED) != 0)
+        (void)unix_bind(socket, &none);
+}
+
 void drop_name(struct end *end)
 {
     if (end->node != NULL) {

@@ -7,6 +7,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/unix.h"
 #include "objects/linux/sockets/unix_sink.h"
 
@@ -225,7 +226,13 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
         room = room < PACKET_BYTES_MAX ? room : PACKET_BYTES_MAX;
         bytes = bytes < room ? bytes : room;
     }
-    struct packet *packet = make_packet(end, to, data, bytes, letter);
+    size_t kept = bytes;
+    if (!is_stream) {
+        unix_autobind(socket);
+        if (!filter_passes(&to->socket, data, &kept))
+            return (int64_t)bytes;
+    }
+    struct packet *packet = make_packet(end, to, data, kept, letter);
     if (packet == NULL)
         return -ENOBUFS;
     add_packet(to, packet);
@@ -259,21 +266,42 @@ static bool is_same_sender(const struct packet *packet, const struct letter *let
            0;
 }
 
+/* Where a call begins: *skip bytes into that packet, by SO_PEEK_OFF. NULL: nothing is there. */
+static struct packet *first_to_take(const struct end *end, bool peeks, size_t *skip)
+{
+    struct packet *packet = end->first;
+    *skip = peeks ? end->socket.peek_offset : 0;
+    for (; packet != NULL && *skip > 0 && *skip >= packet->bytes - packet->taken;
+         packet = packet->next)
+        *skip -= packet->bytes - packet->taken;
+    return packet;
+}
+
+static void move_peek_offset(struct socket *socket, bool peeks, size_t bytes)
+{
+    if (!socket->has_peek_offset)
+        return;
+    if (peeks)
+        socket->peek_offset += (uint32_t)bytes;
+    else
+        socket->peek_offset -= bytes < socket->peek_offset ? (uint32_t)bytes : socket->peek_offset;
+}
+
 /* As many packets as there are, up to one with files, or, if the program wants to know them, up to
  * one of another sender. */
 static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool leave,
                            struct letter *letter)
 {
-    size_t done = 0;
+    size_t done = 0, skip;
     bool asks = letter != NULL && option_value(&end->socket, SOL_SOCKET, SO_PASSCRED) != 0;
-    for (struct packet *packet = end->first, *next; packet != NULL && (done < bytes || bytes == 0);
-         packet = next) {
+    for (struct packet *packet = first_to_take(end, leave, &skip), *next;
+         packet != NULL && (done < bytes || bytes == 0); packet = next, skip = 0) {
         next = packet->next;
         if (asks && letter->has_sender && !is_same_sender(packet, letter))
             break;
-        size_t left = packet->bytes - packet->taken;
+        size_t left = packet->bytes - packet->taken - skip;
         size_t got = left < bytes - done ? left : bytes - done;
-        memcpy(buffer + done, packet->data + packet->taken, got);
+        memcpy(buffer + done, packet->data + packet->taken + skip, got);
         done += got;
         if (asks)
             tell_sender(packet, letter);
@@ -291,15 +319,19 @@ static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool 
         if (has_files || bytes == 0)
             break;
     }
+    move_peek_offset(&end->socket, leave, done);
     return (int64_t)done;
 }
 
 static int64_t take_datagram(struct end *end, uint8_t *buffer, size_t bytes, int flags,
                              struct letter *letter)
 {
-    struct packet *packet = end->first;
-    size_t whole = packet->bytes, got = whole < bytes ? whole : bytes;
-    memcpy(buffer, packet->data, got);
+    bool peeks = (flags & MSG_PEEK) != 0;
+    size_t skip;
+    struct packet *packet = first_to_take(end, peeks, &skip);
+    size_t whole = packet->bytes - skip, got = whole < bytes ? whole : bytes;
+    memcpy(buffer, packet->data + skip, got);
+    move_peek_offset(&end->socket, peeks, peeks ? got : whole);
     if (letter != NULL) {
         letter->flags |= whole > bytes ? MSG_TRUNC : 0;
         letter->address = packet->from;
@@ -307,9 +339,9 @@ static int64_t take_datagram(struct end *end, uint8_t *buffer, size_t bytes, int
             tell_sender(packet, letter);
         if (socket_wants_stamps(&end->socket))
             letter_add_stamp(&end->socket, stamp_of(packet), letter);
-        tell_files(packet, (flags & MSG_PEEK) != 0, letter);
+        tell_files(packet, peeks, letter);
     }
-    if ((flags & MSG_PEEK) == 0)
+    if (!peeks)
         drop_first(end);
     return (int64_t)((flags & MSG_TRUNC) != 0 ? whole : got);
 }
@@ -328,7 +360,8 @@ int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flag
     struct end *end = end_of(socket);
     if (socket->type != SOCK_DGRAM && end->peer == NULL)
         return socket->type == SOCK_STREAM ? -EINVAL : -ENOTCONN;
-    if (end->first == NULL) {
+    size_t skip;
+    if (first_to_take(end, (flags & MSG_PEEK) != 0, &skip) == NULL) {
         int failure = unix_take_failure(socket);
         return failure != 0 ? -failure : (socket->shut & RCV_SHUTDOWN) != 0 ? 0 : -EAGAIN;
     }

@@ -30,7 +30,8 @@ static bool admit_piece(const struct heads *heads)
     if (heads->told_bytes <= IP6_FRAG_HLEN)
         return false;
     size_t start = heads_read16(piece + 2) & IP6_FRAG_OFFSET_MASK;
-    bool is_echo = start > 0 || piece[IP6_FRAG_HLEN] == ICMP6_TYPE_EREQ;
+    bool is_echo = start > 0 || piece[IP6_FRAG_HLEN] == ICMP6_TYPE_EREQ ||
+                   piece[IP6_FRAG_HLEN] == ICMP6_TYPE_EREP;
     return (piece[0] == IP6_NEXTH_UDP || (piece[0] == IP6_NEXTH_ICMP6 && is_echo)) &&
            SIZEOF_ETH_HDR + IP6_HLEN + start + heads->told_bytes <= UINT16_MAX;
 }
@@ -54,8 +55,13 @@ static bool admit_message(const struct heads *heads)
         return *(heads->source - HOPS_BEFORE_SOURCE) == ON_THE_LINK;
     case ICMP6_TYPE_PTB:
         return tells_a_size(heads);
+    case ICMP6_TYPE_DUR:
+    case ICMP6_TYPE_TE:
+    case ICMP6_TYPE_EREQ:
+    case ICMP6_TYPE_EREP:
+        return true;
     default:
-        return heads->content[0] == ICMP6_TYPE_EREQ || heads->content[0] == ICMP6_TYPE_DUR;
+        return false;
     }
 }
 
@@ -67,7 +73,7 @@ bool ipv6_admit(struct netif *interface, const struct heads *heads)
         return false;
     bool is_own = ipv6_is_own(interface, &target);
     if (heads->protocol == IP6_NEXTH_TCP || heads->protocol == IP6_NEXTH_UDP)
-        return is_own;
+        return is_own || (heads->protocol == IP6_NEXTH_UDP && ip_addr_ismulticast(&target));
     bool admitted = heads->protocol == IP6_NEXTH_FRAGMENT
                         ? is_own && admit_piece(heads)
                         : heads->protocol == IP6_NEXTH_ICMP6 && admit_message(heads);

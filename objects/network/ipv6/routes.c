@@ -130,7 +130,27 @@ bool routes_is_own(const struct endpoint *address)
 bool routes_is_broadcast(const struct endpoint *address)
 {
     ip_addr_t asked = endpoint_address(address);
-    return ip_addr_isbroadcast(&asked, netif_default);
+    if (address->version != ENDPOINT_IP4 || ip_addr_isany_val(asked))
+        return false;
+    return ip_addr_isbroadcast(&asked, netif_default) ||
+           ip_2_ip4(&asked)->addr == PP_HTONL(LWIP_MAKEU32(127, 255, 255, 255));
+}
+
+bool routes_is_for_many(const struct endpoint *address)
+{
+    ip_addr_t asked = endpoint_address(address);
+    return ip_addr_ismulticast(&asked) || routes_is_broadcast(address);
+}
+
+unsigned routes_link_of(const struct endpoint *address)
+{
+    ip_addr_t asked = endpoint_address(address);
+    return ip_addr_isloopback(&asked) ? LINK_LOOP : LINK_WIRE;
+}
+
+struct endpoint routes_loopback(enum endpoint_version version)
+{
+    return version == ENDPOINT_IP6 ? loopback6 : loopback;
 }
 
 static bool leads_to(const struct route *route, const struct endpoint *target)
@@ -144,7 +164,7 @@ static bool leads_to(const struct route *route, const struct endpoint *target)
 static bool choose_source6(const ip6_addr_t *target, struct route *found)
 {
     const ip_addr_t *source = ip6_select_source_address(netif_default, target);
-    bool is_near = ip6_addr_islinklocal(target) || ip6_addr_ismulticast_linklocal(target);
+    bool is_near = ip6_addr_islinklocal(target) || ip6_addr_ismulticast(target);
     /* lwIP takes all of ::/64 for the loopback. */
     if (source == NULL || (ip6_addr_islinklocal(ip_2_ip6(source)) && !is_near) ||
         (target->addr[0] | target->addr[1]) == 0)
@@ -167,7 +187,7 @@ bool routes_find(const struct endpoint *target, struct route *found)
         found->source = !six && ip_addr_isloopback(&address) ? loopback : found->target;
         return true;
     }
-    if (!ip_addr_ismulticast(&address) && !routes_is_broadcast(target)) {
+    if (!routes_is_for_many(target)) {
         struct route all[ROUTES_MAX];
         unsigned count = routes_list(all), i = 0;
         while (i < count && !leads_to(&all[i], target))

@@ -45,8 +45,17 @@ unsigned routes_neighbours(struct neighbour all[ROUTES_NEIGHBOURS_MAX]);
 /* Whether what is sent there stays in the world. */
 bool routes_is_own(const struct endpoint *address);
 
-/* Whether it goes to all on the wire, by IPv4. */
+/* Whether it goes to all on a link, by IPv4. */
 bool routes_is_broadcast(const struct endpoint *address);
+
+/* Whether it is that, or a multicast group. */
+bool routes_is_for_many(const struct endpoint *address);
+
+/* The link that an address belongs to. */
+unsigned routes_link_of(const struct endpoint *address);
+
+/* The world's address on LINK_LOOP. */
+struct endpoint routes_loopback(enum endpoint_version version);
 
 /* The way to one address. False: there is none, or no address to send from. */
 bool routes_find(const struct endpoint *target, struct route *found);

@@ -23,9 +23,11 @@ GATE(007, on_connected);
 
 struct stream *stream_make(struct tcp_pcb *connection)
 {
-    struct stream *stream = mem_calloc(1, sizeof *stream);
-    if (stream != NULL)
-        stream->connection = connection;
+    struct stream *stream = mem_calloc(1, sizeof *stream + sizeof(struct stream_annex));
+    if (stream == NULL)
+        return NULL;
+    stream->connection = connection;
+    stream->has_annex = true;
     return stream;
 }
 
@@ -50,6 +52,9 @@ void stream_open(struct stream *stream)
     stream->local = endpoint_of(&connection->local_ip, connection->local_port);
     stream->remote = endpoint_of(&connection->remote_ip, connection->remote_port);
     stream->has_remote = true;
+    if (stream->segment_bytes_max != 0)
+        connection->mss = LWIP_MIN(connection->mss, stream->segment_bytes_max);
+    stream_count_opening(stream);
     tcp_setprio(connection, TCP_PRIO_MIN); /* below those of the world's own ports */
 }
 
@@ -122,6 +127,8 @@ static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf
 {
     (void)error;
     struct stream *stream = argument;
+    if (packet != NULL)
+        stream_count_received(stream, packet->tot_len);
     if (packet != NULL && (stream->closed || stream->reading_ended)) {
         tcp_recved(connection, packet->tot_len);
         (void)pbuf_free(packet);
@@ -159,20 +166,44 @@ static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf
 
 static err_t on_sent(void *argument, struct tcp_pcb *connection, u16_t bytes)
 {
-    (void)connection, (void)bytes;
+    (void)connection;
     struct stream *stream = argument;
+    stream_count_acknowledged(stream, bytes);
     stream->ticks = 0;
     network_event(stream);
     return ERR_OK;
 }
 
-/* Each half second after stream_close. */
+void stream_watch_progress(struct stream *stream)
+{
+    if (stream->user_timeout_ms == 0 || stream->state != STREAM_OPEN ||
+        stream_under_way(stream) == 0 || stream->connection->poll != NULL)
+        return;
+    stream->ticks = 0;
+    tcp_poll(stream->connection, gate_on_tick, 1);
+}
+
+/* The first tick may come at once, so it does not count. */
+static err_t check_progress(struct stream *stream, bool all_arrived)
+{
+    if (all_arrived || stream->user_timeout_ms == 0) {
+        tcp_poll(stream->connection, NULL, 0);
+    } else if ((stream->ticks - 1) * TCP_SLOW_INTERVAL >= stream->user_timeout_ms) {
+        tcp_abort(stream->connection); /* calls on_failed */
+        return ERR_ABRT;
+    }
+    return ERR_OK;
+}
+
+/* Each half second after stream_close or stream_watch_progress. */
 static err_t on_tick(void *argument, struct tcp_pcb *connection)
 {
     struct stream *stream = argument;
     bool all_arrived = connection->unsent == NULL && connection->unacked == NULL &&
                        (connection->flags & TF_CLOSEPEND) == 0;
     stream->ticks++;
+    if (!stream->closed)
+        return check_progress(stream, all_arrived);
     if (all_arrived && stream->ticks > STREAM_END_TICKS) {
         stream_free(stream);
         (void)tcp_close(connection); /* from now on what the peer sends resets it */
@@ -249,6 +280,8 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
     ip_addr_t bound = connection->local_ip;
     if (source != NULL)
         connection->local_ip = endpoint_address(source);
+    if (ip_addr_isloopback(&address))
+        connection->netif_idx = NETIF_NO_INDEX; /* see ports_interface */
     u8_t options = connection->so_options;
     if (stream->shares_port) /* only then lwIP looks for another one with the same two ends */
         ip_set_option(connection, SOF_REUSEADDR);
@@ -259,6 +292,7 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
         return network_status_of(error);
     }
     stream->state = STREAM_CONNECTING;
+    stream->failure = NETWORK_OK;
     if (stream->as_linux)
         answer_oneself(connection);
     stream_begin_syn_timer(stream);
@@ -310,6 +344,7 @@ enum network_status stream_shutdown(struct stream *stream, bool reading, bool wr
 
 void stream_close(struct stream *stream)
 {
+    (void)stream_set_screener(stream, NULL);
     network_event(stream);
     struct tcp_pcb *connection = stream->connection;
     if (stream->state == STREAM_LISTENING) {

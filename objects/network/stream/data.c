@@ -14,6 +14,11 @@ enum network_status stream_take_failure(struct stream *stream)
     return failure;
 }
 
+void stream_set_failure(struct stream *stream, enum network_status failure)
+{
+    stream->failure = failure;
+}
+
 enum network_status stream_read(struct stream *stream, void *buffer, size_t bytes, size_t *got)
 {
     if (stream->unread != NULL && !stream->reading_ended) {
@@ -51,6 +56,12 @@ size_t stream_unread(const struct stream *stream)
     return stream->unread == NULL || stream->reading_ended ? 0 : stream->unread->tot_len;
 }
 
+bool stream_is_full(const struct stream *stream)
+{
+    return stream->state == STREAM_OPEN && stream->connection != NULL &&
+           stream->connection->rcv_wnd < TCP_MSS;
+}
+
 size_t stream_under_way(const struct stream *stream)
 {
     size_t waiting = 0;
@@ -62,12 +73,19 @@ size_t stream_under_way(const struct stream *stream)
                : connection->snd_lbb - connection->lastack;
 }
 
+/* Short segments need a longer queue for the same bytes. */
+static int queue_length_max(const struct stream *stream)
+{
+    int factor = stream->segment_bytes_max == 0 ? 1 : TCP_MSS / stream->segment_bytes_max;
+    return TCP_SND_QUEUELEN * LWIP_MAX(factor, 1);
+}
+
 size_t stream_room(const struct stream *stream)
 {
     /* A piece takes two buffers of the queue at most: the rest of the last segment, and a new one.
      */
     if (stream->state != STREAM_OPEN || stream->writing_ended ||
-        tcp_sndqueuelen(stream->connection) + 2 > TCP_SND_QUEUELEN)
+        tcp_sndqueuelen(stream->connection) + 2 > queue_length_max(stream))
         return 0;
     if (stream->room_max == 0)
         return tcp_sndbuf(stream->connection);
@@ -111,6 +129,16 @@ static void send_now(struct stream *stream)
         stream_push(stream, stream->no_delay);
 }
 
+/* stream_room has checked the queue's length, so lwIP must not apply its own bound. */
+static bool enqueue(struct tcp_pcb *connection, const char *data, size_t bytes, u8_t flags)
+{
+    u16_t hidden = (u16_t)LWIP_MAX(tcp_sndqueuelen(connection) + 2 - TCP_SND_QUEUELEN, 0);
+    connection->snd_queuelen -= hidden;
+    err_t error = tcp_write(connection, data, (u16_t)bytes, TCP_WRITE_FLAG_COPY | flags);
+    connection->snd_queuelen += hidden;
+    return error == ERR_OK;
+}
+
 enum network_status stream_write(struct stream *stream, const void *data, size_t bytes,
                                  size_t *taken)
 {
@@ -127,11 +155,13 @@ enum network_status stream_write(struct stream *stream, const void *data, size_t
         size_t piece = bytes - done < room ? bytes - done : room;
         if (piece > TCP_MSS)
             piece = TCP_MSS;
+        if (stream->segment_bytes_max != 0) /* stream_room counts on one new segment a piece */
+            piece = LWIP_MIN(piece, tcp_mss(stream->connection));
         if (stream->room_max != 0) /* lwIP counts in 16 bits */
             stream->connection->snd_buf = (tcpwnd_size_t)LWIP_MIN(room, TCP_SND_BUF);
         u8_t more = done + piece < bytes ? TCP_WRITE_FLAG_MORE : 0;
-        if (!may_send(stream) || tcp_write(stream->connection, (const char *)data + done,
-                                           (u16_t)piece, TCP_WRITE_FLAG_COPY | more) != ERR_OK)
+        if (!may_send(stream) ||
+            !enqueue(stream->connection, (const char *)data + done, piece, more))
             break;
         done += piece;
     }
@@ -139,8 +169,20 @@ enum network_status stream_write(struct stream *stream, const void *data, size_t
         return NETWORK_WAIT;
     stream->acknowledges_at_once = false; /* it answers, which acknowledges too */
     send_now(stream);                     /* what finds no frame free goes out later */
+    stream_count_written(stream, done);
+    stream_watch_progress(stream);
     *taken = done;
     return NETWORK_OK;
+}
+
+enum network_status stream_write_part(struct stream *stream, const void *data, size_t bytes,
+                                      size_t *taken)
+{
+    bool corks = stream->corks;
+    stream->corks = true;
+    enum network_status status = stream_write(stream, data, bytes, taken);
+    stream->corks = corks;
+    return status;
 }
 
 unsigned stream_ready(const struct stream *stream)

@@ -43,10 +43,32 @@ struct stream {
     unsigned defer_s;            /* for which they may be silent before they are accepted */
     uint64_t opened_ns;          /* if its listener wants to know */
     bool shares_port;
+    bool has_annex;
+    uint16_t segment_bytes_max; /* 0: none, as the next */
+    uint32_t user_timeout_ms;
     struct stream *sharer;        /* the next in the ring of those that listen at its port */
     void (*watcher)(void *owner); /* unused, as the next: the state's form has them */
     void *owner;
 };
+
+/* It follows the stream in its memory, unless an earlier release has made that. */
+struct stream_annex {
+    const void *screener;
+    uint64_t bytes_received, bytes_acknowledged;
+    uint64_t received_ns, written_ns, acknowledged_ns; /* the last time */
+    uint64_t timed_ns;                                 /* a round trip began; 0: none is timed */
+    uint32_t rtt_us, rtt_variation_us, rtt_us_min;
+    uint32_t reserved[3];
+};
+
+/* --- figures.c --- */
+
+/* NULL: it has none. */
+struct stream_annex *stream_annex(const struct stream *stream);
+void stream_count_opening(struct stream *stream);
+void stream_count_received(struct stream *stream, size_t bytes);
+void stream_count_written(struct stream *stream, size_t bytes);
+void stream_count_acknowledged(struct stream *stream, size_t bytes);
 
 /* --- connection.c --- */
 
@@ -58,6 +80,8 @@ void stream_take_calls(struct stream *stream);
 struct stream *stream_of(const struct tcp_pcb *connection);
 /* Its connection has been made. */
 void stream_open(struct stream *stream);
+/* Apply user_timeout_ms while something is under way. */
+void stream_watch_progress(struct stream *stream);
 /* Something came for the owner: data, a peer, the end, a failure. */
 void stream_note_arrival(const struct stream *stream);
 /* Its connection, if it has one, is left to lwIP. */
@@ -73,6 +97,8 @@ void stream_end_syn_timer(struct tcp_pcb *connection);
 /* --- listener.c --- */
 
 void stream_share_port(struct stream *stream, bool shares_port);
+/* Who gets the next peer that connects to `local`; NULL: no program. */
+const struct stream *stream_listener(const struct endpoint *local);
 /* Would stream_accept give one now? */
 bool stream_has_peer(const struct stream *listener);
 /* Reset the peers that wait, and leave the port. `connection` must not be used after that. */

@@ -14,17 +14,30 @@ GATE(008, on_accepted);
 
 /* lwIP has one listener for all of them, and its argument is the one whose turn it is. */
 
-static bool shares(const struct stream *stream, const ip_addr_t *address, u16_t port)
+static bool shares(const struct stream *stream, const struct tcp_pcb *own)
 {
-    return stream->shares_port && stream->connection->local_port == port &&
-           ip_addr_eq(&stream->connection->local_ip, address);
+    return stream->shares_port && stream->connection->local_port == own->local_port &&
+           stream->connection->netif_idx == own->netif_idx &&
+           ip_addr_eq(&stream->connection->local_ip, &own->local_ip);
 }
 
-static struct stream *find_listener(const ip_addr_t *address, u16_t port)
+static struct stream *find_listener(const struct tcp_pcb *own)
 {
     for (const struct tcp_pcb_listen *pcb = tcp_listen_pcbs.listen_pcbs; pcb != NULL;
          pcb = pcb->next) {
-        if (pcb->accept == gate_on_accepted && shares(pcb->callback_arg, address, port))
+        if (pcb->accept == gate_on_accepted && shares(pcb->callback_arg, own))
+            return pcb->callback_arg;
+    }
+    return NULL;
+}
+
+const struct stream *stream_listener(const struct endpoint *local)
+{
+    const ip_addr_t address = endpoint_address(local);
+    for (const struct tcp_pcb_listen *pcb = tcp_listen_pcbs.listen_pcbs; pcb != NULL;
+         pcb = pcb->next) {
+        if (pcb->accept == gate_on_accepted && pcb->local_port == local->port &&
+            ports_overlap(&pcb->local_ip, &address))
             return pcb->callback_arg;
     }
     return NULL;
@@ -100,9 +113,7 @@ enum network_status stream_listen(struct stream *stream, unsigned backlog)
     if (stream->as_linux && ports_tcp_is_taken(stream->connection, &stream->connection->local_ip,
                                                stream->connection->local_port))
         return NETWORK_IN_USE;
-    struct stream *other = stream->shares_port ? find_listener(&stream->connection->local_ip,
-                                                               stream->connection->local_port)
-                                               : NULL;
+    struct stream *other = stream->shares_port ? find_listener(stream->connection) : NULL;
     if (other != NULL) {
         join_listener(stream, other);
         stream->state = STREAM_LISTENING;
@@ -141,6 +152,7 @@ static err_t on_accepted(void *argument, struct tcp_pcb *connection, err_t error
     if (stream == NULL)
         return ERR_MEM; /* lwIP resets it */
     stream_take_calls(stream);
+    stream->segment_bytes_max = listener->segment_bytes_max;
     stream_open(stream);
     tcp_backlog_delayed(connection);
     connection->so_options |= connection->listener->so_options & (SOF_SHARES | SOF_ORDINARY);

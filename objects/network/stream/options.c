@@ -22,10 +22,38 @@ static void set_pace(struct stream *stream, enum stream_option option, bool on)
         stream_push(stream, true);
 }
 
+/* One of those that lwIP keeps. */
+static enum network_status set_of_connection(struct tcp_pcb *connection, enum stream_option option,
+                                             unsigned value)
+{
+    u8_t flag = option == STREAM_REUSE_ADDRESS ? SOF_REUSEADDR
+                : option == STREAM_KEEP_ALIVE  ? SOF_KEEPALIVE
+                : option == STREAM_ORDINARY    ? SOF_ORDINARY
+                                               : 0;
+    if (flag != 0 && value != 0)
+        ip_set_option(connection, flag);
+    else if (flag != 0)
+        ip_reset_option(connection, flag);
+    else if (option == STREAM_LINK)
+        connection->netif_idx = ports_interface(value, &connection->local_ip);
+    else if (option == STREAM_SERVICE)
+        connection->tos = (u8_t)value;
+    else if (option == STREAM_HOPS)
+        connection->ttl = (u8_t)value;
+    else if (connection->state == LISTEN || value == 0 || value > STREAM_KEEP_S_MAX)
+        return NETWORK_INVALID;
+    else if (option == STREAM_KEEP_IDLE_S)
+        connection->keep_idle = value * 1000u;
+    else if (option == STREAM_KEEP_INTERVAL_S)
+        connection->keep_intvl = value * 1000u;
+    else
+        connection->keep_cnt = value;
+    return NETWORK_OK;
+}
+
 enum network_status stream_set_option(struct stream *stream, enum stream_option option,
                                       unsigned value)
 {
-    struct tcp_pcb *connection = stream->connection;
     if (option == STREAM_RESET_AT_CLOSE)
         stream->resets_at_close = value != 0;
     else if (option == STREAM_AS_LINUX)
@@ -34,31 +62,19 @@ enum network_status stream_set_option(struct stream *stream, enum stream_option 
         stream_share_port(stream, value != 0);
     else if (option == STREAM_DEFER_S)
         stream->defer_s = value;
-    else if (option == STREAM_MORE_ROOM) {
+    else if (option == STREAM_SEGMENT_BYTES)
+        stream->segment_bytes_max = (uint16_t)value;
+    else if (option == STREAM_USER_TIMEOUT_MS) {
+        stream->user_timeout_ms = value;
+        stream_watch_progress(stream);
+    } else if (option == STREAM_MORE_ROOM) {
         stream->room_max = TCP_SND_BUF + value;
         network_event(stream);
     } else if (option == STREAM_CORK || option == STREAM_QUICK_ACK ||
                (option == STREAM_NO_DELAY && stream->state != STREAM_LISTENING))
         set_pace(stream, option, value != 0);
-    else if (connection == NULL)
-        return NETWORK_OK; /* it makes no difference any more */
-    else if (option == STREAM_REUSE_ADDRESS || option == STREAM_KEEP_ALIVE ||
-             option == STREAM_ORDINARY) {
-        u8_t flag = option == STREAM_REUSE_ADDRESS ? SOF_REUSEADDR
-                    : option == STREAM_KEEP_ALIVE  ? SOF_KEEPALIVE
-                                                   : SOF_ORDINARY;
-        if (value != 0)
-            ip_set_option(connection, flag);
-        else
-            ip_reset_option(connection, flag);
-    } else if (stream->state == STREAM_LISTENING || value == 0 || value > STREAM_KEEP_S_MAX)
-        return NETWORK_INVALID;
-    else if (option == STREAM_KEEP_IDLE_S)
-        connection->keep_idle = value * 1000u;
-    else if (option == STREAM_KEEP_INTERVAL_S)
-        connection->keep_intvl = value * 1000u;
-    else
-        connection->keep_cnt = value;
+    else if (stream->connection != NULL) /* else it makes no difference any more */
+        return set_of_connection(stream->connection, option, value);
     return NETWORK_OK;
 }
 

@@ -1,0 +1,157 @@
+#include "objects/linux/sockets/filter.h"
+
+#include <asm-generic/errno.h>
+#include <linux/if_ether.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "objects/core/state.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/bpf.h"
+#include "objects/linux/misc/shortage.h"
+#include "objects/linux/sockets/interfaces.h"
+#include "objects/linux/sockets/udp.h"
+#include "objects/network/screen.h"
+#include "objects/network/stream.h"
+
+struct socket_filter {
+    uint32_t references, count;
+    struct sock_filter program[];
+};
+
+STATE_VARIABLE(uint32_t, filter_instructions);
+
+/* Makes the network call screen_ask_owner for it. */
+static bool begin_screening(const struct socket *socket)
+{
+    if (socket->kind == KIND_UDP)
+        mailbox_set_screener(ip_of(socket)->mailbox, socket);
+    return socket->kind != KIND_TCP || stream_set_screener(ip_of(socket)->stream, socket);
+}
+
+int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes)
+{
+    struct sock_fprog told;
+    if (bytes != sizeof told)
+        return -EINVAL;
+    memcpy(&told, value, sizeof told);
+    if (option_value(socket, SOL_SOCKET, SO_LOCK_FILTER) != 0)
+        return -EPERM;
+    if (told.filter == NULL || told.len == 0 || told.len > BPF_MAXINSNS)
+        return -EINVAL;
+    uint64_t most =
+        shortage_is_exempt() ? FILTER_INSTRUCTIONS_MAX : shortage_share(FILTER_INSTRUCTIONS_MAX);
+    size_t program_bytes = told.len * sizeof *told.filter;
+    struct socket_filter *filter = STATE(filter_instructions) + told.len > most
+                                       ? NULL
+                                       : malloc(sizeof *filter + program_bytes);
+    if (filter == NULL)
+        return -ENOMEM;
+    int64_t error = !program_take(filter->program, (uintptr_t)told.filter, program_bytes) ? -EFAULT
+                    : !bpf_check(filter->program, told.len, BPF_FOR_SOCKET)               ? -EINVAL
+                    : !begin_screening(socket) ? -EOPNOTSUPP
+                                               : 0;
+    if (error != 0) {
+        free(filter);
+        return error;
+    }
+    filter_release(socket);
+    filter->references = 1;
+    filter->count = told.len;
+    STATE(filter_instructions) += told.len;
+    socket->filter = filter;
+    socket->has_filter = true;
+    return 0;
+}
+
+int64_t filter_detach(struct socket *socket)
+{
+    if (option_value(socket, SOL_SOCKET, SO_LOCK_FILTER) != 0)
+        return -EPERM;
+    if (!socket->has_filter)
+        return -ENOENT;
+    filter_release(socket);
+    return 0;
+}
+
+int64_t filter_give(const struct socket *socket, uint64_t to, uint32_t room, uint64_t room_at)
+{
+    const struct socket_filter *filter = socket->filter;
+    const uint32_t count = filter == NULL ? 0 : filter->count;
+    if (room > 0 && room < count)
+        return -EINVAL;
+    if (room > 0 && count > 0 &&
+        !program_give(to, filter->program, count * sizeof *filter->program))
+        return -EFAULT;
+    return program_give(room_at, &count, sizeof count) ? 0 : -EFAULT;
+}
+
+void filter_inherit(struct socket *accepted, const struct socket *listener)
+{
+    if (listener->filter == NULL || !begin_screening(accepted))
+        return;
+    accepted->filter = listener->filter;
+    accepted->filter->references++;
+    accepted->has_filter = true;
+}
+
+void filter_release(struct socket *socket)
+{
+    struct socket_filter *filter = socket->filter;
+    socket->filter = NULL;
+    socket->has_filter = false;
+    if (filter == NULL || --filter->references > 0)
+        return;
+    STATE(filter_instructions) -= filter->count;
+    free(filter);
+}
+
+/* --- Running ---------------------------------------------------------------------------------- */
+
+static bool load_other(const struct bpf_input *input, int32_t offset, unsigned bytes,
+                       uint32_t *value)
+{
+    const struct screened *packet = input->context;
+    bool six = packet->head != NULL && packet->head[0] >> 4 == 6;
+    int32_t head_bytes = six ? IP6_HEAD_BYTES : IP_HEAD_BYTES;
+    *value = 0;
+    if (packet->head != NULL && offset >= SKF_NET_OFF &&
+        offset <= SKF_NET_OFF + head_bytes - (int32_t)bytes) {
+        for (unsigned i = 0; i < bytes; i++)
+            *value = *value << 8 | packet->head[(unsigned)(offset - SKF_NET_OFF) + i];
+        return true;
+    }
+    if (offset == SKF_AD_OFF + SKF_AD_PROTOCOL && packet->head != NULL)
+        *value = six ? ETH_P_IPV6 : ETH_P_IP;
+    else if (offset == SKF_AD_OFF + SKF_AD_IFINDEX)
+        *value = packet->link;
+    else if (offset == SKF_AD_OFF + SKF_AD_HATYPE && packet->head != NULL)
+        *value = interface_of(packet->link).kind;
+    return offset >= SKF_AD_OFF && offset < 0;
+}
+
+static uint32_t run(const struct socket *socket, const struct screened *packet)
+{
+    const struct bpf_input input = {.data = packet->data,
+                                    .bytes = (uint32_t)packet->bytes,
+                                    .load_other = load_other,
+                                    .context = packet};
+    return socket->filter == NULL ? UINT32_MAX
+                                  : bpf_run(socket->filter->program, BPF_FOR_SOCKET, &input);
+}
+
+bool filter_passes(const struct socket *socket, const void *data, size_t *bytes)
+{
+    uint32_t kept = run(socket, &(const struct screened){.data = data, .bytes = *bytes});
+    *bytes = kept < *bytes ? kept : *bytes;
+    return kept > 0;
+}
+
+size_t screen_ask_owner(const void *owner, const struct screened *packet)
+{
+    const struct socket *socket = owner;
+    if (socket->type == SOCK_RAW && icmp_is_blocked(socket, packet->data))
+        return 0;
+    uint32_t kept = run(socket, packet);
+    return kept < packet->bytes ? kept : packet->bytes;
+}

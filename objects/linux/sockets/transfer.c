@@ -1,0 +1,217 @@
+/* Sending and receiving, whatever a socket connects: waiting, and calls that are made again. */
+#include <asm-generic/errno.h>
+#include <asm/signal.h>
+#include <string.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/linux/entry/common.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/sockets/calls.h"
+#include "objects/linux/sockets/cursor.h"
+#include "objects/linux/sockets/ip.h"
+#include "objects/linux/sockets/unix.h"
+
+/* Returns how much of the pieces went, or an error: of a message all or nothing. */
+static int64_t send_once(struct socket *socket, struct cursor *cursor, struct letter *letter)
+{
+    const struct socket_kind *kind = kind_of(socket);
+    bool is_stream = socket->type == SOCK_STREAM;
+    const void *data;
+    size_t bytes = cursor->bytes;
+    if (is_stream && bytes > SEND_PIECE_BYTES)
+        bytes = SEND_PIECE_BYTES;
+    if (!is_stream && bytes > kind->message_max(socket))
+        return socket->kind == KIND_UDP ? udp_refuse_length(socket, letter) : -EMSGSIZE;
+    int64_t error = cursor_read(cursor, bytes, &data);
+    if (error != 0)
+        return error;
+    int64_t sent = kind->send(socket, data, bytes, letter);
+    if (sent > 0)
+        cursor_pass(cursor, (size_t)sent);
+    return sent;
+}
+
+/* A call that is made again has dealt with the first bytes already (struct call_record). */
+static int64_t pass_done(struct cursor *cursor)
+{
+    struct call_record *record = &task_current()->record;
+    uint64_t left = record->done - record->passed;
+    size_t bytes = cursor->bytes < left ? cursor->bytes : left;
+    cursor_pass(cursor, bytes);
+    record->passed += bytes;
+    return (int64_t)bytes;
+}
+
+static void note_done(int64_t bytes)
+{
+    struct call_record *record = &task_current()->record;
+    record->done += (uint64_t)bytes;
+    record->passed += (uint64_t)bytes;
+}
+
+static int64_t end_with(int64_t done, int64_t error, int flags)
+{
+    return done > 0 && (flags & LATER_ONE) != 0 ? done : task_part(done, error);
+}
+
+int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, struct letter *letter)
+{
+    struct file *file = socket->file;
+    uint64_t deadline_ns = file_deadline(file->write_patience_ns);
+    if ((flags & (socket->kind == KIND_TCP ? MSG_FASTOPEN : MSG_OOB)) != 0)
+        return -EOPNOTSUPP;
+    letter->flags = flags;
+    int64_t done = pass_done(cursor);
+    if (done > 0 && cursor->bytes == 0)
+        return done;
+    if (done > 0) /* they went with the first bytes */
+        letter_drop_files(letter);
+    for (int64_t paused_at = done;;) {
+        if (done - paused_at >= CALL_PIECE_BYTES) {
+            paused_at = done;
+            /* A wait that is over at once lets others run, and keeps the file open meanwhile. */
+            if (file_wait(file, socket, abi_clock()) != 0)
+                return end_with(done, -ERESTARTSYS, flags);
+        }
+        int64_t sent = send_once(socket, cursor, letter);
+        if (sent >= 0) {
+            done += sent;
+            note_done(sent);
+            if (cursor->bytes == 0 || socket->type != SOCK_STREAM)
+                return done;
+            continue;
+        }
+        if (sent == -EPIPE && done == 0 && !file->quiet && (flags & MSG_NOSIGNAL) == 0)
+            signal_send(process_current(), NULL, SIGPIPE);
+        if (sent == -EAGAIN)
+            sent = socket_wait(file, file->awaited_too != NULL ? file->awaited_too : file->awaited,
+                               flags, deadline_ns);
+        if (sent != 0)
+            return end_with(done, sent, flags);
+    }
+}
+
+/* What is there now, as far as it has room. */
+static int64_t receive_once(struct socket *socket, struct cursor *cursor, int flags,
+                            struct letter *letter)
+{
+    const struct socket_kind *kind = kind_of(socket);
+    bool throws_away = socket->kind == KIND_TCP && (flags & MSG_TRUNC) != 0;
+    size_t bytes = socket->has_peek_offset ? end_of(socket)->unread : kind->unread(socket);
+    bytes = bytes < cursor->bytes ? bytes : cursor->bytes;
+    void *room;
+    int64_t error = cursor_room(cursor, throws_away ? 0 : bytes, &room);
+    if (error != 0 && socket->type != SOCK_STREAM) { /* the message is lost, as on Linux */
+        (void)kind->receive(socket, cursor, 0, flags, letter);
+        letter_drop_files(letter);
+    }
+    if (error != 0)
+        return error;
+    int64_t got = kind->receive(socket, room, bytes, flags, letter);
+    if (got <= 0)
+        return got;
+    size_t given = (size_t)got < bytes ? (size_t)got : bytes;
+    if (throws_away)
+        cursor_pass(cursor, given);
+    else
+        cursor_give(cursor, room, given);
+    return socket->type != SOCK_STREAM && (flags & MSG_TRUNC) != 0 ? got : (int64_t)given;
+}
+
+static int64_t bytes_to_wait_for(const struct socket *socket, int flags)
+{
+    if (socket->type != SOCK_STREAM || (flags & MSG_PEEK) != 0)
+        return 1;
+    if ((flags & MSG_WAITALL) != 0)
+        return INT64_MAX;
+    return socket->has_low_water ? option_value(socket, SOL_SOCKET, SO_RCVLOWAT) : 1;
+}
+
+int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
+                       struct letter *letter)
+{
+    struct file *file = socket->file;
+    uint64_t deadline_ns = file_deadline(file->read_patience_ns);
+    int64_t enough = bytes_to_wait_for(socket, flags);
+    if ((flags & MSG_OOB) != 0 && (socket->kind != KIND_UDP || socket->protocol != IPPROTO_UDP))
+        return socket->kind == KIND_TCP ? -EINVAL : -EOPNOTSUPP;
+    if ((flags & MSG_ERRQUEUE) != 0)
+        return socket->kind == KIND_UDP ? udp_receive_error(socket, cursor, letter) : -EAGAIN;
+    int64_t done = pass_done(cursor);
+    if (done > 0 && cursor->bytes == 0)
+        return done;
+    for (;;) {
+        int64_t got = receive_once(socket, cursor, flags, letter);
+        if (got > 0) {
+            done += got;
+            note_done(got);
+            if (done >= enough || cursor->bytes == 0 || letter->file_count > 0)
+                return done;
+            continue;
+        }
+        if (got == -EAGAIN)
+            got = socket_wait(file, file->awaited, flags, deadline_ns);
+        else
+            return done > 0 ? done : got;
+        if (got != 0)
+            return end_with(done, got, flags);
+    }
+}
+
+void letter_add_note(struct letter *letter, int level, int type, const void *data, uint32_t bytes)
+{
+    unsigned place = 0;
+    while (place < letter->note_count &&
+           (letter->notes[place].level != level || letter->notes[place].type != type))
+        place++;
+    if (place == NOTES_MAX)
+        return;
+    letter->notes[place] = (struct note){.level = level, .type = type, .bytes = bytes};
+    memcpy(letter->notes[place].data, data, bytes);
+    if (place == letter->note_count)
+        letter->note_count++;
+}
+
+void letter_drop_files(struct letter *letter)
+{
+    while (letter->file_count > 0)
+        file_release(letter->files[--letter->file_count]);
+}
+
+int64_t linux_sendto(int number, uint64_t data, size_t bytes, int flags, uint64_t to,
+                     uint32_t to_bytes)
+{
+    int64_t error;
+    struct cursor cursor;
+    struct socket *socket = socket_of_number(number, &error);
+    struct letter letter = {.file_count = 0};
+    if (!program_could_have(data, bytes))
+        return -EFAULT;
+    if (error == 0 && to != 0)
+        error = address_take(&letter.address, to, to_bytes);
+    if (error != 0)
+        return error;
+    cursor_of_buffer(&cursor, data, bytes);
+    return socket_send(socket, &cursor, flags, &letter);
+}
+
+int64_t linux_recvfrom(int number, uint64_t buffer, size_t bytes, int flags, uint64_t from,
+                       uint64_t room_at)
+{
+    int64_t error;
+    struct cursor cursor;
+    struct socket *socket = socket_of_number(number, &error);
+    if (!program_could_have(buffer, bytes))
+        return -EFAULT;
+    if (error != 0)
+        return error;
+    struct letter letter = {.file_count = 0};
+    cursor_of_buffer(&cursor, buffer, bytes);
+    int64_t got = socket_receive(socket, &cursor, flags, &letter);
+    letter_drop_files(&letter);
+    if (got < 0 || from == 0)
+        return got;
+    error = address_tell(&letter.address, from, room_at);
+    return error != 0 ? error : got;
+}

@@ -1,0 +1,49 @@
+/* Multicast groups that mailboxes have joined, each with a source filter (RFC 3678).
+ *
+ * Owns the memberships. The node reports them to the network (subscription.h); sources are filtered
+ * here. Each interface is always in its all-hosts group.
+ *
+ * Bounds: GROUPS_* in objects/core/limits.h, and FRAME_FILTER_GROUPS_MAX different groups on the
+ * wire. Ordinary users leave an eighth of both totals. */
+#ifndef OBJECTS_NETWORK_GROUPS_H
+#define OBJECTS_NETWORK_GROUPS_H
+
+#include <stdbool.h>
+
+#include "include/frame_filter.h"
+#include "objects/network/endpoint.h"
+
+struct mailbox;
+
+enum group_change {
+    GROUP_JOIN,
+    GROUP_LEAVE,
+    GROUP_JOIN_SOURCE,
+    GROUP_LEAVE_SOURCE,
+    GROUP_BLOCK_SOURCE,
+    GROUP_UNBLOCK_SOURCE
+};
+
+struct group_request {
+    enum group_change change;
+    struct endpoint group, source; /* ports do not count */
+    unsigned link;                 /* 0: the wire to join, any to leave */
+};
+
+/* IN_USE: it is a member already; NO_HOST: it is none, or the source is already as requested;
+ * INVALID: the request does not fit the membership's filter mode; FULL. */
+enum network_status groups_change(const struct mailbox *mailbox,
+                                  const struct group_request *request);
+void groups_leave_all(const struct mailbox *mailbox);
+
+/* Whether the mailbox gets what `source` sends to `group` on `link`. `of_others`: memberships of
+ * other mailboxes count too. */
+bool groups_admit(const struct mailbox *mailbox, bool of_others, const struct endpoint *group,
+                  const struct endpoint *source, unsigned link);
+
+bool groups_has_any(const struct mailbox *mailbox);
+
+/* Adds the groups of the wire to a filter that is all zeros. */
+void groups_list(struct frame_filter *filter);
+
+#endif

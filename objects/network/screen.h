@@ -1,0 +1,25 @@
+/* Lets the owner of a mailbox or a stream inspect each packet for it: for socket filters. */
+#ifndef OBJECTS_NETWORK_SCREEN_H
+#define OBJECTS_NETWORK_SCREEN_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct pbuf;
+
+struct screened {
+    const uint8_t *data; /* from the transport header on; for raw ICMP of IPv4, from `head` on */
+    size_t bytes;
+    const uint8_t *head; /* the fixed part of the IP header; NULL: there is none */
+    unsigned link;
+};
+
+/* How many bytes the owner keeps, at most packet->bytes; 0: the packet is dropped. The layer above
+ * defines it, and must not call the network from there. */
+size_t screen_ask_owner(const void *owner, const struct screened *packet);
+
+/* The same for the bytes of `packet` from `offset` on. 0 also if there is no memory. */
+size_t screen_packet(const void *owner, struct pbuf *packet, size_t offset, const uint8_t *head,
+                     unsigned link);
+
+#endif

@@ -1,0 +1,23 @@
+/* Keeps the node's filter for broadcast and multicast (include/frame_filter.h) up to date.
+ *
+ * A mailbox subscribes with its port, unless its address is a unicast one. A client, whose port was
+ * chosen at random, subscribes only if it has joined a group or may broadcast. */
+#ifndef OBJECTS_NETWORK_SUBSCRIPTION_H
+#define OBJECTS_NETWORK_SUBSCRIPTION_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* A port, an address or a membership has changed. O(1). */
+void subscription_note_change(void);
+/* The node may be another one, which knows nothing. */
+void subscription_note_resume(void);
+
+/* Whether subscription_write has to be called. O(1). */
+bool subscription_is_stale(void);
+/* Writes the frame for the node, which the caller must send, and returns its bytes. 0: the node
+ * needs none. */
+size_t subscription_write(uint8_t *frame);
+
+#endif
