@@ -78,6 +78,11 @@ static bool is_valid(const struct sock_filter *instruction, size_t left, enum bp
     }
 }
 
+static bool reads_memory(const struct sock_filter *instruction)
+{
+    return BPF_CLASS(instruction->code) <= BPF_LDX && BPF_MODE(instruction->code) == BPF_MEM;
+}
+
 /* Whether each path writes this word of the scratch memory before it reads it. */
 static bool is_written_first(const struct sock_filter *program, size_t count, uint32_t word)
 {
@@ -89,7 +94,7 @@ static bool is_written_first(const struct sock_filter *program, size_t count, ui
         if ((reached[i / 8] >> i % 8 & 1) == 0 ||
             ((class == BPF_ST || class == BPF_STX) && now->k == word))
             continue;
-        if (class <= BPF_LDX && BPF_MODE(now->code) == BPF_MEM && now->k == word)
+        if (reads_memory(now) && now->k == word)
             return false;
         if (class == BPF_JMP) {
             next[0] += BPF_OP(now->code) == BPF_JA ? now->k : now->jt;
@@ -105,12 +110,15 @@ bool bpf_check(const struct sock_filter *program, size_t count, enum bpf_use use
 {
     if (count == 0 || count > BPF_MAXINSNS || BPF_CLASS(program[count - 1].code) != BPF_RET)
         return false;
+    uint32_t words_read = 0;
     for (size_t i = 0; i < count; i++) {
         if (!is_valid(&program[i], count - i - 1, use))
             return false;
+        if (reads_memory(&program[i]))
+            words_read |= 1u << program[i].k;
     }
     for (uint32_t word = 0; word < BPF_MEMWORDS; word++) {
-        if (!is_written_first(program, count, word))
+        if ((words_read >> word & 1) != 0 && !is_written_first(program, count, word))
             return false;
     }
     return true;
