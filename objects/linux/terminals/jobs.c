@@ -105,7 +105,7 @@ int64_t jobs_set_foreground(struct terminal *terminal, int group)
 {
     const struct process *self = process_current(), *found = NULL;
     const int64_t error = jobs_check(terminal, SIGTTOU);
-    if (error != 0 || terminal != jobs_own_terminal())
+    if (error != 0 || terminal->session != self->session || self->has_left_terminal)
         return error == -ERESTARTSYS ? error : -ENOTTY;
     if (group < 0)
         return -EINVAL;
