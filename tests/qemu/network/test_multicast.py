@@ -9,7 +9,7 @@ from lab import DEADLINE_S, TestCase
 from wire import BROADCAST, checksum, ip_frame, udp_frame
 
 WORLD, SUBNET, GROUP, GROUP6, PORT = "10.77.0.100", "10.77.0.255", "239.1.2.3", "ff02::123", 5353
-IGMP, MLD_REPORT, IGMP_REPORT, IGMP_LEAVE = 2, 131, 0x16, 0x17
+ICMP, IGMP, MLD_REPORT, IGMP_REPORT, IGMP_LEAVE = 1, 2, 131, 0x16, 0x17
 UNWANTED = 200  # frames of each kind
 
 LISTEN = f"""
@@ -76,12 +76,27 @@ class Multicast(TestCase):
             self.send(to, PORT)
             self.assertEqual(self.python("print(u.recv(99).decode())"), to)
 
+    def assert_echo_replies_pass(self):
+        self.tap.world_mac = self.tap.resolve(WORLD)
+        self.python("p = socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP)\n"
+                    f"p.sendto(bytes([8]) + bytes(7), ('{self.tap.address}', 0))")
+        rest = self.wait_frame(lambda frame: frame[23] == ICMP and frame[34] == 8)[38:42]
+        self.tap.send(ip_frame((self.tap.mac, self.tap.address), (self.tap.world_mac, WORLD), ICMP,
+                               struct.pack("!2xH", checksum(rest)) + rest))
+        self.assertEqual(self.python("print(p.recv(99)[0])"), "0")
+        self.python("p = socket(AF_INET6, SOCK_DGRAM, IPPROTO_ICMPV6)\n"
+                    "p.sendto(bytes([128]) + bytes(7), ('ff02::1', 0))")
+        sent = self.tap.wait(lambda one: one.kind == wire6.ECHO_REQUEST)
+        self.tap.say(sent.source, wire6.ICMP, bytes([wire6.ECHO_REPLY, 0, 0, 0]) + sent.content[4:])
+        self.assertEqual(self.python("print(p.recv(99)[0])"), str(wire6.ECHO_REPLY))
+
     def test_the_world_gets_only_what_it_asked_for_also_after_a_failover(self):
         self.nodes = self.cluster()
         self.attach()
         self.python(LISTEN)
         self.wait_reports()
         self.assert_world_receives()
+        self.assert_echo_replies_pass()
 
         self.python("before = frames()")
         for _ in range(UNWANTED):
