@@ -18,7 +18,6 @@ def abuse_test(program, case):
     def test(self):
         machine = LinuxWorld({"/tests/abuse": str(PROGRAMS / program)}, memory_mib=192)
         self.addCleanup(machine.stop)
-        # This also keeps the case from being process 1, which kill(-1) spares.
         self.assertEqual(machine.run("/tests/abuse --probe"), "ok\n")
         abuser = machine.start(f"/tests/abuse {case}")
         self.addCleanup(abuser.close)

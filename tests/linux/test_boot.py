@@ -105,13 +105,14 @@ class Reboot(Booted):
         self.begin(*noting("a"), *noting("b", "After=a.service"))
         self.order()
         ids = {self.sh(BOOT_ID)}
-        for boots, source in enumerate(("busybox reboot", "/usr/local/sbin/reboot"), 2):
+        for boots, source in enumerate(("busybox reboot", "/usr/local/sbin/reboot",
+                                        "ln -s bin/systemctl /shutdown; /shutdown -r now"), 2):
             self.run_sh(f"{ORPHAN}; mkdir -p /run/own; touch /run/own/pid; {source}")
             self.wait_state(f"{boots} up builtin")
             self.assertEqual(self.order(), "stop b\nstop a\nstart a\nstart b")
             self.assertEqual(self.sh("pidof sleep; ls /run/own"), "")
             ids.add(self.sh(BOOT_ID))
-        self.assertEqual(len(ids), 3)
+        self.assertEqual(len(ids), 4)
 
     def test_the_system_call_stops_no_service_and_is_only_for_root(self):
         self.begin(*noting("a"))

@@ -122,9 +122,9 @@ class FilesTest(WorldTest):
             broken = Files(self.world)
             broken.client.send(f"put {len(path)} 100000\n{path}".encode() + b"x" * 50000)
             broken.client.close()
-        # Each has a process, beside the interpreter.
+        # Each has a process, beside init and the interpreter.
         kinds = "import os; print(sum(map(str.isdecimal, os.listdir('/proc'))))"
-        wait_until(lambda: self.world.value(kinds) == "2", "their connections have ended")
+        wait_until(lambda: self.world.value(kinds) == "3", "their connections have ended")
         self.assertEqual(self.files.get("kept"), b"old")
         self.assertEqual(self.files.refusal("get", "new"), "NOT_FOUND")
 

@@ -58,7 +58,7 @@ class MultiprocessingTest(WorldTest):
         stays = int(self.run_source(LEAVES_CHILD))
         self.run_to_end(LEAVES_CHILD)
         self.assertIn(f"\nq {stays} ", self.world.look())
-        self.assertEqual(self.world.look().count("\nq "), 2)  # and the interpreter
+        self.assertEqual(self.world.look().count("\nq "), 3)  # with init and the interpreter
 
     def test_child_that_is_ended_before_its_first_step_ends(self):
         source = LEAVES_CHILD.replace("print(child.pid)", "child.terminate(); child.join()")

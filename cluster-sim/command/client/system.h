@@ -16,7 +16,8 @@ MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *wh
 
 /* Begin a reboot, in a world whose system_look counts boots. `at_once`: programs are killed without
  * notice. FAILED: said. */
-MUST_CHECK enum outcome system_reboot(const struct cluster *cluster, const char *what, bool at_once);
+MUST_CHECK enum outcome system_reboot(const struct cluster *cluster, const char *what,
+                                      bool at_once);
 
 /* Would ssh let `name`, one word, in as a user? For a world that has Python. FAILED: said. */
 MUST_CHECK enum outcome system_has_user(const struct cluster *cluster, const char *what,

@@ -85,8 +85,9 @@ const char *debian_write(const struct arguments *arguments, struct stretch *tar)
             "this machine's apt knows no packages of Debian on a network mirror: sudo apt-get "
             "update; or set EIDOLON_DEBIAN_MIRROR; or bring Debian's image");
     case NO_PACKAGE:
-        return fault("apt cannot install a --package from Debian 12 main, as it says above; to find "
-                     "a name: apt-cache search WORD");
+        return fault(
+            "apt cannot install a --package from Debian 12 main, as it says above; to find "
+            "a name: apt-cache search WORD");
     default:
         return fault(
             "mmdebstrap has failed, as it says above; it needs the network and, unless root "

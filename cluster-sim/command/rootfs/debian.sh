@@ -41,12 +41,17 @@ packages=ca-certificates,curl,less,nano,netbase,procps,vim-tiny
 packages=$packages,dbus,libnss-systemd,logrotate,systemd-sysv
 for name; do packages=$packages,$name; done
 
+# mmdebstrap would notice a wrong package late, and hide apt's reason.
+export WANTED="$*" UNAVAILABLE='these packages cannot be installed'
+check='[ -z "$WANTED" ] || APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get -qqs install $WANTED >/dev/null ||
+    { echo "$UNAVAILABLE" >&2; exit 1; }'
+
 # Files are memory, so manuals and translations stay out. Where the world has this machine's
 # loopback: docs/system.md.
 status=0
 exec 3>&1
 errors=$(printf '%s\n' "$entries" | mmdebstrap --quiet --variant=minbase --format=tar \
-    --architectures=amd64 --include="$packages" \
+    --architectures=amd64 --include="$packages" --extract-hook="$check" \
     --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-include=/usr/share/doc/*/copyright' \
     --dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-include=/usr/share/man/man[1-9]' \
     --dpkgopt='path-exclude=/usr/share/info/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
@@ -55,9 +60,11 @@ errors=$(printf '%s\n' "$entries" | mmdebstrap --quiet --variant=minbase --forma
     --aptopt='Binary::apt::APT::Keep-Downloaded-Packages "false"' \
     --customize-hook='sed -i -E "s,//(127\.0\.0\.1|localhost)([:/]),//$GATEWAY\2," "$1"/etc/apt/sources.list' \
     "$suite" - - 2>&1 >&3 3>&-) || status=$?
-[ -z "$errors" ] || printf '%s\n' "$errors" >&2
-case $status:$#:$errors in
-0:* | "$status":0:*) ;;
-*'Unable to locate package'* | *'no installation candidate'* | *'unmet dependencies'*) exit 92 ;;
+case $errors in
+*"$UNAVAILABLE"*)
+    printf '%s' "${errors%%"$UNAVAILABLE"*}" >&2
+    exit 92
+    ;;
+?*) printf '%s\n' "$errors" >&2 ;;
 esac
 exit $status

@@ -107,7 +107,7 @@ static void divert(void)
             find_lines(text, text_of("%s\n", diverted[i])) == NULL)
             text = text_of("%s%s", text, diversion_of(diverted[i]));
     }
-    if (text != before)
+    if (text != NULL && text != before)
         boot_files_write(DIVERSIONS, text);
 }
 

@@ -144,6 +144,17 @@ static int shut_down(const char *verb, char **options)
     return complain("cannot %s: %s", verb, errno == EPERM ? "only root may" : strerror(errno));
 }
 
+/* shutdown(8), without a delay. */
+static int shut_down_now(char **options)
+{
+    const char *verb = "poweroff";
+    for (; *options != NULL && text_is_one_of(*options, "-r -h -H -P"); options++)
+        verb = strcmp(*options, "-r") == 0 ? "reboot" : verb;
+    if (*options == NULL || !text_is_one_of(*options, "now 0 +0"))
+        return complain("without systemd there is only: shutdown [-r] now");
+    return shut_down(verb, (char *[]){NULL});
+}
+
 /* --- What it was called as -------------------------------------------------------------------- */
 
 static int run_init(const char *word)
@@ -170,8 +181,12 @@ static int run_init(const char *word)
 void init_dispatch(int count, char **words)
 {
     const char *called = count > 0 ? path_name(words[0]) : "", *first = count > 1 ? words[1] : "";
-    if (strcmp(called, "init") == 0)
+    if (text_is_one_of(called, "init telinit"))
         exit(run_init(first));
+    if (strcmp(called, "runlevel") == 0)
+        exit(puts("N 5") < 0);
+    if (strcmp(called, "shutdown") == 0)
+        exit(shut_down_now(words + 1));
     if (text_is_one_of(called, "reboot poweroff halt"))
         exit(shut_down(called, words + 1));
     if (strcmp(called, GENERATOR_OF_VARIABLES) == 0)

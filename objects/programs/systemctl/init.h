@@ -1,5 +1,6 @@
-/* The program as `init`, `reboot`, `poweroff` and `halt`. The world (services/boot.h), systemd and
- * the command run SERVICES_INIT with one word:
+/* The program as `init`, `reboot`, `poweroff` and `halt`, and by the other names that the package
+ * systemd-sysv links to `systemctl`. The world (services/boot.h), systemd and the command run
+ * SERVICES_INIT with one word:
  *
  *   builtin   as process 1: start the enabled services, reap orphans, pass on requests to reboot
  *   systemd   as process 1: prepare the system, then become systemd

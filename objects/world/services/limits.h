@@ -8,7 +8,7 @@
 #define SYSLOG_MESSAGE_BYTES_MAX 8192 /* the rest is dropped, as by rsyslog */
 #define SYSLOG_ANCESTORS_MAX 32       /* of a sender, among which its keeper is looked for */
 
-#define BOOT_PREPARE_S 60       /* clients wait no longer for a manager: they may have to repair it */
+#define BOOT_PREPARE_S 60       /* clients wait no longer for a manager that may be broken */
 #define BOOT_STOP_S 300         /* for all services to stop; one has 90 s unless its unit says */
 #define BOOT_TERMINATE_S 10     /* from SIGTERM to SIGKILL, as container engines have it */
 #define BOOT_KILL_S 10          /* Python may keep starting programs */

@@ -92,6 +92,22 @@ static void draw_id(void)
     own_remove("/var/lib/urandom/random-seed");
 }
 
+/* journalctl looks for the journal by the machine's id, and a running journald keeps the former. */
+static void draw_id_of_clone(void)
+{
+    char former_path[64], path[64], *former = own_text_read("/etc/machine-id", NULL);
+    draw_id();
+    char *id = own_text_read("/etc/machine-id", NULL);
+    if (former != NULL && id != NULL && strlen(former) >= 32) {
+        (void)snprintf(former_path, sizeof former_path, "/var/log/journal/%.32s", former);
+        (void)snprintf(path, sizeof path, "/var/log/journal/%.32s", id);
+        if (own_node(former_path, true) != NULL && own_node(path, false) == NULL)
+            own_link(path, former_path);
+    }
+    free(former);
+    free(id);
+}
+
 void names_begin(void)
 {
     static const char local[] = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n";
@@ -151,5 +167,5 @@ void names_follow_place(void)
         put_line("/etc/resolv.conf", before, now, false);
     }
     if (is_new(written.owner_key, abi_info()->ssh_owner_key, sizeof written.owner_key))
-        draw_id();
+        draw_id_of_clone();
 }

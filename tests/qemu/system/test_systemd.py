@@ -1,0 +1,107 @@
+"""Debian's systemd as process 1, on nodes. Needs the Debian mirror of this machine."""
+
+import os
+import subprocess
+import tempfile
+
+import lab
+from lab import NOT_FOUND, OK, ROOT, USAGE, wait_until
+
+DEADLINE_S = 900
+VALUE = 'a "b" $c \\d %e'
+
+
+class Packages(lab.TestCase):
+    def test_a_package_that_cannot_be_meant_makes_no_cluster(self):
+        folder = self.folder()
+        for system, name, words in (("small", "nginx", "needs --system debian"),
+                                    ("debian", "nginx,cron", "one Debian package"),
+                                    ("debian", "./own.deb", "one Debian package"),
+                                    ("debian", "", "one Debian package")):
+            self.assertExit(lab.eidolon("create", "c", "--system", system, "--package", "less",
+                                        "--package", name, folder=folder), USAGE, words)
+        self.assertEqual(os.listdir(folder), [])
+
+
+class Systemd(lab.TestCase):
+    """The tests share a cluster. Each leaves it running, without a failed unit."""
+
+    @classmethod
+    def setUpClass(cls):
+        subprocess.run([os.path.join(ROOT, "third-party", "setup.sh"), "packages-systems"],
+                       check=True, capture_output=True)
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.debian = lab.Cluster(os.path.join(folder, "d"))
+        cls.debian.command("create", "--system", "debian", "--world-memory", 768, "--package",
+                           "nginx-light", "--package", "cron", "--env", f"MODE={VALUE}",
+                           timeout_s=DEADLINE_S)
+        cls.addClassCleanup(cls.debian.command, "destroy")
+        cls.debian.start(DEADLINE_S)
+
+    def setUp(self):
+        self.assert_running()
+
+    def sh(self, source):
+        return self.debian.command("shell", "--", "sh", "-c", source, timeout_s=DEADLINE_S).strip()
+
+    def assert_running(self):
+        self.assertEqual(self.sh("systemctl is-system-running --wait || systemctl --failed"),
+                         "running")
+
+    def nginx(self):
+        return self.sh("systemctl show -P MainPID nginx")
+
+    def failed(self):
+        return self.debian.status()["worlds"][0]["failed_services"]
+
+    def test_it_runs_through_a_kill_an_upgrade_and_a_reboot(self):
+        first = self.nginx()
+        self.debian.execute("kept = 42")
+        self.sh("echo kept >/tmp/kept")
+        self.debian.wait_ok(DEADLINE_S)
+        leader = self.debian.wait_host()
+        self.debian.kill(leader)
+        self.debian.wait_host(other_than=leader)
+        self.assert_running()
+        self.debian.start_node(leader)
+        self.debian.wait_ok(DEADLINE_S)
+        self.debian.command("upgrade", "--to",
+                            os.path.join(ROOT, "build", "tests", "linux_moved_kernel.elf"),
+                            timeout_s=DEADLINE_S)
+        self.assert_running()
+        self.assertEqual(self.nginx(), first)
+        self.assertEqual(self.debian.command("world", "reboot", timeout_s=DEADLINE_S),
+                         "the system has rebooted, with systemd\n")
+        self.assertEqual(self.sh("systemctl is-system-running; cat /tmp/kept"), "running\nkept")
+        self.assertNotEqual(self.nginx(), first)
+        self.assertIn("Welcome to nginx", self.sh("curl -sS localhost"))
+        self.assertEqual(self.debian.execute("print(kept)").strip(), "42")
+
+    def test_a_server_without_a_restart_line_comes_back(self):
+        first = self.nginx()
+        self.sh(f"kill -KILL {first}")
+        wait_until(lambda: self.nginx() not in (first, "0"), "nginx is back")
+
+    def test_a_failed_service_is_in_status_and_its_output_in_its_log(self):
+        self.sh("systemd-run -u bad -p Type=oneshot -p ExecStartPost=false "
+                "sh -c 'printenv MODE; journalctl --sync'; true")
+        wait_until(lambda: self.failed() == ["bad.service"], "status names it")
+        self.debian.wait_ok()
+        wait_until(lambda: "failed services: bad.service\n" in self.debian.try_command(
+            "status").stdout, "the table names it")
+        result = self.debian.try_command("log", "--service", "bad")
+        self.assertExit(result, OK)
+        self.assertIn(f"\n{VALUE}\n", result.stdout)
+        self.assertExit(self.debian.try_command("log", "--service", "other"), NOT_FOUND)
+        self.sh("systemctl reset-failed")
+        wait_until(lambda: self.failed() == [], "status forgets it")
+
+    def test_a_timer_rotates_the_logs(self):
+        log = "/var/log/nginx/access.log"
+        self.sh(f"""set -e; systemctl is-active logrotate.timer; echo line >>{log}
+            printf 'logrotate state -- version 2\\n"{log}" 2020-1-1-0:0:0\\n' \\
+                >/var/lib/logrotate/status
+            printf '[Timer]\\nOnActiveSec=0\\nAccuracySec=1ms\\nUnit=logrotate.service\\n' \\
+                >/run/systemd/system/now.timer
+            systemctl start now.timer""")
+        wait_until(lambda: "access.log.1" in self.sh("ls /var/log/nginx"), "the log is rotated")
