@@ -114,6 +114,13 @@ class Reboot(Booted):
             ids.add(self.sh(BOOT_ID))
         self.assertEqual(len(ids), 4)
 
+    def test_files_that_are_bound_into_run_stay(self):
+        self.begin()
+        self.sh("mkdir -p /data/deep /run/own/data; touch /data/deep/file /run/own/pid\n"
+                "busybox mount -o bind /data /run/own/data")
+        self.reboot("2 up builtin")
+        self.assertEqual(self.sh("ls /data/deep; ls /run/own"), "file\ndata")
+
     def test_the_system_call_stops_no_service_and_is_only_for_root(self):
         self.begin(*noting("a"))
         self.order()

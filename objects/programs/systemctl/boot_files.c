@@ -3,8 +3,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "objects/programs/systemctl/crontab.h"
@@ -47,20 +49,35 @@ void boot_files_link(const char *path, const char *target)
         (void)complain("cannot make the link %s: %s", path, strerror(errno));
 }
 
+/* 0: it is not known. musl has no statx(2). */
+static uint64_t mount_id_of(const char *path)
+{
+    enum { WANTS_MOUNT_ID = 0x1000 };
+    struct {
+        uint64_t before[18], mount_id, after[13];
+    } facts = {.mount_id = 0};
+    (void)syscall(SYS_statx, AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, WANTS_MOUNT_ID, &facts);
+    return facts.mount_id;
+}
+
+static uint64_t cleared_mount; /* FTW_MOUNT does not stop at a bind mount of the same device */
+
 static int clear_file(const char *path, const struct stat *facts, int kind, struct FTW *place)
 {
     (void)facts;
     const bool is_kept = strcmp(path, SERVICES_STARTING) == 0 ||
                          text_begins(path, SERVICES_STATE "/users") ||
                          (kind == FTW_SL && place->level <= 1); /* such as /run/shm */
-    if (kind != FTW_D && !is_kept)
+    if (kind != FTW_D && !is_kept && mount_id_of(path) == cleared_mount)
         (void)unlink(path);
     return 0;
 }
 
 void boot_files_clear(const char *directory)
 {
-    (void)nftw(directory, clear_file, 16, FTW_PHYS | FTW_MOUNT);
+    cleared_mount = mount_id_of(directory);
+    if (cleared_mount != 0)
+        (void)nftw(directory, clear_file, 16, FTW_PHYS | FTW_MOUNT);
 }
 
 void boot_files_allow_services(void)

@@ -8,7 +8,7 @@ void boot_files_write(const char *path, const char *text);
 void boot_files_link(const char *path, const char *target);
 
 /* Remove what the last boot left below `directory`. Directories stay, as nothing may make them
- * again, and so do the ids of dynamic users. */
+ * again, and so do the ids of dynamic users and the files of other mounts. */
 void boot_files_clear(const char *directory);
 
 /* At the first boot: set aside the policy-rc.d with which Debian's images forbid all services. */
