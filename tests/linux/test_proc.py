@@ -62,6 +62,11 @@ class Proc(unittest.TestCase):
         self.assertEqual([round((now - then) / 4096) for now, then in zip(self.do(sizes), before)],
                          [4, 2])
 
+    def test_smaps_rollup_of_a_large_process_ends(self):
+        self.do("sparse = [bytes(16 << 20) for _ in range(24)]\n"
+                "sum(sum(data[::1 << 20]) for data in sparse)")
+        self.assertGreater(self.do("figure('/proc/self/smaps_rollup', 'Rss:')"), 0)
+
     def test_network_counters_follow_connections_and_datagrams(self):
         counters = ("{**snmp('Tcp:'), **snmp('Udp:'),"
                     " 'inuse': figure('/proc/net/sockstat', 'inuse'),"

@@ -207,7 +207,8 @@ static void parts_reset(struct parts *parts)
 static int64_t parts_read(struct file *file, void *buffer, size_t bytes)
 {
     struct parts *parts = file->state;
-    if (file->position == 0)
+    bool continues = !parts->is_whole && parts->text.bytes == 0; /* after -EAGAIN */
+    if (file->position == 0 && !continues)
         parts_reset(parts);
     uint64_t wanted = file->position + PAGE_BYTES;
     for (unsigned i = 0; i < PROC_PARTS_A_READ && !parts->is_whole && parts->text.bytes < wanted;
