@@ -6,6 +6,7 @@
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/fanout.h"
 #include "objects/network/mailbox_inside.h"
+#include "objects/network/mib.h"
 #include "objects/network/network.h"
 #include "objects/network/pieces.h"
 
@@ -131,6 +132,14 @@ static enum network_status send_to_many(const struct mailbox *mailbox, const voi
     return status;
 }
 
+static enum network_status send_to_one(const struct mailbox *mailbox, const void *data,
+                                       size_t bytes, const struct dispatch *how)
+{
+    const ip_addr_t source = endpoint_address(&how->source), target = endpoint_address(&how->to);
+    struct netif *netif = ip_route(&source, &target);
+    return netif == NULL ? NETWORK_UNREACHABLE : send_on(netif, mailbox, data, bytes, how);
+}
+
 enum network_status mailbox_send(struct mailbox *mailbox, const void *data, size_t bytes,
                                  const struct dispatch *how)
 {
@@ -143,9 +152,9 @@ enum network_status mailbox_send(struct mailbox *mailbox, const void *data, size
     unsigned frames = pieces_of(bytes, six);
     if ((frames > 1 && !network_has_room(&how->to, frames)) || !mailbox_may_send(mailbox))
         return NETWORK_WAIT;
-    if (routes_is_for_many(&how->to))
-        return send_to_many(mailbox, data, bytes, how);
-    const ip_addr_t source = endpoint_address(&how->source), target = endpoint_address(&how->to);
-    struct netif *netif = ip_route(&source, &target);
-    return netif == NULL ? NETWORK_UNREACHABLE : send_on(netif, mailbox, data, bytes, how);
+    enum network_status status =
+        (routes_is_for_many(&how->to) ? send_to_many : send_to_one)(mailbox, data, bytes, how);
+    if (status == NETWORK_OK && mailbox->type == MAILBOX_UDP)
+        mib_counters()->mib2.udpoutdatagrams++;
+    return status;
 }
