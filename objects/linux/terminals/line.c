@@ -241,12 +241,14 @@ static void erase_line(struct line *line, uint8_t key)
         echo(line, '\n');
 }
 
-/* It ends where the screen is full, which bounds the work of many such keys. */
+/* It ends once the screen has got fewer bytes than were echoed: it is full, or ONOCR drops them.
+ * So the screen's size bounds the work of many such keys. */
 static void reprint(struct line *line, uint8_t key)
 {
+    const size_t before = pipe_bytes(line->screen);
     echo(line, key);
     echo(line, '\n');
-    for (size_t i = 0; i < line->edited_bytes && pipe_room(line->screen) >= TAB_COLUMNS; i++)
+    for (size_t i = 0; i < line->edited_bytes && before + i < pipe_bytes(line->screen); i++)
         echo(line, (uint8_t)line->edited[i]);
 }
 
