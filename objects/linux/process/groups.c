@@ -32,10 +32,17 @@ void group_note_separation(const struct process *child, const struct process *pa
 {
     if (parent == NULL || parent->session != child->session || parent->group == child->group)
         return;
-    const struct process *member = processes_next(NULL);
-    while (member != NULL && !(member->group == child->group && member->stopped))
-        member = processes_next(member);
-    if (member == NULL || !group_is_orphaned(child->group))
+    bool has_stopped = false;
+    for (const struct process *member = processes_next(NULL); member != NULL;
+         member = processes_next(member)) {
+        if (member->group != child->group)
+            continue;
+        /* group_is_orphaned is quadratic: an ended parent asks only for its last child there. */
+        if (parent->ended && member->parent == parent->id)
+            return;
+        has_stopped |= member->stopped;
+    }
+    if (!has_stopped || !group_is_orphaned(child->group))
         return;
     group_signal(child->group, child->session, SIGHUP);
     group_signal(child->group, child->session, SIGCONT);
