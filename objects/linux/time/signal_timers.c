@@ -392,7 +392,7 @@ static struct signal_timer *add_timer(int clock, int number)
                                    .counted = task,
                                    .counted_process = (unsigned)process & 0x3fffffffu};
     timers = timer;
-    timer_count++;
+    timer_count += number != NUMBER_OF_SLEEP; /* sleepers must not use up root's reserve */
     computing_count += counts_computing(timer);
     return timer;
 }
@@ -472,7 +472,8 @@ static void remove_timer(struct signal_timer **link)
 {
     struct signal_timer *timer = *link;
     due_set(&timer->due, DUE_SIGNAL, 0);
-    shortage_released(SHORTAGE_TIMERS, --timer_count, TIMERS_MAX);
+    if (timer->number != NUMBER_OF_SLEEP)
+        shortage_released(SHORTAGE_TIMERS, --timer_count, TIMERS_MAX);
     computing_count -= counts_computing(timer);
     *link = timer->next;
     free(timer);
