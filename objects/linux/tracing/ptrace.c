@@ -76,7 +76,9 @@ static int64_t attach(int id, bool seizes, uint64_t address, uint64_t options)
 static bool copy_word(const struct tracee *tracee, uint64_t at, uint64_t *word, bool writes)
 {
     const struct task *task = tracee->task;
-    return (!task->identity.hides || tracee->is_privileged || is_privileged()) &&
+    /* After an execve(2) that failed late, only the process has the new program's flag. */
+    const bool hides = task->identity.hides || task->process->identity.hides;
+    return (!hides || tracee->is_privileged || is_privileged()) &&
            process_copy_by_force(task->process, at, word, sizeof *word, writes) == sizeof *word;
 }
 
