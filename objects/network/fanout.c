@@ -104,11 +104,13 @@ bool fanout_datagram(struct pbuf *packet, unsigned link)
         return true;
     unsigned only_own = heads.six ? MAILBOX_OWN_GROUPS6 : MAILBOX_OWN_GROUPS4;
     u16_t bytes = (u16_t)heads_read16(heads.content + offsetof(struct udp_hdr, len));
+    const bool is_wanted = groups_want(&to, &from, link);
     for (const struct udp_pcb *port = udp_pcbs; port != NULL && to.port != 0; port = port->next) {
         struct mailbox *mailbox = mailbox_of(port);
         if (mailbox != NULL && mailbox_is_between(port, &to, &from, link) &&
             (routes_is_broadcast(&to) ||
-             groups_admit(mailbox, (mailbox->flags & only_own) == 0, &to, &from, link)))
+             groups_admit(mailbox, is_wanted && (mailbox->flags & only_own) == 0, &to, &from,
+                          link)))
             give_copy(mailbox, packet, head_bytes_of(packet, &heads), bytes, link);
     }
     return true;

@@ -139,21 +139,30 @@ void groups_leave_all(const struct mailbox *mailbox)
     }
 }
 
-bool groups_admit(const struct mailbox *mailbox, bool of_others, const struct endpoint *group,
-                  const struct endpoint *source, unsigned link)
+static bool passes(const struct membership *one, const struct endpoint *source)
+{
+    return one->includes == (find_source(one, source) < one->source_count);
+}
+
+bool groups_want(const struct endpoint *group, const struct endpoint *source, unsigned link)
 {
     static const struct endpoint all_hosts = {.address = {224, 0, 0, 1}};
     static const struct endpoint all_nodes = {{{0xff, 2, [15] = 1}}, 0, ENDPOINT_IP6};
-    bool interface_takes = is_same(group, &all_hosts) || is_same(group, &all_nodes);
     for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
-        if (one->link != link || !is_same(&one->group, group))
-            continue;
-        bool passes = one->includes == (find_source(one, source) < one->source_count);
-        if (one->mailbox == mailbox)
-            return passes;
-        interface_takes = interface_takes || passes;
+        if (one->link == link && is_same(&one->group, group) && passes(one, source))
+            return true;
     }
-    return of_others && interface_takes;
+    return is_same(group, &all_hosts) || is_same(group, &all_nodes);
+}
+
+bool groups_admit(const struct mailbox *mailbox, bool otherwise, const struct endpoint *group,
+                  const struct endpoint *source, unsigned link)
+{
+    for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
+        if (one->mailbox == mailbox && one->link == link && is_same(&one->group, group))
+            return passes(one, source);
+    }
+    return otherwise;
 }
 
 bool groups_has_any(const struct mailbox *mailbox)

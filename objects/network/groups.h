@@ -36,9 +36,10 @@ enum network_status groups_change(const struct mailbox *mailbox,
                                   const struct group_request *request);
 void groups_leave_all(const struct mailbox *mailbox);
 
-/* Whether the mailbox gets what `source` sends to `group` on `link`. `of_others`: memberships of
- * other mailboxes count too. */
-bool groups_admit(const struct mailbox *mailbox, bool of_others, const struct endpoint *group,
+/* Whether any membership wants what `source` sends to `group` on `link`. */
+bool groups_want(const struct endpoint *group, const struct endpoint *source, unsigned link);
+/* Whether the mailbox gets it. `otherwise`: the answer if it is no member of that group. */
+bool groups_admit(const struct mailbox *mailbox, bool otherwise, const struct endpoint *group,
                   const struct endpoint *source, unsigned link);
 
 bool groups_has_any(const struct mailbox *mailbox);

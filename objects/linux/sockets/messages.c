@@ -326,7 +326,7 @@ static bool end_message(uint32_t bytes, uint64_t *work)
 {
     task_drop_scratch(task_current());
     *work += bytes + CALL_PIECE_BYTES / CALL_PIECE_MESSAGES;
-    if (*work < CALL_PIECE_BYTES)
+    if (*work < CALL_PIECE_BYTES && !entry_watch.tick_is_due)
         return true;
     *work = 0;
     return pause_for_others();

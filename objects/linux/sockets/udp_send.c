@@ -160,7 +160,7 @@ static int64_t send_segments(const struct socket *socket, const uint8_t *data, s
     if (segment == 0 || bytes <= segment)
         return send_one(socket, data, bytes, how);
     size_t count = (bytes + segment - 1) / segment;
-    if (count > UDP_SEGMENTS_MAX)
+    if (count > (routes_is_for_many(&how->to) ? UDP_GROUP_SEGMENTS_MAX : UDP_SEGMENTS_MAX))
         return -EINVAL;
     if (!network_has_room(&how->to, (unsigned)count))
         return -EAGAIN;

@@ -1,4 +1,7 @@
 /* Calls with much to do, and many threads that compute (abuse.h). */
+#include <linux/filter.h>
+#include <netinet/in.h>
+#include <netinet/udp.h>
 #include <poll.h>
 #include <stdint.h>
 #include <sys/eventfd.h>
@@ -187,11 +190,40 @@ static void large_mappings(void)
     REQUIRE(munmap(at, vast) == 0);
 }
 
+/* Each datagram goes through all sockets, memberships and filters that a user may have. */
+static void wide_multicast(void)
+{
+    enum { MESSAGES = 64, SOCKETS = 800, SEGMENTS = 4 };
+    static struct sock_filter code[BPF_MAXINSNS] = {[BPF_MAXINSNS - 1] = BPF_STMT(BPF_RET, 0)};
+    static struct mmsghdr messages[MESSAGES];
+    const struct sock_fprog filter = {BPF_MAXINSNS, code};
+    const struct ip_mreq group = {{htonl(0xef010203)}, {htonl(INADDR_LOOPBACK)}};
+    const struct sockaddr_in to = {AF_INET, htons(5999), group.imr_multiaddr, {0}};
+    const int on = 1, sender = socket(AF_INET, SOCK_DGRAM, 0);
+    int members = 0, filters = 0;
+    for (int i = 0; i < SOCKETS; i++) {
+        int one = socket(AF_INET, SOCK_DGRAM, 0);
+        REQUIRE(setsockopt(one, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
+        REQUIRE(bind(one, (const struct sockaddr *)&to, sizeof to) == 0);
+        members += setsockopt(one, SOL_IP, IP_ADD_MEMBERSHIP, &group, sizeof group) == 0;
+        filters += setsockopt(one, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0;
+    }
+    REQUIRE(members > 100 && members < SOCKETS && filters > 10 && filters < SOCKETS);
+    REQUIRE(setsockopt(sender, SOL_IP, IP_MULTICAST_IF, &group, sizeof group) == 0);
+    REQUIRE(setsockopt(sender, SOL_UDP, UDP_SEGMENT, &on, sizeof on) == 0);
+    REQUIRE(connect(sender, (const struct sockaddr *)&to, sizeof to) == 0);
+    REQUIRE(send(sender, code, SEGMENTS + 1, 0) < 0 && errno == EINVAL);
+    static struct iovec piece = {code, SEGMENTS};
+    for (int i = 0; i < MESSAGES; i++)
+        messages[i].msg_hdr = (struct msghdr){.msg_iov = &piece, .msg_iovlen = 1};
+    REQUIRE(sendmmsg(sender, messages, MESSAGES, 0) == MESSAGES);
+}
+
 static const struct abuse_case cases[] = {
     ABUSE_CASE(many_spinners),     ABUSE_CASE(closing_many),          ABUSE_CASE(closing_watched),
     ABUSE_CASE(locks_of_one_file), ABUSE_CASE(allocate_and_truncate), ABUSE_CASE(scattered_file),
     ABUSE_CASE(deep_directories),  ABUSE_CASE(long_directory),        ABUSE_CASE(many_arguments),
-    ABUSE_CASE(large_reads),       ABUSE_CASE(large_mappings),
+    ABUSE_CASE(large_reads),       ABUSE_CASE(large_mappings),        ABUSE_CASE(wide_multicast),
 };
 
 ABUSE_MAIN(cases)
