@@ -50,7 +50,6 @@ enum proc_table {
     PROC_PROCESS,
     PROC_SYSTEM,
     PROC_NETWORK,
-    PROC_TABLES, /* no table, but running worlds have recorded this value */
     PROC_SYSCTL,
     PROC_SYSFS
 };

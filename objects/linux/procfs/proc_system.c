@@ -139,12 +139,6 @@ static int64_t fill_load(struct text *text, const struct node *node)
     return 0;
 }
 
-/* Unused, but part of the state of running worlds. */
-__attribute__((used, retain)) static struct {
-    uint64_t at_ns, cpu_ns;
-    uint32_t values[3];
-} load;
-
 /* --- The processor ------------------------------------------------------------------------------ */
 
 static void add_flags(struct text *text)
