@@ -9,10 +9,10 @@
 
 #include "said.h"
 
-/* It gets namespaces of its own, which needs root. */
+/* It gets namespaces of its own, which needs root. Worlds of earlier releases say EINVAL. */
 static inline void go_apart(void)
 {
-    if (unshare(CLONE_NEWNS | CLONE_NEWIPC) != 0)
+    if (unshare(CLONE_NEWNS | CLONE_NEWIPC) != 0 && errno != EINVAL)
         err(1, "unshare");
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
         err(1, "mount");
