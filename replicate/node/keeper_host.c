@@ -330,8 +330,9 @@ static bool moment_is_due(const struct node *node, const struct world_facts *wor
         return node_now_ns(node) - keeper->empty_since_ns >= every_ms(keeper) * MS;
     }
     const struct moment *last = &list->moments[list->count - 1];
+    /* After a restart the clock may be a little behind the last one's time. */
     return last->epoch != world->epoch &&
-           time_of(node).wall_ns / MS - last->time_ms >= every_ms(keeper);
+           time_of(node).wall_ns / MS >= last->time_ms + every_ms(keeper);
 }
 
 static bool trim_is_due(struct node *node)
