@@ -9,7 +9,7 @@
 #define PASSED_MAX 253              /* files in one message */
 #define BACKLOG_MAX 4096u           /* somaxconn */
 #define UDP_SEGMENTS_MAX 64u        /* of one call with UDP_SEGMENT */
-#define UDP_GROUP_SEGMENTS_MAX 4u   /* to many: each may go through all sockets and filters */
+#define UDP_GROUP_SEGMENTS_MAX 2u   /* to many: each may go through all sockets and filters */
 #define QUOTED_BYTES_MAX 520        /* of a datagram that nobody took, as ICMP has room for */
 #define PORT_OF_ALL_MIN 1024        /* ip_unprivileged_port_start */
 #define PRIORITY_OF_ALL_MAX 6u      /* SO_PRIORITY without a capability */

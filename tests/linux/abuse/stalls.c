@@ -193,7 +193,7 @@ static void large_mappings(void)
 /* Each datagram goes through all sockets, memberships and filters that a user may have. */
 static void wide_multicast(void)
 {
-    enum { MESSAGES = 64, SOCKETS = 800, SEGMENTS = 4 };
+    enum { MESSAGES = 64, SOCKETS = 800, SEGMENTS = 2 };
     static struct sock_filter code[BPF_MAXINSNS] = {[BPF_MAXINSNS - 1] = BPF_STMT(BPF_RET, 0)};
     static struct mmsghdr messages[MESSAGES];
     const struct sock_fprog filter = {BPF_MAXINSNS, code};
