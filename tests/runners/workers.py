@@ -3,13 +3,14 @@
 import multiprocessing
 import multiprocessing.connection
 import signal
+import threading
 
 CONTEXT = multiprocessing.get_context("fork")
 
 
 def serve(function, items, pipe):
     for index in iter(pipe.recv, None):
-        pipe.send(function(items[index]))
+        pipe.send((function(items[index]), threading.active_count() == 1))
 
 
 class Worker:
@@ -19,6 +20,7 @@ class Worker:
         self.process.start()
         theirs.close()
         self.index = None  # of the item that it works on
+        self.is_reusable = True
 
     def give(self, index):
         self.index = index
@@ -26,10 +28,11 @@ class Worker:
 
     def take(self):
         """The item's result, or a ChildProcessError if the process has died."""
-        self.index = None
+        self.index, self.is_reusable = None, False
         try:
             if self.pipe.poll():
-                return self.pipe.recv()
+                result, self.is_reusable = self.pipe.recv()
+                return result
         except (EOFError, OSError):
             pass
         self.process.join()
@@ -54,9 +57,12 @@ class Worker:
 def run_in_workers(function, items, jobs):
     """Yields (item, function(item)) as they finish, with `jobs` running at a time. If a process
     dies, the result of its item is a ChildProcessError. If the caller leaves early, the busy
-    workers get SIGTERM and are waited for."""
+    workers get SIGTERM and are waited for.
+
+    A process in which an item has left a thread is replaced. A thread that waits on a closed
+    descriptor would read from the next socket with that number."""
     waiting = list(reversed(range(len(items))))
-    workers = []
+    workers, replaced = [], []
     try:
         while waiting or any(worker.index is not None for worker in workers):
             while len(workers) < min(jobs, len(waiting)):
@@ -68,13 +74,15 @@ def run_in_workers(function, items, jobs):
                     for source in (worker.pipe, worker.process.sentinel)}
             for worker in {busy[source] for source in multiprocessing.connection.wait(busy)}:
                 item, result = items[worker.index], worker.take()
-                if isinstance(result, ChildProcessError):
+                if not worker.is_reusable:
                     workers.remove(worker)
+                    replaced.append(worker)
+                    worker.ask_to_end()
                 yield item, result
     finally:
         for worker in workers:
             worker.ask_to_end()
-        for worker in workers:
+        for worker in workers + replaced:
             worker.finish()
 
 

@@ -21,7 +21,8 @@ class TimeServer:
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self.socket.getsockname()[1]}"
-        threading.Thread(target=self.serve, daemon=True).start()
+        self.thread = threading.Thread(target=self.serve, daemon=True)
+        self.thread.start()
 
     @staticmethod
     def now():
@@ -30,10 +31,9 @@ class TimeServer:
 
     def serve(self):
         while True:
-            try:
-                question, client = self.socket.recvfrom(100)
-            except OSError:
-                return  # it was closed
+            question, client = self.socket.recvfrom(100)
+            if not question:
+                return
             received = self.now()
             head = struct.pack("!BBBb", 0x24, 2, 6, -20) + bytes(20)
             if self.refusal:
@@ -41,6 +41,10 @@ class TimeServer:
             self.socket.sendto(head + question[40:48] + received + self.now(), client)
 
     def close(self):
+        """The thread ends first: its call would restart on the descriptor's next socket."""
+        if self.thread.is_alive():
+            self.socket.sendto(b"", self.socket.getsockname())
+            self.thread.join()
         self.socket.close()
 
 
