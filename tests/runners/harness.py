@@ -22,6 +22,7 @@ from workers import on_ending_signals, run_in_workers
 
 # For tests that wait most of their time.
 MANY_JOBS = 4 * len(os.sched_getaffinity(0))
+SUMMARY_CHARACTERS = 900
 
 
 def flatten(suite):
@@ -59,6 +60,14 @@ def grouped(tests, key):
     return sorted(groups.values(), key=len, reverse=True)
 
 
+def summary_of(kind, error, trace):
+    """For the end of a long log, which may be all that is kept of it."""
+    places = [f"{os.path.basename(frame.filename)}:{frame.lineno}"
+              for frame in traceback.extract_tb(trace) if "/unittest/" not in frame.filename]
+    text = f"{' > '.join(places)}: {kind.__name__}: {error}"[:SUMMARY_CHARACTERS]
+    return text.encode(errors="replace").decode()
+
+
 class GroupResult(unittest.TestResult):
     """Gives each test of a group one outcome, also if a fixture keeps it from starting."""
 
@@ -94,9 +103,9 @@ class GroupResult(unittest.TestResult):
     def note_failure(self, test, error):
         print(f"in {test.id()}:\n{''.join(traceback.format_exception(*error))}")
         if self.current is None:
-            self.add(test, FAILED, "")
-        else:
-            self.current = FAILED, ""
+            self.add(test, FAILED, summary_of(*error))
+        elif self.current[0] != FAILED:
+            self.current = FAILED, summary_of(*error)
 
     def addError(self, test, error):
         super().addError(test, error)

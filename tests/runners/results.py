@@ -1,8 +1,8 @@
 """The outcome of each test. The runners record it, and `stages` sums it up.
 
 EIDOLON_TEST_RECORD names the file to which all runners of one `make test` append. A line has these
-fields, separated by tabs: outcome, seconds, kind, name, and the reason of a skip. Without that
-variable nothing is recorded.
+fields, separated by tabs: outcome, seconds, kind, name, and the reason of a skip or failure.
+Without that variable nothing is recorded.
 """
 
 import collections

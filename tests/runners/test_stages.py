@@ -12,7 +12,7 @@ MAKE = r"""#!/bin/bash
 cd "$(dirname "$0")"
 echo "$1" >>ran
 case $1 in
-fails*) printf 'FAILED\t1\tunit\ttest_x\n' >>"$EIDOLON_TEST_RECORD"; exit 1 ;;
+fails*) printf 'FAILED\t1\tunit\ttest_x\tx.c:7\n' >>"$EIDOLON_TEST_RECORD"; exit 1 ;;
 skips) printf 'skipped\t0\tqemu\ttest_y\tit needs root\n' >>"$EIDOLON_TEST_RECORD" ;;
 slow) for n in {1..12}; do printf 'ok\t%d.5\tweb\ttest_%d\n' $n $n; done >>"$EIDOLON_TEST_RECORD" ;;
 edits) echo >../source.c ;;
@@ -75,9 +75,9 @@ class StagesTest(unittest.TestCase):
     def test_the_summary_ends_with_skips_failures_and_the_seed(self):
         output = self.run_stages("skips", "fails", "a", "--", EIDOLON_SEED="17")[1]
         self.assertEqual(["skipped, because it needs root:", "    qemu:test_y",
-                          "FAILED  unit:test_x",
+                          "FAILED  unit:test_x", "        x.c:7",
                           "EIDOLON_SEED=17 repeats the random choices of this run."],
-                         output.splitlines()[-4:])
+                         output.splitlines()[-5:])
 
     def test_a_complete_run_is_recorded_for_the_checks_that_ran(self):
         first = self.clone.commit()
