@@ -32,7 +32,7 @@ void isolation_enter(const struct user_registers *registers, bool has_programs)
     const struct space_roots roots = world_memory_roots(space);
     const bool was_open = !to->closed;
     to->closed = has_programs && registers->keys != 0;
-    to->flushes = space != 0 && user_isolation == ABI_ISOLATION_FLUSH;
+    to->flushes = space != 0 && !roots.overlaps && user_isolation == ABI_ISOLATION_FLUSH;
     /* Ring 3 may stand between its read of ABI_FLUSH_PAGE and the call, with a TLB that has lost
      * that page since. */
     to->is_fast = space != 0 && registers->isolated != 0 && registers->rax != ABI_CALL_LEAVE;

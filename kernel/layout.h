@@ -2,6 +2,7 @@
  *
  *   0x0000000010000000  the world (ABI_WORLD_BASE), user pages, 4 KiB each; nothing else below half
  *   0xffff800000000000  direct map: all RAM except the kernel image; writable, never executable
+ *   0xffffbf8000000000  ABI_OVERLAP_WINDOW, user pages
  *   0xffffc00000000000  device registers, uncached, at the same offset as their physical address
  *   0xffffffff80000000  kernel image: text (execute), rodata (read), data (write), stack behind an absent guard page */
 #ifndef EIDOLON_KERNEL_LAYOUT_H

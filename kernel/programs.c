@@ -6,6 +6,7 @@
 #include "drivers/processor.h"
 #include "include/abi.h"
 #include "include/abi_defects.h"
+#include "include/abi_overlap.h"
 #include "kernel/limits.h"
 #include "kernel/space.h"
 #include "kernel/trap.h"
@@ -35,32 +36,55 @@ static uint32_t page_of(uint64_t entry)
 
 /* --- The world's tables --- */
 
+static uint64_t read_word(uint64_t place, uint64_t number)
+{
+    const uint8_t *frame = world_memory_page_frame(NULL, (uint32_t)(place / ABI_PAGE_BYTES));
+    uint64_t word = 0;
+    if (frame != NULL) {
+        memcpy(&word, frame + number * sizeof word, sizeof word);
+    }
+    return word;
+}
+
 /* An entry of the table at `place`, read once; 0: nothing that may be stands there. */
 static uint64_t read_entry(const struct heap_pages *heap, uint64_t place, uint64_t number)
 {
-    const uint8_t *frame = world_memory_page_frame(NULL, (uint32_t)(place / ABI_PAGE_BYTES));
-    uint64_t entry = 0;
-    if (frame != NULL) {
-        memcpy(&entry, frame + number * sizeof entry, sizeof entry);
-    }
+    const uint64_t entry = read_word(place, number);
     return world_rules_entry_maps(heap, entry) ? entry : 0;
 }
 
-/* The place of the last table for `address`; 0: there is none. */
-static uint64_t find_last_table(const struct heap_pages *heap, uint64_t space, uint64_t address)
+/* An address that ring 3 has used, as the world's tables know it. */
+struct target {
+    uint64_t address;
+    bool overlaps; /* only an overlapping space can map it */
+};
+
+static struct target target_of(const struct user_registers *registers, uint64_t address)
 {
-    uint64_t place = space - ABI_WORLD_BASE;
-    if (space < ABI_WORLD_BASE || !is_in_heap(heap, place) || !space_is_free(address)) {
+    if (registers->keys == 0 && address - ABI_OVERLAP_WINDOW < ABI_OVERLAP_END) {
+        return (struct target){address - ABI_OVERLAP_WINDOW, true};
+    }
+    return (struct target){address, registers->keys != 0 && abi_overlaps(address, 1)};
+}
+
+/* The place of the last table for `target`; 0: there is none. */
+static uint64_t find_last_table(const struct heap_pages *heap,
+                                const struct user_registers *registers, struct target target)
+{
+    const uint64_t root = registers->space - ABI_WORLD_BASE;
+    if (registers->space < ABI_WORLD_BASE || !is_in_heap(heap, root) ||
+        !(target.overlaps || space_is_free(target.address))) {
         return 0;
     }
-    for (unsigned shift = 39; shift > 12; shift -= 9) {
-        uint64_t entry = read_entry(heap, place, address >> shift & (ENTRIES - 1));
-        if (entry == 0) {
-            return 0;
-        }
-        place = entry & ABI_ENTRY_PLACE;
+    uint64_t entry = read_word(root, target.address >> 39);
+    const uint64_t mark = registers->isolated != 0 ? entry & ABI_ENTRY_OVERLAPS : 0;
+    if (!world_rules_entry_maps(heap, entry & ~mark) || (target.overlaps && mark == 0)) {
+        return 0;
     }
-    return place;
+    for (unsigned shift = 30; shift > 12 && entry != 0; shift -= 9) {
+        entry = read_entry(heap, entry & ABI_ENTRY_PLACE, target.address >> shift & (ENTRIES - 1));
+    }
+    return entry & ABI_ENTRY_PLACE;
 }
 
 static uint64_t number_of(uint64_t address)
@@ -73,11 +97,11 @@ static bool find_page(const struct heap_pages *heap, const struct user_registers
                       uint64_t address, uint32_t *page)
 {
     uint64_t place = address - ABI_WORLD_BASE;
-    if (address >= ABI_WORLD_BASE && place / ABI_PAGE_BYTES < heap->end) {
+    if (registers->keys == 0 && address >= ABI_WORLD_BASE && place / ABI_PAGE_BYTES < heap->end) {
         *page = (uint32_t)(place / ABI_PAGE_BYTES);
-        return registers->keys == 0;
+        return true;
     }
-    uint64_t table = find_last_table(heap, registers->space, address);
+    uint64_t table = find_last_table(heap, registers, target_of(registers, address));
     uint64_t entry = table == 0 ? 0 : read_entry(heap, table, number_of(address));
     *page = page_of(entry);
     return entry != 0;
@@ -114,7 +138,8 @@ static void show(const struct space_view *view, uint64_t address, uint64_t entry
     struct spaces *spaces = world_memory_spaces();
     bool write = (entry & ABI_ENTRY_WRITABLE) != 0 && world_memory_writable(page_of(entry)) &&
                  spaces_have_room(spaces);
-    space_show(spaces, view, address, page_of(entry), write, (entry & ABI_ENTRY_NO_EXECUTE) == 0);
+    bool execute = (entry & ABI_ENTRY_NO_EXECUTE) == 0 && space_is_free(address);
+    space_show(spaces, view, address, page_of(entry), write, execute);
 }
 
 /* Programs go on with the pages beside: those that have a frame come along. */
@@ -123,7 +148,7 @@ static void show_around(const struct heap_pages *heap, const struct space_view *
 {
     uint64_t first = address & ~(PLACES_AROUND * ABI_PAGE_BYTES - 1);
     for (uint64_t at = first; at < first + PLACES_AROUND * ABI_PAGE_BYTES; at += ABI_PAGE_BYTES) {
-        uint64_t entry = space_is_free(at) && !space_shows(world_memory_spaces(), view, at)
+        uint64_t entry = at < ABI_PROGRAMS_END && !space_shows(world_memory_spaces(), view, at)
                              ? read_entry(heap, table, number_of(at))
                              : 0;
         if (entry != 0 && world_memory_page_frame(NULL, page_of(entry)) != NULL) {
@@ -158,12 +183,14 @@ static bool fill(struct node *node, const struct user_registers *registers,
                  const struct user_exit *exit)
 {
     bool write = (exit->error & FAULT_WRITE) != 0, execute = (exit->error & FAULT_FETCH) != 0;
-    uint64_t address = exit->address & ~(ABI_PAGE_BYTES - 1);
-    if (registers->space == 0 || (exit->error & FAULT_RESERVED) != 0) {
+    const struct target target = target_of(registers, exit->address & ~(ABI_PAGE_BYTES - 1));
+    const uint64_t address = target.address;
+    if (registers->space == 0 || (exit->error & FAULT_RESERVED) != 0 ||
+        (execute && target.overlaps)) {
         return false;
     }
     const struct heap_pages heap = heap_of(node);
-    uint64_t table = find_last_table(&heap, registers->space, address);
+    uint64_t table = find_last_table(&heap, registers, target);
     uint64_t entry = table == 0 ? 0 : read_entry(&heap, table, number_of(address));
     if (entry == 0 || (write && (entry & ABI_ENTRY_WRITABLE) == 0) ||
         (execute && (entry & ABI_ENTRY_NO_EXECUTE) != 0)) {
@@ -172,7 +199,9 @@ static bool fill(struct node *node, const struct user_registers *registers,
     if (!touch(node, page_of(entry), write)) {
         return true;
     }
-    const struct space_view view = space_look(world_memory_spaces(), registers->space, address);
+    const struct space_view view =
+        target.overlaps ? space_look_overlapping(world_memory_spaces(), registers->space, address)
+                        : space_look(world_memory_spaces(), registers->space, address);
     show(&view, address, entry);
     if (!write) {
         show_around(&heap, &view, table, address);
@@ -518,6 +547,10 @@ bool programs_call(struct node *node, struct user_registers *registers, uint64_t
     if (registers->keys != 0) { /* a program has strayed into the world's code: it is its call */
         *result = registers->rax;
         user_divert(registers, registers->foreign_handler);
+        return true;
+    }
+    if (number == ABI_CALL_OVERLAP) {
+        *result = registers->isolated != 0;
         return true;
     }
     if (number == ABI_CALL_LEAVE) {

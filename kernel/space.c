@@ -7,12 +7,14 @@
  *  4. What the processor may believe of the space that it uses is in the entries or in `stale`,
  *     or it is that a page cannot be written to.
  *  5. The three tables on the way to address 0 exist twice. A closed one has the entries of its open
- *     twin, except that it leads to the next closed one, and has none for the world's own memory. */
+ *     twin, except that it leads to the next closed one, and has none for the world's own memory.
+ *  6. Only in an overlapping space does a closed table have entries in that place, and the open root
+ *     an entry for the window, which leads to the second closed table. */
 #include "kernel/space.h"
 
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi_overlap.h"
 #include "include/check.h"
 #include "kernel/limits.h"
 #include "kernel/paging.h"
@@ -24,6 +26,7 @@ enum {
     LEVELS = 3,                /* tables above the last one */
     TABLES_FIXED = 2 * LEVELS, /* that each space begins with */
     SPACE_HINTS = 1021,
+    WINDOW_ENTRY = ABI_OVERLAP_WINDOW >> 39 & (ENTRIES - 1),
     /* What one instruction can touch must fit beside the fixed ones: eight pages in eight places. */
     TABLES_LEAST = 8 * LEVELS + TABLES_FIXED,
 };
@@ -36,6 +39,7 @@ struct space {
     uint32_t life;                         /* grows when it is dropped */
     uint32_t first;                        /* its tables; NONE: there is no such space */
     uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
+    bool overlaps;
 };
 
 /* A place where a page can be written to. */
@@ -198,6 +202,7 @@ static void begin_space(struct spaces *spaces, struct space *space, uint64_t roo
     const struct spaces_config *config = &spaces->config;
     const unsigned own_first = ABI_WORLD_BASE / LARGE_PAGE_BYTES;
     space->root = root;
+    space->overlaps = false;
     begin_tables(spaces, space, space->open);
     begin_tables(spaces, space, space->closed);
     memcpy(spaces->tables[space->open[1]] + 1, config->own + 1,
@@ -266,6 +271,7 @@ struct space_roots spaces_roots(const struct spaces *spaces)
 {
     const struct space *space = spaces->current;
     return (struct space_roots){
+        .overlaps = space->overlaps,
         .open = spaces->tables_physical + space->open[0] * PAGE_BYTES,
         .closed = spaces->tables_physical + space->closed[0] * PAGE_BYTES,
         .first_open = entry_for(spaces, space->open[1]),
@@ -289,23 +295,53 @@ void spaces_drop(struct spaces *spaces)
 
 /* --- Entries --- */
 
-struct space_view space_look(struct spaces *spaces, uint64_t root, uint64_t address)
+static struct space_view look(struct spaces *spaces, struct space *space, uint64_t address)
 {
-    CHECK(space_is_free(address));
-    struct space *space = find_space(spaces, root, LEVELS);
-    uint32_t table = space->open[0];
+    uint32_t table = space->closed[0];
     for (unsigned level = 0; level < LEVELS; level++) {
         const uint64_t number = address >> (39 - 9 * level) & (ENTRIES - 1);
         uint64_t *entry = &spaces->tables[table][number];
         if ((*entry & ENTRY_PRESENT) == 0) {
             *entry = entry_for(spaces, take_table(spaces, space));
-            if (table == space->open[level]) {
-                spaces->tables[space->closed[level]][number] = *entry;
+            if (table == space->closed[level] && space_is_free(address)) {
+                spaces->tables[space->open[level]][number] = *entry;
             }
         }
         table = table_at(spaces, *entry);
     }
     return (struct space_view){.space = (uint32_t)(space - spaces->spaces), .table = table};
+}
+
+struct space_view space_look(struct spaces *spaces, uint64_t root, uint64_t address)
+{
+    CHECK(space_is_free(address));
+    return look(spaces, find_space(spaces, root, LEVELS), address);
+}
+
+static uint64_t window_entry(const struct spaces *spaces, const struct space *space)
+{
+    return entry_for(spaces, space->closed[1]) | ENTRY_NO_EXECUTE;
+}
+
+struct space_view space_look_overlapping(struct spaces *spaces, uint64_t root, uint64_t address)
+{
+    CHECK(address < ABI_OVERLAP_END);
+    struct space *space = find_space(spaces, root, LEVELS);
+    space->overlaps = true;
+    spaces->tables[space->open[0]][WINDOW_ENTRY] = window_entry(spaces, space);
+    return look(spaces, space, address);
+}
+
+/* The entry for `address` has lost a right. The window shows all of the first root entry. */
+static void note_stale(struct spaces *spaces, const struct space *space, uint64_t address)
+{
+    if (space != spaces->current) {
+        return;
+    }
+    stale_add(spaces->config.stale, address);
+    if (space->overlaps && address >> 39 == 0) {
+        stale_add(spaces->config.stale, ABI_OVERLAP_WINDOW + address);
+    }
 }
 
 static volatile uint64_t *entry_of(struct spaces *spaces, uint32_t table, uint64_t address)
@@ -367,15 +403,15 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
     /* A write that the processor takes for forbidden makes it look again. To tell it would cost an
      * emulated one a part of its translations. */
     bool misleads = (old & ENTRY_PRESENT) != 0 && (old | ENTRY_WRITABLE) != now;
-    if (misleads && &spaces->spaces[view->space] == spaces->current) {
-        stale_add(spaces->config.stale, address);
+    if (misleads) {
+        note_stale(spaces, &spaces->spaces[view->space], address);
     }
 }
 
 /* The last table for `address`; NONE: there is none. */
 static uint32_t find_table(const struct spaces *spaces, const struct space *space, uint64_t address)
 {
-    uint32_t table = space->open[0];
+    uint32_t table = space->closed[0];
     for (unsigned shift = 39; shift > 12; shift -= 9) {
         uint64_t entry = spaces->tables[table][address >> shift & (ENTRIES - 1)];
         if ((entry & ENTRY_PRESENT) == 0) {
@@ -399,14 +435,12 @@ void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64
     uint32_t table = NONE;
     for (uint64_t at = address; at < address + bytes; at += PAGE_BYTES) {
         if (at == address || at % LARGE_PAGE_BYTES == 0) {
-            table = space_is_free(at) ? find_table(spaces, space, at) : NONE;
+            table = at < ABI_PROGRAMS_END ? find_table(spaces, space, at) : NONE;
         }
         volatile uint64_t *entry = table == NONE ? NULL : entry_of(spaces, table, at);
         if (entry != NULL && (*entry & ENTRY_PRESENT) != 0) {
             *entry = 0;
-            if (space == spaces->current) {
-                stale_add(spaces->config.stale, at);
-            }
+            note_stale(spaces, space, at);
         }
     }
 }
@@ -421,9 +455,7 @@ void spaces_protect(struct spaces *spaces, uint32_t page)
         if (space->life == record->life && (*entry & ENTRY_WRITABLE) != 0 &&
             (*entry & ENTRY_ADDRESS) == frame_of(spaces, page)) {
             *entry &= ~ENTRY_WRITABLE;
-            if (space == spaces->current) {
-                stale_add(spaces->config.stale, record->address);
-            }
+            note_stale(spaces, space, record->address);
         }
         uint32_t next = record->next;
         record->next = spaces->free_record;
@@ -501,6 +533,12 @@ static void check_closed(const struct spaces *spaces, const struct space *space,
         if (number == 0 && level + 1 < LEVELS) {
             CHECK(open[0] == entry_for(spaces, space->open[level + 1]));
             CHECK(closed[0] == entry_for(spaces, space->closed[level + 1]));
+        } else if (space->overlaps && level == 0 && number == WINDOW_ENTRY) {
+            CHECK(open[number] == window_entry(spaces, space));
+            CHECK(closed[number] == spaces->config.kernel[number]);
+        } else if (space->overlaps && abi_overlaps(address, 1)) {
+            CHECK(open[number] ==
+                  (level == 1 ? spaces->config.own : spaces->config.own_first)[number]);
         } else {
             bool is_own = address >= ABI_WORLD_BASE && address < ABI_OWN_END;
             CHECK(closed[number] == (is_own ? 0 : open[number]));
@@ -519,7 +557,7 @@ void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t page))
         for (uint32_t at = space->first; at != NONE; at = spaces->next_table[at]) {
             listed++;
         }
-        CHECK(check_tables(spaces, space->open[0], LEVELS, writable) + LEVELS == listed);
+        CHECK(check_tables(spaces, space->closed[0], LEVELS, writable) + LEVELS == listed);
         for (unsigned level = 0; level < LEVELS; level++) {
             check_closed(spaces, space, level);
         }

@@ -5,6 +5,7 @@
  * where the processor sees it. So nothing here is saved, replicated or undone: each entry may be
  * dropped at any time and comes back by a fault. Each space has two roots, which share all
  * pages of programs and map the kernel above them. Only the open one maps the world's own memory.
+ * In an overlapping space (include/abi_overlap.h) the closed one has pages of the program there.
  *
  * Promises, whatever the world's tables say:
  *   - An entry shows a frame of this world and nothing else (RING).
@@ -52,8 +53,10 @@ bool space_is_free(uint64_t address);
 /* The physical address of the tables for the space whose root is `root`, a place in the world; they
  * are made if they are not there. From now on the processor uses them. */
 uint64_t spaces_enter(struct spaces *spaces, uint64_t root);
-/* The roots of the space that was entered last. They differ only in their first entry. */
+/* The roots of the space that was entered last. They differ only in their first entry, unless it
+ * overlaps. */
 struct space_roots {
+    bool overlaps;         /* no TLB entry of one root may be used with the other */
     uint64_t open, closed; /* physical addresses */
     uint64_t first_open, first_closed;
     volatile uint64_t *first_entry; /* of the open root */
@@ -70,6 +73,8 @@ struct space_view {
 /* That of `address`, which is free; made if it is not there. Valid until the next call of a function
  * here but space_shows and space_show. */
 struct space_view space_look(struct spaces *spaces, uint64_t root, uint64_t address);
+/* Likewise for an address below ABI_OVERLAP_END. The space overlaps from now on. */
+struct space_view space_look_overlapping(struct spaces *spaces, uint64_t root, uint64_t address);
 /* Does something stand at `address`, which is in the view? */
 bool space_shows(struct spaces *spaces, const struct space_view *view, uint64_t address);
 /* `page`, which has its frame, stands there from now on. `write` only if the world may write to it

@@ -6,6 +6,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/isolation.h"
+#include "objects/linux/memory/space.h"
 #include "objects/session/port.h"
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
@@ -30,6 +31,9 @@ static const char *apply(struct word word)
     }
     if (!word_is(word, "isolation-on") && !word_is(word, "isolation-off"))
         return "the world's code does not know this setting";
+    if (word_is(word, "isolation-off") && spaces_overlap())
+        return "a running program has fixed addresses above 256 MiB, which needs isolation; "
+               "stop it first";
     isolation_switch(word_is(word, "isolation-on"));
     return isolation_state() == ABI_HEALTH_OLD_KERNEL
                ? "it takes effect only on nodes of release 0.4.0 or later"

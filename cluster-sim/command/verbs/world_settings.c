@@ -37,6 +37,9 @@ static enum outcome ask(const struct cluster *cluster, const char *what, const c
     if (remote.descriptor >= 0) {
         remote_close(&remote);
     }
+    if (outcome == OUTCOME_OK && strchr(refusal, ';') != NULL) { /* it says what to do */
+        return outcome_fail(OUTCOME_FAILED, "%s failed: %s", what, refusal);
+    }
     if (outcome == OUTCOME_OK && refusal[0] != 0) {
         return outcome_fail(OUTCOME_FAILED, "%s failed: %s; try: %s upgrade %s", what, refusal,
                             command_name(), cluster->shown);

@@ -4,8 +4,9 @@
 #include <linux/elf.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi_overlap.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
@@ -34,6 +35,12 @@ static bool is_in_world(const Elf64_Phdr *segment)
            segment->p_vaddr + segment->p_memsz > ABI_WORLD_BASE;
 }
 
+static bool may_overlap(const Elf64_Phdr *segment)
+{
+    return (segment->p_flags & PF_X) == 0 &&
+           segment->p_vaddr + segment->p_memsz <= ABI_OVERLAP_END && kernel_allows_overlap();
+}
+
 int64_t image_check(const struct node *node)
 {
     const Elf64_Ehdr header = header_of(node);
@@ -45,7 +52,7 @@ int64_t image_check(const struct node *node)
         return -ENOEXEC;
     for (unsigned i = 0; i < header.e_phnum && header.e_type == ET_EXEC; i++) {
         const Elf64_Phdr segment = segment_of(node, i);
-        if (is_in_world(&segment))
+        if (is_in_world(&segment) && !may_overlap(&segment))
             return -ENOMEM;
     }
     return 0;
@@ -136,6 +143,8 @@ int64_t image_map(struct space *space, struct node *node, uint64_t from, struct 
         if (header.e_phoff >= segment.p_offset &&
             header.e_phoff - segment.p_offset < segment.p_filesz)
             image->headers = base + segment.p_vaddr + (header.e_phoff - segment.p_offset);
+        if (header.e_type == ET_EXEC && is_in_world(&segment))
+            space_let_overlap(space);
         error = map_segment(space, node, &segment, base);
     }
     return error;

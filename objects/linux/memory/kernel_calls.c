@@ -1,5 +1,6 @@
 #include "objects/linux/memory/kernel_calls.h"
 
+#include "include/abi_overlap.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 
@@ -17,4 +18,9 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes)
 {
     int64_t done = abi_call(ABI_CALL_DISCARD, at, bytes, 0);
     return done > 0 ? (uint64_t)done : 0;
+}
+
+bool kernel_allows_overlap(void)
+{
+    return abi_call(ABI_CALL_OVERLAP, 0, 0, 0) == 1;
 }

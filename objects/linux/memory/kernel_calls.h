@@ -3,6 +3,7 @@
 #ifndef OBJECTS_LINUX_MEMORY_KERNEL_CALLS_H
 #define OBJECTS_LINUX_MEMORY_KERNEL_CALLS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* What stands outside of the world's own memory is looked up in the tables of `root`; 0: nothing. */
@@ -12,5 +13,7 @@ void kernel_forget(uint64_t at, uint64_t bytes);
 /* These pages of the heap read as zero and hold no memory. Returns how many bytes of them were done:
  * the kernel takes them in steps. 0: it cannot. */
 uint64_t kernel_discard(uint64_t at, uint64_t bytes);
+/* Whether spaces may overlap the world's own memory now (include/abi_overlap.h). */
+bool kernel_allows_overlap(void);
 
 #endif

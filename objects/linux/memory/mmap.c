@@ -129,7 +129,7 @@ static int64_t replace_range(struct space *space, uint64_t first, uint64_t end,
 static int64_t map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
                    const struct region *what)
 {
-    if (!fixed || !space_is_for_programs(at, PAGE_UP(bytes)))
+    if (!fixed || !space_is_for_programs(space, at, PAGE_UP(bytes)))
         return space_map(space, at, bytes, fixed, what);
     int64_t error = replace_range(space, at, at + PAGE_UP(bytes), what);
     return error != 0 ? error : (int64_t)at;

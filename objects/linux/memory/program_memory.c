@@ -3,19 +3,20 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi_overlap.h"
 #include "objects/linux/memory/space.h"
 
-static bool may_stand(uint64_t at)
+void *program_pointer(uint64_t at, size_t bytes)
 {
-    return at < ABI_WORLD_BASE || (at >= ABI_OWN_END && at < ABI_PROGRAMS_END);
+    return (void *)(abi_overlaps(at, bytes) ? ABI_OVERLAP_WINDOW + at : at);
 }
 
 /* How many of the bytes can be used, without a gap. */
 static size_t reach(uint64_t at, size_t bytes, bool writes)
 {
     size_t done = 0;
-    while (done < bytes && may_stand(at + done) && space_reach(space_entered(), at + done, writes))
+    while (done < bytes && at + done < ABI_PROGRAMS_END &&
+           space_reach(space_entered(), at + done, writes))
         done += PAGE_BYTES - (at + done) % PAGE_BYTES;
     return done < bytes ? done : bytes;
 }
@@ -24,14 +25,14 @@ const void *program_read(uint64_t from, size_t *bytes)
 {
     size_t wanted = *bytes;
     *bytes = reach(from, wanted, false);
-    return *bytes == 0 && wanted > 0 ? NULL : (const void *)from;
+    return *bytes == 0 && wanted > 0 ? NULL : program_pointer(from, *bytes);
 }
 
 void *program_write(uint64_t to, size_t *bytes)
 {
     size_t wanted = *bytes;
     *bytes = reach(to, wanted, true);
-    return *bytes == 0 && wanted > 0 ? NULL : (void *)to;
+    return *bytes == 0 && wanted > 0 ? NULL : program_pointer(to, *bytes);
 }
 
 bool program_take(void *to, uint64_t from, size_t bytes)

@@ -40,5 +40,7 @@ int64_t program_take_text(char *to, uint64_t from, size_t bytes_max);
  * address that nobody may use, and no error. */
 const void *program_read(uint64_t from, size_t *bytes);
 void *program_write(uint64_t to, size_t *bytes);
+/* Where the Linux layer sees a range of the entered space whose pages were reached. */
+void *program_pointer(uint64_t at, size_t bytes);
 
 #endif

@@ -5,10 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi_overlap.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/pause.h"
@@ -17,8 +18,8 @@
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/process/usage.h"
 
-/* Programs that stand at fixed addresses stand below the world's own memory, all others above where
- * it may reach one day. */
+/* Programs that stand at fixed addresses stand below the world's own memory or overlap it, all
+ * others above where it may reach one day. */
 #define LOWEST 0x10000ull
 #define ANYWHERE ABI_OWN_END
 #define HIGHEST 0x3fff00000000ull
@@ -61,17 +62,41 @@ const struct region *space_region(const struct space *space, uint64_t at)
     return regions_find(&space->regions, at);
 }
 
-bool space_is_for_programs(uint64_t at, uint64_t bytes)
+void space_let_overlap(struct space *space)
 {
-    uint64_t end = at + bytes;
-    return end > at &&
-           ((at >= LOWEST && end <= ABI_WORLD_BASE) || (at >= ANYWHERE && end <= HIGHEST));
+    tables_mark_overlap(&space->tables);
+}
+
+bool spaces_overlap(void)
+{
+    const struct space *space = spaces;
+    while (space != NULL && !tables_overlap(&space->tables))
+        space = space->next;
+    return space != NULL;
+}
+
+static bool is_usable(const struct space *space)
+{
+    return !tables_overlap(&space->tables) || kernel_allows_overlap();
+}
+
+bool space_is_for_programs(const struct space *space, uint64_t at, uint64_t bytes)
+{
+    const uint64_t low_end = tables_overlap(&space->tables) ? ABI_OVERLAP_END : ABI_WORLD_BASE;
+    const uint64_t end = at + bytes;
+    return end > at && ((at >= LOWEST && end <= low_end) || (at >= ANYWHERE && end <= HIGHEST));
+}
+
+static bool allows_rights(uint64_t at, uint64_t bytes, unsigned rights)
+{
+    return (rights & PROT_EXEC) == 0 || !abi_overlaps(at, bytes);
 }
 
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes)
 {
     const struct region *region = regions_find(&space->regions, at);
-    return space_is_for_programs(at, bytes) && (region == NULL || region->first >= at + bytes);
+    return space_is_for_programs(space, at, bytes) &&
+           (region == NULL || region->first >= at + bytes);
 }
 
 static void use_node(struct node *node)
@@ -133,9 +158,10 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
                   const struct region *what)
 {
     bytes = PAGE_UP(bytes);
-    if (!fixed && (at % PAGE_BYTES != 0 || !space_is_free(space, at, bytes)))
+    if (!fixed &&
+        (at % PAGE_BYTES != 0 || abi_overlaps(at, bytes) || !space_is_free(space, at, bytes)))
         at = regions_find_gap(&space->regions, ANYWHERE, bytes);
-    if (!space_is_for_programs(at, bytes))
+    if (!space_is_for_programs(space, at, bytes) || !allows_rights(at, bytes, what->rights))
         return -ENOMEM;
     use_node(what->node); /* first, as what is replaced may have its last use */
     bool has_room =
@@ -197,7 +223,9 @@ int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned
 {
     for (uint64_t end = at + PAGE_UP(bytes); at < end;) {
         const struct region *found = regions_find(&space->regions, at);
-        if (found != NULL && found->first <= at && (found->refused & rights) != 0)
+        if (found != NULL && found->first <= at &&
+            ((found->refused & rights) != 0 ||
+             !allows_rights(at, (found->end < end ? found->end : end) - at, rights)))
             return -EACCES;
         struct region *region = cut_out(space, at, end);
         if (region == NULL)
@@ -418,7 +446,7 @@ static enum outcome bring(struct space *space, uint64_t address, unsigned wanted
 {
     struct region *region = regions_find(&space->regions, address);
     uint64_t page = address & ~(PAGE_BYTES - 1);
-    if (region == NULL || (region->rights & wanted) == 0)
+    if (region == NULL || (region->rights & wanted) == 0 || !is_usable(space))
         return REFUSED;
     if (region->first > page) {
         if (!stack_may_grow(space, region, regions_before(&space->regions, page), page))
@@ -457,7 +485,7 @@ bool space_reach(struct space *space, uint64_t address, bool writes)
 {
     const uint64_t *entry = space == NULL ? NULL : tables_entry(&space->tables, address);
     uint64_t wanted = writes ? ENTRY_PRESENT | ENTRY_WRITABLE : ENTRY_PRESENT;
-    return (entry != NULL && (*entry & wanted) == wanted) ||
+    return (entry != NULL && (*entry & wanted) == wanted && is_usable(space)) ||
            (space != NULL && space_fault(space, address, writes, false));
 }
 
@@ -561,6 +589,8 @@ struct space *space_fork(struct space *from)
     uint64_t at = 0;
     if (space == NULL)
         return NULL;
+    if (tables_overlap(&from->tables))
+        space_let_overlap(space);
     bool is_copied = copy_some(from, space, &at), pauses = at < PROGRAMS_END;
     while (is_copied && at < PROGRAMS_END)
         is_copied = pause_for_others() && copy_some(from, space, &at);

@@ -93,8 +93,12 @@ uint64_t space_next_frame(const struct space *space, uint64_t *at, uint64_t end)
 
 /* Whether the region's file ends before the page of this address, or has no room for it. */
 bool space_is_beyond(const struct region *region, uint64_t address);
-/* Whether programs may stand there. */
-bool space_is_for_programs(uint64_t at, uint64_t bytes);
+/* It may have data at the addresses of the world's own memory from now on (include/abi_overlap.h).
+ * Forks inherit that. On a node that does not allow it, none of its pages can be reached. */
+void space_let_overlap(struct space *space);
+bool spaces_overlap(void);
+/* Whether its program may stand there. */
+bool space_is_for_programs(const struct space *space, uint64_t at, uint64_t bytes);
 /* Likewise, and none does. */
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes);
 /* The region at `at`, or the next one. */

@@ -144,7 +144,7 @@ bool stack_may_grow(const struct space *space, const struct region *stack,
     if (below != NULL && below->rights != 0 && (below->flags & REGION_GROWS_DOWN) == 0 &&
         page - below->end < STACK_GAP_BYTES)
         return false;
-    return space_is_for_programs(page, more) &&
+    return space_is_for_programs(space, page, more) &&
            stack->end - page <= process_limit(process, RLIMIT_STACK) &&
            space_bytes(space) + more <= process_limit(process, RLIMIT_AS);
 }

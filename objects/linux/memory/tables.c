@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-#include "include/abi.h"
+#include "include/abi_overlap.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/kernel_calls.h"
@@ -59,6 +59,18 @@ static uint64_t *place_in(uint64_t table, int shift, uint64_t at)
     return &((uint64_t *)table)[at >> shift & (TABLE_ENTRIES - 1)];
 }
 
+/* All entries of the root have the mark, present or not. */
+void tables_mark_overlap(struct tables *tables)
+{
+    for (unsigned i = 0; i < TABLE_ENTRIES; i++)
+        ((uint64_t *)tables->root)[i] |= ABI_ENTRY_OVERLAPS;
+}
+
+bool tables_overlap(const struct tables *tables)
+{
+    return (*(const uint64_t *)tables->root & ABI_ENTRY_OVERLAPS) != 0;
+}
+
 uint64_t *tables_entry(const struct tables *tables, uint64_t at)
 {
     uint64_t table = tables->root;
@@ -80,7 +92,7 @@ uint64_t *tables_make_entry(struct tables *tables, uint64_t at)
             uint64_t made = take_table(tables);
             if (made == 0)
                 return NULL;
-            *entry = (made - ABI_WORLD_BASE) | ENTRY_PRESENT | ENTRY_WRITABLE;
+            *entry |= (made - ABI_WORLD_BASE) | ENTRY_PRESENT | ENTRY_WRITABLE;
         }
         table = tables_frame(*entry);
     }
@@ -102,7 +114,7 @@ static void trim(struct tables *tables, uint64_t table, int shift, uint64_t base
         trim(tables, below, shift - 9, at, first, end);
         if (at < first || at + covers > end)
             continue;
-        *entry = 0;
+        *entry &= ABI_ENTRY_OVERLAPS;
         frames_release(below, 1);
         tables->count--;
     }

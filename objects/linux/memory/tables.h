@@ -30,6 +30,9 @@ struct tables {
 bool tables_begin(struct tables *tables);
 /* Nothing is held any more. */
 void tables_end(struct tables *tables);
+/* They may map the addresses of the world's own memory from now on (include/abi_overlap.h). */
+void tables_mark_overlap(struct tables *tables);
+bool tables_overlap(const struct tables *tables);
 
 /* The kernel looks there from now on; NULL: nowhere. */
 void tables_use(const struct tables *tables);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "include/abi_defects.h"
+#include "include/abi_overlap.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/entry/calls.h"
@@ -53,7 +54,8 @@ void entry_on_own_fault(struct registers *registers)
         registers->rip = (uint64_t)entry_go;
         return;
     }
-    if ((fault.error & FAULT_EXECUTES) == 0 && bring_page(&fault))
+    if ((fault.error & FAULT_EXECUTES) == 0 && !abi_overlaps(fault.address, 1) &&
+        bring_page(&fault))
         return;
     if (fault.vector == PAGE_FAULT)
         (void)snprintf(line, sizeof line, "the Linux layer touched %lx at %lx", fault.address,

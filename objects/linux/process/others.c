@@ -47,8 +47,8 @@ int64_t process_copy(const struct process *process, uint64_t at, void *buffer, s
         if (writes)
             memcpy(piece, (char *)buffer + done, count);
         space_enter(process->space);
-        memcpy(writes ? (void *)(at + done) : piece, writes ? piece : (const void *)(at + done),
-               count);
+        void *there = program_pointer(at + done, count);
+        memcpy(writes ? there : piece, writes ? piece : there, count);
         space_enter(before);
         if (!writes)
             memcpy((char *)buffer + done, piece, count);

@@ -3,9 +3,10 @@
 import os
 
 import programs
-from lab import ROOT, TestCase, altered_hardware
+from lab import FAILED, ROOT, TestCase, altered_hardware
 
 STRAYS = os.path.join(ROOT, "build", "tests", "linux-alone", "strays")
+LARGE_ARRAY = os.path.join(os.path.dirname(STRAYS), "large_array")
 # A node that does not know that it is emulated switches roots, as under KVM.
 AS_UNDER_KVM = altered_hardware((r"(-cpu\n.*)", r"\1,tcg-cpuid=off"))
 
@@ -15,6 +16,17 @@ class Strays(TestCase):
         self.assertEqual(cluster.command("shell", "--", "/tmp/strays"), "done\n")
         self.assertEqual(cluster.status()["worlds"][0]["isolation_method"], method)
 
+    def start_large_array(self, cluster):
+        cluster.command("put", LARGE_ARRAY, "--to", "/tmp/array")
+        self.assertEqual(cluster.command("shell", "--", "/tmp/array"), "done\n")
+        cluster.command("shell", "--", "sh", "-c",
+                        "(/tmp/array /enough; touch /array-ended) >/array-said 2>&1 & "
+                        "until pidof array; do sleep 0.1; done")
+
+    def end_large_array(self, cluster):
+        script = "touch /enough; until [ -e /array-ended ]; do sleep 0.1; done; cat /array-said"
+        self.assertEqual(cluster.command("shell", "--", "sh", "-c", script), "done\n")
+
 
 class OneNode(Strays):
     def test_strays_end_alone_with_each_method(self):
@@ -23,10 +35,13 @@ class OneNode(Strays):
         self.assert_isolated(cluster, "flush")
         cluster.command("put", STRAYS.replace("strays", "shares"), "--to", "/tmp/shares")
         self.assertEqual(cluster.command("shell", "--", "/tmp/shares", "alone"), "done\n")
+        self.start_large_array(cluster)
+        self.assertExit(cluster.try_command("world", "isolation", "off"), FAILED, "stop it first")
         cluster.stop()
         cluster.environment = AS_UNDER_KVM
         cluster.start()
         self.assert_isolated(cluster, "roots")
+        self.end_large_array(cluster)
 
 
 class Failover(Strays):

@@ -271,7 +271,11 @@ uint8_t *programs_world_touch(uint64_t address, enum programs_access access)
     for (unsigned turn = 0; turn < TURNS_MAX; turn++) {
         uint64_t tables =
             world_registers.space == 0 ? 0 : spaces_enter(spaces, world_registers.space);
-        uint64_t entry = tables == 0 || !space_is_free(address) ? 0 : look_up(tables, address);
+        if (tables != 0 && world_registers.keys != 0) {
+            tables = spaces_roots(spaces).closed;
+        }
+        const bool is_canonical = (address + (1ull << 47)) >> 48 == 0;
+        uint64_t entry = tables == 0 || !is_canonical ? 0 : look_up(tables, address);
         if (allows(entry, access)) {
             return frames + ((entry & ENTRY_ADDRESS) - FRAMES) + address % ABI_PAGE_BYTES;
         }

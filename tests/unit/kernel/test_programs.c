@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "include/abi_defects.h"
+#include "include/abi_overlap.h"
 #include "kernel/limits.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"
@@ -127,6 +128,55 @@ static void test_programs_entry_with_an_unknown_bit_shows_nothing(void **state)
     }
     programs_world_map(ROOT, HIGH, DATA, ABI_ENTRY_OWN, &tables);
     assert_non_null(programs_world_touch(HIGH, ACCESS_READ));
+}
+
+static void map_overlapping(uint64_t mark)
+{
+    programs_world_map(ROOT, ABI_IMAGE_BASE, DATA, ABI_ENTRY_WRITABLE, &tables);
+    programs_world_map(ROOT, 0x400000, DATA + 1, 0, &tables);
+    *(uint64_t *)programs_world_page(ROOT) |= mark;
+}
+
+static void assert_refused_to_program(uint64_t address, enum programs_access access)
+{
+    world_registers.keys = USER_KEYS_CLOSED;
+    assert_refused(address, access);
+}
+
+static void test_programs_overlap_with_data_that_the_world_sees_in_the_window(void **state)
+{
+    (void)state;
+    const uint64_t window = ABI_OVERLAP_WINDOW + ABI_IMAGE_BASE;
+    world_registers.isolated = 1;
+    assert_int_equal(call(ABI_CALL_OVERLAP, 0, 0, 0), 1);
+    map_overlapping(ABI_ENTRY_OVERLAPS);
+    assert_ptr_equal(programs_world_touch(window, ACCESS_WRITE), programs_world_page(DATA));
+    assert_null(programs_world_touch(ABI_IMAGE_BASE, ACCESS_READ));
+    programs_world_freeze();
+    world_registers.keys = USER_KEYS_CLOSED;
+    assert_ptr_equal(programs_world_touch(ABI_IMAGE_BASE, ACCESS_WRITE), programs_world_page(DATA));
+    assert_refused_to_program(ABI_IMAGE_BASE, ACCESS_EXECUTE);
+    assert_refused_to_program(window, ACCESS_READ);
+    programs_world_map(ROOT, ABI_IMAGE_BASE, DATA + 2, 0, &tables);
+    assert_int_equal(call(ABI_CALL_FORGET, ABI_IMAGE_BASE, ABI_PAGE_BYTES, 0), 0);
+    assert_ptr_equal(programs_world_touch(window, ACCESS_READ), programs_world_page(DATA + 2));
+}
+
+static void test_programs_do_not_overlap_without_the_mark(void **state)
+{
+    (void)state;
+    world_registers.isolated = 1;
+    map_overlapping(0);
+    assert_refused_to_program(ABI_IMAGE_BASE, ACCESS_READ);
+    assert_refused(ABI_OVERLAP_WINDOW + 0x400000, ACCESS_READ);
+}
+
+static void test_programs_that_overlap_do_not_run_without_isolation(void **state)
+{
+    (void)state;
+    assert_int_equal(call(ABI_CALL_OVERLAP, 0, 0, 0), 0);
+    map_overlapping(ABI_ENTRY_OVERLAPS);
+    assert_refused(0x400000, ACCESS_EXECUTE);
 }
 
 static void test_programs_stand_neither_in_the_world_nor_at_the_end_of_addresses(void **state)
@@ -492,6 +542,9 @@ int main(void)
         TEST(test_programs_wait_when_the_epoch_is_full),
         TEST(test_programs_are_shown_pages_of_the_heap_alone),
         TEST(test_programs_entry_with_an_unknown_bit_shows_nothing),
+        TEST(test_programs_overlap_with_data_that_the_world_sees_in_the_window),
+        TEST(test_programs_do_not_overlap_without_the_mark),
+        TEST(test_programs_that_overlap_do_not_run_without_isolation),
         TEST(test_programs_stand_neither_in_the_world_nor_at_the_end_of_addresses),
         TEST(test_programs_see_a_changed_entry_once_it_is_forgotten),
         TEST(test_programs_tables_of_a_takeover_count_at_once),

@@ -107,6 +107,25 @@ static void show_page(unsigned number, uint64_t address, uint32_t page, bool wri
     space_show(spaces, &view, address, page, write, false);
 }
 
+static void test_space_that_overlaps_is_stale_in_the_window_too(void **state)
+{
+    (void)state;
+    const uint64_t address = 3ull << 30, open = spaces_enter(spaces, root_of(0));
+    assert_false(spaces_roots(spaces).overlaps);
+    const struct space_view view = space_look_overlapping(spaces, root_of(0), address);
+    space_show(spaces, &view, address, 7, true, false);
+    assert_true(spaces_roots(spaces).overlaps);
+    assert_true((walk(open, ABI_OVERLAP_WINDOW + address) & ENTRY_WRITABLE) != 0);
+    spaces_protect(spaces, 7);
+    assert_int_equal(stale.count, 2);
+    assert_true(stale.addresses[0] == address);
+    assert_true(stale.addresses[1] == ABI_OVERLAP_WINDOW + address);
+    spaces_check(spaces, is_writable);
+    spaces_drop(spaces);
+    (void)spaces_enter(spaces, root_of(0));
+    assert_false(spaces_roots(spaces).overlaps);
+}
+
 static void test_space_has_the_kernel_and_the_own_memory_in_their_places(void **state)
 {
     (void)state;
@@ -290,6 +309,7 @@ static void test_space_random_orders_keep_all_invariants(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_space_that_overlaps_is_stale_in_the_window_too),
         TEST(test_space_has_the_kernel_and_the_own_memory_in_their_places),
         TEST(test_space_shows_a_page_where_it_was_put_and_in_its_space_alone),
         TEST(test_space_protected_page_can_be_written_to_nowhere),

@@ -46,6 +46,11 @@ void kernel_forget(uint64_t at, uint64_t bytes)
     assert_true(at + bytes <= ABI_WORLD_BASE || at >= ABI_OWN_END);
 }
 
+bool kernel_allows_overlap(void)
+{
+    return false;
+}
+
 uint64_t kernel_discard(uint64_t at, uint64_t bytes)
 {
     uint64_t step = bytes < 100 * PAGE_BYTES ? bytes : 100 * PAGE_BYTES;
