@@ -444,6 +444,16 @@ static void test_moments_keep_themselves_but_not_at_rest(void **state)
     assert_true(all_hold_all(nodes));
 }
 
+static void test_no_moment_is_due_while_the_clock_is_behind_the_last(void **state)
+{
+    (void)state;
+    struct moment_list *list = &nodes_host(nodes)->node->keeper.list;
+    const uint32_t number = keep("-");
+    list->moments[list->count - 1].time_ms += 60000;
+    work(2000);
+    assert_int_equal(list->last_number, number);
+}
+
 static void fill_pages(uint32_t count, uint8_t value)
 {
     struct nodes_node *host = nodes_host(nodes);
@@ -601,6 +611,7 @@ int main(void)
         OF_THREE(test_blank_disk_gets_all_moments_and_no_more_room_is_taken),
         OF_THREE(test_node_that_was_off_keeps_and_goes_back_from_the_log),
         OF_THREE(test_moments_keep_themselves_but_not_at_rest),
+        OF_ONE(test_no_moment_is_due_while_the_clock_is_behind_the_last),
         OF_ONE(test_oldest_moments_without_a_name_go_for_room),
         OF_ONE(test_room_is_made_though_a_moment_is_always_due),
         OF_ONE(test_checkpoints_come_before_named_moments),
