@@ -144,7 +144,11 @@ def run_group(kind, seed, tests):
     on_ending_signals(interrupt)
     random.seed(f"{seed} {tests[0].id()} fixture")
     with contextlib.redirect_stdout(io.StringIO()) as printed:
-        unittest.TestSuite(tests).run(result)
+        try:
+            unittest.TestSuite(tests).run(result)
+        finally:  # unittest omits them when a signal interrupts setUpClass
+            for case in {type(test) for test in tests}:
+                case.doClassCleanups()
     finished = {done.name for done in result.results}
     for test in tests:
         if test.id() not in finished:
