@@ -40,7 +40,8 @@ bool tracee_is_stopped(const struct task *task)
 static struct tracee *first_thread_of(const struct process *process)
 {
     struct tracee *tracee = STATE(tracees).first;
-    while (tracee != NULL && (tracee->id != process->id || tracee->process != process->id))
+    while (tracee != NULL &&
+           (tracee->id != process->id || tracee->process != process->id || tracee->has_lost_id))
         tracee = tracee->next;
     return tracee;
 }
@@ -57,21 +58,34 @@ static struct tracee *allocate(void)
 
 static void bind(struct tracee *tracee, struct task *task)
 {
+    struct tracee *former = task->id == task->process->id ? first_thread_of(task->process) : NULL;
+    if (former != NULL)
+        former->has_lost_id = true;
     tracee->task = task;
     tracee->id = task->id;
     tracee->process = task->process->id;
     tracee->is_in_call = task->record.call != 0;
+    tracee->link = &STATE(tracees).first;
     tracee->next = STATE(tracees).first;
+    if (tracee->next != NULL)
+        tracee->next->link = &tracee->next;
     STATE(tracees).first = STATE(tracees).by_task[task_index(task)] = tracee;
     task->is_traced = true;
 }
 
+/* The process whose first thread it is, or was; NULL: there is none. */
+static struct process *led_process(const struct tracee *tracee)
+{
+    if (tracee->id != tracee->process || tracee->has_lost_id)
+        return NULL;
+    return tracee->task != NULL ? tracee->task->process : process_of(tracee->id);
+}
+
 static void set_tracer(struct tracee *tracee, struct task *tracer)
 {
-    struct process *process = tracee->id == tracee->process ? process_of(tracee->id) : NULL;
+    struct process *process = led_process(tracee);
     tracee->tracer = tracer;
-    /* The id of an ended one may be another process's by now. */
-    if (process == NULL || first_thread_of(process) != tracee)
+    if (process == NULL)
         return;
     process->tracer = tracer == NULL ? 0 : tracer->process->id;
     process->tracer_is_privileged = tracee->is_privileged;
@@ -126,10 +140,9 @@ void tracee_restart(struct tracee *tracee, uint32_t request, int signal)
 
 void tracee_free(struct tracee *tracee)
 {
-    struct tracee **link = &STATE(tracees).first;
-    while (*link != tracee)
-        link = &(*link)->next;
-    *link = tracee->next;
+    *tracee->link = tracee->next;
+    if (tracee->next != NULL)
+        tracee->next->link = tracee->link;
     if (tracee->task != NULL)
         tracee->task->is_traced = false;
     STATE(tracees).count -= tracee->spare != NULL ? 2 : 1;
@@ -140,16 +153,14 @@ void tracee_free(struct tracee *tracee)
 /* The ended process whose parent waits for this record to go; NULL: there is none. */
 static struct process *held_process(const struct tracee *tracee)
 {
-    struct process *process = process_of(tracee->id);
-    const bool is_held = process != NULL && process->ended && first_thread_of(process) == tracee;
-    return is_held && process->tracer != 0 ? process : NULL;
+    struct process *process = led_process(tracee);
+    return process != NULL && process->ended && process->tracer != 0 ? process : NULL;
 }
 
-void tracee_detach(struct tracee *tracee, int signal)
+static void detach(struct tracee *tracee, int signal)
 {
     struct process *held = held_process(tracee);
     set_tracer(tracee, NULL);
-    task_event(processes_events());
     if (tracee->task == NULL) {
         tracee_free(tracee);
         if (held != NULL)
@@ -160,6 +171,12 @@ void tracee_detach(struct tracee *tracee, int signal)
     tracee->is_seized = false;
     tracee->task->due_stops = 0;
     tracee_restart(tracee, PTRACE_CONT, signal);
+}
+
+void tracee_detach(struct tracee *tracee, int signal)
+{
+    detach(tracee, signal);
+    task_event(processes_events());
 }
 
 void tracee_ask_to_stop(struct task *task, unsigned why)
@@ -232,14 +249,19 @@ void tracee_take_report(struct tracee *tracee)
 
 void tracees_note_exit(struct task *task)
 {
+    bool was_tracer = false;
     for (struct tracee *tracee = STATE(tracees).first, *next; tracee != NULL; tracee = next) {
         next = tracee->next;
         if (tracee->tracer != task)
             continue;
-        if ((tracee->options & PTRACE_O_EXITKILL) != 0 && tracee->task != NULL)
+        if ((tracee->options & PTRACE_O_EXITKILL) != 0 && tracee->task != NULL &&
+            !tracee->task->process->ends_at_once)
             signal_send(tracee->task->process, NULL, SIGKILL);
-        tracee_detach(tracee, tracee->signal);
+        detach(tracee, tracee->signal);
+        was_tracer = true;
     }
+    if (was_tracer)
+        task_event(processes_events());
     struct tracee *own = tracee_of(task);
     if (own == NULL)
         return;

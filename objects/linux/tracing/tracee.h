@@ -57,7 +57,9 @@ struct tracee {
 
     bool has_trap_flag;   /* the one in the task's registers is not the program's own */
     struct tracee *spare; /* for the next child */
-    uint64_t reserved[4];
+    struct tracee **link; /* that leads to it in the list */
+    bool has_lost_id;     /* to a later process that is traced */
+    uint64_t reserved[2];
 };
 
 /* NULL: it has no record. O(1). */
