@@ -24,9 +24,15 @@ int64_t proc_fill_core_pattern(struct text *text, const struct node *node)
     return 0;
 }
 
+/* No program is run for a core. The one by which systemd turns cores off need not be. */
 int64_t proc_store_core_pattern(const struct node *node, const char *text, size_t bytes)
 {
+    static const char off[] = "|/bin/false\n";
+    const bool is_off =
+        bytes >= strlen(off) - 1 && bytes <= strlen(off) && memcmp(text, off, bytes) == 0;
     (void)node;
+    if (bytes > 0 && *text == '|' && !is_off)
+        return -EOPNOTSUPP;
     core_set_pattern(text, bytes);
     return (int64_t)bytes;
 }

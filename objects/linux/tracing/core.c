@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "objects/core/console.h"
 #include "objects/core/state.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/paths.h"
@@ -160,11 +159,7 @@ void core_end_process(const struct signal_info *info)
     process_end(process, info->number);
     if (!core_is_wanted(process, info->number))
         return;
-    if (*core_pattern() == '|') {
-        console_log("no core file is written: core_pattern names a program; set it to a path");
-        return;
-    }
-    if (!create(process, info->number, &file))
+    if (*core_pattern() == '|' || !create(process, info->number, &file))
         return;
     process->dumps_core = true;
     if (elf_core_write(file.node, info))
