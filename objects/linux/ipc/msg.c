@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/linux/entry/common.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/ipc/letters.h"
@@ -42,7 +43,7 @@ int64_t linux_msgget(int32_t key, int flags)
 static int64_t await(const struct keyed_queue *queue)
 {
     int number = queue->keyed.number;
-    int64_t error = task_wait(queue, ABI_NEVER);
+    int64_t error = task_wait(queue, ABI_NEVER) != 0 ? -ERESTARTNOHAND : 0;
     return keyed_of(&keyed_queues, number) == NULL ? -EIDRM : error;
 }
 

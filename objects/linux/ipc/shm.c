@@ -14,6 +14,8 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/ipc/keys.h"
+#include "objects/linux/memory/mlock.h"
+#include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/shortage.h"
@@ -97,6 +99,8 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
                               MAY_READ | (writes ? MAY_WRITE : 0u) | (executes ? MAY_EXEC : 0u));
     if (error != 0)
         return error;
+    if (!replaces && space_bytes(space) + bytes > process_limit(process_current(), RLIMIT_AS))
+        return -ENOMEM;
     const struct region what = {.node = segment->node,
                                 .shared = true,
                                 .refused = writes ? 0 : PROT_WRITE,
@@ -113,24 +117,37 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
     return mapped;
 }
 
-/* All that is left of what was mapped at once: the program may have changed rights of parts. */
+/* Whether the region is a part of a segment that was attached at `at`. */
+static bool is_attached_at(const struct region *region, uint64_t at)
+{
+    return region->node != NULL && region->node->device == &segment_kind &&
+           region->first - region->offset == at;
+}
+
+/* The program may have unmapped parts, or changed their rights. */
 int64_t linux_shmdt(uint64_t at)
 {
     struct space *space = process_current()->space;
     const struct region *region = space_region(space, at);
-    if (at % PAGE_BYTES != 0 || region == NULL || region->first != at || !region->shared ||
-        region->offset != 0 || region->node->device != &segment_kind)
+    while (region != NULL && !is_attached_at(region, at))
+        region = region->next;
+    if (region == NULL)
         return -EINVAL;
-    const struct node *node = region->node;
-    uint64_t end = at;
-    for (; region != NULL && region->first == end && region->node == node &&
-           region->offset == end - at;
-         region = region->next)
-        end = region->end;
+    struct node *node = region->node;
     struct segment *segment = node->bound;
     segment->detached_s = keyed_now_s();
     segment->last_process = process_current()->id;
-    return space_unmap(space, at, end - at);
+    node->opened++;
+    while (region != NULL && region->first - at < node->bytes) {
+        const uint64_t end = region->end;
+        if (region->node == node && is_attached_at(region, at))
+            (void)space_unmap(space, region->first, end - region->first); /* nothing is split */
+        pause_if_overdue();
+        region = space_region(space, end);
+    }
+    node->opened--;
+    node_release(node);
+    return 0;
 }
 
 /* --- Control ---------------------------------------------------------------------------------- */
@@ -194,6 +211,8 @@ void segments_remove_all(uint32_t namespace)
 static int64_t change_segment(struct segment *segment, int command)
 {
     struct keyed *keyed = &segment->keyed;
+    if (command == SHM_LOCK && !mlock_is_permitted())
+        return -EPERM;
     int64_t error = keyed_may_change(keyed);
     if (error == 0 && command != IPC_RMID) {
         keyed->mode =
