@@ -101,6 +101,19 @@ class Proc(unittest.TestCase):
         self.assertEqual(self.do("os.write(setting, b'0')"), 1)
         self.assertEqual(self.do("os.write(setting, b'1')"), "EPERM")
 
+    def test_a_setting_that_would_have_no_effect_is_refused(self):
+        for name, value, answer in [("net/core/somaxconn", b"9", "EPERM"),
+                                    ("net/ipv4/ip_local_port_range", b"49152 65535\n", 12),
+                                    ("kernel/core_pattern", b"|/bin/cat", "ENOTSUP"),
+                                    ("kernel/core_pattern", b"|/bin/false\n", 12),
+                                    ("kernel/core_pattern", b"core", 4)]:
+            written = self.do(f"os.write(os.open('/proc/sys/{name}', os.O_WRONLY), {value})")
+            self.assertEqual(written, answer, name)
+
+    def test_the_numa_node_has_all_memory(self):
+        self.assertEqual(self.do("figure('/sys/devices/system/node/node0/meminfo', 'MemTotal:')"),
+                         self.do("figure('/proc/meminfo', 'MemTotal:')"))
+
     def test_kmsg_reports_an_oom_kill_and_lost_records_to_root_only(self):
         opens = "os.open('/dev/kmsg', os.O_RDONLY | os.O_NONBLOCK)"
         self.assertEqual(self.do(f"outcome(lambda: (os.setuid(1000), {opens}))"), 1)

@@ -11,6 +11,10 @@ static int64_t answer_zero(void)
     return 0;
 }
 
+#ifndef __NR_fchmodat2
+#define __NR_fchmodat2 452
+#endif
+
 #define linux_fdatasync linux_fsync
 #define linux_sync answer_zero
 
@@ -105,7 +109,9 @@ const struct call calls[CALLS] = {
     FULL(msgsnd),
     FULL(msgrcv),
     FULL(msgctl),
-    PARTIAL(fcntl, "No `F_SETLEASE`, `F_NOTIFY` or write hints."),
+    PARTIAL(fcntl, "No `F_NOTIFY` or write hints. At most 256 leases, which `execve` does not "
+                   "break and `/proc/locks` does not list. A file that is mapped, or open with "
+                   "`O_PATH`, gets no write lease."),
     FULL(flock),
     PARTIAL(fsync, "Returns at once. The data is committed before any later output leaves the "
                    "cluster."),
@@ -153,7 +159,7 @@ const struct call calls[CALLS] = {
     FULL(setreuid),
     FULL(setregid),
     FULL(getgroups),
-    PARTIAL(setgroups, "At most 32 groups."),
+    PARTIAL(setgroups, "At most 1,024 groups."),
     FULL(setresuid),
     FULL(getresuid),
     FULL(setresgid),
@@ -250,8 +256,7 @@ const struct call calls[CALLS] = {
     FULL(fremovexattr),
     FULL(tkill),
     FULL(time),
-    PARTIAL(futex, "No `FUTEX_WAIT_REQUEUE_PI` or `FUTEX_CMP_REQUEUE_PI`. PI locks do not raise "
-                   "priorities."),
+    PARTIAL(futex, "PI locks do not raise priorities."),
     FULL(sched_setaffinity),
     FULL(sched_getaffinity),
     ABSENT(set_thread_area),
@@ -286,9 +291,10 @@ const struct call calls[CALLS] = {
     FULL(tgkill),
     FULL(utimes),
     ABSENT(vserver),
-    ABSENT(mbind),
-    ABSENT(set_mempolicy),
-    ABSENT(get_mempolicy),
+    PARTIAL(mbind, "As `set_mempolicy`. The policy of shared memory belongs to each mapping."),
+    PARTIAL(set_mempolicy, "There is one node; others in a mask are not remembered. No "
+                           "`MPOL_F_NUMA_BALANCING`."),
+    FULL(get_mempolicy),
     FULL(mq_open),
     FULL(mq_unlink),
     FULL(mq_timedsend),
@@ -344,7 +350,8 @@ const struct call calls[CALLS] = {
     FULL(eventfd2),
     FULL(epoll_create1),
     FULL(dup3),
-    PARTIAL(pipe2, "`O_DIRECT` is accepted, but there is no packet mode."),
+    PARTIAL(pipe2, "With `O_DIRECT`, `splice` and `tee` do not keep packet boundaries, and a "
+                   "`writev` of more than 4,096 bytes ends a packet with each buffer."),
     FULL(inotify_init1),
     FULL(preadv),
     FULL(pwritev),
@@ -415,7 +422,7 @@ const struct call calls[CALLS] = {
     ABSENT(futex_waitv),
     ABSENT(set_mempolicy_home_node),
     ABSENT_NEWER(cachestat, 451),
-    ABSENT_NEWER(fchmodat2, 452),
+    FULL(fchmodat2),
     ABSENT_NEWER(map_shadow_stack, 453),
     ABSENT_NEWER(futex_wake, 454),
     ABSENT_NEWER(futex_wait, 455),

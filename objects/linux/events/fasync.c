@@ -146,15 +146,15 @@ int64_t listener_ioctl(struct file *file, uint32_t request, uint64_t argument)
     }
 }
 
-static void tell(const struct listener *listener)
+static void tell(const struct listener *listener, unsigned ready)
 {
     int number = listener->signal == 0 ? SIGIO : listener->signal;
-    unsigned ready = file_ready(listener->observer.file);
     struct signal_info info = {.number = number, .code = SI_KERNEL};
     if (listener->signal != 0) {
         bool reads = (ready & POLLIN) != 0;
-        info.code = reads ? POLL_IN : POLL_OUT;
-        info.words[0] = ready & (reads ? POLLIN | POLLRDNORM : POLLOUT | POLLWRNORM | POLLWRBAND);
+        info.code = (ready & POLLMSG) != 0 ? POLL_MSG : reads ? POLL_IN : POLL_OUT;
+        info.words[0] =
+            ready & (reads ? POLLIN | POLLRDNORM | POLLMSG : POLLOUT | POLLWRNORM | POLLWRBAND);
         info.words[1] = (uint32_t)listener->number;
     }
     if (listener->kind == F_OWNER_TID) {
@@ -171,6 +171,26 @@ static void tell(const struct listener *listener)
     }
 }
 
+bool listener_begin_lease(struct file *file, int number)
+{
+    struct listener *listener = listener_of(file);
+    if (listener == NULL)
+        return false;
+    listener->number = number;
+    return listener->id != 0 || set_owner(file, F_OWNER_PID, process_current()->id) == 0;
+}
+
+void listener_break_lease(const struct file *file)
+{
+    if (file->listener->id != 0)
+        tell(file->listener, POLLIN | POLLRDNORM | POLLMSG);
+}
+
+void listener_end_lease(struct file *file)
+{
+    file->listener->id = file->listener->signal = 0;
+}
+
 /* A signal may be an event, too: of a file that tells signals. */
 void listener_note_change(const struct observer *observer)
 {
@@ -179,6 +199,6 @@ void listener_note_change(const struct observer *observer)
     if (tells || listener->id == 0)
         return;
     tells = true;
-    tell(listener);
+    tell(listener, file_ready(observer->file));
     tells = false;
 }

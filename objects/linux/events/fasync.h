@@ -14,6 +14,10 @@ int64_t listener_ioctl(struct file *file, uint32_t request, uint64_t argument);
 /* On: events of the file send signals from now on, which tell `number`. */
 int64_t listener_switch(struct file *file, int number, bool on);
 void listener_forget(struct file *file);
+/* For leases.c. The caller becomes the file's owner, unless it has one. False: no memory. */
+bool listener_begin_lease(struct file *file, int number);
+void listener_break_lease(const struct file *file);
+void listener_end_lease(struct file *file);
 /* The file has changed (observers.h). */
 void listener_note_change(const struct observer *observer);
 

@@ -42,12 +42,17 @@ static const struct file_kind ring_kind = {.mode = S_IFREG, .end = ring_end};
 
 /* --- Rings ------------------------------------------------------------------------------------ */
 
+bool aio_is_ring(const struct node *node)
+{
+    return node != NULL && node->device == &ring_kind;
+}
+
 /* NULL: there is none. */
 static struct node *ring_of(uint64_t context)
 {
     const struct region *region = space_region(process_current()->space, context);
     bool is_one = region != NULL && region->first == context && region->offset == 0 &&
-                  region->node != NULL && region->node->device == &ring_kind;
+                  aio_is_ring(region->node);
     return is_one ? region->node : NULL;
 }
 
@@ -75,8 +80,10 @@ static uint32_t results_of(const struct node *ring)
 static struct node *ring_new(uint32_t results)
 {
     struct node *ring = node_new(S_IFREG);
-    if (ring == NULL)
+    if (ring == NULL || !node_set_text(ring, "[aio]", sizeof "[aio]" - 1)) {
+        node_release(ring);
         return NULL;
+    }
     ring->bytes = PAGE_UP((results + 2) * sizeof(struct io_event));
     for (uint64_t i = 0; i < ring->bytes / PAGE_BYTES; i++) {
         if (node_page(ring, i, true) == 0) {
@@ -213,6 +220,9 @@ static int64_t submit(uint64_t context, uint64_t at, bool is_first)
     const struct file *file = file_of((int)order.aio_fildes);
     bool counts = (order.aio_flags & IOCB_FLAG_RESFD) != 0;
     int64_t error = file == NULL ? -EBADF : counts ? eventfd_add((int)order.aio_resfd, 0) : 0;
+    if (error == 0 &&
+        !program_give(at + offsetof(struct iocb, aio_key), &(uint32_t){0}, sizeof order.aio_key))
+        error = -EFAULT;
     if (error == 0)
         error = check_order(&order, file);
     if (error != 0 || (!file->kind->seeks && !is_first))

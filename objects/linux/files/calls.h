@@ -83,6 +83,7 @@ int64_t linux_faccessat(int from, uint64_t path, int mode);
 int64_t linux_faccessat2(int from, uint64_t path, int mode, int flags);
 int64_t linux_fchmod(int number, uint32_t mode);
 int64_t linux_chmod(uint64_t path, uint32_t mode);
+int64_t linux_fchmodat2(int from, uint64_t path, uint32_t mode, int flags);
 int64_t linux_fchmodat(int from, uint64_t path, uint32_t mode);
 int64_t linux_fchownat(int from, uint64_t path, uint32_t user, uint32_t group, int flags);
 int64_t linux_fchown(int number, uint32_t user, uint32_t group);

@@ -15,6 +15,7 @@
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/leases.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
@@ -125,7 +126,7 @@ static int64_t check_at(const struct file *file, uint64_t position, bool writes)
         return -EBADF;
     if (!file->kind->seeks)
         return -ESPIPE;
-    if ((file->flags & O_ACCMODE) == (writes ? O_RDONLY : O_WRONLY))
+    if (!file_allows(file, writes))
         return -EBADF;
     bool can = writes ? file->kind->write != NULL : file->kind->read != NULL;
     return can ? 0 : -EINVAL;
@@ -277,12 +278,14 @@ static int64_t find_change(const struct file *file, uint64_t offset, bool data)
 int64_t linux_lseek(int number, int64_t offset, int from)
 {
     struct file *file = file_of(number);
+    if (file != NULL && (from < 0 || from > SEEK_HOLE))
+        return -EINVAL;
     if (file != NULL && file->kind == &file_kmsg)
         return kmsg_seek(file, offset, from);
     if (file == NULL || !file->kind->seeks)
         return file == NULL ? -EBADF : (file->kind->mode & S_IFMT) == 0 ? 0 : -ESPIPE;
     if (S_ISCHR(file->kind->mode)) /* /dev/null and its like stay where they are */
-        return from < 0 || from > SEEK_HOLE ? -EINVAL : 0;
+        return 0;
     if (from == SEEK_DATA || from == SEEK_HOLE) {
         offset = find_change(file, (uint64_t)offset, from == SEEK_DATA);
         if (offset < 0)
@@ -291,7 +294,7 @@ int64_t linux_lseek(int number, int64_t offset, int from)
     }
     int64_t end = file->node == NULL ? 0 : (int64_t)file->node->bytes;
     int64_t base = from == SEEK_SET ? 0 : from == SEEK_CUR ? (int64_t)file->position : end;
-    if (from < 0 || from > (file->kind->has_no_end ? SEEK_CUR : SEEK_END) ||
+    if (from > (file->kind->has_no_end ? SEEK_CUR : SEEK_END) ||
         __builtin_add_overflow(base, offset, &base) || base < 0)
         return -EINVAL;
     file->position = (uint64_t)base;
@@ -326,7 +329,7 @@ static int64_t truncate_in_pieces(struct node *node, uint64_t bytes)
     return result;
 }
 
-int64_t linux_truncate(uint64_t path, uint64_t bytes)
+static int64_t try_truncate(uint64_t path, uint64_t bytes)
 {
     struct place place;
     if ((int64_t)bytes < 0)
@@ -344,14 +347,24 @@ int64_t linux_truncate(uint64_t path, uint64_t bytes)
         return 0;
     if (error == 0 && place.node->device != NULL)
         error = -EINVAL;
+    if (error == 0)
+        error = leases_break(place.node, true, true);
     return error != 0 ? error : truncate_in_pieces(place.node, bytes);
+}
+
+int64_t linux_truncate(uint64_t path, uint64_t bytes)
+{
+    int64_t result = LEASE_RETRY;
+    while (result == LEASE_RETRY)
+        result = try_truncate(path, bytes);
+    return result;
 }
 
 int64_t linux_ftruncate(int number, uint64_t bytes)
 {
     const struct file *file = with_content(number);
-    if (file == NULL || (int64_t)bytes < 0 || (file->flags & O_ACCMODE) == O_RDONLY)
-        return file_of(number) == NULL ? -EBADF : -EINVAL;
+    if (file == NULL || (int64_t)bytes < 0 || !file_allows(file, true))
+        return file_of(number) == NULL && (int64_t)bytes >= 0 ? -EBADF : -EINVAL;
     return truncate_in_pieces(file->node, bytes);
 }
 
@@ -416,7 +429,7 @@ static int64_t check_allocation(const struct file *file, int mode, int64_t offse
     if (how != 0 && how != FALLOC_FL_ZERO_RANGE &&
         mode != (FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE))
         return -EOPNOTSUPP;
-    if ((file->flags & O_ACCMODE) == O_RDONLY)
+    if (!file_allows(file, true))
         return -EBADF;
     if (file->kind != &file_regular)
         return file->kind == &file_pipe ? -ESPIPE : -ENODEV;
@@ -490,7 +503,7 @@ int64_t linux_readahead(int number, int64_t offset, int64_t bytes)
 {
     (void)offset;
     const struct file *file = file_of(number);
-    if (file == NULL || (file->flags & O_ACCMODE) == O_WRONLY)
+    if (file == NULL || !file_allows(file, false))
         return -EBADF;
     return file->kind != &file_regular || bytes < 0 ? -EINVAL : 0;
 }

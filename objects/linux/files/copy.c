@@ -118,8 +118,13 @@ int64_t linux_copy_file_range(int from, uint64_t from_at, int to, uint64_t to_at
         error = take_position(to_at, target, &position);
     if (error != 0)
         return error;
-    if ((int64_t)(first + bytes) < 0 || (int64_t)(position + bytes) < 0)
+    if (first + bytes < first || position + bytes < position)
         return -EOVERFLOW;
+    if (position == INT64_MAX)
+        return -EFBIG;
+    const uint64_t left = first < source->node->bytes ? source->node->bytes - first : 0;
+    bytes = bytes < left ? bytes : left;
+    bytes = bytes < INT64_MAX - position ? bytes : INT64_MAX - position;
     bool overlaps = first < position + bytes && position < first + bytes;
     if (source->node == target->node && overlaps)
         return -EINVAL;

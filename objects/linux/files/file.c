@@ -18,6 +18,7 @@
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/fdtable.h"
+#include "objects/linux/files/leases.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/pipes.h"
@@ -45,6 +46,7 @@ void file_release(struct file *file)
     if (--file->references > 0)
         return;
     epolls_forget(file);
+    lease_drop(file);
     listener_forget(file);
     if (file->node != NULL) {
         file->node->writers -= file_is_writer(file);
@@ -75,6 +77,12 @@ struct file *file_of(int number)
     return file == NULL || file_is_path(file) ? NULL : file;
 }
 
+bool file_allows(const struct file *file, bool writes)
+{
+    const uint32_t mode = file->flags & O_ACCMODE;
+    return mode == O_RDWR || mode == (writes ? O_WRONLY : O_RDONLY);
+}
+
 struct node *file_node(struct file *file)
 {
     if (file->node == NULL && (file->node = node_new(file->kind->mode)) != NULL)
@@ -102,7 +110,7 @@ int64_t file_number(struct file *file, int least, bool closes_at_exec)
 
 void file_leave(struct file *file, const struct process *process)
 {
-    if (file->node != NULL)
+    if (file->node != NULL && !file_is_path(file))
         locks_drop(file->node, process);
     if (file->kind->leave != NULL)
         file->kind->leave(file, process);
@@ -247,8 +255,10 @@ int64_t linux_fcntl(int number, int command, uint64_t argument)
     if (file_is_path(file))
         return -EBADF;
     switch (command) {
-    case F_GETLEASE: /* as on a Linux where leases are switched off */
-        return F_UNLCK;
+    case F_GETLEASE:
+        return lease_get(file);
+    case F_SETLEASE:
+        return lease_set(file, number, (int)argument);
     case F_SETFL:
         if ((argument & ~file->flags & O_NOATIME) != 0 && file->node != NULL &&
             !identity_owns(file->node))
@@ -402,6 +412,12 @@ static size_t written_before(size_t bytes)
     return before;
 }
 
+/* Like an eventfd, which takes one value from each buffer. */
+static bool is_anonymous(const struct file *file)
+{
+    return (file->kind->mode & S_IFMT) == 0;
+}
+
 /* `own` NULL: from the program's memory. */
 static int64_t write_all(struct file *file, const char *own, uint64_t from, size_t bytes)
 {
@@ -422,7 +438,8 @@ static int64_t write_all(struct file *file, const char *own, uint64_t from, size
             done += (size_t)taken;
             record->done += (size_t)taken;
             record->passed += (size_t)taken;
-            if (done >= bytes || taken == 0 || !file_pause(file, done, (size_t)taken))
+            if (done >= bytes || taken == 0 || is_anonymous(file) ||
+                !file_pause(file, done, (size_t)taken))
                 return (int64_t)done;
             continue;
         }
@@ -462,7 +479,7 @@ uint64_t file_due_ns(const struct file *file)
 int64_t linux_read(int number, uint64_t to, size_t bytes)
 {
     struct file *file = file_of(number);
-    if (file == NULL || (file->flags & O_ACCMODE) == O_WRONLY)
+    if (file == NULL || !file_allows(file, false))
         return -EBADF;
     const struct socket *socket = socket_of_file(file);
     if (socket != NULL && socket->has_low_water && bytes > 0)
@@ -473,7 +490,7 @@ int64_t linux_read(int number, uint64_t to, size_t bytes)
 int64_t linux_write(int number, uint64_t from, size_t bytes)
 {
     struct file *file = file_of(number);
-    if (file == NULL || (file->flags & O_ACCMODE) == O_RDONLY)
+    if (file == NULL || !file_allows(file, true))
         return -EBADF;
     return file_write(file, from, bytes);
 }
@@ -532,20 +549,24 @@ static int64_t move_pieces(int number, uint64_t at, int count, bool writes)
     struct piece *pieces;
     size_t bytes = 0;
     struct file *file = file_of(number);
-    if (file == NULL || (file->flags & O_ACCMODE) == (writes ? O_RDONLY : O_WRONLY))
+    if (file == NULL || !file_allows(file, writes))
         return -EBADF;
     int64_t done = 0, error = pieces_take(at, count, &pieces);
     if (error != 0)
         return error;
     for (int i = 0; i < count; i++)
         bytes += pieces[i].bytes;
-    if (writes && !file->kind->seeks && bytes > 0 && bytes <= PIPE_WHOLE_BYTES)
+    if (writes && !file->kind->seeks && !is_anonymous(file) && bytes > 0 &&
+        bytes <= PIPE_WHOLE_BYTES)
         return write_together(file, pieces, count, bytes);
+    struct call_record *record = &task_current()->record;
+    record->has_read_packet = false;
     for (int i = 0; i < count; i++) {
         if (pieces[i].bytes == 0)
             continue;
-        if (!writes && done > 0 && (file_ready(file) & POLLIN) == 0)
+        if (!writes && done > 0 && (record->has_read_packet || (file_ready(file) & POLLIN) == 0))
             break;
+        record->has_more_room = (size_t)done + pieces[i].bytes < bytes;
         int64_t moved = writes ? file_write(file, pieces[i].at, pieces[i].bytes)
                                : file_read(file, pieces[i].at, pieces[i].bytes);
         if (moved < 0)

@@ -70,6 +70,8 @@ void file_release(struct file *file);
 struct file *file_of(int number);
 struct file *file_or_path_of(int number);
 bool file_is_path(const struct file *file);
+/* By its access mode. Mode 3 allows neither reading nor writing. */
+bool file_allows(const struct file *file, bool writes);
 /* It counts among its node's `writers`. */
 bool file_is_writer(const struct file *file);
 /* Its node; one without a name gets one. NULL: there is no memory. */
@@ -119,6 +121,9 @@ int64_t node_open(struct node *node, uint32_t flags);
 
 /* To the eventfd with this number, if it has room. 0, -EBADF, or -EINVAL: it is none. */
 int64_t eventfd_add(int number, uint64_t more);
+
+/* Whether it is the ring of an AIO context. `node` may be NULL. */
+bool aio_is_ring(const struct node *node);
 
 /* Devices, into the tree. */
 void devices_init(void);

@@ -15,6 +15,8 @@
 #define NAMES_OF_FILE_MAX 65000      /* hard links; ext4 has as many */
 #define ATTRIBUTE_BYTES_MAX 65536u   /* of an extended one's value, as on Linux, */
 #define ATTRIBUTES_BYTES_MAX 131072u /* ... and of all of a file, with their names */
+#define LEASES_MAX 256               /* of all files: each open and close searches them */
+#define LEASE_BREAK_NS 45000000000ul /* fs.lease-break-time, as on Linux */
 #define LOCKS_MAX 65536              /* of all files: a server's with many clients */
 #define CIRCLE_MAX 10 /* processes that wait for each other's locks; Linux looks as far */
 
@@ -27,6 +29,7 @@
 #define CLOSES_AT_ONCE 64             /* of descriptors, before others may run */
 #define PIPE_BYTES 65536u             /* as Linux has it, */
 #define PIPE_BYTES_MAX 1048576u       /* ... and so much for who has no special right */
+#define PIPE_PACKETS_MAX 256u         /* each takes a page of PIPE_BYTES_MAX */
 #define PIPE_WHOLE_BYTES 4096u        /* what others write never stands within so much */
 #define AIO_RESULTS_MAX 65536u        /* that all contexts of io_setup have room for, likewise */
 

@@ -323,9 +323,7 @@ int64_t locks_control(struct file *file, int command, uint64_t at)
         tell_lock(find_other(file->node, &wanted), &told);
         return program_give(at, &told, sizeof told) ? 0 : -EFAULT;
     }
-    uint32_t access = file->flags & O_ACCMODE;
-    if ((told.l_type == F_WRLCK && access == O_RDONLY) ||
-        (told.l_type == F_RDLCK && access == O_WRONLY))
+    if (told.l_type != F_UNLCK && !file_allows(file, told.l_type == F_WRLCK))
         return -EBADF;
     return set(file, &wanted, told.l_type == F_UNLCK,
                command == F_SETLKW || command == F_OFD_SETLKW);
@@ -335,10 +333,11 @@ int64_t linux_flock(int number, int operation)
 {
     struct file *file = file_of(number);
     int kind = operation & ~LOCK_NB;
-    if (file == NULL || file_node(file) == NULL)
-        return -EBADF;
     if (kind != LOCK_SH && kind != LOCK_EX && kind != LOCK_UN)
         return -EINVAL;
+    if (file == NULL || file_node(file) == NULL ||
+        (kind != LOCK_UN && (file->flags & O_ACCMODE) == O_ACCMODE))
+        return -EBADF;
     struct lock wanted = {.owner = file,
                           .process = ~process_current()->id,
                           .whole = true,

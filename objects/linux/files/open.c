@@ -11,6 +11,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/files/leases.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
@@ -18,8 +19,9 @@
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
 
-#define KEPT_FLAGS \
-    (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY)
+#define KEPT_FLAGS                                                                                \
+    (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY | \
+     O_NOFOLLOW)
 #define PATH_FLAGS (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define ALL_FLAGS 037777703 /* that Linux knows */
 #define ALL_BOUNDS                                                                     \
@@ -170,7 +172,7 @@ static int64_t open_unnamed(const struct place *place, uint32_t flags, uint32_t 
     return open_new((struct spot){place->mount, node}, flags & ~(uint32_t)O_TMPFILE);
 }
 
-static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)
+static int64_t try_open(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)
 {
     struct place place;
     bool is_path = (flags & O_PATH) != 0, is_new = false;
@@ -182,6 +184,9 @@ static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mod
         (is_unnamed && ((flags & O_DIRECTORY) == 0 || (flags & O_ACCMODE) == O_RDONLY)))
         return -EINVAL;
     int64_t error = path_look_within(from, path, follow, bounds, &place);
+    if (error == -ENOTDIR && (flags & O_CREAT) != 0 && bounds == 0 &&
+        path_look_name(from, path, &place) == 0 && place.slash)
+        return -EISDIR;
     if (error != 0 || is_unnamed)
         return error != 0 ? error : open_unnamed(&place, flags, mode);
     struct node *node = place.node;
@@ -201,6 +206,8 @@ static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mod
         error = -ETXTBSY;
     if (error == 0 && (flags & O_NOATIME) != 0 && !identity_owns(node))
         error = -EPERM;
+    if (error == 0 && !is_path)
+        error = leases_break(node, (rights_for(flags) & MAY_WRITE) != 0, (flags & O_NONBLOCK) == 0);
     if (error == 0 && (flags & O_TRUNC) != 0 && kind_of(node) == &file_regular && !is_new)
         error = file_set_bytes(node, 0);
     if (error != 0)
@@ -208,6 +215,14 @@ static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mod
     if (place.folder != NULL)
         folder_note_name(place.folder, place.name, node);
     return spot_open((struct spot){place.mount, node}, flags);
+}
+
+static int64_t open_within(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)
+{
+    int64_t result = LEASE_RETRY;
+    while (result == LEASE_RETRY)
+        result = try_open(from, path, flags, mode, bounds);
+    return result;
 }
 
 int64_t linux_openat(int from, uint64_t path, uint32_t flags, uint32_t mode)

@@ -309,6 +309,7 @@ int64_t linux_linkat(int from, uint64_t path, int to, uint64_t new_path, int fla
         error = tree_link(&new, old.node);
     if (error != 0)
         return error;
+    old.node->can_be_named = false;
     inotify_notify_name(old.node, NULL, old.node, IN_ATTRIB, 0);
     inotify_notify_name(new.folder, new.name, old.node, IN_CREATE, 0);
     return 0;

@@ -27,6 +27,34 @@ struct pipe {
     uint8_t *ring;
 };
 
+/* Which of a pipe's bytes were written with O_DIRECT. Positions count from when this was made. */
+struct pipe_packets {
+    uint32_t position; /* of the next byte to read */
+    uint32_t first, count;
+    uint32_t unused_bytes; /* each packet takes a whole page of the capacity, as on Linux */
+    struct pipe_packet {
+        uint32_t end, bytes;
+    } ring[PIPE_PACKETS_MAX];
+};
+
+/* NULL: no packet waits. */
+static struct pipe_packets *packets_of(const struct pipe *pipe)
+{
+    struct pipe_packets *packets = pipe->node == NULL ? NULL : pipe->node->packets;
+    return packets != NULL && packets->count > 0 ? packets : NULL;
+}
+
+static size_t bytes_to_packet_end(const struct pipe_packets *packets)
+{
+    return packets->ring[packets->first].end - packets->position;
+}
+
+static size_t used_bytes(const struct pipe *pipe)
+{
+    const struct pipe_packets *packets = packets_of(pipe);
+    return pipe->bytes + (packets == NULL ? 0 : packets->unused_bytes);
+}
+
 struct pipe *pipe_new(void)
 {
     struct pipe *pipe = calloc(1, sizeof *pipe);
@@ -41,8 +69,11 @@ static void free_if_unused(struct pipe *pipe)
 {
     if (pipe->readers > 0 || pipe->writers > 0)
         return;
-    if (pipe->node != NULL)
+    if (pipe->node != NULL) {
+        free(pipe->node->packets);
+        pipe->node->packets = NULL;
         pipe->node->bound = NULL;
+    }
     free(pipe->ring);
     free(pipe);
 }
@@ -92,6 +123,21 @@ bool pipe_reserve(struct pipe *pipe, size_t bytes)
     return wanted == pipe->ring_bytes || set_ring(pipe, wanted);
 }
 
+static void consume(struct pipe *pipe, size_t bytes)
+{
+    struct pipe_packets *packets = packets_of(pipe);
+    if (packets != NULL) {
+        for (; packets->count > 0 && bytes_to_packet_end(packets) <= bytes; packets->count--) {
+            packets->unused_bytes -= PIPE_WHOLE_BYTES - packets->ring[packets->first].bytes;
+            packets->first = (packets->first + 1) % PIPE_PACKETS_MAX;
+        }
+        packets->position += (uint32_t)bytes;
+    }
+    pipe->bytes -= bytes;
+    pipe->first = pipe->bytes == 0 ? 0 : (pipe->first + bytes) % pipe->ring_bytes;
+    task_event(pipe);
+}
+
 int64_t pipe_take(struct pipe *pipe, void *buffer, size_t bytes)
 {
     int64_t got = bytes == 0 ? 0 : pipe_peek(pipe, buffer, bytes);
@@ -99,9 +145,7 @@ int64_t pipe_take(struct pipe *pipe, void *buffer, size_t bytes)
         note_wanted(pipe);
     if (got <= 0)
         return got;
-    pipe->bytes -= (size_t)got;
-    pipe->first = pipe->bytes == 0 ? 0 : (pipe->first + (size_t)got) % pipe->ring_bytes;
-    task_event(pipe);
+    consume(pipe, (size_t)got);
     return got;
 }
 
@@ -129,7 +173,10 @@ int64_t pipe_put(struct pipe *pipe, const void *data, size_t bytes)
 
 size_t pipe_room(const struct pipe *pipe)
 {
-    return pipe->capacity - pipe->bytes;
+    const struct pipe_packets *packets = packets_of(pipe);
+    return packets != NULL && packets->count == PIPE_PACKETS_MAX
+               ? 0
+               : pipe->capacity - used_bytes(pipe);
 }
 
 size_t pipe_bytes(const struct pipe *pipe)
@@ -165,14 +212,46 @@ static bool writes(const struct file *file)
     return (file->flags & O_ACCMODE) != O_RDONLY;
 }
 
+/* A read ends with the first packet, and what it leaves of that packet is lost. */
 static int64_t file_pipe_read(struct file *file, void *buffer, size_t bytes)
 {
-    return pipe_take(file->state, buffer, bytes);
+    struct pipe *pipe = file->state;
+    const struct pipe_packets *packets = packets_of(pipe);
+    if (packets == NULL || bytes == 0 || task_current() == NULL)
+        return pipe_take(pipe, buffer, bytes);
+    struct call_record *record = &task_current()->record;
+    const size_t end = bytes_to_packet_end(packets), got = bytes < end ? bytes : end;
+    const bool is_cut = !record->has_more_room && end - got < packets->ring[packets->first].bytes;
+    (void)pipe_peek(pipe, buffer, got);
+    consume(pipe, is_cut ? end : got);
+    record->has_read_packet = got == end;
+    return (int64_t)got;
+}
+
+static int64_t put_packet(struct pipe *pipe, const void *data, size_t bytes)
+{
+    struct node *node = pipe->node;
+    if (pipe_room(pipe) < PIPE_WHOLE_BYTES)
+        return -EAGAIN;
+    if (node->packets == NULL && (node->packets = calloc(1, sizeof *node->packets)) == NULL)
+        return -ENOMEM;
+    const int64_t put = pipe_put(pipe, data, bytes < PIPE_WHOLE_BYTES ? bytes : PIPE_WHOLE_BYTES);
+    if (put < 0)
+        return put;
+    struct pipe_packets *packets = node->packets;
+    packets->ring[(packets->first + packets->count++) % PIPE_PACKETS_MAX] =
+        (struct pipe_packet){packets->position + (uint32_t)pipe->bytes, (uint32_t)put};
+    packets->unused_bytes += PIPE_WHOLE_BYTES - (uint32_t)put;
+    return put;
 }
 
 static int64_t file_pipe_write(struct file *file, const void *data, size_t bytes)
 {
-    return pipe_put(file->state, data, bytes);
+    struct pipe *pipe = file->state;
+    if (bytes == 0)
+        return 0;
+    const bool is_packet = (file->flags & O_DIRECT) != 0 && pipe->readers > 0 && pipe->node != NULL;
+    return is_packet ? put_packet(pipe, data, bytes) : pipe_put(pipe, data, bytes);
 }
 
 static unsigned file_pipe_ready(struct file *file)
@@ -212,6 +291,8 @@ static int64_t file_pipe_open(struct file *file)
                    ? 0
                    : -EAGAIN;
     }
+    if ((file->flags & O_ACCMODE) == O_ACCMODE)
+        return -EINVAL;
     if (!reads(file) && !waits && file->node->links > 0 && (pipe == NULL || pipe->readers == 0))
         return -ENXIO;
     if (pipe == NULL) {
@@ -223,6 +304,7 @@ static int64_t file_pipe_open(struct file *file)
         file->node->bound = pipe;
     }
     file->state = pipe;
+    file->flags &= ~(uint32_t)O_DIRECT; /* only pipe2 and fcntl select packet mode */
     file_await(file, pipe, NULL);
     file->position = reads(file) ? pipe->writers_born : pipe->readers_born;
     pipe->readers += reads(file);
@@ -289,7 +371,7 @@ int64_t pipe_control_bytes(struct file *file, bool sets, uint64_t bytes)
         capacity *= 2;
     if (capacity > PIPE_BYTES_MAX && !identity_can(identity_current(), CAP_SYS_RESOURCE))
         return -EPERM;
-    if (capacity < pipe->bytes)
+    if (capacity < used_bytes(pipe))
         return -EBUSY;
     if (pipe->ring_bytes > capacity && !set_ring(pipe, capacity))
         return -ENOMEM;
@@ -318,7 +400,7 @@ int64_t linux_pipe2(uint64_t told, uint32_t flags)
         (void)linux_close(numbers[1]);
         return error;
     }
-    file_of(numbers[0])->flags = flags & (O_NONBLOCK | O_DIRECT);
+    file_of(numbers[0])->flags = flags & O_NONBLOCK;
     file_of(numbers[1])->flags = O_WRONLY | (flags & (O_NONBLOCK | O_DIRECT));
     return 0;
 }

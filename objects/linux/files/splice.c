@@ -72,6 +72,8 @@ static int64_t from_pipe(struct file *from, struct file *to, struct file *at, si
             inotify_notify(to->node, IN_MODIFY);
         if (taken > 0)
             return pipe_take(pipe, buffer, (size_t)taken);
+        if (taken == -EPIPE && !to->quiet)
+            signal_send(process_current(), NULL, SIGPIPE);
         if (taken != -EAGAIN)
             return taken;
         int64_t error = got == -EAGAIN ? wait(from, pipe, flags) : wait(to, to->awaited, flags);
@@ -154,6 +156,10 @@ int64_t linux_tee(int from, int to, size_t bytes, unsigned flags)
     file_hold(target);
     char *buffer = task_scratch(PIECE_BYTES);
     while (buffer != NULL && bytes > 0) {
+        if ((pipe_ready(copy, false) & POLLERR) != 0) {
+            signal_send(process_current(), NULL, SIGPIPE);
+            return -EPIPE;
+        }
         size_t room = pipe_room(copy), piece = bytes < room ? bytes : room;
         int64_t got = pipe_peek(pipe, buffer, piece < PIECE_BYTES ? piece : PIECE_BYTES);
         if (got == 0 && room > 0)

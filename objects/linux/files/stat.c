@@ -212,11 +212,18 @@ static int64_t set_mode(struct spot spot, uint32_t mode)
     return 0;
 }
 
-int64_t linux_fchmodat(int from, uint64_t path, uint32_t mode)
+int64_t linux_fchmodat2(int from, uint64_t path, uint32_t mode, int flags)
 {
     struct place place;
-    int64_t error = path_find(from, path, true, &place);
+    if ((flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
+        return -EINVAL;
+    int64_t error = path_find_flags(from, path, flags, &place);
     return error != 0 ? error : set_mode(place_spot(&place), mode);
+}
+
+int64_t linux_fchmodat(int from, uint64_t path, uint32_t mode)
+{
+    return linux_fchmodat2(from, path, mode, 0);
 }
 
 int64_t linux_fchmod(int number, uint32_t mode)
@@ -307,6 +314,8 @@ static bool is_time(const struct linux_time *time)
 static int64_t set_times(struct spot spot, const struct times *times)
 {
     struct node *node = spot.node;
+    if (!is_time(&times->accessed) || !is_time(&times->changed))
+        return -EINVAL;
     if (mount_has(spot.mount, ST_RDONLY))
         return -EROFS;
     bool to_now = times->accessed.ns == UTIME_NOW && times->changed.ns == UTIME_NOW;
@@ -342,8 +351,6 @@ int64_t linux_utimensat(int from, uint64_t path, uint64_t at, int flags)
         return -EINVAL;
     if (at != 0 && !program_take(&times, at, sizeof times))
         return -EFAULT;
-    if (!is_time(&times.accessed) || !is_time(&times.changed))
-        return -EINVAL;
     if (times.accessed.ns == UTIME_OMIT && times.changed.ns == UTIME_OMIT)
         return 0;
     return find_and_set(from, path, &times, flags);

@@ -17,6 +17,7 @@ struct attribute;
 struct entry;
 struct file_kind;
 struct lock;
+struct pipe_packets;
 struct volume;
 struct watch;
 
@@ -53,7 +54,8 @@ struct node {
     uint32_t writers, runners; /* files open for that, processes whose program it is: never both */
     uint16_t seals;            /* F_SEAL_...; only a memfd gets any */
     bool takes_seals;
-    uint64_t reserved[3];
+    struct pipe_packets *packets; /* of the pipe in `bound`; NULL: it never had any */
+    uint64_t reserved[2];
 };
 
 struct entry {

@@ -23,6 +23,13 @@ int64_t linux_msync(uint64_t at, uint64_t bytes, unsigned flags);
 int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice);
 int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told);
 
+/* mempolicy.c */
+int64_t linux_set_mempolicy(uint32_t mode, uint64_t mask, uint64_t maxnode);
+int64_t linux_mbind(uint64_t at, uint64_t bytes, uint32_t mode, uint64_t mask, uint64_t maxnode,
+                    uint32_t flags);
+int64_t linux_get_mempolicy(uint64_t to, uint64_t mask, uint64_t maxnode, uint64_t address,
+                            uint64_t flags);
+
 /* mlock.c */
 int64_t linux_mlock(uint64_t at, uint64_t bytes);
 int64_t linux_mlock2(uint64_t at, uint64_t bytes, unsigned flags);

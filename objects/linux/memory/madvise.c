@@ -152,7 +152,7 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
     return error != 0 ? error : check_mapped(space, at, bytes);
 }
 
-/* A byte for each page: files are in memory always. */
+/* A byte for each page: files are always in memory, but for their holes. */
 int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told)
 {
     const struct space *space = process_current()->space;
@@ -166,8 +166,9 @@ int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told)
         const struct region *region = space_region(space, at);
         if (region == NULL || region->first > at)
             return -ENOMEM;
-        uint8_t is_there =
-            region->node != NULL ? !space_is_beyond(region, at) : space_holds(space, at);
+        const uint64_t page = (region->offset + (at - region->first)) / PAGE_BYTES;
+        uint8_t is_there = space_holds(space, at) ||
+                           (region->node != NULL && pages_find(&region->node->pages, page) != 0);
         if (!program_give(told, &is_there, sizeof is_there))
             return -EFAULT;
     }

@@ -45,7 +45,8 @@ static int64_t check_file(const struct file *file, unsigned protection, bool sha
     uint32_t access = file->flags & O_ACCMODE;
     if ((int64_t)(offset + bytes) < 0 || (int64_t)offset < 0)
         return -EOVERFLOW;
-    if (access == O_WRONLY || (shared && access == O_RDONLY && (protection & PROT_WRITE) != 0))
+    if (!file_allows(file, false) ||
+        (shared && access == O_RDONLY && (protection & PROT_WRITE) != 0))
         return -EACCES;
     if ((protection & refused_by(file, shared)) != 0)
         return -EPERM;
@@ -235,6 +236,9 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
         return error;
     if ((flags & MAP_32BIT) != 0 && !fixed)
         at = find_low(space, bytes);
+    if (file != NULL && file->kind == &file_regular && (file->flags & O_NOATIME) == 0 &&
+        !mount_has(file->mount, ST_RDONLY | ST_NOATIME))
+        node_note_access(file->node);
     hold(what.node);
     int64_t result = map(space, at, bytes, fixed, &what);
     let_go(what.node);
@@ -320,6 +324,9 @@ static int64_t move_region(struct space *space, const struct change *change,
     }
     if ((change->flags & MREMAP_DONTUNMAP) == 0)
         (void)replace_range(space, change->at, change->at + change->bytes, NULL);
+    else
+        (void)space_change(space, change->at, change->at + change->bytes,
+                           (struct region_change){.cleared = REGION_LOCKS});
     return moved;
 }
 
@@ -337,7 +344,7 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     struct region what = *region;
     what.offset += at - region->first;
     bool stays = (flags & (MREMAP_FIXED | MREMAP_DONTUNMAP)) == 0;
-    if (change.bytes == 0 && (!what.shared || (flags & MREMAP_MAYMOVE) == 0))
+    if (change.bytes == 0 && !what.shared)
         return -EINVAL;
     if (stays && change.bytes > 0 && change.wanted <= change.bytes) {
         error = change.wanted == change.bytes
@@ -345,9 +352,11 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
                     : unmap(at + change.wanted, change.bytes - change.wanted);
         return error != 0 ? error : (int64_t)at;
     }
-    if (change.bytes > region->end - at)
+    const bool grows = change.wanted > change.bytes;
+    if ((grows ? change.bytes : change.wanted) > region->end - at ||
+        (grows && aio_is_ring(what.node)))
         return -EFAULT;
-    uint64_t more = change.wanted > change.bytes ? change.wanted - change.bytes : 0;
+    uint64_t more = grows ? change.wanted - change.bytes : 0;
     const uint64_t added = (flags & MREMAP_DONTUNMAP) != 0 ? change.wanted : more;
     error = added > 0 ? check_limits(process, &what, added) : 0;
     if (error != 0)

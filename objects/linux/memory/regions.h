@@ -14,10 +14,12 @@ struct node;
 enum at_fork { FORK_COPIES, FORK_LEAVES_OUT, FORK_WIPES };
 
 /* Bits of a region's `flags`. */
-#define REGION_LOCKED 1u     /* mlock(2) */
-#define REGION_ON_FAULT 2u   /* ... with MLOCK_ONFAULT */
-#define REGION_GROWS_DOWN 4u /* a stack: an access below it extends it */
-#define REGION_NO_DUMP 8u    /* MADV_DONTDUMP */
+#define REGION_LOCKED 1u       /* mlock(2) */
+#define REGION_ON_FAULT 2u     /* ... with MLOCK_ONFAULT */
+#define REGION_GROWS_DOWN 4u   /* a stack: an access below it extends it */
+#define REGION_NO_DUMP 8u      /* MADV_DONTDUMP */
+#define REGION_POLICY_SHIFT 11 /* mbind(2): see mempolicy.c */
+#define REGION_POLICY (31u << REGION_POLICY_SHIFT)
 #define REGION_LOCKS (REGION_LOCKED | REGION_ON_FAULT)
 
 struct region {

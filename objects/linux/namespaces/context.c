@@ -31,6 +31,14 @@ struct context *context_of(const struct process *process)
     return own != NULL ? own : common;
 }
 
+const struct context *context_of_task(const struct task *task)
+{
+    const struct context *own = task->process->context;
+    while (own != NULL && own->task != task)
+        own = own->next;
+    return own != NULL ? own : task->process->context;
+}
+
 /* Lists the contexts of all processes; begin with NULL for both. */
 static struct context *next_context(const struct context *previous, struct process **process)
 {

@@ -34,6 +34,7 @@ struct context {
 
 /* NULL: it has none. */
 struct context *context_of(const struct process *process);
+const struct context *context_of_task(const struct task *task);
 
 struct spot *process_root(struct process *process);
 uint32_t *process_umask(struct process *process);

@@ -14,14 +14,12 @@ int64_t linux_setregid(uint32_t real, uint32_t effective);
 int64_t linux_setgid(uint32_t group);
 int64_t linux_setfsuid(uint32_t user);
 int64_t linux_setfsgid(uint32_t group);
-int64_t linux_setgroups(uint32_t count, uint64_t groups);
 int64_t linux_getuid(void);
 int64_t linux_geteuid(void);
 int64_t linux_getgid(void);
 int64_t linux_getegid(void);
 int64_t linux_getresuid(uint64_t real, uint64_t effective, uint64_t saved);
 int64_t linux_getresgid(uint64_t real, uint64_t effective, uint64_t saved);
-int64_t linux_getgroups(int room, uint64_t groups);
 
 /* capabilities.c */
 int64_t linux_capget(uint64_t from, uint64_t told);
@@ -122,9 +120,14 @@ int64_t linux_pidfd_send_signal(int number, int signal, uint64_t told, uint32_t 
 int64_t linux_signalfd4(int number, uint64_t mask, size_t bytes, uint32_t flags);
 int64_t linux_signalfd(int number, uint64_t mask, size_t bytes);
 
+/* group_lists.c */
+int64_t linux_setgroups(uint32_t count, uint64_t groups);
+int64_t linux_getgroups(int room, uint64_t groups);
+
 /* pidfd.c */
+#define PIDFD_THREAD 0200 /* a flag of the file; O_EXCL */
 int64_t pidfd_number(int process, uint32_t flags);
-/* The number of the process that the file is, or a negative error number. */
+/* The id of the process or thread that the file is, or a negative error number. */
 int64_t pidfd_process(int number);
 int64_t linux_pidfd_open(int id, uint32_t flags);
 int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags);

@@ -164,18 +164,21 @@ int64_t linux_capget(uint64_t from, uint64_t told)
     int64_t count = take_header(from, &header);
     if (count < 0)
         return told == 0 && count == -EINVAL ? 0 : count;
+    if (told == 0)
+        return 0;
     if (header.id < 0)
         return -EINVAL;
     const struct task *task = header.id == 0 ? task_current() : task_of(header.id);
-    if (task == NULL)
+    const struct process *zombie = task == NULL ? process_of(header.id) : NULL;
+    if (task == NULL && zombie == NULL)
         return -ESRCH;
-    const struct identity *identity = &task->identity;
+    const struct identity *identity = task != NULL ? &task->identity : &zombie->identity;
     for (int64_t i = 0; i < 2; i++)
         words[i] =
             (struct capabilities){.effective = (uint32_t)(identity->effective >> (32 * i)),
                                   .permitted = (uint32_t)(identity->permitted >> (32 * i)),
                                   .inheritable = (uint32_t)(identity->inheritable >> (32 * i))};
-    return told == 0 || program_give(told, words, (size_t)count * sizeof *words) ? 0 : -EFAULT;
+    return program_give(told, words, (size_t)count * sizeof *words) ? 0 : -EFAULT;
 }
 
 int64_t linux_capset(uint64_t from, uint64_t wanted)

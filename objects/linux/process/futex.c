@@ -96,6 +96,8 @@ static int64_t wake(const struct futex_key *key, uint32_t count, uint32_t bits)
     for (struct task *task = next_of(NULL, key), *next; task != NULL && woken < count;
          task = next) {
         next = next_of(task, key);
+        if (task->record.pi_futex != NULL)
+            return -EINVAL;
         if ((task->futex_bits & bits) == 0)
             continue;
         leave(task);
@@ -112,6 +114,8 @@ static int64_t move(const struct futex_key *key, uint32_t count, const struct fu
     for (struct task *task = next_of(NULL, key), *next; task != NULL && moved < count;
          task = next) {
         next = next_of(task, key);
+        if (task->record.pi_futex != NULL)
+            return -EINVAL;
         moved++;
         if (is_same(key, other))
             continue;
@@ -211,6 +215,51 @@ static int64_t unlock(uint64_t word, const struct futex_key *key)
                                                                     : -EPERM;
 }
 
+/* 0: the caller was requeued, and owns the lock. */
+static int64_t wait_for_requeue(uint64_t word, const struct futex_key *key, uint32_t value,
+                                uint64_t deadline_ns, const struct futex_key *lock_key)
+{
+    struct call_record *record = &task_current()->record;
+    record->pi_futex = lock_key;
+    const int64_t result = wait_while(word, key, value, deadline_ns, FUTEX_BITSET_MATCH_ANY);
+    const bool was_requeued = record->pi_futex == NULL;
+    record->pi_futex = NULL;
+    /* A restart would wait for a wake-up that has already come. */
+    return was_requeued && result != 0 && result != -ETIMEDOUT ? -EAGAIN : result;
+}
+
+/* The first waiter and `count` more wait for the lock at `word`. The first gets it if free. */
+static int64_t requeue_to_lock(const struct futex_key *key, uint32_t count, uint64_t word,
+                               const struct futex_key *lock_key)
+{
+    uint32_t value, moved = 0;
+    if (!program_take(&value, word, sizeof value) || !program_give(word, &value, sizeof value))
+        return -EFAULT;
+    const int owner = (int)(value & FUTEX_TID_MASK);
+    int64_t error = 0;
+    if (owner != 0 && next_of(NULL, key) != NULL && task_of(owner) == NULL)
+        return -ESRCH;
+    for (struct task *task = next_of(NULL, key), *next; task != NULL && moved <= count;
+         task = next) {
+        const struct futex_key *wanted = task->record.pi_futex;
+        if (wanted == NULL || !is_same(wanted, lock_key) || task->id == owner) {
+            error = wanted != NULL && task->id == owner ? -EDEADLK : -EINVAL;
+            break;
+        }
+        next = next_of(task, key);
+        task->record.pi_futex = NULL;
+        leave(task);
+        enter(task, lock_key);
+        moved++;
+    }
+    value |= FUTEX_WAITERS;
+    if (moved > 0 && owner == 0)
+        (void)hand_over(word, lock_key, value & FUTEX_OWNER_DIED);
+    else if (moved > 0)
+        (void)program_give(word, &value, sizeof value);
+    return error != 0 ? error : moved;
+}
+
 /* --- Ends ------------------------------------------------------------------------------------- */
 
 static void wake_one(uint64_t word)
@@ -277,9 +326,12 @@ static int64_t find_deadline(int operation, uint64_t timeout, uint64_t *deadline
     int command = operation & FUTEX_CMD_MASK;
     bool by_wall_clock = (operation & FUTEX_CLOCK_REALTIME) != 0 || command == FUTEX_LOCK_PI;
     bool waits = command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET ||
-                 command == FUTEX_LOCK_PI || command == FUTEX_LOCK_PI2;
+                 command == FUTEX_LOCK_PI || command == FUTEX_LOCK_PI2 ||
+                 command == FUTEX_WAIT_REQUEUE_PI;
     struct linux_time time;
     *deadline_ns = ABI_NEVER;
+    if (!waits && by_wall_clock)
+        return -ENOSYS;
     if (!waits || timeout == 0)
         return 0;
     if (!program_take(&time, timeout, sizeof time))
@@ -299,12 +351,15 @@ static int64_t with_other(int command, const struct futex_key *key, uint32_t cou
     if (command == FUTEX_WAKE_OP) {
         int64_t both = change(other, value3);
         int64_t woken = both < 0 ? both : wake(key, count == 0 ? 1 : count, any);
-        return both > 0 ? woken + wake(other_key, count2 == 0 ? 1 : count2, any) : woken;
+        int64_t more = both > 0 && woken >= 0 ? wake(other_key, count2 == 0 ? 1 : count2, any) : 0;
+        return more < 0 ? more : woken + more;
     }
     if ((int32_t)count < 0 || (int32_t)count2 < 0)
         return -EINVAL;
-    int64_t woken = wake(key, count, any);
-    return woken + move(key, count2, other_key);
+    if (command == FUTEX_CMP_REQUEUE_PI)
+        return count != 1 ? -EINVAL : requeue_to_lock(key, count2, other, other_key);
+    int64_t woken = wake(key, count, any), moved = woken < 0 ? woken : move(key, count2, other_key);
+    return moved < 0 ? moved : woken + moved;
 }
 
 int64_t linux_futex(uint64_t word, int operation, uint32_t value, uint64_t timeout, uint64_t other,
@@ -313,8 +368,9 @@ int64_t linux_futex(uint64_t word, int operation, uint32_t value, uint64_t timeo
     const uint32_t any = FUTEX_BITSET_MATCH_ANY;
     int command = operation & FUTEX_CMD_MASK;
     bool private = (operation & FUTEX_PRIVATE_FLAG) != 0;
-    bool has_other =
-        command == FUTEX_REQUEUE || command == FUTEX_CMP_REQUEUE || command == FUTEX_WAKE_OP;
+    bool to_lock = command == FUTEX_WAIT_REQUEUE_PI || command == FUTEX_CMP_REQUEUE_PI;
+    bool has_other = to_lock || command == FUTEX_REQUEUE || command == FUTEX_CMP_REQUEUE ||
+                     command == FUTEX_WAKE_OP;
     struct futex_key key, other_key;
     uint64_t deadline_ns;
     uint32_t now, count = value == 0 ? 1 : value;
@@ -323,6 +379,8 @@ int64_t linux_futex(uint64_t word, int operation, uint32_t value, uint64_t timeo
         return error != 0 ? error : -EINVAL;
     if (!find_key(word, private, &key) || (has_other && !find_key(other, private, &other_key)))
         return -EFAULT;
+    if (to_lock && is_same(&key, &other_key))
+        return -EINVAL;
     switch (command) {
     case FUTEX_WAIT:
         return wait_while(word, &key, value, deadline_ns, any);
@@ -332,6 +390,9 @@ int64_t linux_futex(uint64_t word, int operation, uint32_t value, uint64_t timeo
         return wake(&key, count, any);
     case FUTEX_WAKE_BITSET:
         return value3 == 0 ? -EINVAL : wake(&key, count, value3);
+    case FUTEX_WAIT_REQUEUE_PI:
+        return wait_for_requeue(word, &key, value, deadline_ns, &other_key);
+    case FUTEX_CMP_REQUEUE_PI:
     case FUTEX_CMP_REQUEUE:
         if (!program_take(&now, word, sizeof now))
             return -EFAULT;

@@ -32,15 +32,6 @@ bool identity_can(const struct identity *identity, int capability)
     return (identity->effective >> capability & 1) != 0;
 }
 
-bool identity_has_group(const struct identity *identity, uint32_t group)
-{
-    for (uint32_t i = 0; i < identity->more_count; i++) {
-        if (identity->more[i] == group)
-            return true;
-    }
-    return identity->groups[FOR_FILES] == group;
-}
-
 int64_t identity_may(const struct identity *identity, const struct node *node, unsigned wanted)
 {
     unsigned shift = node->user == identity->users[FOR_FILES]    ? 6
@@ -286,21 +277,6 @@ int64_t linux_setfsgid(uint32_t group)
     return before;
 }
 
-int64_t linux_setgroups(uint32_t count, uint64_t groups)
-{
-    struct identity *identity = &task_current()->identity;
-    uint32_t wanted[GROUPS_MAX];
-    if (!identity_can(identity, CAP_SETGID))
-        return -EPERM;
-    if (count > GROUPS_MAX)
-        return -EINVAL;
-    if (!program_take(wanted, groups, count * sizeof *wanted))
-        return -EFAULT;
-    memcpy(identity->more, wanted, count * sizeof *wanted);
-    identity->more_count = count;
-    return identity_changed();
-}
-
 /* --- What it is ------------------------------------------------------------------------------- */
 
 int64_t linux_getuid(void)
@@ -341,15 +317,4 @@ int64_t linux_getresuid(uint64_t real, uint64_t effective, uint64_t saved)
 int64_t linux_getresgid(uint64_t real, uint64_t effective, uint64_t saved)
 {
     return tell_three(identity_current()->groups, real, effective, saved);
-}
-
-int64_t linux_getgroups(int room, uint64_t groups)
-{
-    const struct identity *identity = identity_current();
-    uint32_t count = identity->more_count;
-    if (room < 0 || (room != 0 && (uint32_t)room < count))
-        return -EINVAL;
-    if (room != 0 && !program_give(groups, identity->more, count * sizeof *identity->more))
-        return -EFAULT;
-    return count;
 }

@@ -19,12 +19,18 @@ enum { REAL, EFFECTIVE, SAVED, FOR_FILES, IDS };
 
 struct identity {
     uint32_t users[IDS], groups[IDS];
-    uint32_t more[GROUPS_MAX], more_count;
+    uint32_t more[GROUPS_MAX], more_count; /* the first ones: see identity_groups */
+    uint32_t group_list;                   /* all of them (group_lists.c); 0: there are no others */
     uint64_t effective, permitted, inheritable, bounding, ambient; /* capabilities */
     bool hides;          /* its memory from others of the same user */
     bool gains_nothing;  /* as prctl sets it */
     bool has_gained;     /* capabilities by its program's file */
     uint8_t secure_bits; /* capabilities.h */
+};
+
+struct group_ids {
+    const uint32_t *ids;
+    uint32_t count;
 };
 
 struct node;
@@ -34,6 +40,8 @@ extern const struct identity identity_root;
 /* Of the current task; root's while the personality works for itself. */
 const struct identity *identity_current(void);
 bool identity_can(const struct identity *identity, int capability);
+/* Its supplementary groups. They are borrowed until the caller waits. */
+struct group_ids identity_groups(const struct identity *identity);
 bool identity_has_group(const struct identity *identity, uint32_t group);
 /* 0 or -EACCES. */
 int64_t identity_may(const struct identity *identity, const struct node *node, unsigned wanted);

@@ -8,6 +8,8 @@
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/signal_numbers.h"
 
+enum { PIDFD_SIGNAL_THREAD = 1, PIDFD_SIGNAL_THREAD_GROUP = 2 };
+
 static struct signal_info from_here(int number, int code)
 {
     uint64_t user = identity_current()->users[REAL];
@@ -95,7 +97,8 @@ static bool may_tell(const struct signal_info *info, int id)
 
 static int64_t signal_queue(int id, const struct signal_info *info)
 {
-    struct process *process = process_of(id);
+    const struct task *task = task_of(id);
+    struct process *process = task != NULL ? task->process : process_of(id);
     if (info->number < 0 || info->number >= SIGNALS)
         return -EINVAL;
     if (process == NULL || init_overlooks(process))
@@ -137,14 +140,21 @@ int64_t linux_pidfd_send_signal(int number, int signal, uint64_t told, uint32_t 
     const struct file *file = file_of(number);
     int by_folder = file == NULL ? 0 : process_of_node(file->node);
     int64_t id = by_folder != 0 ? by_folder : pidfd_process(number);
-    struct signal_info info;
-    if (id < 0 || flags != 0)
+    if (id < 0 || flags > PIDFD_SIGNAL_THREAD_GROUP)
         return id < 0 ? id : -EINVAL;
+    if (flags == 0 && file != NULL && (file->flags & PIDFD_THREAD) != 0)
+        flags = PIDFD_SIGNAL_THREAD;
+    if (by_folder != 0 && process_of(by_folder) == NULL)
+        return -ESRCH;
+    struct signal_info info;
     if (told == 0)
-        return process_of((int)id) == NULL ? -ESRCH : linux_kill((int)id, signal);
+        return (flags == PIDFD_SIGNAL_THREAD ? linux_tkill : linux_kill)((int)id, signal);
     if (!program_take(&info, told, sizeof info))
         return -EFAULT;
     if (info.number != signal)
         return -EINVAL;
-    return may_tell(&info, (int)id) ? signal_queue((int)id, &info) : -EPERM;
+    if (!may_tell(&info, (int)id))
+        return -EPERM;
+    return flags == PIDFD_SIGNAL_THREAD ? send_to_task(-1, (int)id, &info)
+                                        : signal_queue((int)id, &info);
 }

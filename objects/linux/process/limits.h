@@ -26,6 +26,7 @@
 #define SIGNALS_A_TURN 32          /* that a task takes at once: each is a search of its queue */
 #define COPY_PAGES_A_TURN 256      /* of another process's memory */
 #define GROUPS_MAX 32              /* of a task, besides its own: they are copied with each fork */
+#define GROUP_LIST_MAX 1024        /* with those kept apart; a Unix socket copies its peer's */
 #define ROBUST_LOCKS_MAX 2048      /* that an ended thread held: Linux looks at so many, too */
 #define SHARES_MAX 64              /* users whose use of the processor is remembered at a time */
 #define TURN_NS 10000000ull        /* for which a task computes while others want to */

@@ -8,6 +8,7 @@
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/namespaces/context.h"
 
 bool process_may_access(const struct process *process, unsigned by)
 {
@@ -168,6 +169,14 @@ int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t oth
     }
     if (what == KCMP_VM)
         return order_of(one->space, other->space);
+    const struct context *first = context_of_task(task_of(id));
+    const struct context *second = context_of_task(task_of(other_id));
+    if (what == KCMP_FILES)
+        return order_of(first == NULL ? (const void *)one : first->files,
+                        second == NULL ? (const void *)other : second->files);
+    if (what == KCMP_FS)
+        return order_of(first == NULL ? one : (const void *)first->fs_number,
+                        second == NULL ? other : (const void *)second->fs_number);
     if (what == KCMP_IO || what == KCMP_SYSVSEM) /* no process has such a thing of its own */
         return 0;
     return what < 0 || what >= KCMP_EPOLL_TFD ? -EINVAL : order_of(one, other);

@@ -1,4 +1,4 @@
-/* Processes as files: who waits for such a file waits for the end. */
+/* Processes and threads as files: who waits for such a file waits for the end. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/poll.h>
@@ -10,24 +10,31 @@
 
 #define ID_OF_NOBODY INT32_MAX
 
-/* `state` has the process's time of birth, as its id may be used again; 0: it is not known. */
-static int id_of(const struct file *file)
+/* The process with this id, or, with PIDFD_THREAD, with a thread that has it. */
+static struct process *find(int id, uint32_t flags)
 {
-    const struct process *process = process_of((int)file->position);
+    const struct task *task = (flags & PIDFD_THREAD) != 0 ? task_of(id) : NULL;
+    return task != NULL ? task->process : process_of(id);
+}
+
+/* `state` has the process's time of birth, as its id may be used again; 0: it is not known. */
+static struct process *process_at(const struct file *file)
+{
+    struct process *process = find((int)file->position, file->flags);
     bool is_other =
         process != NULL && file->state != NULL && process->born_ns != (uintptr_t)file->state;
-    return is_other ? ID_OF_NOBODY : (int)file->position;
+    return is_other ? NULL : process;
 }
 
 static unsigned pidfd_ready(struct file *file)
 {
-    const struct process *process = process_of(id_of(file));
+    const struct process *process = process_at(file);
     return process == NULL ? POLLIN | POLLHUP : process->ended ? POLLIN : 0;
 }
 
 static void pidfd_describe(const struct file *file, struct text *text)
 {
-    const int id = process_of(id_of(file)) == NULL ? -1 : id_of(file);
+    const int id = process_at(file) == NULL ? -1 : (int)file->position;
     text_add(text, "Pid:\t%d\nNSpid:\t%d\n", id, id);
 }
 
@@ -37,27 +44,30 @@ static const struct file_kind pidfd_kind = {
 
 int64_t pidfd_number(int process, uint32_t flags)
 {
-    struct file *file = file_new(&pidfd_kind, (flags & O_NONBLOCK) | O_RDWR, NULL);
+    struct file *file = file_new(&pidfd_kind, flags | O_RDWR, NULL);
     if (file == NULL)
         return -ENOMEM;
     file->position = (uint64_t)process;
-    file->state = (void *)(uintptr_t)process_of(process)->born_ns;
-    file_await(file, processes_events(), NULL);
+    const struct process *found = find(process, flags);
+    file->state = (void *)(uintptr_t)found->born_ns;
+    file_await(file, processes_events(), found->id == process ? NULL : found);
     return file_number(file, 0, true);
 }
 
 int64_t pidfd_process(int number)
 {
     const struct file *file = file_of(number);
-    return file == NULL || file->kind != &pidfd_kind ? -EBADF : id_of(file);
+    if (file == NULL || file->kind != &pidfd_kind)
+        return -EBADF;
+    return process_at(file) == NULL ? ID_OF_NOBODY : (int)file->position;
 }
 
 int64_t linux_pidfd_open(int id, uint32_t flags)
 {
-    if (id <= 0 || (flags & ~(uint32_t)O_NONBLOCK) != 0)
+    if (id <= 0 || (flags & ~(uint32_t)(O_NONBLOCK | PIDFD_THREAD)) != 0)
         return -EINVAL;
-    if (process_of(id) == NULL)
-        return task_of(id) != NULL ? -ENOENT : -ESRCH;
+    if (find(id, flags) == NULL)
+        return task_of(id) != NULL ? -EINVAL : -ESRCH;
     return pidfd_number(id, flags);
 }
 
@@ -66,7 +76,7 @@ int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags)
     int64_t id = pidfd_process(number);
     if (id < 0 || flags != 0)
         return id < 0 ? id : -EINVAL;
-    struct process *process = process_of((int)id);
+    struct process *process = process_at(file_of(number));
     if (process == NULL || process->ended)
         return -ESRCH;
     if (!process_may_access(process, REAL))

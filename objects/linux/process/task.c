@@ -259,6 +259,7 @@ struct task *task_new(struct process *process, const struct registers *begins)
     *task = (struct task){.thread = thread, .process = process, .begins = *begins};
     task->id = process->tasks == 0 ? process->id : process_new_id();
     task->identity = process->tasks == 0 ? process->identity : task_current()->identity;
+    task->memory_policy = task_current() == NULL ? 0 : task_current()->memory_policy;
     memcpy(task->name, process->name, sizeof task->name);
     struct task **last = &process->first;
     while (*last != NULL)
@@ -350,5 +351,6 @@ int64_t task_stay_alone(void)
     futexes_leave(self);
     self->id = process->id;
     tracees_note_new_id(self);
+    task_event(process); /* for a pidfd of its former id */
     return 0;
 }

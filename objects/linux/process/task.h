@@ -152,7 +152,10 @@ struct call_record {
     uint64_t terminal_due_ns;           /* when VTIME ends its read; 0: it does not, */
     uint32_t terminal_bytes;            /* ... and how many were ready when that was set */
     bool reads_terminal;                /* job control has allowed it */
-    uint64_t reserved[3];
+    bool has_more_room;                 /* readv: another buffer follows this one */
+    bool has_read_packet;               /* of a pipe, to its end */
+    const struct futex_key *pi_futex;   /* FUTEX_WAIT_REQUEUE_PI: its lock, until it is requeued */
+    uint64_t reserved[2];
 };
 
 /* The session (objects/session) for which a task works; the layer above sets it. Zeros: none. */
@@ -194,9 +197,10 @@ struct task {
     struct abi_fault fault; /* the last one that is a signal's */
     char name[16];
     struct seat seat;
-    uint64_t ticks;       /* how often it was preempted */
-    uint64_t fpu_control; /* that it begins with: see fpu_control_of */
-    uint64_t reserved[1];
+    uint64_t ticks;        /* how often it was preempted */
+    uint64_t fpu_control;  /* that it begins with: see fpu_control_of */
+    uint8_t memory_policy; /* memory/mempolicy.c */
+    uint8_t reserved[7];
     uint32_t left_call;      /* see task_call */
     uint8_t seccomp_mode;    /* SECCOMP_MODE_... */
     bool is_traced;          /* tracing/tracee.h, */

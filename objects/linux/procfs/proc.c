@@ -402,8 +402,10 @@ void proc_add_path(struct node *folder, const char *path, enum proc_table table,
                    int item)
 {
     struct node *node = proc_make_path(folder, path, tables[table][which].mode);
-    if (node == NULL || node->made != 0 || node->bytes != 0)
+    if (node == NULL || node->made != 0 || (node->bytes != 0 && table != PROC_SYSCTL))
         return;
+    if (node->bytes != 0) /* earlier releases stored some settings as plain files */
+        (void)node_resize(node, 0);
     node->made = (uint16_t)((unsigned)table << 8 | which);
     node->item = item;
 }

@@ -105,7 +105,7 @@ void proc_list_files(struct node *folder);
 void proc_list_file_states(struct node *folder);
 
 /* proc_memory.c: a process's memory as a file, and what stands where. */
-extern const struct file_kind file_memory;
+extern const struct file_kind file_memory, file_pagemap;
 int64_t proc_fill_maps(struct text *text, const struct node *node, uint64_t *next);
 int64_t proc_fill_sizes(struct text *text, const struct node *node, uint64_t *next);
 int64_t proc_fill_rollup(struct text *text, const struct node *node, uint64_t *next);

@@ -9,7 +9,9 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/oom.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/tables.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
@@ -57,6 +59,51 @@ const struct file_kind file_memory = {.seeks = true,
                                       .open = memory_open,
                                       .read = memory_read,
                                       .write = memory_write};
+
+#define PM_PRESENT (1ull << 63)
+#define PM_FILE (1ull << 61)
+#define PM_MMAP_EXCLUSIVE (1ull << 56)
+
+/* Without the frame's number, as Linux gives it to ordinary users. */
+static uint64_t pagemap_entry(const struct space *space, uint64_t at)
+{
+    const uint64_t *entry =
+        space_is_for_programs(at, PAGE_BYTES) ? tables_entry(space_tables(space), at) : NULL;
+    const struct region *region =
+        entry != NULL && (*entry & ENTRY_HELD) != 0 ? space_region(space, at) : NULL;
+    if (region == NULL)
+        return 0;
+    const uint64_t frame = tables_frame(*entry),
+                   page = (region->offset + (at - region->first)) / PAGE_BYTES;
+    const bool is_file = region->node != NULL && pages_find(&region->node->pages, page) == frame;
+    return PM_PRESENT | (is_file ? PM_FILE : 0) |
+           (frame_user_count(frame) - is_file == 1 ? PM_MMAP_EXCLUSIVE : 0);
+}
+
+static int64_t pagemap_read(struct file *file, void *buffer, size_t bytes)
+{
+    const struct process *process = proc_process(file->node);
+    uint64_t entry, done = 0;
+    if (process == NULL || process->space == NULL || process->programs != (uintptr_t)file->state)
+        return 0;
+    if (file->position % sizeof entry != 0 || bytes % sizeof entry != 0)
+        return -EINVAL;
+    for (uint64_t page = file->position / sizeof entry;
+         done < bytes && done < READ_PIECE_BYTES && page < PROGRAM_END / PAGE_BYTES; page++) {
+        entry = pagemap_entry(process->space, page * PAGE_BYTES);
+        memcpy((char *)buffer + done, &entry, sizeof entry);
+        done += sizeof entry;
+    }
+    file->position += done;
+    return (int64_t)done;
+}
+
+KEPT(199)
+const struct file_kind file_pagemap = {.seeks = true,
+                                       .has_no_end = true,
+                                       .mode = S_IFREG | 0400,
+                                       .open = memory_open,
+                                       .read = pagemap_read};
 
 static const char *place_name(const struct region *region, char path[PATH_BYTES_MAX],
                               const struct process *process)

@@ -11,6 +11,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/calls.h"
+#include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/procfs/footprint.h"
@@ -137,8 +138,9 @@ static void add_identity(struct text *text, const struct identity *identity)
     const uint32_t *users = identity->users, *groups = identity->groups;
     text_add(text, "Uid:\t%u\t%u\t%u\t%u\nGid:\t%u\t%u\t%u\t%u\nFDSize:\t%d\nGroups:\t", users[0],
              users[1], users[2], users[3], groups[0], groups[1], groups[2], groups[3], FILES_MAX);
-    for (uint32_t i = 0; i < identity->more_count; i++)
-        text_add(text, "%u ", identity->more[i]);
+    const struct group_ids more = identity_groups(identity);
+    for (uint32_t i = 0; i < more.count; i++)
+        text_add(text, "%u ", more.ids[i]);
     text_add(text,
              "\nCapInh:\t%016lx\nCapPrm:\t%016lx\nCapEff:\t%016lx\nCapBnd:\t%016lx\n"
              "CapAmb:\t%016lx\nNoNewPrivs:\t%d\n",
@@ -196,12 +198,14 @@ static int64_t fill_status(struct text *text, const struct node *node)
                        : state == 't' ? "tracing stop"
                        : state == 'R' ? "running"
                                       : "sleeping";
+    const struct context *context = task == NULL ? NULL : context_of_task(task);
     add_name(text, name_of(process, task));
     text_add(text,
              "\nUmask:\t%04o\nState:\t%c (%s)\nTgid:\t%d\nNgid:\t0\nPid:\t%d\nPPid:\t%d\n"
              "TracerPid:\t%d\n",
-             process->mask, state, word, process->id, node->item != 0 ? node->item : process->id,
-             process->parent, task == NULL ? process->tracer : tracee_tracer_id(task));
+             context != NULL ? *context->mask : process->mask, state, word, process->id,
+             node->item != 0 ? node->item : process->id, process->parent,
+             task == NULL ? process->tracer : tracee_tracer_id(task));
     add_identity(text, task == NULL ? &process->identity : &task->identity);
     text_add(text, "NStgid:\t%d\nNSpid:\t%d\nNSpgid:\t%d\nNSsid:\t%d\n", process->id,
              node->item != 0 ? node->item : process->id, process->group, process->session);
@@ -212,7 +216,7 @@ static int64_t fill_status(struct text *text, const struct node *node)
     text_add(text, "Seccomp:\t%d\nSeccomp_filters:\t%u\n", task == NULL ? 0 : task->seccomp_mode,
              task == NULL ? 0 : seccomp_filter_count(task));
     text_add(text,
-             "Cpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t1\n"
+             "Cpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t00000000,00000001\n"
              "Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t%lu\n"
              "nonvoluntary_ctxt_switches:\t%lu\n",
              task == NULL ? 0 : usage_of_task(task).waits, task == NULL ? 0 : task->ticks);
@@ -477,7 +481,8 @@ const struct proc_file proc_process_files[] = {
     {"smaps_rollup", S_IFREG | 0444, .fill_part = proc_fill_rollup, .secret = true},
     {"syscall", S_IFREG | 0400, .fill = fill_syscall, .secret = true},
     {"timerslack_ns", S_IFREG | 0666, .fill = fill_slack, .store = store_slack},
-    {"wchan", S_IFREG | 0444, .fill = fill_wchan}};
+    {"wchan", S_IFREG | 0444, .fill = fill_wchan},
+    {"pagemap", S_IFREG | 0400, .kind = &file_pagemap}};
 
 enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process_files };
 

@@ -1,12 +1,15 @@
-/* Files of /proc/sys that state how a world works, and small tables of /proc. */
+/* Files of /proc/sys that state how a world works, and small tables of /proc and /sys. */
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
 #include <string.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/procfs/proc.h"
 
@@ -22,7 +25,7 @@ static const struct {
                     "/dev/ptmx            /dev/ptmx       5       2 system\n"
                     "pty_slave            /dev/pts      136 0-1048575 pty:slave\n"},
     {"sys/fs/epoll/max_user_watches", "65536\n"},
-    {"sys/fs/leases-enable", "0\n"},
+    {"sys/fs/leases-enable", "1\n"},
     {"sys/fs/overflowgid", "65534\n"},
     {"sys/fs/overflowuid", "65534\n"},
     {"sys/fs/protected_fifos", "0\n"},
@@ -62,7 +65,64 @@ static const struct {
     {"sys/vm/overcommit_ratio", "100\n"},
     {"sys/vm/panic_on_oom", "0\n"},
     {"sys/vm/swappiness", "0\n"},
+    {"sys/fs/aio-max-nr", "65536\n"},
+    {"sys/fs/file-max", "1048576\n"},
+    {"sys/fs/inotify/max_queued_events", "16384\n"},
+    {"sys/fs/inotify/max_user_instances", "128\n"},
+    {"sys/fs/inotify/max_user_watches", "524288\n"},
+    {"sys/fs/mqueue/msg_default", "10\n"},
+    {"sys/fs/mqueue/msg_max", "10\n"},
+    {"sys/fs/mqueue/msgsize_default", "8192\n"},
+    {"sys/fs/mqueue/msgsize_max", "8192\n"},
+    {"sys/fs/mqueue/queues_max", "256\n"},
+    {"sys/fs/nr_open", "1048576\n"},
+    {"sys/fs/pipe-max-size", "1048576\n"},
+    {"sys/kernel/cap_last_cap", "40\n"},
+    {"sys/kernel/keys/maxkeys", "200\n"},
+    {"sys/kernel/msgmax", "8192\n"},
+    {"sys/kernel/msgmnb", "16384\n"},
+    {"sys/kernel/msgmni", "32000\n"},
+    {"sys/kernel/ngroups_max", "1024\n"},
+    {"sys/kernel/osrelease", "6.1.0\n"},
+    {"sys/kernel/ostype", "Linux\n"},
+    {"sys/kernel/overflowgid", "65534\n"},
+    {"sys/kernel/overflowuid", "65534\n"},
+    {"sys/kernel/pid_max", "4194304\n"},
+    {"sys/kernel/randomize_va_space", "0\n"},
+    {"sys/kernel/sem", "32000\t1024000000\t500\t32000\n"},
+    {"sys/kernel/shmall", "18446744073692774399\n"},
+    {"sys/kernel/shmmax", "18446744073692774399\n"},
+    {"sys/kernel/shmmni", "4096\n"},
+    {"sys/kernel/threads-max", "1024\n"},
+    {"sys/net/core/rmem_default", "212992\n"},
+    {"sys/net/core/rmem_max", "4194304\n"},
+    {"sys/net/core/somaxconn", "4096\n"},
+    {"sys/net/core/wmem_default", "212992\n"},
+    {"sys/net/core/wmem_max", "4194304\n"},
+    {"sys/net/ipv4/ip_local_port_range", "49152\t65535\n"},
+    {"sys/net/ipv4/tcp_rmem", "4096\t131072\t6291456\n"},
+    {"sys/net/ipv4/tcp_sack", "0\n"},
+    {"sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304\n"},
+    {"sys/vm/max_map_count", "65530\n"},
+    {"sys/vm/mmap_min_addr", "65536\n"},
+    {"sys/vm/overcommit_memory", "1\n"},
+    {"sys/fs/lease-break-time", "45\n"},
 };
+
+/* Of /sys/devices/system/node, for libnuma. Rows are added at the end here, too. */
+static const char *const numa_files[][2] = {{"online", "0\n"},          {"possible", "0\n"},
+                                            {"node0/cpulist", "0\n"},   {"node0/cpumap", "1\n"},
+                                            {"node0/distance", "10\n"}, {"node0/meminfo", NULL}};
+
+static int64_t fill_numa(struct text *text, const struct node *node)
+{
+    if (numa_files[node->item][1] != NULL)
+        text_add(text, "%s", numa_files[node->item][1]);
+    else
+        text_add(text, "Node 0 MemTotal:       %8lu kB\nNode 0 MemFree:        %8llu kB\n",
+                 abi_info()->heap_bytes / 1024, frames_free() * PAGE_BYTES / 1024);
+    return 0;
+}
 
 static int64_t fill_constant(struct text *text, const struct node *node)
 {
@@ -75,8 +135,9 @@ static int64_t store_constant(const struct node *node, const char *text, size_t 
 {
     const char *value = constants[node->item].text;
     const size_t length = strlen(value);
-    const bool is_same =
-        (bytes == length || bytes + 1 == length) && memcmp(text, value, bytes) == 0;
+    bool is_same = bytes == length || bytes + 1 == length;
+    for (size_t i = 0; is_same && i < bytes; i++)
+        is_same = text[i] == value[i] || (text[i] == ' ' && value[i] == '\t');
     return is_same ? (int64_t)bytes : -EPERM;
 }
 
@@ -94,7 +155,7 @@ static int64_t fill_cgroups(struct text *text, const struct node *node)
     return 0;
 }
 
-enum { TABLE, SETTING, FILE_COUNT, LOCKS, CORE_PATTERN, CORE_USES_PID, CGROUPS };
+enum { TABLE, SETTING, FILE_COUNT, LOCKS, CORE_PATTERN, CORE_USES_PID, CGROUPS, NUMA };
 
 const struct proc_file proc_sysctl_files[] = {
     [TABLE] = {.mode = S_IFREG | 0444, .fill = fill_constant},
@@ -107,6 +168,7 @@ const struct proc_file proc_sysctl_files[] = {
                        .fill = proc_fill_core_uses_pid,
                        .store = proc_store_core_uses_pid},
     [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count},
+    [NUMA] = {.mode = S_IFREG | 0444, .fill = fill_numa},
     [CGROUPS] = {.mode = S_IFREG | 0444, .fill = fill_cgroups}};
 
 void proc_add_sysctl(struct node *root)
@@ -121,4 +183,8 @@ void proc_add_sysctl(struct node *root)
     proc_add_path(root, "sys/kernel/core_pattern", PROC_SYSCTL, CORE_PATTERN, 0);
     proc_add_path(root, "sys/kernel/core_uses_pid", PROC_SYSCTL, CORE_USES_PID, 0);
     proc_add_path(root, "cgroups", PROC_SYSCTL, CGROUPS, 0);
+    struct node *numa =
+        proc_make_path(volume_of_type(VOLUME_SYSTEM)->root, "devices/system/node", S_IFDIR | 0555);
+    for (unsigned i = 0; i < sizeof numa_files / sizeof *numa_files; i++)
+        proc_add_path(numa, numa_files[i][0], PROC_SYSCTL, NUMA, (int)i);
 }

@@ -1,4 +1,4 @@
-/* What /proc tells of the world itself, and settings. */
+/* What /proc tells of the world itself. */
 #include <linux/stat.h>
 #include <string.h>
 
@@ -66,11 +66,10 @@ static int64_t fill_memory(struct text *text, const struct node *node)
                    (uint64_t[]){total, free, free, 0, files, 0});
     proc_add_sizes(text, "Active Inactive Active(anon)", (uint64_t[]){active, 0, active});
     proc_add_sizes(text,
-                   "Inactive(anon) Active(file) Inactive(file) Unevictable Mlocked SwapTotal "
-                   "SwapFree Dirty Writeback",
+                   "Inactive(anon) Active(file) Inactive(file) SwapTotal SwapFree Dirty Writeback",
                    NULL);
-    proc_add_sizes(text, "AnonPages Mapped Shmem Slab SReclaimable SUnreclaim PageTables",
-                   (uint64_t[]){anonymous, 0, files, own, 0, own, tables});
+    proc_add_sizes(text, "AnonPages Shmem Slab SReclaimable SUnreclaim PageTables",
+                   (uint64_t[]){anonymous, files, own, 0, own, tables});
     proc_add_sizes(text, "CommitLimit Committed_AS",
                    (uint64_t[]){total, committed_bytes() + files});
     proc_add_sizes(text, "VmallocTotal VmallocUsed VmallocChunk", NULL);
@@ -165,16 +164,17 @@ static void add_flags(struct text *text)
     text_add(text, " syscall nx lm\n");
 }
 
+/* The frequency is that of rdtsc, which counts nanoseconds in a world. */
 static int64_t fill_processor(struct text *text, const struct node *node)
 {
     (void)node;
     text_add(text, "processor\t: 0\nvendor_id\t: Eidolon\ncpu family\t: 6\nmodel\t\t: 1\n"
-                   "model name\t: world\nstepping\t: 1\ncpu MHz\t\t: 2000.000\n"
+                   "model name\t: world\nstepping\t: 1\ncpu MHz\t\t: 1000.000\n"
                    "cache size\t: 1024 KB\nphysical id\t: 0\nsiblings\t: 1\ncore id\t\t: 0\n"
                    "cpu cores\t: 1\napicid\t\t: 0\ninitial apicid\t: 0\nfpu\t\t: yes\n"
                    "fpu_exception\t: yes\ncpuid level\t: 13\nwp\t\t: yes\n");
     add_flags(text);
-    text_add(text, "bogomips\t: 4000.00\nclflush size\t: 64\ncache_alignment\t: 64\n"
+    text_add(text, "bogomips\t: 2000.00\nclflush size\t: 64\ncache_alignment\t: 64\n"
                    "address sizes\t: 46 bits physical, 48 bits virtual\npower management:\n\n");
     return 0;
 }
@@ -285,55 +285,6 @@ static int64_t fill_fixed(struct text *text, const struct node *node)
     return 0;
 }
 
-/* Programs may write there; the world does not go by it. */
-static void add_settings(void)
-{
-    static const char *const texts[][2] = {
-        {"/proc/sys/fs/aio-max-nr", "65536\n"},
-        {"/proc/sys/fs/file-max", "1048576\n"},
-        {"/proc/sys/fs/inotify/max_queued_events", "16384\n"},
-        {"/proc/sys/fs/inotify/max_user_instances", "128\n"},
-        {"/proc/sys/fs/inotify/max_user_watches", "524288\n"},
-        {"/proc/sys/fs/mqueue/msg_default", "10\n"},
-        {"/proc/sys/fs/mqueue/msg_max", "10\n"},
-        {"/proc/sys/fs/mqueue/msgsize_default", "8192\n"},
-        {"/proc/sys/fs/mqueue/msgsize_max", "8192\n"},
-        {"/proc/sys/fs/mqueue/queues_max", "256\n"},
-        {"/proc/sys/fs/nr_open", "1048576\n"},
-        {"/proc/sys/fs/pipe-max-size", "1048576\n"},
-        {"/proc/sys/kernel/cap_last_cap", "40\n"},
-        {"/proc/sys/kernel/keys/maxkeys", "200\n"},
-        {"/proc/sys/kernel/msgmax", "8192\n"},
-        {"/proc/sys/kernel/msgmnb", "16384\n"},
-        {"/proc/sys/kernel/msgmni", "32000\n"},
-        {"/proc/sys/kernel/ngroups_max", "32\n"},
-        {"/proc/sys/kernel/osrelease", "6.1.0\n"},
-        {"/proc/sys/kernel/ostype", "Linux\n"},
-        {"/proc/sys/kernel/overflowgid", "65534\n"},
-        {"/proc/sys/kernel/overflowuid", "65534\n"},
-        {"/proc/sys/kernel/pid_max", "4194304\n"},
-        {"/proc/sys/kernel/randomize_va_space", "2\n"},
-        {"/proc/sys/kernel/sem", "32000\t1024000000\t500\t32000\n"},
-        {"/proc/sys/kernel/shmall", "18446744073692774399\n"},
-        {"/proc/sys/kernel/shmmax", "18446744073692774399\n"},
-        {"/proc/sys/kernel/shmmni", "4096\n"},
-        {"/proc/sys/kernel/threads-max", "1024\n"},
-        {"/proc/sys/net/core/rmem_default", "212992\n"},
-        {"/proc/sys/net/core/rmem_max", "4194304\n"},
-        {"/proc/sys/net/core/somaxconn", "4096\n"},
-        {"/proc/sys/net/core/wmem_default", "212992\n"},
-        {"/proc/sys/net/core/wmem_max", "4194304\n"},
-        {"/proc/sys/net/ipv4/ip_local_port_range", "49152\t65535\n"},
-        {"/proc/sys/net/ipv4/tcp_rmem", "4096\t131072\t6291456\n"},
-        {"/proc/sys/net/ipv4/tcp_sack", "0\n"},
-        {"/proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304\n"},
-        {"/proc/sys/vm/max_map_count", "65530\n"},
-        {"/proc/sys/vm/mmap_min_addr", "65536\n"},
-        {"/proc/sys/vm/overcommit_memory", "1\n"}};
-    for (unsigned i = 0; i < sizeof texts / sizeof *texts; i++)
-        (void)tree_make(texts[i][0], S_IFREG | 0644, texts[i][1], strlen(texts[i][1]));
-}
-
 static void add_to(const char *path, unsigned first, unsigned end)
 {
     struct node *folder = tree_make(path, S_IFDIR | 0555, NULL, 0);
@@ -344,7 +295,6 @@ static void add_to(const char *path, unsigned first, unsigned end)
 void proc_add_system(struct node *folder)
 {
     proc_add_files(folder, PROC_SYSTEM, COMMAND, HOST, 0, 0);
-    add_settings();
     add_to("/proc/sysvipc", KEYED, END);
     add_to("/proc/sys/kernel", HOST, RANDOM);
     add_to("/proc/sys/kernel/random", RANDOM, KEYED);

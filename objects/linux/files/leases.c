@@ -1,0 +1,122 @@
+#include "objects/linux/files/leases.h"
+
+#include <asm-generic/errno.h>
+#include <linux/fcntl.h>
+
+#include "objects/core/abi_calls.h"
+#include "objects/core/state.h"
+#include "objects/linux/entry/common.h"
+#include "objects/linux/events/fasync.h"
+#include "objects/linux/files/file.h"
+#include "objects/linux/files/tree.h"
+#include "objects/linux/files/uses.h"
+#include "objects/linux/misc/shortage.h"
+
+struct lease {
+    struct file *file;
+    int type;
+    int target;           /* differs from `type` while the lease is being broken, */
+    uint64_t deadline_ns; /* ... and replaces it at this time */
+    uint64_t reserved[1];
+};
+
+STATE_VARIABLE(struct lease[LEASES_MAX], leases);
+STATE_VARIABLE(uint32_t, lease_count);
+
+/* F_UNLCK once it has timed out. The record stays until its holder unlocks or closes the file. */
+static int type_of(struct lease *lease)
+{
+    if (lease->type != lease->target && abi_clock() >= lease->deadline_ns)
+        lease->type = lease->target;
+    return lease->type;
+}
+
+static struct lease *lease_of(const struct file *file)
+{
+    for (uint32_t i = 0; i < STATE(lease_count); i++) {
+        if (STATE(leases)[i].file == file)
+            return &STATE(leases)[i];
+    }
+    return NULL;
+}
+
+/* Whether a lease of this type would conflict with an open file, or keep an opener waiting. */
+static bool is_busy(const struct file *file, int type)
+{
+    const struct node *node = file->node;
+    for (struct lease *at = STATE(leases); at < STATE(leases) + STATE(lease_count); at++) {
+        if (at->file->node == node && type_of(at) != at->target && at->target != type)
+            return true;
+    }
+    if (type == F_RDLCK)
+        return node->writers > 0 || file_allows(file, true) || uses_map_to_write(node);
+    return node->opened > (node->locks != NULL ? 2u : 1u); /* locks.c holds it, too */
+}
+
+int64_t lease_set(struct file *file, int number, int type)
+{
+    const struct identity *identity = identity_current();
+    struct lease *lease = lease_of(file);
+    if (file->kind != &file_regular)
+        return -EINVAL;
+    if (file->node->user != identity->users[FOR_FILES] && !identity_can(identity, CAP_LEASE))
+        return -EACCES;
+    if (type == F_UNLCK) {
+        lease_drop(file);
+        return lease != NULL ? 0 : -EAGAIN;
+    }
+    if (type != F_RDLCK && type != F_WRLCK)
+        return -EINVAL;
+    if (is_busy(file, type))
+        return -EAGAIN;
+    const uint64_t most = shortage_is_exempt() ? LEASES_MAX : shortage_share(LEASES_MAX);
+    if ((lease == NULL && STATE(lease_count) >= most) || !listener_begin_lease(file, number))
+        return -ENOLCK;
+    if (lease == NULL)
+        lease = &STATE(leases)[STATE(lease_count)++];
+    *lease = (struct lease){.file = file, .type = type, .target = type};
+    task_event(&file->node->writers);
+    return 0;
+}
+
+int64_t lease_get(const struct file *file)
+{
+    const struct lease *lease = lease_of(file);
+    return lease == NULL ? F_UNLCK : lease->target;
+}
+
+void lease_drop(const struct file *file)
+{
+    struct lease *lease = lease_of(file);
+    if (lease == NULL)
+        return;
+    listener_end_lease(lease->file);
+    *lease = STATE(leases)[--STATE(lease_count)];
+    task_event(&file->node->writers);
+}
+
+int64_t leases_break(struct node *node, bool writes, bool waits)
+{
+    const int target = writes ? F_UNLCK : F_RDLCK;
+    uint64_t deadline_ns = ABI_NEVER;
+    for (struct lease *at = STATE(leases); at < STATE(leases) + STATE(lease_count); at++) {
+        if (at->file->node != node || type_of(at) == F_UNLCK || at->type == target)
+            continue;
+        if (at->target != target && at->target != F_UNLCK) {
+            at->target = target;
+            at->deadline_ns = abi_clock() + LEASE_BREAK_NS;
+            listener_break_lease(at->file);
+        }
+        deadline_ns = at->deadline_ns < deadline_ns ? at->deadline_ns : deadline_ns;
+    }
+    if (deadline_ns == ABI_NEVER || !waits)
+        return deadline_ns == ABI_NEVER ? 0 : -EAGAIN;
+    /* The caller counts as an opener, or the holder could take a new lease before it runs again. */
+    node->opened++;
+    node->writers += writes;
+    const int64_t error = task_wait(&node->writers, deadline_ns);
+    node->writers -= writes;
+    node->opened--;
+    node_release(node);
+    return error != 0 ? -ERESTARTSYS : LEASE_RETRY;
+}
