@@ -12,6 +12,7 @@
 #include "objects/network/groups.h"
 #include "objects/network/heads.h"
 #include "objects/network/mailbox_inside.h"
+#include "objects/network/mib.h"
 
 static u8_t on_packet(void *argument, struct raw_pcb *pcb, struct pbuf *packet,
                       const ip_addr_t *source);
@@ -60,6 +61,10 @@ static void give_copy(struct mailbox *mailbox, const struct pbuf *packet, u16_t 
     struct pbuf *copy = mailbox_has_room(mailbox, bytes / PBUF_POOL_BUFSIZE + 1u)
                             ? pbuf_alloc(PBUF_RAW, bytes, PBUF_POOL)
                             : NULL;
+    if (mailbox->type == MAILBOX_UDP) {
+        mib_counters()->mib2.udpindatagrams++;
+        mib_counters()->datagrams_without_room += copy == NULL;
+    }
     if (copy == NULL)
         return;
     for (const struct pbuf *piece = copy; piece != NULL; piece = piece->next)

@@ -22,6 +22,9 @@ struct membership {
 
 STATE_VARIABLE(struct membership *, memberships);
 
+static const struct endpoint all_hosts = {.address = {224, 0, 0, 1}};
+static const struct endpoint all_nodes = {{{0xff, 2, [15] = 1}}, 0, ENDPOINT_IP6};
+
 static size_t address_bytes(const struct endpoint *endpoint)
 {
     return endpoint->version == ENDPOINT_IP4 ? sizeof endpoint->address : sizeof endpoint->address6;
@@ -146,8 +149,6 @@ static bool passes(const struct membership *one, const struct endpoint *source)
 
 bool groups_want(const struct endpoint *group, const struct endpoint *source, unsigned link)
 {
-    static const struct endpoint all_hosts = {.address = {224, 0, 0, 1}};
-    static const struct endpoint all_nodes = {{{0xff, 2, [15] = 1}}, 0, ENDPOINT_IP6};
     for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
         if (one->link == link && is_same(&one->group, group) && passes(one, source))
             return true;
@@ -171,6 +172,29 @@ bool groups_has_any(const struct mailbox *mailbox)
     while (one != NULL && one->mailbox != mailbox)
         one = one->next;
     return one != NULL;
+}
+
+static bool is_below(const struct endpoint *one, const struct endpoint *other)
+{
+    return one->version == other->version &&
+           memcmp(one->address6, other->address6, address_bytes(one)) < 0;
+}
+
+unsigned groups_next(unsigned link, struct endpoint *group)
+{
+    const struct endpoint *next = group->version == ENDPOINT_IP4 ? &all_hosts : &all_nodes;
+    unsigned members = is_below(group, next);
+    for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
+        if (one->link != link || !is_below(group, &one->group))
+            continue;
+        if (members == 0 || is_below(&one->group, next)) {
+            next = &one->group;
+            members = 0;
+        }
+        members += is_same(&one->group, next);
+    }
+    *group = *next;
+    return members;
 }
 
 void groups_list(struct frame_filter *filter)

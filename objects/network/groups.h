@@ -44,6 +44,10 @@ bool groups_admit(const struct mailbox *mailbox, bool otherwise, const struct en
 
 bool groups_has_any(const struct mailbox *mailbox);
 
+/* Replaces *group by the next higher group of its version on `link`, and returns how many members
+ * that has; 0: there is none. Begin with an address of zeros. */
+unsigned groups_next(unsigned link, struct endpoint *group);
+
 /* Adds the groups of the wire to a filter that is all zeros. */
 void groups_list(struct frame_filter *filter);
 

@@ -27,7 +27,8 @@ struct mib2 {
 struct mib {
     struct mib2 mib2;
     uint64_t segments_sent, segments_retransmitted; /* as the RFC means those two */
-    uint64_t reserved[8];
+    uint64_t datagrams_without_room;
+    uint64_t reserved[7];
 };
 
 struct mib *mib_counters(void);

@@ -76,9 +76,8 @@ const struct call calls[CALLS] = {
                     "`NETLINK_KOBJECT_UEVENT`. No other raw sockets, and no packet sockets."),
     FULL(connect),
     FULL(accept),
-    PARTIAL(sendto, "No `MSG_FASTOPEN`. `MSG_OOB` sends ordinary data on TCP. "
-                    "`MSG_ZEROCOPY` is ignored."),
-    PARTIAL(recvfrom, "No `MSG_OOB`. `MSG_ERRQUEUE` only for UDP and ICMP."),
+    PARTIAL(sendto, "No `MSG_FASTOPEN`. `MSG_ZEROCOPY` is ignored."),
+    PARTIAL(recvfrom, "`MSG_ERRQUEUE` only for UDP and ICMP."),
     PARTIAL(sendmsg, "As `sendto`."),
     PARTIAL(recvmsg, "As `recvfrom`."),
     FULL(shutdown),
@@ -87,8 +86,7 @@ const struct call calls[CALLS] = {
     FULL(getsockname),
     FULL(getpeername),
     FULL(socketpair),
-    PARTIAL(setsockopt, "No IP options, `IP_HDRINCL` or `MCAST_MSFILTER`. Some options are only "
-                        "stored, such as `SO_MARK` and `TCP_CONGESTION`: see "
+    PARTIAL(setsockopt, "No IP options, `IP_HDRINCL` or `MCAST_MSFILTER`. Some options differ: see "
                         "[Sockets](sockets.md#options)."),
     PARTIAL(getsockopt, "`TCP_INFO` has no totals of segments or retransmissions, and no rates. "
                         "No `SO_PEERSEC`."),

@@ -146,6 +146,29 @@ int64_t listener_ioctl(struct file *file, uint32_t request, uint64_t argument)
     }
 }
 
+static void signal_owner(const struct listener *listener, const struct signal_info *info)
+{
+    if (listener->kind == F_OWNER_TID) {
+        struct task *task = task_of(listener->id);
+        if (task != NULL && may_signal(listener->user, &task->identity))
+            signal_send_info(task->process, task, info);
+        return;
+    }
+    for (struct process *process = processes_next(NULL); process != NULL;
+         process = processes_next(process)) {
+        if ((listener->kind == F_OWNER_PGRP ? process->group : process->id) == listener->id &&
+            may_signal(listener->user, &process->identity))
+            signal_send_info(process, NULL, info);
+    }
+}
+
+void listener_tell_urgent(const struct file *file)
+{
+    const struct signal_info info = {.number = SIGURG, .code = SI_KERNEL};
+    if (file->listener != NULL && file->listener->id != 0)
+        signal_owner(file->listener, &info);
+}
+
 static void tell(const struct listener *listener, unsigned ready)
 {
     int number = listener->signal == 0 ? SIGIO : listener->signal;
@@ -157,18 +180,7 @@ static void tell(const struct listener *listener, unsigned ready)
             ready & (reads ? POLLIN | POLLRDNORM | POLLMSG : POLLOUT | POLLWRNORM | POLLWRBAND);
         info.words[1] = (uint32_t)listener->number;
     }
-    if (listener->kind == F_OWNER_TID) {
-        struct task *task = task_of(listener->id);
-        if (task != NULL && may_signal(listener->user, &task->identity))
-            signal_send_info(task->process, task, &info);
-        return;
-    }
-    for (struct process *process = processes_next(NULL); process != NULL;
-         process = processes_next(process)) {
-        if ((listener->kind == F_OWNER_PGRP ? process->group : process->id) == listener->id &&
-            may_signal(listener->user, &process->identity))
-            signal_send_info(process, NULL, &info);
-    }
+    signal_owner(listener, &info);
 }
 
 bool listener_begin_lease(struct file *file, int number)

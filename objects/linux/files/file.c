@@ -170,7 +170,10 @@ int64_t linux_close(int number)
         return -EBADF;
     if (process_current()->is_builtin)
         syscall_hooks.close(file_or_path_of(number));
+    struct socket *lingering = socket_hold_if_lingering(file_or_path_of(number));
     close_number(process_current(), number);
+    if (lingering != NULL)
+        socket_linger(lingering);
     return 0;
 }
 

@@ -11,6 +11,7 @@
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"
+#include "objects/network/groups.h"
 
 static unsigned long inode_of(const struct socket *socket)
 {
@@ -73,15 +74,14 @@ static void add_ip(struct text *text, const struct socket *socket, unsigned line
     text_add(text, "%4u: ", line);
     add_end(text, socket->family, &local);
     add_end(text, socket->family, connected ? &remote : NULL);
-    text_add(text,
-             "%02X %08X:%08X 00:00000000 00000000 %5u        0 %lu 1 0000000000000000 100 0 0 10 "
-             "0\n",
+    text_add(text, "%02X %08X:%08X 00:00000000 00000000 %5u        0 %lu %s\n",
              socket->kind == KIND_TCP ? kind_of(socket)->phase(socket)
              : connected              ? TCP_ESTABLISHED
                                       : TCP_CLOSE,
              (unsigned)(socket->listens ? 0 : ip_under_way(socket)),
              (unsigned)(socket->listens ? ip_under_way(socket) : kind_of(socket)->unread(socket)),
-             socket->user, inode_of(socket));
+             socket->user, inode_of(socket),
+             socket->kind == KIND_TCP ? "1 0000000000000000 100 0 0 10 0" : "2 0000000000000000 0");
 }
 
 /* Those without a port are not there yet, nor are those of TCP that neither listen nor connect. */
@@ -102,7 +102,7 @@ static void add_ip_head(struct text *text, int family, int type)
                                : "                         remote_address                       ");
     if (family == AF_INET && type == SOCK_STREAM)
         text_fill(text, 0, TCP_HEAD_BYTES);
-    text_add(text, "\n");
+    text_add(text, "%s\n", type == SOCK_STREAM ? "" : " ref pointer drops");
 }
 
 static int64_t fill_ip(struct text *text, int family, int type, uint64_t *next)
@@ -253,6 +253,45 @@ static int64_t fill_routes6(struct text *text, const struct node *node)
     return 0;
 }
 
+/* The node sends the reports, so no timer runs here. */
+static int64_t fill_groups(struct text *text, const struct node *node)
+{
+    (void)node;
+    text_add(text, "Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter\n");
+    for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
+        const struct interface interface = interface_of(link);
+        struct endpoint counted = {.version = ENDPOINT_IP4}, group = counted;
+        unsigned count = 0, members;
+        while (groups_next(link, &counted) > 0)
+            count++;
+        const size_t line = text->bytes;
+        text_add(text, "%u\t%s", link, interface.name);
+        text_fill(text, line, strlen("1\tDevice    "));
+        text_add(text, ": %5u      V2\n", count);
+        while ((members = groups_next(link, &group)) > 0)
+            text_add(text, "\t\t\t\t%08X %5u 0:00000000\t\t0\n", word_of(&group), members);
+    }
+    return 0;
+}
+
+static int64_t fill_groups6(struct text *text, const struct node *node)
+{
+    enum { MAF_LOADED = 4 };
+    (void)node;
+    for (unsigned link = LINK_LOOP, members; link <= LINK_WIRE; link++) {
+        const struct interface interface = interface_of(link);
+        struct endpoint group = {.version = ENDPOINT_IP6};
+        while ((members = groups_next(link, &group)) > 0) {
+            const size_t line = text->bytes;
+            text_add(text, "%u    %s", link, interface.name);
+            text_fill(text, line, strlen("1    ") + sizeof interface.name);
+            add_address6(text, &group);
+            text_add(text, "%5u %08X 0\n", members, MAF_LOADED);
+        }
+    }
+    return 0;
+}
+
 const struct proc_file proc_network_files[] = {
     {"dev", S_IFREG | 0444, .fill = fill_interfaces},
     {"tcp", S_IFREG | 0444, .fill_part = fill_tcp},
@@ -270,7 +309,9 @@ const struct proc_file proc_network_files[] = {
     {"snmp", S_IFREG | 0444, .fill = proc_fill_snmp},
     {"softnet_stat", S_IFREG | 0444, .fill = proc_fill_softnet},
     {"sockstat", S_IFREG | 0444, .fill = proc_fill_sockstat},
-    {"sockstat6", S_IFREG | 0444, .fill = proc_fill_sockstat}};
+    {"sockstat6", S_IFREG | 0444, .fill = proc_fill_sockstat},
+    {"igmp", S_IFREG | 0444, .fill = fill_groups},
+    {"igmp6", S_IFREG | 0444, .fill = fill_groups6}};
 
 void proc_list_network(struct node *folder)
 {

@@ -77,9 +77,11 @@ int64_t proc_fill_snmp(struct text *text, const struct node *node)
               "RtoAlgorithm RtoMin RtoMax MaxConn ActiveOpens PassiveOpens AttemptFails "
               "EstabResets CurrEstab InSegs OutSegs RetransSegs InErrs OutRsts",
               tcp, sizeof tcp);
-    const uint64_t udp[] = {mib->udpindatagrams, mib->udpnoports, mib->udpinerrors,
-                            mib->udpoutdatagrams};
-    add_table(text, "Udp", "InDatagrams NoPorts InErrors OutDatagrams", udp, sizeof udp);
+    const uint64_t lost = all->datagrams_without_room;
+    const uint64_t udp[] = {mib->udpindatagrams - lost, mib->udpnoports, mib->udpinerrors + lost,
+                            mib->udpoutdatagrams, lost};
+    add_table(text, "Udp", "InDatagrams NoPorts InErrors OutDatagrams RcvbufErrors", udp,
+              sizeof udp);
     return 0;
 }
 

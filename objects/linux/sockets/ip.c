@@ -160,10 +160,11 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
 {
     bool is_free = option_value(socket, IPPROTO_IP, IP_FREEBIND) != 0 ||
                    option_value(socket, IPPROTO_IPV6, IPV6_FREEBIND) != 0;
-    bool has_port = ip_of(socket)->is_bound || ip_has_port(socket); /* who has sent has one, too */
-    if (socket->protocol == IPPROTO_UDP && routes_is_for_many(local))
+    if (socket->kind == KIND_TCP && local->version == ENDPOINT_IP6 && endpoint_is_group(local))
+        return -EINVAL;
+    if (!is_icmp(socket) && routes_is_for_many(local))
         is_free = true;
-    if ((has_port && socket->type != SOCK_RAW) ||
+    if ((ip_has_port(socket) && socket->type != SOCK_RAW) ||
         (local->version == ENDPOINT_IP4 && is_only6(socket)))
         return -EINVAL;
     if ((!endpoint_is_any(local) && !routes_is_own(local) && !is_free) || !is_known(local))
@@ -192,7 +193,9 @@ int64_t ip_bind(struct socket *socket, const struct address *told)
     if (error != 0)
         return error == -ENETUNREACH ? -EADDRNOTAVAIL : error;
     error = may_bind(socket, &local);
-    if (error == 0)
+    bool defers = local.port == 0 && !is_icmp(socket) &&
+                  option_value(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT) != 0;
+    if (error == 0 && !defers)
         error = bind_to(socket, local);
     if (error == 0) {
         ip->bound = local;
@@ -213,7 +216,10 @@ int64_t remote_of(const struct socket *socket, const struct address *address,
     if (error != 0)
         return error;
     bool is_any = endpoint_is_any(remote);
-    if (is_any && (remote->version == ENDPOINT_IP4 || bound->version == ENDPOINT_IP4))
+    if (is_any && bound->version == ENDPOINT_IP4 && remote->version == ENDPOINT_IP4 &&
+        !endpoint_is_any(bound) && !routes_is_for_many(bound))
+        memcpy(remote->address, bound->address, sizeof remote->address);
+    else if (is_any && (remote->version == ENDPOINT_IP4 || bound->version == ENDPOINT_IP4))
         *remote = (struct endpoint){.address = {127, 0, 0, 1}, .port = remote->port};
     else if (is_any)
         remote->address6[sizeof remote->address6 - 1] = 1;
@@ -253,7 +259,9 @@ int64_t ip_name(const struct socket *socket, bool peer, struct address *address)
     bool connected = ip_remote(socket, &remote);
     if (peer && (!connected || remote.port == 0))
         return -ENOTCONN;
-    if (!peer && endpoint_is_any(&local)) {
+    if (local.port == 0) { /* also after a failed connect */
+        local = ip_of(socket)->bound;
+    } else if (endpoint_is_any(&local)) {
         uint16_t port = local.port;
         local = ip_of(socket)->bound;
         local.port = port;
@@ -292,6 +300,7 @@ struct socket *ip_socket_of_stream(struct stream *stream, int family)
     }
     ip_init(ip, KIND_TCP, family, SOCK_STREAM, IPPROTO_TCP);
     ip->stream = stream;
+    stream_set_owner(stream, &ip->socket);
     (void)stream_set_option(stream, STREAM_AS_LINUX, 1);
     return &ip->socket;
 }

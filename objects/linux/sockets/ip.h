@@ -29,6 +29,10 @@ struct socket *ip_socket_new(int family, int type, int protocol);
 struct socket *ip_socket_of_stream(struct stream *stream, int family);
 /* TCP_INFO. */
 void tcp_describe(const struct socket *socket, struct tcp_info *info);
+/* FIONREAD: what has come, up to the urgent mark. */
+size_t tcp_readable_bytes(const struct socket *socket);
+/* Whether a peek that wants `bytes` has to wait: fewer are there, and more can come. */
+bool tcp_peek_waits(const struct socket *socket, size_t bytes);
 /* The link of SO_BINDTODEVICE; 0: none. */
 unsigned ip_device(const struct socket *socket);
 /* When the datagram came that was read last. 0: none was. */

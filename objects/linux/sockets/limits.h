@@ -10,6 +10,7 @@
 #define BACKLOG_MAX 4096u           /* somaxconn */
 #define UDP_SEGMENTS_MAX 64u        /* of one call with UDP_SEGMENT */
 #define UDP_GROUP_SEGMENTS_MAX 2u   /* to many: each may go through all sockets and filters */
+#define FIN_TIMEOUT_S 60            /* tcp_fin_timeout, the default of TCP_LINGER2 */
 #define QUOTED_BYTES_MAX 520        /* of a datagram that nobody took, as ICMP has room for */
 #define PORT_OF_ALL_MIN 1024        /* ip_unprivileged_port_start */
 #define PRIORITY_OF_ALL_MAX 6u      /* SO_PRIORITY without a capability */

@@ -47,7 +47,7 @@ static int64_t take_files(const int32_t *numbers, size_t count, struct letter *l
     if (letter->file_count + count > PASSED_MAX)
         return -EINVAL;
     for (size_t i = 0; i < count; i++) {
-        struct file *file = file_of(numbers[i]);
+        struct file *file = file_or_path_of(numbers[i]);
         if (file == NULL)
             return -EBADF;
         file->references++;
@@ -69,6 +69,8 @@ static int64_t take_credentials(const void *data, size_t bytes, struct letter *l
     if (bytes != sizeof *sender)
         return -EINVAL;
     memcpy(sender, data, sizeof *sender);
+    if (sender->user == UINT32_MAX || sender->group == UINT32_MAX)
+        return -EINVAL;
     if ((sender->process != process_current()->id && !identity_can(own, CAP_SYS_ADMIN)) ||
         (!is_one_of(own->users, sender->user) && !identity_can(own, CAP_SETUID)) ||
         (!is_one_of(own->groups, sender->group) && !identity_can(own, CAP_SETGID)))
@@ -128,7 +130,7 @@ static int64_t take_head(const struct socket *socket, const struct control *cont
         return take_byte(control, data, bytes, &letter->hops, &letter->has_hops);
     if (control->type == (six ? IPV6_PKTINFO : IP_PKTINFO))
         return take_packet_info(six, data, bytes, letter);
-    return 0;
+    return six ? 0 : -EINVAL;
 }
 
 static int64_t take_one(const struct socket *socket, const struct control *control,
@@ -261,7 +263,8 @@ static int64_t take_pieces(struct cursor *cursor, const struct message *message)
                : cursor_of_pieces(cursor, message->pieces, (int64_t)message->count);
 }
 
-int64_t linux_sendmsg(int number, uint64_t told, int flags)
+/* *is_whole is set on success: a stream may take only a part. */
+static int64_t send_message(int number, uint64_t told, int flags, bool *is_whole)
 {
     int64_t error;
     struct message message;
@@ -272,15 +275,24 @@ int64_t linux_sendmsg(int number, uint64_t told, int flags)
     if (!program_take(&message, told, sizeof message))
         return -EFAULT;
     struct letter letter = {.file_count = 0};
+    if ((int32_t)message.address_bytes > ADDRESS_BYTES_MAX)
+        message.address_bytes = ADDRESS_BYTES_MAX;
     if (message.address != 0)
         error = address_take(&letter.address, message.address, message.address_bytes);
     if (error == 0)
         error = take_pieces(&cursor, &message);
-    if (error == 0 && message.control != 0)
+    if (error == 0 && message.control_bytes != 0)
         error = take_control(socket, message.control, message.control_bytes, &letter);
     int64_t sent = error != 0 ? error : socket_send(socket, &cursor, flags, &letter);
     letter_drop_files(&letter);
+    *is_whole = error == 0 && cursor.bytes == 0;
     return sent;
+}
+
+int64_t linux_sendmsg(int number, uint64_t told, int flags)
+{
+    bool is_whole;
+    return send_message(number, told, flags, &is_whole);
 }
 
 int64_t linux_recvmsg(int number, uint64_t told, int flags)
@@ -334,17 +346,21 @@ static bool end_message(uint32_t bytes, uint64_t *work)
 
 int64_t linux_sendmmsg(int number, uint64_t messages, unsigned count, int flags)
 {
+    int64_t error;
+    if (socket_of_number(number, &error) == NULL)
+        return error;
     count = count < MESSAGE_PIECES_MAX ? count : MESSAGE_PIECES_MAX;
     uint64_t work = 0;
     for (unsigned i = 0; i < count; i++) {
-        int64_t sent = linux_sendmsg(number, messages + i * sizeof(struct many_messages),
-                                     flags | (i > 0 ? LATER_ONE : 0));
+        bool is_whole = false;
+        int64_t sent = send_message(number, messages + i * sizeof(struct many_messages),
+                                    flags | (i > 0 ? LATER_ONE : 0), &is_whole);
         const uint32_t bytes = (uint32_t)sent;
         if (sent >= 0 && !program_give(bytes_at(messages, i), &bytes, sizeof bytes))
             sent = -EFAULT;
         if (sent < 0)
             return i > 0 ? (int64_t)i : sent;
-        if (!end_message(bytes, &work))
+        if (!is_whole || !end_message(bytes, &work))
             return i + 1;
     }
     return count;
@@ -367,6 +383,9 @@ int64_t linux_recvmmsg(int number, uint64_t messages, unsigned count, int flags,
         return -EFAULT;
     if (timeout != 0 && !time_is_valid(&patience))
         return -EINVAL;
+    int64_t error;
+    if (socket_of_number(number, &error) == NULL)
+        return error;
     uint64_t deadline_ns = timeout == 0 ? ABI_NEVER : deadline_after(&patience), work = 0;
     for (unsigned i = 0; i < count; i++) {
         int64_t got = linux_recvmsg(number, messages + i * sizeof(struct many_messages),
@@ -392,7 +411,7 @@ int64_t socket_readv(int number, uint64_t told, int count)
     struct socket *socket = socket_of_number(number, &error);
     if (error == 0)
         error = cursor_of_pieces(&cursor, told, count);
-    if (error != 0)
+    if (error != 0 || cursor.bytes == 0)
         return error;
     int64_t got = socket_receive(socket, &cursor, 0, &letter);
     letter_drop_files(&letter);
@@ -407,5 +426,5 @@ int64_t socket_writev(int number, uint64_t told, int count)
     struct socket *socket = socket_of_number(number, &error);
     if (error == 0)
         error = cursor_of_pieces(&cursor, told, count);
-    return error != 0 ? error : socket_send(socket, &cursor, 0, &letter);
+    return error != 0 || cursor.bytes == 0 ? error : socket_send(socket, &cursor, 0, &letter);
 }

@@ -263,6 +263,9 @@ static int64_t netlink_receive(struct socket *socket, void *buffer, size_t bytes
         make_name(0, 0, &letter->address);
         letter->flags |= whole > bytes ? MSG_TRUNC : 0;
         letter->has_sender = option_value(socket, SOL_SOCKET, SO_PASSCRED) != 0;
+        const struct nl_pktinfo info = {.group = 0};
+        if (option_value(socket, SOL_NETLINK, NETLINK_PKTINFO) != 0)
+            letter_add_note(letter, SOL_NETLINK, NETLINK_PKTINFO, &info, sizeof info);
     }
     return (int64_t)whole;
 }
@@ -292,6 +295,16 @@ static size_t netlink_message_max(const struct socket *socket)
     return SEND_BUFFER_BYTES;
 }
 
+/* An address has room for the first 32 groups. */
+static int64_t netlink_set(struct socket *socket, int level, int option, int value)
+{
+    if (level == SOL_NETLINK && option == NETLINK_ADD_MEMBERSHIP)
+        netlink_of(socket)->groups |= (uint32_t)(1ull << (value - 1));
+    if (level == SOL_NETLINK && option == NETLINK_DROP_MEMBERSHIP)
+        netlink_of(socket)->groups &= ~(uint32_t)(1ull << (value - 1));
+    return 0;
+}
+
 static void netlink_close(struct socket *socket)
 {
     while (netlink_of(socket)->first != NULL)
@@ -315,6 +328,7 @@ const struct socket_kind netlink_kind = {.bind = netlink_bind,
                                          .ready = netlink_ready,
                                          .unread = netlink_unread,
                                          .message_max = netlink_message_max,
+                                         .set = netlink_set,
                                          .take_failure = netlink_take_failure,
                                          .close = netlink_close,
                                          .opened = netlink_opened};

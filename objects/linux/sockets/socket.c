@@ -12,6 +12,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/files/calls.h"
+#include "objects/linux/files/fdtable.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
@@ -83,6 +84,7 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
         if (socket->listens)
             return -EINVAL;
         told = (int32_t)(socket->type == SOCK_SEQPACKET ? end_of(socket)->unread
+                         : socket->kind == KIND_TCP     ? tcp_readable_bytes(socket)
                                                         : kind_of(socket)->unread(socket));
         return give(argument, &told, sizeof told);
     case TIOCOUTQ:
@@ -98,6 +100,9 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
         return give(argument, &info.tcpi_notsent_bytes, sizeof info.tcpi_notsent_bytes);
     }
     case SIOCATMARK:
+        if (kind_of(socket)->is_at_mark == NULL)
+            return -ENOTTY;
+        told = kind_of(socket)->is_at_mark(socket);
         return give(argument, &told, sizeof told);
     case SIOCGSTAMPNS_OLD:
     case SIOCGSTAMP_OLD: {
@@ -212,8 +217,7 @@ struct socket *socket_of_number(int number, int64_t *error)
 static int64_t make_socket(int family, uint32_t type, int protocol, struct socket **socket)
 {
     int kind = (int)(type & SOCK_TYPE_MASK);
-    if ((type & ~(uint32_t)(SOCK_TYPE_MASK | O_NONBLOCK | O_CLOEXEC)) != 0 || kind == 0 ||
-        kind > SOCK_PACKET)
+    if ((type & ~(uint32_t)(SOCK_TYPE_MASK | O_NONBLOCK | O_CLOEXEC)) != 0 || kind > SOCK_PACKET)
         return -EINVAL;
     if (!sockets_admit())
         return -ENFILE;
@@ -225,6 +229,8 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
             return -ESOCKTNOSUPPORT;
         *socket = unix_socket_new(kind);
     } else if (family == AF_INET || family == AF_INET6) {
+        if (protocol < 0 || protocol >= IPPROTO_MAX)
+            return -EINVAL;
         if (kind != SOCK_STREAM && kind != SOCK_DGRAM && kind != SOCK_RAW)
             return -ESOCKTNOSUPPORT;
         int usual = kind == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
@@ -251,11 +257,13 @@ int64_t linux_socket(int family, uint32_t type, int protocol)
 int64_t linux_socketpair(int family, uint32_t type, int protocol, uint64_t numbers)
 {
     struct socket *one, *other;
-    if (family == AF_INET || family == AF_INET6 || family == AF_NETLINK)
-        return (type & SOCK_TYPE_MASK) == 0 ? -ESOCKTNOSUPPORT : -EOPNOTSUPP;
     int64_t error = make_socket(family, type, protocol, &one);
     if (error != 0)
         return error;
+    if (family != AF_UNIX) {
+        kind_of(one)->close(one);
+        return -EOPNOTSUPP;
+    }
     if (make_socket(family, type, protocol, &other) != 0) {
         kind_of(one)->close(one);
         return -ENOMEM;
@@ -310,6 +318,16 @@ int64_t socket_wait(struct file *file, const void *what, int flags, uint64_t dea
     return error == -ERESTARTSYS && deadline_ns != ABI_NEVER ? -EINTR : error;
 }
 
+/* Without a free descriptor the connection stays in the queue. */
+static int64_t accept_once(struct socket *socket, struct socket **accepted)
+{
+    int64_t number = number_give(process_current(), socket->file, 0, false);
+    if (number < 0)
+        return number;
+    (void)number_take(process_current(), (int)number);
+    return kind_of(socket)->accept(socket, accepted);
+}
+
 int64_t linux_accept4(int number, uint64_t told, uint64_t room_at, uint32_t flags)
 {
     int64_t error;
@@ -323,7 +341,7 @@ int64_t linux_accept4(int number, uint64_t told, uint64_t room_at, uint32_t flag
         return -EOPNOTSUPP;
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->read_patience_ns);
-    while ((error = kind->accept(socket, &accepted)) == -EAGAIN) {
+    while ((error = accept_once(socket, &accepted)) == -EAGAIN) {
         error = socket_wait(file, file->awaited, 0, deadline_ns);
         if (error != 0)
             return error;
@@ -333,6 +351,7 @@ int64_t linux_accept4(int number, uint64_t told, uint64_t room_at, uint32_t flag
     memcpy(accepted->values, socket->values, sizeof accepted->values);
     memcpy(accepted->linger, socket->linger, sizeof accepted->linger);
     accepted->has_low_water = socket->has_low_water;
+    accepted->congestion = socket->congestion;
     int64_t given = socket_number(accepted, flags);
     if (given >= 0 && socket->kind == KIND_TCP) {
         accepted->file->read_patience_ns = file->read_patience_ns;
@@ -377,7 +396,7 @@ int64_t linux_connect(int number, uint64_t told, uint32_t bytes)
     while ((error = kind->connected(socket)) == -EAGAIN) {
         error = socket_wait(file, file->awaited, 0, deadline_ns);
         if (error != 0)
-            return error == -EAGAIN ? -EINPROGRESS : error == -ERESTARTSYS ? -EINTR : error;
+            return error == -EAGAIN ? -EINPROGRESS : error;
     }
     return error;
 }

@@ -36,6 +36,7 @@ enum {
 };
 enum { SHUT_RD = 0, SHUT_RDWR = 2 };
 enum { SOL_NETLINK = 270 };
+enum { CONGESTION_RENO = 1, CONGESTION_CUBIC = 2 };
 enum { RCV_SHUTDOWN = 1, SEND_SHUTDOWN = 2 };
 
 /* Flags of a message. */
@@ -58,6 +59,7 @@ enum {
 
 struct file;
 struct cursor;
+struct packet;
 struct socket;
 struct socket_filter;
 struct stream;
@@ -111,6 +113,9 @@ struct socket_kind {
     /* Of a message its whole length, however much of it had room. */
     int64_t (*receive)(struct socket *socket, void *buffer, size_t bytes, int flags,
                        struct letter *letter);
+    /* Of streams. The urgent byte: 1; 0 or -EAGAIN: it has not come; -EINVAL: there is none. */
+    int64_t (*receive_urgent)(struct socket *socket, uint8_t *byte, bool peeks);
+    bool (*is_at_mark)(const struct socket *socket);
     int64_t (*shutdown)(struct socket *socket, int directions);
     int64_t (*name)(const struct socket *socket, bool peer, struct address *address);
     unsigned (*ready)(const struct socket *socket);
@@ -139,8 +144,8 @@ struct socket {
     struct file *file;           /* NULL: nobody has accepted it yet */
     int family, type, protocol;
     bool listens, has_filter;
-    unsigned shut, congestion;
-    struct credentials peer; /* as they were when it was connected */
+    unsigned shut, congestion; /* CONGESTION_CUBIC; else it is Reno */
+    struct credentials peer;   /* as they were when it was connected */
     int32_t values[OPTIONS_MAX];
     int32_t linger[2];
     struct peer_groups *peer_groups; /* owned; NULL: the peer has none */
@@ -148,7 +153,7 @@ struct socket {
     bool has_low_water;              /* a stream whose SO_RCVLOWAT is above 1 */
     bool has_peek_offset;            /* SO_PEEK_OFF is not negative */
     uint32_t peek_offset;
-    uint64_t reserved[1];
+    struct packet *urgent; /* in a Unix stream's queue: the byte for MSG_OOB; NULL: none */
 };
 
 const struct socket_kind *kind_of(const struct socket *socket);
@@ -174,6 +179,13 @@ void sockets_tidy(void);
 /* Wait for the file, or say how a call with these `flags` ends instead. */
 int64_t socket_wait(struct file *file, const void *what, int flags, uint64_t deadline_ns);
 
+/* -- linger.c -- */
+
+/* Before `close` gives up a descriptor. Unless this is NULL, socket_linger must follow. */
+struct socket *socket_hold_if_lingering(struct file *file);
+/* Waits until the peer has all data, the time of SO_LINGER is over, or a signal comes. */
+void socket_linger(struct socket *socket);
+
 /* -- transfer.c -- */
 
 /* Wait as long as the socket may, if it may. They return what was sent or came, or an error. */
@@ -194,6 +206,8 @@ void letter_add_stamp(const struct socket *socket, uint64_t wall_ns, struct lett
 
 void options_init(struct socket *socket);
 int option_value(const struct socket *socket, int level, int option);
+/* SO_OOBINLINE. */
+bool socket_reads_urgent_inline(const struct socket *socket);
 /* Only stores it. The socket must have that option. */
 void option_store(struct socket *socket, int level, int option, int value);
 

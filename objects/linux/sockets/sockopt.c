@@ -30,12 +30,12 @@ static const struct option {
     {SOL_SOCKET, SO_KEEPALIVE, SWITCH, 0, 0, 0},
     {SOL_SOCKET, SO_OOBINLINE, SWITCH, 0, 0, 0},
     {SOL_SOCKET, SO_NO_CHECK, SWITCH, 0, 0, 0},
-    {SOL_SOCKET, SO_PRIORITY, ANY, 0, 0, 1 << 30},
+    {SOL_SOCKET, SO_PRIORITY, ANY, 0, INT32_MIN, INT32_MAX},
     {SOL_SOCKET, SO_PASSCRED, SWITCH, 0, 0, 0},
     {SOL_SOCKET, SO_RCVLOWAT, ANY, 1, INT32_MIN, INT32_MAX},
     {SOL_SOCKET, SO_TIMESTAMP, SWITCH, 0, 0, 0},
     {SOL_SOCKET, SO_PASSSEC, SWITCH, 0, 0, 0},
-    {SOL_SOCKET, SO_MARK, ANY, 0, 0, INT32_MAX},
+    {SOL_SOCKET, SO_MARK, ANY, 0, INT32_MIN, INT32_MAX},
     {SOL_SOCKET, SO_SNDBUF, BUFFER, SEND_BUFFER_BYTES, 4608, 0},
     {SOL_SOCKET, SO_RCVBUF, BUFFER, SEND_BUFFER_BYTES, 2304, 0},
     {IPPROTO_IP, IP_TOS, ANY, 0, INT32_MIN, INT32_MAX},
@@ -50,7 +50,7 @@ static const struct option {
     {IPPROTO_IP, IP_MULTICAST_LOOP, SWITCH, 1, 0, 0},
     {IPPROTO_IPV6, IPV6_UNICAST_HOPS, ANY, 64, 0, 255},
     {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, ANY, 1, 0, 255},
-    {IPPROTO_IPV6, IPV6_MULTICAST_LOOP, SWITCH, 1, 0, 0},
+    {IPPROTO_IPV6, IPV6_MULTICAST_LOOP, ANY, 1, 0, 1},
     {IPPROTO_IPV6, IPV6_MTU_DISCOVER, ANY, 1, 0, 5},
     {IPPROTO_IPV6, IPV6_RECVERR, SWITCH, 0, 0, 0},
     {IPPROTO_IPV6, IPV6_V6ONLY, SWITCH, 0, 0, 0},
@@ -66,7 +66,7 @@ static const struct option {
     {IPPROTO_TCP, TCP_KEEPINTVL, ANY, 75, 1, 32767},
     {IPPROTO_TCP, TCP_KEEPCNT, ANY, 9, 1, 127},
     {IPPROTO_TCP, TCP_SYNCNT, ANY, 6, 1, 127},
-    {IPPROTO_TCP, TCP_LINGER2, ANY, 60, INT32_MIN, INT32_MAX},
+    {IPPROTO_TCP, TCP_LINGER2, ANY, FIN_TIMEOUT_S, INT32_MIN, INT32_MAX},
     {IPPROTO_TCP, TCP_DEFER_ACCEPT, ANY, 0, INT32_MIN, INT32_MAX},
     {IPPROTO_TCP, TCP_WINDOW_CLAMP, ANY, 0, 0, INT32_MAX},
     {IPPROTO_TCP, TCP_QUICKACK, SWITCH, 1, 0, 0},
@@ -76,17 +76,15 @@ static const struct option {
     {IPPROTO_IP, IP_FREEBIND, SWITCH, 0, 0, 0},
     {IPPROTO_IPV6, IPV6_FREEBIND, SWITCH, 0, 0, 0},
     {IPPROTO_IPV6, IPV6_DONTFRAG, SWITCH, 0, 0, 0},
-    /* Hints, which Linux need not follow either. */
     {SOL_SOCKET, SO_BUSY_POLL, ANY, 0, 0, INT32_MAX},
     {SOL_SOCKET, SO_MAX_PACING_RATE, ANY, -1, INT32_MIN, INT32_MAX},
     {SOL_SOCKET, SO_INCOMING_CPU, ANY, -1, INT32_MIN, INT32_MAX},
     {IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, SWITCH, 0, 0, 0},
-    {IPPROTO_IPV6, IPV6_AUTOFLOWLABEL, SWITCH, 1, 0, 0},
-    {IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, SWITCH, 0, 0, 0},
+    {IPPROTO_IPV6, IPV6_AUTOFLOWLABEL, SWITCH, 0, 0, 0},
+    {IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, ANY, 0, 0, 1},
     {IPPROTO_TCP, TCP_FASTOPEN, ANY, 0, 0, INT32_MAX},
-    {IPPROTO_TCP, TCP_FASTOPEN_CONNECT, SWITCH, 0, 0, 0},
+    {IPPROTO_TCP, TCP_FASTOPEN_CONNECT, ANY, 0, 0, 1},
     {IPPROTO_TCP, TCP_NOTSENT_LOWAT, ANY, 0, INT32_MIN, INT32_MAX},
-    /* No more hints. */
     {IPPROTO_IP, IP_MULTICAST_IF, ANY, 0, INT32_MIN, INT32_MAX},
     {IPPROTO_IP, IP_MULTICAST_ALL, SWITCH, 1, 0, 0},
     {IPPROTO_IPV6, IPV6_MULTICAST_IF, ANY, 0, INT32_MIN, INT32_MAX},
@@ -144,6 +142,11 @@ int option_value(const struct socket *socket, int level, int option)
     return place < 0 ? 0 : socket->values[place];
 }
 
+bool socket_reads_urgent_inline(const struct socket *socket)
+{
+    return option_value(socket, SOL_SOCKET, SO_OOBINLINE) != 0;
+}
+
 void option_store(struct socket *socket, int level, int option, int value)
 {
     socket->values[place_of(socket, level, option)] = value;
@@ -183,20 +186,21 @@ static int64_t set_linger(struct socket *socket, const int32_t *told, uint32_t b
     return note_change(socket, SOL_SOCKET, SO_LINGER, told[0] != 0 && told[1] == 0);
 }
 
-static const char congestion[2][16] = {"cubic", "reno"};
+static const char congestion[2][16] = {"reno", "cubic"};
 
-/* Both names are known, and mean the same here. */
 static int64_t set_congestion(struct socket *socket, const char *name, uint32_t bytes)
 {
     for (unsigned i = 0; i < 2; i++) {
         size_t length = strlen(congestion[i]);
         if (bytes >= length && memcmp(name, congestion[i], length) == 0 &&
             (bytes == length || name[length] == 0)) {
-            socket->congestion = i;
-            return 0;
+            int64_t error = note_change(socket, IPPROTO_TCP, TCP_CONGESTION, (int)i);
+            if (error == 0)
+                socket->congestion = i == 0 ? CONGESTION_RENO : CONGESTION_CUBIC;
+            return error;
         }
     }
-    return -ENOENT;
+    return bytes == 0 ? -EINVAL : -ENOENT;
 }
 
 /* Some have bounds that depend on more than the number. */
@@ -204,8 +208,14 @@ static int64_t bound_of_tcp(const struct socket *socket, int option, int *wanted
 {
     if (option == TCP_MAXSEG && *wanted != 0 && *wanted < TCP_MIN_MSS)
         return -EINVAL;
+    if (option == TCP_FASTOPEN_CONNECT || (option == TCP_THIN_LINEAR_TIMEOUTS && *wanted != 0))
+        return -EOPNOTSUPP;
+    if (option == TCP_FASTOPEN && !socket->listens && kind_of(socket)->phase(socket) != TCP_CLOSE)
+        return -EINVAL;
+    if (option == TCP_FASTOPEN && *wanted > (int)BACKLOG_MAX)
+        *wanted = BACKLOG_MAX;
     if (option == TCP_LINGER2)
-        *wanted = *wanted < 0 ? -1 : *wanted == 0 ? 60 : *wanted > 120 ? 120 : *wanted;
+        *wanted = *wanted < 0 ? -1 : *wanted == 0 ? FIN_TIMEOUT_S : *wanted > 120 ? 120 : *wanted;
     if (option == TCP_DEFER_ACCEPT && *wanted < 0)
         *wanted = 0;
     if (option == TCP_WINDOW_CLAMP && *wanted == 0 && kind_of(socket)->phase(socket) != TCP_CLOSE)
@@ -236,6 +246,8 @@ static int64_t bound_of_socket(struct socket *socket, int option, int *wanted)
 {
     bool is_set = option_value(socket, SOL_SOCKET, option) != 0;
     switch (option) {
+    case SO_MAX_PACING_RATE: /* without a queueing discipline Linux paces only TCP */
+        return socket->kind == KIND_TCP && *wanted != -1 ? -EOPNOTSUPP : 0;
     case SO_LOCK_FILTER:
         return is_set && *wanted == 0 ? -EPERM : 0;
     case SO_BINDTOIFINDEX:
@@ -494,6 +506,13 @@ static int64_t tell_any(struct socket *socket, int level, int option, void *valu
         *bytes = *bytes < got ? *bytes : (uint32_t)got;
         return 0;
     }
+    if (place >= 0 && level == SOL_NETLINK &&
+        (option == NETLINK_ADD_MEMBERSHIP || option == NETLINK_DROP_MEMBERSHIP))
+        return -ENOPROTOOPT;
+    struct endpoint remote;
+    if (level == SOL_SOCKET && option == SO_INCOMING_CPU && socket->kind == KIND_TCP &&
+        ip_remote(socket, &remote))
+        return tell(&(int32_t){0}, sizeof(int32_t), value, bytes);
     if (socket->family == AF_INET && !has_level(socket, level))
         return -EOPNOTSUPP;
     if (level == IPPROTO_TCP && (option == TCP_INFO || option == TCP_MAXSEG) &&
@@ -513,7 +532,8 @@ static int64_t tell_any(struct socket *socket, int level, int option, void *valu
     if (place >= 0)
         return tell(&socket->values[place], sizeof socket->values[place], value, bytes);
     if (level == IPPROTO_TCP && option == TCP_CONGESTION && socket->kind == KIND_TCP)
-        return tell(congestion[socket->congestion], sizeof congestion[0], value, bytes);
+        return tell(congestion[socket->congestion == CONGESTION_CUBIC], sizeof congestion[0], value,
+                    bytes);
     if (level == IPPROTO_IP && option == IP_OPTIONS && has_level(socket, level))
         return tell("", 0, value, bytes);
     return level == SOL_SOCKET ? tell_of_socket(socket, option, value, bytes)

@@ -5,6 +5,7 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/entry/hooks.h"
+#include "objects/linux/events/fasync.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
@@ -30,8 +31,18 @@ static const struct {
              {IPPROTO_TCP, TCP_KEEPIDLE, STREAM_KEEP_IDLE_S, true},
              {IPPROTO_TCP, TCP_KEEPINTVL, STREAM_KEEP_INTERVAL_S, true},
              {IPPROTO_TCP, TCP_KEEPCNT, STREAM_KEEP_COUNT, true},
+             {IPPROTO_TCP, TCP_NOTSENT_LOWAT, STREAM_UNSENT_BYTES, true},
+             {IPPROTO_TCP, TCP_WINDOW_CLAMP, STREAM_WINDOW_BYTES, true},
+             {IPPROTO_TCP, TCP_LINGER2, STREAM_END_WAIT_S, true},
+             {IPPROTO_TCP, TCP_CONGESTION, STREAM_CUBIC, false},
              {IPPROTO_TCP, TCP_DEFER_ACCEPT, STREAM_DEFER_S, false},
              {IPPROTO_TCP, TCP_QUICKACK, STREAM_QUICK_ACK, false}};
+
+static enum network_status set_known(struct stream *stream, enum stream_option option, int value)
+{
+    bool is_default = option == STREAM_END_WAIT_S && value == FIN_TIMEOUT_S;
+    return stream_set_option(stream, option, is_default ? 0 : (unsigned)value);
+}
 
 /* The option is twice what was asked for. */
 static void set_room(struct stream *stream, int buffer_bytes)
@@ -60,33 +71,12 @@ static void apply_options(const struct socket *socket, struct stream *stream, bo
         int value =
             all || known[i].inherited ? option_value(socket, known[i].level, known[i].option) : 0;
         if (value != 0)
-            (void)stream_set_option(stream, known[i].known, (unsigned)value);
+            (void)set_known(stream, known[i].known, value);
     }
+    (void)stream_set_option(stream, STREAM_CUBIC, socket->congestion == CONGESTION_CUBIC);
     set_room(stream, option_value(socket, SOL_SOCKET, SO_SNDBUF));
     (void)stream_set_option(stream, STREAM_RESET_AT_CLOSE,
                             socket->linger[0] != 0 && socket->linger[1] == 0);
-}
-
-static int64_t tcp_listen(struct socket *socket, int backlog)
-{
-    struct stream *stream = ip_of(socket)->stream;
-    unsigned waiting = (unsigned)backlog < BACKLOG_MAX ? (unsigned)backlog : BACKLOG_MAX;
-    int64_t error = ip_take_port(socket);
-    if (error != 0)
-        return error;
-    struct endpoint local;
-    stream_local(stream, &local);
-    local = ip_as_bound(socket, local);
-    if (!socket->listens && ip_is_another_users(socket, &local))
-        return -EADDRINUSE;
-    if (!socket->listens &&
-        !shortage_admits(SHORTAGE_LISTENERS, network_listeners_used(), NETWORK_LISTENERS_MAX))
-        return -ENOBUFS;
-    (void)stream_set_option(stream, STREAM_LINK, ip_device(socket)); /* for its address */
-    enum network_status status = stream_listen(stream, waiting);
-    if (status == NETWORK_OK)
-        stream_limit_backlog(stream, waiting + 1);
-    return error_of(status);
 }
 
 static void limit_connect(struct socket *socket)
@@ -108,6 +98,7 @@ static int64_t disconnect(struct socket *socket)
     stream_close(ip->stream);
     network_deliver();
     ip->stream = stream;
+    stream_set_owner(stream, socket);
     ip->connecting = ip->was_refused = socket->listens = false;
     socket->shut = 0;
     ip_opened(socket, socket->file);
@@ -118,8 +109,48 @@ static int64_t disconnect(struct socket *socket)
     if (phase != STREAM_CLOSED && phase != STREAM_LISTENS)
         stream_set_failure(stream, NETWORK_RESET);
     const struct endpoint local = ip_as_bound(socket, ip->bound);
-    ip->is_bound = local.port != 0 && stream_bind(stream, &local) == NETWORK_OK;
+    ip->is_bound = local.port != 0 && !ip_is_another_users(socket, &local) &&
+                   stream_bind(stream, &local) == NETWORK_OK;
+    if (!ip->is_bound)
+        ip->bound.port = 0;
     return 0;
+}
+
+/* A failed connect has taken the stream's port and options with it. */
+static int64_t renew_if_failed(struct socket *socket)
+{
+    const struct ip_socket *ip = ip_of(socket);
+    return stream_has_failed(ip->stream) && !ip->connecting ? disconnect(socket) : 0;
+}
+
+static int64_t tcp_bind_socket(struct socket *socket, const struct address *address)
+{
+    int64_t error = renew_if_failed(socket);
+    return error != 0 ? error : ip_bind(socket, address);
+}
+
+static int64_t tcp_listen(struct socket *socket, int backlog)
+{
+    unsigned waiting = (unsigned)backlog < BACKLOG_MAX ? (unsigned)backlog : BACKLOG_MAX;
+    int64_t error = renew_if_failed(socket);
+    if (error == 0)
+        error = ip_take_port(socket);
+    if (error != 0)
+        return error;
+    struct stream *stream = ip_of(socket)->stream;
+    struct endpoint local;
+    stream_local(stream, &local);
+    local = ip_as_bound(socket, local);
+    if (!socket->listens && ip_is_another_users(socket, &local))
+        return -EADDRINUSE;
+    if (!socket->listens &&
+        !shortage_admits(SHORTAGE_LISTENERS, network_listeners_used(), NETWORK_LISTENERS_MAX))
+        return -ENOBUFS;
+    (void)stream_set_option(stream, STREAM_LINK, ip_device(socket)); /* for its address */
+    enum network_status status = stream_listen(stream, waiting);
+    if (status == NETWORK_OK)
+        stream_limit_backlog(stream, waiting + 1);
+    return error_of(status);
 }
 
 static int64_t tcp_connect(struct socket *socket, const struct address *address)
@@ -150,13 +181,13 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return stream_phase(ip->stream) != STREAM_CLOSED ? -EISCONN
                : error != 0                              ? error
                                                          : -ENETUNREACH;
-    bool is_new = stream_has_failed(ip->stream);
-    if (stream_phase(ip->stream) == STREAM_CLOSED && !ip_admits_connection(socket->user, is_new))
+    error = renew_if_failed(socket);
+    if (error != 0)
+        return error;
+    if (stream_phase(ip->stream) == STREAM_CLOSED && !ip_admits_connection(socket->user, false))
         return -ENOBUFS;
     set_head(socket, ip->stream, &remote);
     status = stream_connect_from(ip->stream, &remote, &route.source);
-    if (is_new)
-        (void)stream_set_option(ip->stream, STREAM_ORDINARY, socket->user != 0);
     if (status == NETWORK_IN_USE) /* there is one between these two ends */
         return -EADDRNOTAVAIL;
     limit_connect(socket);
@@ -206,9 +237,11 @@ static int64_t tcp_send(struct socket *socket, const void *data, size_t bytes,
 {
     struct stream *stream = ip_of(socket)->stream;
     size_t taken;
-    enum network_status status = letter != NULL && (letter->flags & MSG_MORE) != 0
-                                     ? stream_write_part(stream, data, bytes, &taken)
-                                     : stream_write(stream, data, bytes, &taken);
+    int flags = letter != NULL ? letter->flags : 0;
+    enum network_status status =
+        (flags & MSG_OOB) != 0 && bytes > 0 ? stream_write_urgent(stream, data, &taken)
+        : (flags & MSG_MORE) != 0           ? stream_write_part(stream, data, bytes, &taken)
+                                            : stream_write(stream, data, bytes, &taken);
     network_deliver();
     return status == NETWORK_OK              ? (int64_t)taken
            : status == NETWORK_NOT_CONNECTED ? -EPIPE
@@ -227,24 +260,94 @@ static int64_t throw_away(struct stream *stream, size_t bytes)
     return (int64_t)done;
 }
 
+bool stream_tell_urgent(const void *owner)
+{
+    const struct socket *socket = owner;
+    if (socket->file != NULL)
+        listener_tell_urgent(socket->file);
+    return !socket_reads_urgent_inline(socket);
+}
+
+/* SIZE_MAX: there is no urgent mark. */
+static size_t bytes_to_mark(const struct socket *socket)
+{
+    size_t distance;
+    return stream_urgency(ip_of(socket)->stream, &distance) == URGENT_NONE ? SIZE_MAX : distance;
+}
+
+static bool tcp_is_at_mark(const struct socket *socket)
+{
+    return bytes_to_mark(socket) == 0;
+}
+
+/* 1 if the next byte is an urgent one that reading passes over, else 0. */
+static size_t hidden_bytes(const struct socket *socket)
+{
+    return tcp_is_at_mark(socket) && stream_unread(ip_of(socket)->stream) > 0 &&
+           !socket_reads_urgent_inline(socket);
+}
+
+static bool has_ended(const struct socket *socket)
+{
+    return (socket->shut & RCV_SHUTDOWN) != 0 ||
+           (stream_ready(ip_of(socket)->stream) & NETWORK_ENDED) != 0;
+}
+
+size_t tcp_readable_bytes(const struct socket *socket)
+{
+    size_t unread = stream_unread(ip_of(socket)->stream), distance = bytes_to_mark(socket);
+    return distance < unread && !socket_reads_urgent_inline(socket) ? distance : unread;
+}
+
+bool tcp_peek_waits(const struct socket *socket, size_t bytes)
+{
+    const struct stream *stream = ip_of(socket)->stream;
+    return stream_unread(stream) > 0 && stream_unread(stream) < bytes && !has_ended(socket) &&
+           !stream_is_full(stream) && bytes_to_mark(socket) == SIZE_MAX;
+}
+
+static int64_t tcp_receive_urgent(struct socket *socket, uint8_t *byte, bool peeks)
+{
+    struct stream *stream = ip_of(socket)->stream;
+    size_t distance;
+    enum stream_urgency urgency = stream_urgency(stream, &distance);
+    if (urgency == URGENT_ANNOUNCED)
+        return has_ended(socket) ? 0 : -EAGAIN;
+    if (urgency != URGENT_ARRIVED)
+        return socket->listens ? -ENOTCONN : -EINVAL;
+    if (!peeks)
+        stream_take_urgent(stream);
+    return (int64_t)stream_peek(stream, byte, 1, distance);
+}
+
 static int64_t tcp_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
                            struct letter *letter)
 {
     struct stream *stream = ip_of(socket)->stream;
-    size_t got = stream_unread(stream);
-    if (got > 0 && (bytes == 0 || (flags & MSG_TRUNC) != 0)) {
-        bool leaves = (flags & MSG_PEEK) != 0 || bytes == 0;
-        return leaves ? (int64_t)(got < bytes ? got : bytes) : throw_away(stream, bytes);
-    }
-    if (got > 0 && (flags & MSG_PEEK) != 0)
-        return (int64_t)stream_peek(stream, buffer, bytes);
+    const size_t distance = bytes_to_mark(socket), hidden = hidden_bytes(socket);
+    const bool leaves = (flags & MSG_PEEK) != 0 || bytes == 0;
+    size_t got = stream_unread(stream) - hidden;
+    if (distance > 0 && distance < bytes)
+        bytes = distance;
+    if (leaves && got > 0 && (bytes == 0 || (flags & MSG_TRUNC) != 0))
+        return (int64_t)(got < bytes ? got : bytes);
+    if (leaves && got > 0)
+        return (int64_t)stream_peek(stream, buffer, bytes, hidden);
+    if (leaves && hidden > 0)
+        return has_ended(socket) ? 0 : -EAGAIN;
+    if (hidden > 0)
+        (void)throw_away(stream, hidden);
+    if (got > 0 && (flags & MSG_TRUNC) != 0)
+        return throw_away(stream, bytes);
     enum network_status status = stream_read(stream, buffer, bytes, &got);
     if ((status == NETWORK_WAIT && (socket->shut & RCV_SHUTDOWN) != 0) ||
         (status == NETWORK_NOT_CONNECTED && ip_of(socket)->was_refused))
         return 0;
-    const int32_t left = (int32_t)stream_unread(stream);
-    if (status == NETWORK_OK && letter != NULL && ip_of(socket)->tells_left)
+    if (status == NETWORK_OK && letter != NULL && ip_of(socket)->tells_left) {
+        const bool has_fin = (stream_ready(stream) & NETWORK_ENDED) != 0; /* it counts as a byte */
+        const int32_t left = (int32_t)stream_unread(stream) + has_fin;
         letter_add_note(letter, IPPROTO_TCP, TCP_INQ, &left, sizeof left);
+    }
     return status == NETWORK_OK ? (int64_t)got : error_of(status);
 }
 
@@ -280,7 +383,10 @@ static unsigned tcp_ready(const struct socket *socket)
         stream_unread(stream) < (size_t)option_value(socket, SOL_SOCKET, SO_RCVLOWAT) &&
         !stream_is_full(stream))
         ready &= ~(unsigned)NETWORK_READABLE;
-    return events_of(ready) |
+    if (hidden_bytes(socket) > 0 && stream_unread(stream) == 1 && (ready & NETWORK_ENDED) == 0)
+        ready &= ~(unsigned)NETWORK_READABLE;
+    size_t distance;
+    return events_of(ready) | (stream_urgency(stream, &distance) == URGENT_ARRIVED ? POLLPRI : 0) |
            ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
            (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) ? POLLHUP : 0);
 }
@@ -314,8 +420,9 @@ static int64_t tcp_set(struct socket *socket, int level, int option, int value)
     if (level == IPPROTO_TCP && (option == TCP_SYNCNT || option == TCP_USER_TIMEOUT))
         limit_connect(socket);
     for (unsigned i = 0; i < sizeof known / sizeof *known; i++) {
-        if (known[i].level == level && known[i].option == option)
-            (void)stream_set_option(ip_of(socket)->stream, known[i].known, (unsigned)value);
+        if (known[i].level == level && known[i].option == option &&
+            set_known(ip_of(socket)->stream, known[i].known, value) == NETWORK_FULL)
+            return -ENOBUFS;
     }
     network_deliver();
     return 0;
@@ -338,13 +445,15 @@ static void tcp_close(struct socket *socket)
     free(socket);
 }
 
-const struct socket_kind tcp_kind = {.bind = ip_bind,
+const struct socket_kind tcp_kind = {.bind = tcp_bind_socket,
                                      .listen = tcp_listen,
                                      .connect = tcp_connect,
                                      .connected = tcp_connected,
                                      .accept = tcp_accept,
                                      .send = tcp_send,
                                      .receive = tcp_receive,
+                                     .receive_urgent = tcp_receive_urgent,
+                                     .is_at_mark = tcp_is_at_mark,
                                      .shutdown = tcp_shutdown,
                                      .name = ip_name,
                                      .ready = tcp_ready,

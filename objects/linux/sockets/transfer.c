@@ -13,12 +13,18 @@
 #include "objects/linux/sockets/unix.h"
 
 /* Returns how much of the pieces went, or an error: of a message all or nothing. */
-static int64_t send_once(struct socket *socket, struct cursor *cursor, struct letter *letter)
+static int64_t send_once(struct socket *socket, struct cursor *cursor, int flags,
+                         struct letter *letter)
 {
     const struct socket_kind *kind = kind_of(socket);
     bool is_stream = socket->type == SOCK_STREAM;
     const void *data;
     size_t bytes = cursor->bytes;
+    letter->flags = flags;
+    if ((flags & MSG_OOB) != 0 && bytes > 1) { /* the last byte is the urgent one, and goes alone */
+        letter->flags &= ~MSG_OOB;
+        bytes--;
+    }
     if (is_stream && bytes > SEND_PIECE_BYTES)
         bytes = SEND_PIECE_BYTES;
     if (!is_stream && bytes > kind->message_max(socket))
@@ -59,9 +65,10 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
 {
     struct file *file = socket->file;
     uint64_t deadline_ns = file_deadline(file->write_patience_ns);
-    if ((flags & (socket->kind == KIND_TCP ? MSG_FASTOPEN : MSG_OOB)) != 0)
+    if (socket->kind == KIND_TCP
+            ? (flags & MSG_FASTOPEN) != 0
+            : (flags & MSG_OOB) != 0 && (socket->type != SOCK_STREAM || cursor->bytes == 0))
         return -EOPNOTSUPP;
-    letter->flags = flags;
     int64_t done = pass_done(cursor);
     if (done > 0 && cursor->bytes == 0)
         return done;
@@ -74,7 +81,7 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
             if (file_wait(file, socket, abi_clock()) != 0)
                 return end_with(done, -ERESTARTSYS, flags);
         }
-        int64_t sent = send_once(socket, cursor, letter);
+        int64_t sent = send_once(socket, cursor, flags, letter);
         if (sent >= 0) {
             done += sent;
             note_done(sent);
@@ -121,11 +128,33 @@ static int64_t receive_once(struct socket *socket, struct cursor *cursor, int fl
 
 static int64_t bytes_to_wait_for(const struct socket *socket, int flags)
 {
-    if (socket->type != SOCK_STREAM || (flags & MSG_PEEK) != 0)
+    if (socket->type != SOCK_STREAM || ((flags & MSG_PEEK) != 0 && socket->kind != KIND_TCP))
         return 1;
     if ((flags & MSG_WAITALL) != 0)
         return INT64_MAX;
     return socket->has_low_water ? option_value(socket, SOL_SOCKET, SO_RCVLOWAT) : 1;
+}
+
+/* It never waits. */
+static int64_t receive_urgent(struct socket *socket, struct cursor *cursor, int flags,
+                              struct letter *letter)
+{
+    uint8_t byte;
+    void *room;
+    if (socket_reads_urgent_inline(socket))
+        return -EINVAL;
+    int64_t got = kind_of(socket)->receive_urgent(socket, &byte, (flags & MSG_PEEK) != 0);
+    if (got <= 0)
+        return got;
+    letter->flags |= MSG_OOB | (cursor->bytes == 0 ? MSG_TRUNC : 0);
+    if (cursor->bytes == 0)
+        return 0;
+    int64_t error = cursor_room(cursor, 1, &room);
+    if (error != 0)
+        return error;
+    memcpy(room, &byte, 1);
+    cursor_give(cursor, room, 1);
+    return 1;
 }
 
 int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
@@ -135,18 +164,26 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
     uint64_t deadline_ns = file_deadline(file->read_patience_ns);
     int64_t enough = bytes_to_wait_for(socket, flags);
     if ((flags & MSG_OOB) != 0 && (socket->kind != KIND_UDP || socket->protocol != IPPROTO_UDP))
-        return socket->kind == KIND_TCP ? -EINVAL : -EOPNOTSUPP;
+        return socket->type == SOCK_STREAM ? receive_urgent(socket, cursor, flags, letter)
+                                           : -EOPNOTSUPP;
     if ((flags & MSG_ERRQUEUE) != 0)
         return socket->kind == KIND_UDP ? udp_receive_error(socket, cursor, letter) : -EAGAIN;
     int64_t done = pass_done(cursor);
     if (done > 0 && cursor->bytes == 0)
         return done;
+    const bool peeks = (flags & MSG_PEEK) != 0;
+    const size_t wanted = (size_t)enough < cursor->bytes ? (size_t)enough : cursor->bytes;
     for (;;) {
+        if (done > 0 && socket->type == SOCK_STREAM && kind_of(socket)->is_at_mark(socket))
+            return done;
+        if (peeks && wanted > 1 && tcp_peek_waits(socket, wanted) &&
+            socket_wait(file, file->awaited, flags, deadline_ns) == 0)
+            continue;
         int64_t got = receive_once(socket, cursor, flags, letter);
         if (got > 0) {
             done += got;
             note_done(got);
-            if (done >= enough || cursor->bytes == 0 || letter->file_count > 0)
+            if (peeks || done >= enough || cursor->bytes == 0 || letter->file_count > 0)
                 return done;
             continue;
         }

@@ -168,15 +168,14 @@ static int64_t udp_shutdown(struct socket *socket, int directions)
 {
     struct endpoint remote;
     bool connected = mailbox_remote(ip_of(socket)->mailbox, &remote);
-    socket->shut |=
-        (unsigned)directions & (connected ? RCV_SHUTDOWN | SEND_SHUTDOWN : RCV_SHUTDOWN);
+    socket->shut |= (unsigned)directions;
     task_event(ip_of(socket)->mailbox); /* who reads there ends, connected or not */
     return connected ? 0 : -ENOTCONN;
 }
 
 static unsigned udp_ready(const struct socket *socket)
 {
-    return events_of(mailbox_ready(ip_of(socket)->mailbox)) |
+    return events_of(mailbox_ready(ip_of(socket)->mailbox)) | POLLWRBAND |
            ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
            (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) ? POLLHUP : 0);
 }

@@ -62,9 +62,9 @@ static int64_t prepare(struct socket *socket, const struct letter *letter, struc
 {
     struct endpoint to, source = letter->source;
     struct route route;
+    int64_t error = ip_take_port(socket);
     if (endpoint_is_any(&source))
         mailbox_local(ip_of(socket)->mailbox, &source);
-    int64_t error = ip_take_port(socket);
     if (error == 0)
         error = target_of(socket, letter, &to);
     if (error == 0)

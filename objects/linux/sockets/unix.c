@@ -1,5 +1,6 @@
 /* Sockets between programs of the world: their ends, and how they are connected. */
 #include <asm-generic/errno.h>
+#include <linux/fcntl.h>
 #include <linux/poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -109,23 +110,28 @@ static int64_t unix_listen(struct socket *socket, int backlog)
         return -ENOMEM;
     end->backlog = (unsigned)backlog < BACKLOG_MAX ? (unsigned)backlog : BACKLOG_MAX;
     task_event(end);
+    task_event(room_of(end));
     return 0;
 }
 
 static int64_t connect_datagrams(struct end *end, const struct address *address)
 {
     struct end *other = NULL;
-    if (address->bytes >= sizeof address->family && address->family == AF_UNSPEC) {
-        set_peer(end, NULL);
-        return 0;
-    }
-    int64_t error = find_end(address, SOCK_DGRAM, &other);
+    bool leaves = address->bytes >= sizeof address->family && address->family == AF_UNSPEC;
+    int64_t error = leaves ? 0 : find_end(address, SOCK_DGRAM, &other);
     if (error != 0)
         return error;
-    if (other->peer != NULL && other->peer != end)
+    if (other != NULL && other->peer != NULL && other->peer != end)
         return -EPERM;
+    /* What the former peer has sent is lost, and it is told so. */
+    bool loses = end->peer != NULL && end->peer != other && end->first != NULL;
+    if (loses && end->peer != end && end->peer->peer == end) {
+        end->peer->failure = ECONNRESET;
+        task_event(end->peer);
+    }
     set_peer(end, other);
-    end->peer_name = other->name;
+    if (loses)
+        drop_packets(end);
     return 0;
 }
 
@@ -156,8 +162,7 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
     join(socket, other);
     memcpy(other->values, listener->socket.values, sizeof other->values);
     struct end *accepted = end_of(other);
-    accepted->name = end->peer_name = listener->name;
-    accepted->peer_name = end->name;
+    accepted->name = listener->name;
     if (listener->waiting == NULL)
         listener->waiting = accepted;
     else
@@ -174,7 +179,9 @@ static int64_t unix_accept(struct socket *socket, struct socket **accepted)
     if (!socket->listens)
         return socket->type == SOCK_DGRAM ? -EOPNOTSUPP : -EINVAL;
     if (end == NULL)
-        return (socket->shut & RCV_SHUTDOWN) != 0 ? -EINVAL : -EAGAIN;
+        return (socket->shut & RCV_SHUTDOWN) != 0 && (socket->file->flags & O_NONBLOCK) == 0
+                   ? -EINVAL
+                   : -EAGAIN;
     listener->waiting = end->next;
     listener->waiting_count--;
     end->next = NULL;
@@ -194,18 +201,27 @@ static int64_t unix_shutdown(struct socket *socket, int directions)
     }
     task_event(end);
     task_event(room_of(end));
+    if (end->peer != NULL && (directions & SEND_SHUTDOWN) != 0)
+        task_event(room_of(end->peer));
+    return 0;
+}
+
+static int64_t unix_set(struct socket *socket, int level, int option, int value)
+{
+    (void)value;
+    if (level == SOL_SOCKET && option == SO_SNDBUF && end_of(socket)->peer != NULL)
+        task_event(room_of(end_of(socket)->peer));
     return 0;
 }
 
 static unsigned unix_ready(const struct socket *socket)
 {
     const struct end *end = end_of(socket);
-    if (socket->listens)
-        return end->waiting != NULL ? POLLIN | POLLRDNORM : 0;
     const struct end *to = end->peer;
-    bool connected = to != NULL || socket->type == SOCK_DGRAM;
-    bool writable = to == NULL || has_room(to, socket);
-    return (end->first != NULL ? POLLIN | POLLRDNORM : 0) | (end->failure != 0 ? POLLERR : 0) |
+    bool connected = to != NULL || socket->type == SOCK_DGRAM || socket->listens;
+    bool writable = to == NULL ? !socket->listens : has_room(to, socket);
+    return (end->first != NULL || end->waiting != NULL ? POLLIN | POLLRDNORM : 0) |
+           (socket->urgent != NULL ? POLLPRI : 0) | (end->failure != 0 ? POLLERR : 0) |
            ((socket->shut & RCV_SHUTDOWN) != 0 ? POLLIN | POLLRDNORM | POLLRDHUP : 0) |
            (socket->shut == (RCV_SHUTDOWN | SEND_SHUTDOWN) || !connected ? POLLHUP : 0) |
            (writable ? POLLOUT | POLLWRNORM | POLLWRBAND : 0);
@@ -214,7 +230,8 @@ static unsigned unix_ready(const struct socket *socket)
 static void unix_close(struct socket *socket)
 {
     struct end *end = end_of(socket), *peer = end->peer;
-    bool unread = end->first != NULL || socket->file == NULL;
+    bool unread = (socket->type == SOCK_STREAM ? end->unread > 0 : end->first != NULL) ||
+                  socket->file == NULL;
     end->closed = true;
     socket_end(socket);
     drop_name(end);
@@ -243,11 +260,14 @@ const struct socket_kind unix_kind = {.bind = unix_bind,
                                       .accept = unix_accept,
                                       .send = unix_send,
                                       .receive = unix_receive,
+                                      .receive_urgent = unix_receive_urgent,
+                                      .is_at_mark = unix_is_at_mark,
                                       .shutdown = unix_shutdown,
                                       .name = unix_name,
                                       .ready = unix_ready,
                                       .unread = unix_unread,
                                       .message_max = unix_message_max,
+                                      .set = unix_set,
                                       .take_failure = unix_take_failure,
                                       .close = unix_close,
                                       .opened = unix_opened};

@@ -9,7 +9,8 @@
 
 struct node;
 
-/* What was sent at once, and waits to be taken. */
+/* What was sent at once, and waits to be taken. An urgent byte is a packet of its own, which stays
+ * as the mark when MSG_OOB has taken the byte. */
 struct packet {
     struct packet *next;
     struct address from;
@@ -30,10 +31,10 @@ struct end {
     bool is_reached; /* while lost ones are looked for */
     int failure;     /* nobody was told yet */
     struct end *peer;
-    struct packet *first, *last; /* `last` counts if there is a first one */
-    size_t queued;               /* bytes, with what the packets cost */
-    size_t unread;               /* without */
-    struct address name, peer_name;
+    struct packet *first, *last;               /* `last` counts if there is a first one */
+    size_t queued;                             /* bytes, with what the packets cost */
+    size_t unread;                             /* without */
+    struct address name, peer_name;            /* the second is unused: the state's form has it */
     struct node *node;                         /* that has the name; NULL: it is one of its own */
     struct end *next_named;                    /* of these */
     struct end *waiting, *last_waiting, *next; /* connected, and not accepted yet */
@@ -72,6 +73,8 @@ void drop_name(struct end *end);
 int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct letter *letter);
 int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flags,
                      struct letter *letter);
+int64_t unix_receive_urgent(struct socket *socket, uint8_t *byte, bool peeks);
+bool unix_is_at_mark(const struct socket *socket);
 size_t unix_message_max(const struct socket *socket);
 /* Whether `from` can send something to it without a wait. */
 bool has_room(const struct end *to, const struct socket *from);

@@ -70,10 +70,11 @@ static bool is_own_name(const struct address *address)
     return address->data[UNIX_PATH_FIRST] == 0;
 }
 
-static struct end *find_named(const struct address *address)
+/* Each type of socket has its own abstract names. */
+static struct end *find_named(const struct address *address, int type)
 {
     for (struct end *end = *bucket_of(address); end != NULL; end = end->next_named) {
-        if (end->name.bytes == address->bytes &&
+        if (end->socket.type == type && end->name.bytes == address->bytes &&
             memcmp(end->name.data, address->data, address->bytes) == 0)
             return end;
     }
@@ -87,7 +88,7 @@ int64_t find_end(const struct address *address, int type, struct end **found)
     if (error != 0 || address->bytes == UNIX_PATH_FIRST)
         return -EINVAL;
     if (is_own_name(address)) {
-        *found = find_named(address);
+        *found = find_named(address, type);
     } else {
         error = find_path(address, true, &place);
         if (error != 0 || place.node == NULL)
@@ -103,7 +104,7 @@ int64_t find_end(const struct address *address, int type, struct end **found)
 }
 
 /* The world finds one: five random digits, as Linux does. Most are free (SOCKETS_MAX). */
-static void invent_name(struct address *address)
+static void invent_name(struct address *address, int type)
 {
     static uint32_t last;
     do {
@@ -112,7 +113,7 @@ static void invent_name(struct address *address)
         for (unsigned i = 0; i < 5; i++)
             address->data[UNIX_PATH_FIRST + 1 + i] =
                 (uint8_t) "0123456789abcdef"[last >> (4 * (4 - i)) & 15];
-    } while (find_named(address) != NULL);
+    } while (find_named(address, type) != NULL);
 }
 
 int64_t unix_bind(struct socket *socket, const struct address *told)
@@ -120,12 +121,12 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
     struct end *end = end_of(socket);
     struct address address = *told;
     int64_t error = check(&address);
-    if (error != 0 || end->name.bytes != 0)
+    if (error != 0 || (end->name.bytes != 0 && is_own_name(&address)))
         return address.bytes == UNIX_PATH_FIRST && error == 0 ? 0 : -EINVAL;
     if (address.bytes == UNIX_PATH_FIRST)
-        invent_name(&address);
+        invent_name(&address, socket->type);
     if (is_own_name(&address)) {
-        if (find_named(&address) != NULL)
+        if (find_named(&address, socket->type) != NULL)
             return -EADDRINUSE;
         add_named(end, bucket_of(&address));
         end->name = address;
@@ -136,8 +137,8 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
     if (error != 0 || place.node != NULL)
         return error != 0 ? error : -EADDRINUSE;
     error = place_may_change(&place);
-    if (error != 0)
-        return error;
+    if (error != 0 || end->name.bytes != 0)
+        return error != 0 ? error : -EINVAL;
     const struct node *own = file_node(socket->file); /* the program may have set its rights */
     uint32_t mode = own == NULL ? S_IFSOCK | 0777 : own->mode;
     struct node *node = tree_add(&place, mode & ~*process_umask(process_current()));
@@ -185,7 +186,7 @@ int64_t unix_name(const struct socket *socket, bool peer, struct address *addres
     const struct end *end = end_of(socket);
     if (peer && end->peer == NULL)
         return -ENOTCONN;
-    *address = peer ? end->peer_name : end->name;
+    *address = peer ? end->peer->name : end->name;
     if (address->bytes == 0)
         *address = (struct address){.bytes = UNIX_PATH_FIRST, .family = AF_UNIX};
     return 0;

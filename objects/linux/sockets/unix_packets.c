@@ -1,9 +1,11 @@
 /* What is under way between sockets of the world: bytes, and files that travel with them. */
 #include <asm-generic/errno.h>
+#include <linux/fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/linux/events/fasync.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
@@ -63,6 +65,8 @@ static void drop_first(struct end *end)
 {
     struct packet *packet = end->first;
     end->first = packet->next;
+    if (packet == end->socket.urgent)
+        end->socket.urgent = NULL;
     end->queued -= packet->bytes + PACKET_COSTS;
     end->unread -= packet->bytes - packet->taken;
     all_queued -= packet->bytes + PACKET_COSTS;
@@ -199,7 +203,7 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
         return end->peer != NULL ? -EISCONN : -EOPNOTSUPP;
     if (!is_stream && bytes > unix_message_max(socket))
         return -EMSGSIZE;
-    int failure = socket->type == SOCK_SEQPACKET ? unix_take_failure(socket) : 0;
+    int failure = is_stream ? 0 : unix_take_failure(socket);
     if (failure != 0)
         return -failure;
     if ((socket->shut & SEND_SHUTDOWN) != 0)
@@ -235,6 +239,11 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct 
     struct packet *packet = make_packet(end, to, data, kept, letter);
     if (packet == NULL)
         return -ENOBUFS;
+    if (letter != NULL && (letter->flags & MSG_OOB) != 0) {
+        to->socket.urgent = packet;
+        if (to->socket.file != NULL)
+            listener_tell_urgent(to->socket.file);
+    }
     add_packet(to, packet);
     return (int64_t)bytes;
 }
@@ -266,6 +275,43 @@ static bool is_same_sender(const struct packet *packet, const struct letter *let
            0;
 }
 
+static bool is_mark(const struct end *end, const struct packet *packet)
+{
+    return packet != NULL && end->socket.type == SOCK_STREAM &&
+           (packet == end->socket.urgent || packet->taken == packet->bytes);
+}
+
+/* Whether reading passes over it. */
+static bool is_hidden(const struct end *end, const struct packet *packet)
+{
+    return is_mark(end, packet) &&
+           (packet != end->socket.urgent || !socket_reads_urgent_inline(&end->socket));
+}
+
+bool unix_is_at_mark(const struct socket *socket)
+{
+    return is_mark(end_of(socket), end_of(socket)->first);
+}
+
+int64_t unix_receive_urgent(struct socket *socket, uint8_t *byte, bool peeks)
+{
+    struct end *end = end_of(socket);
+    struct packet *packet = socket->urgent;
+    if (packet == NULL)
+        return -EINVAL;
+    *byte = packet->data[0];
+    if (peeks)
+        return 1;
+    packet->taken++;
+    end->unread--;
+    socket->urgent = NULL;
+    if (end->first->next == packet && is_mark(end, end->first)) { /* marks must not pile up */
+        drop_first(end);
+        task_event(room_of(end));
+    }
+    return 1;
+}
+
 /* Where a call begins: *skip bytes into that packet, by SO_PEEK_OFF. NULL: nothing is there. */
 static struct packet *first_to_take(const struct end *end, bool peeks, size_t *skip)
 {
@@ -274,6 +320,8 @@ static struct packet *first_to_take(const struct end *end, bool peeks, size_t *s
     for (; packet != NULL && *skip > 0 && *skip >= packet->bytes - packet->taken;
          packet = packet->next)
         *skip -= packet->bytes - packet->taken;
+    while (is_hidden(end, packet))
+        packet = packet->next;
     return packet;
 }
 
@@ -287,8 +335,8 @@ static void move_peek_offset(struct socket *socket, bool peeks, size_t bytes)
         socket->peek_offset -= bytes < socket->peek_offset ? (uint32_t)bytes : socket->peek_offset;
 }
 
-/* As many packets as there are, up to one with files, or, if the program wants to know them, up to
- * one of another sender. */
+/* As many packets as there are, up to one with files or an urgent mark, or, if the program wants to
+ * know them, up to one of another sender. */
 static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool leave,
                            struct letter *letter)
 {
@@ -297,7 +345,8 @@ static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool 
     for (struct packet *packet = first_to_take(end, leave, &skip), *next;
          packet != NULL && (done < bytes || bytes == 0); packet = next, skip = 0) {
         next = packet->next;
-        if (asks && letter->has_sender && !is_same_sender(packet, letter))
+        if ((asks && letter->has_sender && !is_same_sender(packet, letter)) ||
+            (done > 0 && is_mark(end, packet)))
             break;
         size_t left = packet->bytes - packet->taken - skip;
         size_t got = left < bytes - done ? left : bytes - done;
@@ -360,10 +409,18 @@ int64_t unix_receive(struct socket *socket, void *buffer, size_t bytes, int flag
     struct end *end = end_of(socket);
     if (socket->type != SOCK_DGRAM && end->peer == NULL)
         return socket->type == SOCK_STREAM ? -EINVAL : -ENOTCONN;
+    if ((flags & MSG_PEEK) == 0 && is_hidden(end, end->first)) {
+        while (is_hidden(end, end->first))
+            drop_first(end);
+        task_event(room_of(end));
+    }
     size_t skip;
     if (first_to_take(end, (flags & MSG_PEEK) != 0, &skip) == NULL) {
+        bool ends = (socket->shut & RCV_SHUTDOWN) != 0 &&
+                    (socket->type != SOCK_DGRAM ||
+                     ((flags & MSG_DONTWAIT) == 0 && (socket->file->flags & O_NONBLOCK) == 0));
         int failure = unix_take_failure(socket);
-        return failure != 0 ? -failure : (socket->shut & RCV_SHUTDOWN) != 0 ? 0 : -EAGAIN;
+        return failure != 0 ? -failure : ends ? 0 : -EAGAIN;
     }
     size_t queued = end->queued;
     int64_t got = socket->type == SOCK_STREAM

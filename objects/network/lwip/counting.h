@@ -1,14 +1,18 @@
-/* Included before each source of the world's lwIP, which then counts in mib.h. */
+/* Included before each source of the world's lwIP, which then counts in mib.h and shows its
+ * segments to stream.h. */
 #ifndef OBJECTS_NETWORK_LWIP_COUNTING_H
 #define OBJECTS_NETWORK_LWIP_COUNTING_H
 
 #include <lwip/stats.h>
 
 #include "objects/network/mib.h"
+#include "objects/network/stream.h"
 
 #undef MIB2_STATS_INC
 #define MIB2_STATS_INC(member) (mib_counters()->member++)
 #define LWIP_HOOK_TCP_OUT_ADD_TCPOPTS(packet, head, pcb, options) \
-    (mib_note_segment(pcb, head, (packet)->tot_len), (options))
+    (mib_note_segment(pcb, head, (packet)->tot_len), stream_amend_segment(pcb, head), (options))
+#define LWIP_HOOK_TCP_INPACKET_PCB(pcb, head, option_bytes, first_bytes, rest, packet) \
+    (stream_inspect_segment(pcb, head, (packet)->tot_len), ERR_OK)
 
 #endif

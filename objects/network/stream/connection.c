@@ -92,6 +92,8 @@ void stream_free(struct stream *stream)
     drop_unread(stream);
     if (stream->connection != NULL)
         let_go(stream);
+    if (stream_extras(stream) != NULL)
+        mem_free(stream_extras(stream));
     mem_free(stream);
 }
 
@@ -166,9 +168,13 @@ static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf
 
 static err_t on_sent(void *argument, struct tcp_pcb *connection, u16_t bytes)
 {
-    (void)connection;
     struct stream *stream = argument;
     stream_count_acknowledged(stream, bytes);
+    struct stream_extras *extras = stream_extras(stream);
+    if (extras != NULL && TCP_SEQ_GEQ(connection->lastack, extras->urgent_end))
+        extras->sends_urgent = false;
+    if (extras != NULL && extras->uses_cubic)
+        cubic_note_acknowledged(&extras->cubic, connection, bytes, stream_annex(stream)->rtt_us);
     stream->ticks = 0;
     network_event(stream);
     return ERR_OK;
@@ -195,6 +201,16 @@ static err_t check_progress(struct stream *stream, bool all_arrived)
     return ERR_OK;
 }
 
+/* The owner has closed it, all has arrived, and the peer has not ended. */
+static err_t check_end_wait(struct stream *stream, uint32_t wait_s)
+{
+    const bool resets = wait_s == UINT32_MAX;
+    if (!resets && (stream->ticks - 1) * TCP_SLOW_INTERVAL / 1000 < wait_s)
+        return ERR_OK;
+    tcp_abandon(stream->connection, resets); /* calls on_failed */
+    return ERR_ABRT;
+}
+
 /* Each half second after stream_close or stream_watch_progress. */
 static err_t on_tick(void *argument, struct tcp_pcb *connection)
 {
@@ -204,6 +220,9 @@ static err_t on_tick(void *argument, struct tcp_pcb *connection)
     stream->ticks++;
     if (!stream->closed)
         return check_progress(stream, all_arrived);
+    const struct stream_extras *extras = stream_extras(stream);
+    if (connection->state == FIN_WAIT_2 && extras != NULL && extras->end_wait_s != 0)
+        return check_end_wait(stream, extras->end_wait_s);
     if (all_arrived && stream->ticks > STREAM_END_TICKS) {
         stream_free(stream);
         (void)tcp_close(connection); /* from now on what the peer sends resets it */
@@ -345,11 +364,13 @@ enum network_status stream_shutdown(struct stream *stream, bool reading, bool wr
 void stream_close(struct stream *stream)
 {
     (void)stream_set_screener(stream, NULL);
+    stream_set_owner(stream, NULL);
     network_event(stream);
     struct tcp_pcb *connection = stream->connection;
     if (stream->state == STREAM_LISTENING) {
         stream_end_listening(stream);
-        mem_free(stream);
+        stream->connection = NULL;
+        stream_free(stream);
         return;
     }
     drop_unread(stream);

@@ -43,12 +43,12 @@ enum network_status stream_read(struct stream *stream, void *buffer, size_t byte
     return NETWORK_OK;
 }
 
-size_t stream_peek(const struct stream *stream, void *buffer, size_t bytes)
+size_t stream_peek(const struct stream *stream, void *buffer, size_t bytes, size_t offset)
 {
-    return stream->unread == NULL || stream->reading_ended
+    return offset >= stream_unread(stream)
                ? 0
                : pbuf_copy_partial(stream->unread, buffer,
-                                   bytes < UINT16_MAX ? (u16_t)bytes : UINT16_MAX, 0);
+                                   bytes < UINT16_MAX ? (u16_t)bytes : UINT16_MAX, (u16_t)offset);
 }
 
 size_t stream_unread(const struct stream *stream)
@@ -80,12 +80,20 @@ static int queue_length_max(const struct stream *stream)
     return TCP_SND_QUEUELEN * LWIP_MAX(factor, 1);
 }
 
+static bool has_enough_unsent(const struct stream *stream)
+{
+    const struct stream_extras *extras = stream_extras(stream);
+    return extras != NULL && extras->unsent_bytes_max != 0 &&
+           stream->connection->snd_lbb - stream->connection->snd_nxt >= extras->unsent_bytes_max;
+}
+
 size_t stream_room(const struct stream *stream)
 {
     /* A piece takes two buffers of the queue at most: the rest of the last segment, and a new one.
      */
     if (stream->state != STREAM_OPEN || stream->writing_ended ||
-        tcp_sndqueuelen(stream->connection) + 2 > queue_length_max(stream))
+        tcp_sndqueuelen(stream->connection) + 2 > queue_length_max(stream) ||
+        has_enough_unsent(stream))
         return 0;
     if (stream->room_max == 0)
         return tcp_sndbuf(stream->connection);
@@ -164,6 +172,8 @@ enum network_status stream_write(struct stream *stream, const void *data, size_t
             !enqueue(stream->connection, (const char *)data + done, piece, more))
             break;
         done += piece;
+        if (done < bytes && has_enough_unsent(stream))
+            (void)tcp_output(stream->connection);
     }
     if (done == 0 && bytes > 0)
         return NETWORK_WAIT;
@@ -183,6 +193,23 @@ enum network_status stream_write_part(struct stream *stream, const void *data, s
     enum network_status status = stream_write(stream, data, bytes, taken);
     stream->corks = corks;
     return status;
+}
+
+void stream_amend_segment(const struct tcp_pcb *connection, struct tcp_hdr *head)
+{
+    if (connection == NULL || connection->state == LISTEN || (TCPH_FLAGS(head) & TCP_RST) != 0)
+        return;
+    const struct stream *stream = stream_of(connection);
+    const struct stream_extras *extras = stream == NULL ? NULL : stream_extras(stream);
+    if (extras == NULL)
+        return;
+    if (extras->window_bytes_max != 0 && lwip_ntohs(head->wnd) > extras->window_bytes_max)
+        head->wnd = lwip_htons((u16_t)extras->window_bytes_max);
+    const u32_t pointer = extras->urgent_end - lwip_ntohl(head->seqno);
+    if (extras->sends_urgent && pointer > 0 && pointer <= UINT16_MAX) {
+        TCPH_SET_FLAG(head, TCP_URG);
+        head->urgp = lwip_htons((u16_t)pointer);
+    }
 }
 
 unsigned stream_ready(const struct stream *stream)

@@ -47,8 +47,27 @@ struct stream {
     uint16_t segment_bytes_max; /* 0: none, as the next */
     uint32_t user_timeout_ms;
     struct stream *sharer;        /* the next in the ring of those that listen at its port */
-    void (*watcher)(void *owner); /* unused, as the next: the state's form has them */
-    void *owner;
+    void (*watcher)(void *owner); /* unused: the state's form has it */
+    void *owner;                  /* of stream_set_owner; it counts only with an annex */
+};
+
+/* Windows are in bytes. */
+struct cubic {
+    uint32_t window, threshold; /* as last given to lwIP; 0: not yet */
+    uint32_t plateau;           /* W_max */
+    uint32_t reno_window;       /* W_est; 0: congestion avoidance has not begun */
+    int64_t beyond_us;          /* t - K */
+    uint64_t acknowledged_ns;
+};
+
+/* What few streams need. */
+struct stream_extras {
+    uint32_t unsent_bytes_max, window_bytes_max, end_wait_s; /* as enum stream_option says */
+    uint32_t urgent_end;    /* the sequence number behind the urgent byte, while `sends_urgent` */
+    uint64_t urgent_offset; /* of the peer's urgent byte in all that came, if `has_urgent` */
+    bool sends_urgent, has_urgent, urgent_is_taken, uses_cubic;
+    struct cubic cubic;
+    uint64_t reserved[2];
 };
 
 /* It follows the stream in its memory, unless an earlier release has made that. */
@@ -58,8 +77,21 @@ struct stream_annex {
     uint64_t received_ns, written_ns, acknowledged_ns; /* the last time */
     uint64_t timed_ns;                                 /* a round trip began; 0: none is timed */
     uint32_t rtt_us, rtt_variation_us, rtt_us_min;
-    uint32_t reserved[3];
+    uint32_t reserved[1];
+    struct stream_extras *extras; /* owned; NULL: it has needed none */
 };
+
+/* --- options.c --- */
+
+/* NULL: it has none; of the second, it cannot get any. */
+struct stream_extras *stream_extras(const struct stream *stream);
+struct stream_extras *stream_add_extras(struct stream *stream);
+
+/* --- cubic.c --- */
+
+/* lwIP has processed an acknowledgement of `bytes` as Reno does: correct its window. */
+void cubic_note_acknowledged(struct cubic *cubic, struct tcp_pcb *connection, uint32_t bytes,
+                             uint32_t rtt_us);
 
 /* --- figures.c --- */
 

@@ -1,8 +1,43 @@
 /* A stream's options, and what it tells of itself. */
+#include <lwip/mem.h>
+
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
 #include "objects/network/stream/inside.h"
+
+struct stream_extras *stream_extras(const struct stream *stream)
+{
+    return stream->has_annex ? stream_annex(stream)->extras : NULL;
+}
+
+struct stream_extras *stream_add_extras(struct stream *stream)
+{
+    struct stream_annex *annex = stream_annex(stream);
+    if (annex != NULL && annex->extras == NULL)
+        annex->extras = mem_calloc(1, sizeof *annex->extras);
+    return stream_extras(stream);
+}
+
+static enum network_status set_extra(struct stream *stream, enum stream_option option,
+                                     unsigned value)
+{
+    struct stream_extras *extras = value == 0 ? stream_extras(stream) : stream_add_extras(stream);
+    if (extras == NULL)
+        return value == 0 || !stream->has_annex ? NETWORK_OK : NETWORK_FULL;
+    if (option == STREAM_UNSENT_BYTES) { /* a short piece may be waiting for more */
+        extras->unsent_bytes_max = value == 0 ? 0 : LWIP_MAX(value, TCP_MSS);
+        network_event(stream);
+    } else if (option == STREAM_WINDOW_BYTES) { /* only each second segment is acknowledged */
+        extras->window_bytes_max = value == 0 ? 0 : LWIP_MAX(value, 2 * TCP_MSS);
+    } else if (option == STREAM_END_WAIT_S) {
+        extras->end_wait_s = value;
+    } else {
+        extras->uses_cubic = value != 0;
+        extras->cubic = (struct cubic){0};
+    }
+    return NETWORK_OK;
+}
 
 /* One of those that say when something leaves: what waits for them leaves now. */
 static void set_pace(struct stream *stream, enum stream_option option, bool on)
@@ -54,6 +89,8 @@ static enum network_status set_of_connection(struct tcp_pcb *connection, enum st
 enum network_status stream_set_option(struct stream *stream, enum stream_option option,
                                       unsigned value)
 {
+    if (option >= STREAM_UNSENT_BYTES && option <= STREAM_CUBIC)
+        return set_extra(stream, option, value);
     if (option == STREAM_RESET_AT_CLOSE)
         stream->resets_at_close = value != 0;
     else if (option == STREAM_AS_LINUX)

@@ -256,6 +256,75 @@ static void try_connections(void)
     SAY(is_readable(server, 0));
 }
 
+/* Returns the sender, when all has arrived and is acknowledged. */
+static int carry(int from, int to, int pieces)
+{
+    for (int i = 0; i < pieces; i++) {
+        must(write(from, buffer, sizeof buffer));
+        must(recv(to, buffer, sizeof buffer, MSG_WAITALL));
+    }
+    while (info_of(from).tcpi_unacked > 0)
+        usleep(10000);
+    return from;
+}
+
+/* After a loss Reno's threshold is half of the window, and CUBIC's is more. */
+static void try_congestion(const char *name, uint16_t port)
+{
+    struct sockaddr_in to = address_of("127.0.0.1", port);
+    int server = bound(SOCK_STREAM, "127.0.0.1", port), client = socket(AF_INET, SOCK_STREAM, 0);
+    must(listen(server, 1));
+    SAY(setsockopt(client, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name)));
+    must(set(client, IPPROTO_TCP, TCP_NODELAY, 1));
+    must(set(client, IPPROTO_TCP, TCP_WINDOW_CLAMP, 5000));
+    must(connect(client, AT(to)));
+    int peer = accept(server, NULL, NULL);
+    must(set(peer, IPPROTO_TCP, TCP_QUICKACK, 1));
+    unsigned window = info_of(carry(client, peer, 5)).tcpi_snd_cwnd;
+    SAY(info_of(peer).tcpi_snd_wnd <= 5000);
+    must(attach_filter(peer, 0, 0));
+    must(write(client, "a", 1));
+    while (info_of(client).tcpi_retransmits == 0)
+        usleep(10000);
+    must(set(peer, SOL_SOCKET, SO_DETACH_FILTER, 0));
+    SAY(take(peer));
+    unsigned threshold = info_of(carry(client, peer, 0)).tcpi_snd_ssthresh;
+    SAY(threshold > window / 2);
+    SAY(info_of(carry(client, peer, 50)).tcpi_snd_cwnd > 1);
+}
+
+static long read_figure(const char *path, const char *before)
+{
+    int file = open(path, O_RDONLY);
+    long got = read(file, buffer, sizeof buffer - 1);
+    must(got);
+    close(file);
+    buffer[got] = 0;
+    const char *last = NULL;
+    for (const char *at = buffer; (at = strstr(at, before)) != NULL; at++)
+        last = at;
+    return last == NULL ? 0 : strtol(last + strlen(before), NULL, 10);
+}
+
+static void try_listed_groups(void)
+{
+    struct ip_mreq group = {{inet_addr("239.255.77.9")}, {htonl(INADDR_LOOPBACK)}};
+    struct ipv6_mreq six = {.ipv6mr_multiaddr.s6_addr = {0xff, 2, [15] = 0x77}, 1};
+    int members[2], member6 = socket(AF_INET6, SOCK_DGRAM, 0);
+    for (int i = 0; i < 2; i++) {
+        members[i] = bound(SOCK_DGRAM, "0.0.0.0", 5900);
+        must(setsockopt(members[i], SOL_IP, IP_ADD_MEMBERSHIP, &group, sizeof group));
+        SAY(read_figure("/proc/net/igmp", "\t094DFFEF"));
+    }
+    must(setsockopt(member6, SOL_IPV6, IPV6_ADD_MEMBERSHIP, &six, sizeof six));
+    SAY(read_figure("/proc/net/igmp6", "1    lo              ff020000000000000000000000000077"));
+    long before = read_figure("/proc/net/snmp", "Udp:");
+    must(setsockopt(members[0], SOL_IP, IP_MULTICAST_IF, &group, sizeof group));
+    must(send_text(members[0], "1", "239.255.77.9", 5900));
+    SAY(take(members[0]) + take(members[1]));
+    SAY(read_figure("/proc/net/snmp", "Udp:") - before >= 2);
+}
+
 int main(void)
 {
     setbuf(stdout, NULL);
@@ -268,5 +337,8 @@ int main(void)
     try_unix(SOCK_SEQPACKET);
     try_unix(SOCK_STREAM);
     try_connections();
+    try_congestion("reno", 5901);
+    try_congestion("cubic", 5902);
+    try_listed_groups();
     return 0;
 }
