@@ -12,6 +12,7 @@
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/groups.h"
+#include "objects/network/mailbox.h"
 
 static unsigned long inode_of(const struct socket *socket)
 {
@@ -66,6 +67,13 @@ static void add_end(struct text *text, int family, const struct address *address
     text_add(text, ":%02X%02X ", data[2], data[3]);
 }
 
+static size_t receive_queue_of(const struct socket *socket)
+{
+    if (socket->kind == KIND_UDP)
+        return mailbox_queued_bytes(ip_of(socket)->mailbox);
+    return socket->listens ? ip_under_way(socket) : kind_of(socket)->unread(socket);
+}
+
 static void add_ip(struct text *text, const struct socket *socket, unsigned line)
 {
     struct address local, remote;
@@ -79,8 +87,7 @@ static void add_ip(struct text *text, const struct socket *socket, unsigned line
              : connected              ? TCP_ESTABLISHED
                                       : TCP_CLOSE,
              (unsigned)(socket->listens ? 0 : ip_under_way(socket)),
-             (unsigned)(socket->listens ? ip_under_way(socket) : kind_of(socket)->unread(socket)),
-             socket->user, inode_of(socket),
+             (unsigned)receive_queue_of(socket), socket->user, inode_of(socket),
              socket->kind == KIND_TCP ? "1 0000000000000000 100 0 0 10 0" : "2 0000000000000000 0");
 }
 

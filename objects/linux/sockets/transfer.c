@@ -1,6 +1,7 @@
 /* Sending and receiving, whatever a socket connects: waiting, and calls that are made again. */
 #include <asm-generic/errno.h>
 #include <asm/signal.h>
+#include <linux/poll.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
@@ -56,6 +57,12 @@ static void note_done(int64_t bytes)
     record->passed += (uint64_t)bytes;
 }
 
+/* A call that has a result already leaves an error to the next one. */
+static bool has_failed(const struct socket *socket)
+{
+    return (kind_of(socket)->ready(socket) & POLLERR) != 0;
+}
+
 static int64_t end_with(int64_t done, int64_t error, int flags)
 {
     return done > 0 && (flags & LATER_ONE) != 0 ? done : task_part(done, error);
@@ -81,6 +88,8 @@ int64_t socket_send(struct socket *socket, struct cursor *cursor, int flags, str
             if (file_wait(file, socket, abi_clock()) != 0)
                 return end_with(done, -ERESTARTSYS, flags);
         }
+        if (done > 0 && has_failed(socket))
+            return done;
         int64_t sent = send_once(socket, cursor, flags, letter);
         if (sent >= 0) {
             done += sent;
@@ -176,6 +185,10 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
     for (;;) {
         if (done > 0 && socket->type == SOCK_STREAM && kind_of(socket)->is_at_mark(socket))
             return done;
+        if (done > 0 && kind_of(socket)->unread(socket) == 0 && has_failed(socket))
+            return done;
+        if (done == 0 && (flags & LATER_ONE) != 0 && has_failed(socket))
+            return -EAGAIN;
         if (peeks && wanted > 1 && tcp_peek_waits(socket, wanted) &&
             socket_wait(file, file->awaited, flags, deadline_ns) == 0)
             continue;

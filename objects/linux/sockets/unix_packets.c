@@ -268,6 +268,14 @@ static void tell_files(struct packet *packet, bool leave, struct letter *letter)
         forget_files(packet);
 }
 
+static void close_files(struct packet *packet)
+{
+    unsigned count = packet->file_count;
+    forget_files(packet);
+    while (count > 0)
+        file_release(packet->files[--count]);
+}
+
 static bool is_same_sender(const struct packet *packet, const struct letter *letter)
 {
     const struct credentials nobody = {0, 65534, 65534};
@@ -364,6 +372,8 @@ static int64_t take_stream(struct end *end, uint8_t *buffer, size_t bytes, bool 
             end->unread -= got;
             if (packet->taken == packet->bytes)
                 drop_first(end);
+            else if (packet->file_count > 0) /* `read` cannot deliver them */
+                close_files(packet);
         }
         if (has_files || bytes == 0)
             break;

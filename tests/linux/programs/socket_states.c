@@ -8,7 +8,9 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/sendfile.h>
 #include <sys/uio.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -188,6 +190,19 @@ static void try_whole_peek(void)
     must(wait(NULL));
 }
 
+static void try_late_error(void)
+{
+    int pair[2];
+    make_pair(AF_INET, pair);
+    must(write(pair[0], "a", 1));
+    must(write(pair[1], "b", 1));
+    SAY(events(pair[0], POLLIN, PATIENCE_MS) + events(pair[1], POLLIN, PATIENCE_MS));
+    close(pair[0]);
+    SAY(events(pair[1], 0, PATIENCE_MS) != 0);
+    SAY(show(pair[1], MSG_WAITALL));
+    SAY(show(pair[1], 0));
+}
+
 static void try_late_ports(int type)
 {
     int server = bound(type), client = socket(AF_INET, type, 0);
@@ -245,6 +260,11 @@ static void try_datagrams(void)
     SAY(show(newer, MSG_DONTWAIT));
     SAY(events(newer, POLLWRBAND, 0));
     SAY(ask(newer, SIOCATMARK));
+    int file = must(memfd_create("sent", 0)), sender = bound(SOCK_DGRAM);
+    must(pwrite(file, buffer, 10000, 0));
+    must(connect(sender, AT(to)));
+    SAY(sendfile(sender, file, NULL, 10000));
+    SAY(read(newer, buffer, sizeof buffer));
     memcpy(buffer, &to, sizeof to);
     struct msghdr message = {.msg_name = buffer, .msg_namelen = 1000};
     SAY(sendmsg(older, &message, 0));
@@ -297,6 +317,12 @@ static void try_unix(void)
     SAY(show(pair[0], 0));
 
     make_pair(AF_UNIX, pair);
+    message.msg_iov = &(struct iovec){buffer, 2};
+    message.msg_iovlen = 1;
+    must(sendmsg(pair[0], &message, 0));
+    SAY(read(pair[1], buffer, 1));
+    SAY(recvmsg(pair[1], &message, 0));
+    SAY(message.msg_controllen);
     must(set(pair[0], SOL_SOCKET, SO_SNDBUF, 10000));
     struct iovec all = {buffer, sizeof buffer};
     struct mmsghdr two[2] = {{.msg_hdr = {.msg_iov = &all, .msg_iovlen = 1}}};
@@ -336,6 +362,7 @@ int main(void)
     }
     try_held_back();
     try_whole_peek();
+    try_late_error();
     try_late_ports(SOCK_STREAM);
     try_late_ports(SOCK_DGRAM);
     try_after_refusal();
