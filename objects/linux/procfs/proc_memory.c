@@ -68,7 +68,7 @@ const struct file_kind file_memory = {.seeks = true,
 static uint64_t pagemap_entry(const struct space *space, uint64_t at)
 {
     const uint64_t *entry =
-        space_is_for_programs(at, PAGE_BYTES) ? tables_entry(space_tables(space), at) : NULL;
+        space_is_for_programs(space, at, PAGE_BYTES) ? tables_entry(space_tables(space), at) : NULL;
     const struct region *region =
         entry != NULL && (*entry & ENTRY_HELD) != 0 ? space_region(space, at) : NULL;
     if (region == NULL)

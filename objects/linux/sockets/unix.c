@@ -76,8 +76,8 @@ static bool set_credentials(struct socket *socket, struct credentials peer, cons
 
 static bool set_own_credentials(struct socket *socket)
 {
-    const struct identity *own = identity_current();
-    return set_credentials(socket, credentials_own(), own->more, own->more_count);
+    const struct group_ids groups = identity_groups(identity_current());
+    return set_credentials(socket, credentials_own(), groups.ids, groups.count);
 }
 
 static bool copy_credentials(struct socket *socket, const struct socket *listener)
