@@ -252,6 +252,7 @@ static void step_segment(struct fuzz_input *input)
     set(tcp + 4, 4, sequence);
     set(tcp + 8, 4, acknowledged);
     set(tcp + 12, 4, (TCP_BYTES + options) / 4 << 28 | flags << 16 | window * window);
+    set(tcp + 18, 2, window % 16); /* the urgent pointer */
     fuzz_copy(input, tcp + TCP_BYTES, options);
     send_frame(&frame);
 }

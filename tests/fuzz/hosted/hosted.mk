@@ -23,6 +23,7 @@ own_flags_$(1) := -w -isystem $(linux_include) -isystem $(sources_dir)/lwip/src/
 $(call variant_rules,$(1))
 endef
 $(foreach variant,hosted hosted-lines,$(eval $(call hosted_variant,$(variant))))
+third_party_flags_hosted_lwip := -iquote . -include counting.h
 $(eval $(call third_party_library,hosted,lwip,liblwip.a,$(lwip_files) $(lwip_ipv6_files)))
 -include $(shell find $(build)/hosted $(build)/hosted-lines -name '*.d' 2>/dev/null)
 
@@ -67,5 +68,6 @@ fuzz-coverage: $(hosted_counting)
 # Plants defects, each alone, and expects the fuzzers to find each. Not part of `test-all`.
 fuzz-mutants: $(hosted_programs)
 	@compile='$(call compile_of,hosted)' link='$(hosted_link)' \
-		compile_lwip='$(CLANG) $(call third_party_flags_lwip) $(hosted_flags)' tests/fuzz/mutants $(build) \
+		compile_lwip='$(CLANG) $(call third_party_flags_lwip) $(hosted_flags) $(third_party_flags_hosted_lwip)' \
+		tests/fuzz/mutants $(build) \
 		$(call objects_of,hosted,$(hosted_sources)) $(filter %.o %.a,$(hosted_inputs))
