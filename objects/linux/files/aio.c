@@ -170,7 +170,7 @@ static int64_t check_order(const struct iocb *order, const struct file *file)
         return -EINVAL;
     if ((order->aio_rw_flags & ~ONE_TIME_FLAGS) != 0)
         return -EOPNOTSUPP;
-    if ((file->flags & O_ACCMODE) == (is_writing(order) ? O_RDONLY : O_WRONLY))
+    if (!file_allows(file, is_writing(order)))
         return -EBADF;
     if (file->kind == &file_folder || order->aio_offset < 0)
         return -EINVAL;

@@ -471,7 +471,7 @@ int64_t linux_fallocate(int number, int mode, int64_t offset, int64_t bytes)
 int64_t file_control_seals(const struct file *file, bool adds, uint32_t seals)
 {
     struct node *node = file->node;
-    if (adds && (file->flags & O_ACCMODE) == O_RDONLY)
+    if (adds && !file_allows(file, true))
         return -EPERM;
     if (file->kind != &file_regular ||
         (adds &&

@@ -81,8 +81,8 @@ static void give_position(uint64_t at, struct file *file, uint64_t position)
 int64_t linux_sendfile(int to, int from, uint64_t offset, size_t bytes)
 {
     struct file *source = file_of(from), *target = file_of(to);
-    if (target == NULL || source == NULL || (target->flags & O_ACCMODE) == O_RDONLY ||
-        (source->flags & O_ACCMODE) == O_WRONLY)
+    if (target == NULL || source == NULL || !file_allows(target, true) ||
+        !file_allows(source, false))
         return -EBADF;
     uint64_t position;
     int64_t error = take_position(offset, source, &position);
@@ -109,7 +109,7 @@ int64_t linux_copy_file_range(int from, uint64_t from_at, int to, uint64_t to_at
         return -EISDIR;
     if (source->kind != &file_regular || target->kind != &file_regular)
         return -EINVAL;
-    if ((source->flags & O_ACCMODE) == O_WRONLY || (target->flags & O_ACCMODE) == O_RDONLY ||
+    if (!file_allows(source, false) || !file_allows(target, true) ||
         (target->flags & O_APPEND) != 0)
         return -EBADF;
     uint64_t first, position;

@@ -17,8 +17,7 @@ enum { SPLICE_F_NONBLOCK = 2, SPLICE_F_ALL = 15 };
 
 static int64_t check(const struct file *from, const struct file *to, unsigned flags)
 {
-    if (from == NULL || to == NULL || (from->flags & O_ACCMODE) == O_WRONLY ||
-        (to->flags & O_ACCMODE) == O_RDONLY)
+    if (from == NULL || to == NULL || !file_allows(from, false) || !file_allows(to, true))
         return -EBADF;
     return (flags & ~(unsigned)SPLICE_F_ALL) != 0 ? -EINVAL : 0;
 }

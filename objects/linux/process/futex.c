@@ -197,6 +197,8 @@ static int64_t lock(uint64_t word, const struct futex_key *key, bool waits, uint
 static int64_t hand_over(uint64_t word, const struct futex_key *key, uint32_t marks)
 {
     struct task *next = next_of(NULL, key);
+    if (next != NULL && next->record.pi_futex != NULL) /* it waits to be requeued */
+        return -EINVAL;
     uint32_t value = marks | (next == NULL ? 0 : (uint32_t)next->id);
     if (next != NULL && next_of(next, key) != NULL)
         value |= FUTEX_WAITERS;

@@ -189,9 +189,13 @@ int64_t socket_receive(struct socket *socket, struct cursor *cursor, int flags,
             return done;
         if (done == 0 && (flags & LATER_ONE) != 0 && has_failed(socket))
             return -EAGAIN;
-        if (peeks && wanted > 1 && tcp_peek_waits(socket, wanted) &&
-            socket_wait(file, file->awaited, flags, deadline_ns) == 0)
-            continue;
+        if (peeks && wanted > 1 && tcp_peek_waits(socket, wanted)) {
+            const int64_t error = socket_wait(file, file->awaited, flags, deadline_ns);
+            if (error == 0)
+                continue;
+            if (task_part(1, error) < 0) /* a live update restarts the call */
+                return error;
+        }
         int64_t got = receive_once(socket, cursor, flags, letter);
         if (got > 0) {
             done += got;

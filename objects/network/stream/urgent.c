@@ -3,8 +3,8 @@
 
 enum network_status stream_write_urgent(struct stream *stream, const void *byte, size_t *taken)
 {
-    if (stream_room(stream) == 0)
-        return stream_write(stream, byte, 1, taken); /* says why */
+    if (stream_room(stream) == 0 || !stream->has_annex) /* it fails, or predates urgent data */
+        return stream_write(stream, byte, 1, taken);
     struct stream_extras *extras = stream_add_extras(stream);
     if (extras == NULL)
         return NETWORK_FULL;
