@@ -3,6 +3,8 @@
  * An identity holds the first GROUPS_MAX itself. A longer list stands in a table and never changes.
  * Identities are copied by value, so lists have no reference count: those that no task or process
  * names are freed when the next one is made. */
+#include "objects/linux/process/group_lists.h"
+
 #include <asm-generic/errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,8 +49,7 @@ bool identity_has_group(const struct identity *identity, uint32_t group)
     return identity->groups[FOR_FILES] == group;
 }
 
-/* Returns a free slot. */
-static uint32_t free_unused_lists(void)
+uint32_t group_lists_free_unused(void)
 {
     bool is_used[SLOTS] = {0};
     uint32_t slot = 0;
@@ -72,7 +73,7 @@ static uint32_t add_list(const uint32_t *ids, uint32_t count)
     struct group_list *list = malloc(sizeof *list + count * sizeof *ids);
     if (list == NULL)
         return 0;
-    list->handle = free_unused_lists() + ++STATE(group_list_serial) * SLOTS;
+    list->handle = group_lists_free_unused() + ++STATE(group_list_serial) * SLOTS;
     list->count = count;
     memcpy(list->ids, ids, count * sizeof *ids);
     STATE(group_lists)[list->handle % SLOTS] = list;

@@ -26,6 +26,7 @@
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/namespace.h"
+#include "objects/linux/process/group_lists.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/procfs/proc.h"
@@ -449,6 +450,8 @@ void hosted_end(void)
 
 void hosted_check_level(void)
 {
+    if (blocks_count() > level->blocks)
+        (void)group_lists_free_unused();
     for (uint64_t ns = 0; ns < TIME_OUT_NS && blocks_count() > level->blocks; ns += TIME_STEP_NS)
         hosted_pass_time(TIME_STEP_NS);
     if (blocks_count() > level->blocks)
