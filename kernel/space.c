@@ -8,8 +8,8 @@
  *     or it is that a page cannot be written to.
  *  5. The three tables on the way to address 0 exist twice. A closed one has the entries of its open
  *     twin, except that it leads to the next closed one, and has none for the world's own memory.
- *  6. Only in an overlapping space does a closed table have entries in that place, and the open root
- *     an entry for the window, which leads to the second closed table. */
+ *  6. Only in an overlapping space does a closed table have entries in that place, and the open
+ *     root an entry for the window, which leads to the second closed table. */
 #include "kernel/space.h"
 
 #include <string.h>
