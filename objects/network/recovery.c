@@ -5,6 +5,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/limits.h"
 #include "objects/network/heads.h"
+#include "objects/network/network.h"
 
 #define NS_PER_MS 1000000ull
 /* The same empty ACK so often makes a peer retransmit at once (three duplicates of it). */
@@ -48,9 +49,14 @@ void recovery_begin(void)
     for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = next) {
         next = pcb->next;
         if (pcb->state >= ESTABLISHED) {
-            set_recovery(pcb, RECOVERING | (u32_t)(pcb->rcv_nxt + TCP_WND));
+            const u32_t window = LWIP_MAX(pcb->rcv_wnd, TCP_WND_START);
+            set_recovery(pcb, RECOVERING | (u32_t)(pcb->rcv_nxt + window));
             ask_for_more(pcb);
         }
+    }
+    /* Only now, because retransmissions can fill the ring. */
+    for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = next) {
+        next = pcb->next;
         u8_t retries = pcb->nrtx; /* a failover is no timeout of the peer's */
         if (pcb->unacked != NULL)
             tcp_rexmit_rto(pcb);
@@ -77,12 +83,22 @@ static bool is_active(const struct tcp_pcb *wanted)
     return false;
 }
 
-void recovery_continue(struct tcp_pcb *pcb, uint32_t before)
+static bool continues(struct tcp_pcb *pcb, const struct abi_frame_slot *next)
+{
+    struct tcp_hdr segment;
+    if (next == NULL || next->bytes < NETWORK_BULK_BYTES || next->bytes > ABI_FRAME_BYTES_MAX)
+        return false;
+    const struct heads heads = heads_of_frame(next);
+    return heads_connection(&heads, pcb, &segment) == pcb &&
+           lwip_ntohl(segment.seqno) == pcb->rcv_nxt;
+}
+
+void recovery_continue(struct tcp_pcb *pcb, uint32_t before, const struct abi_frame_slot *next)
 {
     if (!is_active(pcb) || pcb->rcv_nxt == before)
         return;
     if (TCP_SEQ_GEQ(pcb->rcv_nxt, (u32_t)recovery_of(pcb)))
         set_recovery(pcb, 0);
-    else
+    else if (!continues(pcb, next))
         ask_for_more(pcb);
 }

@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 
+struct abi_frame_slot;
 struct heads;
 struct tcp_pcb;
 
@@ -18,7 +19,8 @@ void recovery_begin(void);
 /* The recovering connection that a packet is for, or NULL. */
 struct tcp_pcb *recovery_connection(const struct heads *heads);
 
-/* After lwIP has taken that packet, which may have ended the connection. It had come to `before`. */
-void recovery_continue(struct tcp_pcb *pcb, uint32_t before);
+/* After lwIP has taken that packet, which may have ended the connection. It had come to `before`.
+ * `next`: the frame that is taken next, or NULL. */
+void recovery_continue(struct tcp_pcb *pcb, uint32_t before, const struct abi_frame_slot *next);
 
 #endif

@@ -2,17 +2,31 @@
 
 #include <lwip/priv/tcp_priv.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
+#include "objects/network/heads.h"
 #include "objects/network/network.h"
 
 /* The one that a connection has (lwipopts.h): network.c keeps a word there, too. */
 #define EXTRA_ARGUMENT 0
+#define TF_WIDENED 0x8000u /* by window_widen; a bit of `flags` that lwIP does not use */
+#define SLOTS_KEPT (ABI_FRAME_SLOTS - TCP_WND / TCP_MSS) /* of each ring, for other connections */
+
+static bool is_scaled(const struct tcp_pcb *connection)
+{
+    return (connection->flags & TF_WND_SCALE) != 0;
+}
+
+static bool may_be_wide(const struct tcp_pcb *connection)
+{
+    return is_scaled(connection) && network_buffers_left() > PBUF_POOL_SIZE / 8 * 7;
+}
 
 static tcpwnd_size_t fair_window(void)
 {
     unsigned segments = network_buffers_left() / (PBUF_POOL_SIZE / NETWORK_WINDOW_SEGMENTS);
-    unsigned least = NETWORK_WINDOW_SEGMENTS_MIN, most = TCP_WND / TCP_MSS;
+    unsigned least = NETWORK_WINDOW_SEGMENTS_MIN, most = TCP_WND_START / TCP_MSS;
     segments = segments < most ? segments : most;
     return (tcpwnd_size_t)((segments > least ? segments : least) * TCP_MSS);
 }
@@ -36,14 +50,65 @@ void window_watch(struct tcp_pcb *listener)
 
 void window_move(struct tcp_pcb *connection, size_t bytes, size_t unread)
 {
-    size_t promised = connection->rcv_wnd + bytes + unread, fair = fair_window();
-    size_t more = fair > promised ? fair - promised : 0;
-    tcp_recved(connection, (u16_t)(bytes + (more < bytes ? more : bytes)));
-    /* lwIP tells of a few segments only when it says something anyway. For whom that was all, it is
-     * what he waits for. */
-    u32_t told = connection->rcv_ann_right_edge - connection->rcv_nxt;
-    if (told < TCP_MSS && connection->rcv_ann_wnd >= told + TCP_MSS) {
+    const size_t promised = connection->rcv_wnd + bytes + unread;
+    const size_t fair = may_be_wide(connection) ? TCP_WND : fair_window();
+    if (promised < fair)
+        bytes += LWIP_MIN(fair - promised, bytes);
+    else if (promised > TCP_WND_START && fair < TCP_WND)
+        bytes -= LWIP_MIN(promised - TCP_WND_START, bytes);
+    window_open(connection, bytes);
+}
+
+/* An update is sent when it is worth a frame, or when the peer cannot send a segment without it. */
+void window_open(struct tcp_pcb *connection, size_t bytes)
+{
+    connection->rcv_wnd = (u32_t)LWIP_MIN(connection->rcv_wnd + bytes, TCP_WND_MAX(connection));
+    const u32_t gained = tcp_update_rcv_ann_wnd(connection);
+    const u32_t told = connection->rcv_ann_right_edge - connection->rcv_nxt;
+    const u32_t rounding = (1u << connection->rcv_scale) - 1;
+    if (gained >= LWIP_MAX(TCP_WND_UPDATE_THRESHOLD, connection->rcv_wnd / 16) ||
+        (told < TCP_MSS + rounding && connection->rcv_ann_wnd >= told + TCP_MSS)) {
         tcp_ack_now(connection);
         (void)tcp_output(connection);
     }
+}
+
+void window_widen(struct tcp_pcb *connection)
+{
+    if ((connection->flags & TF_WIDENED) != 0 || !may_be_wide(connection))
+        return;
+    tcp_set_flags(connection, TF_WIDENED);
+    window_open(connection, TCP_WND - TCP_WND_START);
+}
+
+size_t window_unread(const struct tcp_pcb *connection)
+{
+    const size_t whole = (connection->flags & TF_WIDENED) != 0 ? TCP_WND : TCP_WND_START;
+    return whole - LWIP_MIN(connection->rcv_wnd, whole);
+}
+
+size_t window_room(const struct tcp_pcb *connection, size_t buffer_bytes)
+{
+    const size_t used = connection->snd_lbb - connection->lastack;
+    if (is_scaled(connection) && abi_transmit_room() > SLOTS_KEPT &&
+        network_ordinary_memory_left() > MEM_SIZE / 2) {
+        const size_t window = LWIP_MIN(connection->cwnd, connection->snd_wnd);
+        buffer_bytes = LWIP_MAX(buffer_bytes, LWIP_MIN(window, TCP_WND));
+    }
+    return buffer_bytes - LWIP_MIN(used, buffer_bytes);
+}
+
+void window_spare_ack(const struct heads *heads, const struct abi_frame_slot *next)
+{
+    if (heads->bytes < NETWORK_BULK_BYTES || next->bytes < NETWORK_BULK_BYTES ||
+        next->bytes > ABI_FRAME_BYTES_MAX)
+        return;
+    struct tcp_hdr segment;
+    struct tcp_pcb *connection = heads_connection(heads, tcp_active_pcbs, &segment);
+    if (connection == NULL || !is_scaled(connection) || connection->ooseq != NULL ||
+        lwip_ntohl(segment.seqno) != connection->rcv_nxt)
+        return;
+    const struct heads following = heads_of_frame(next);
+    if (heads_connection(&following, connection, &segment) == connection)
+        connection->flags &= (tcpflags_t)~TF_ACK_DELAY;
 }

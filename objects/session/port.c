@@ -14,6 +14,8 @@
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
+#include "objects/network/chain.h"
+#include "objects/network/window.h"
 #include "objects/session/words.h"
 
 #define NS_PER_MS 1000000ull
@@ -78,18 +80,20 @@ struct connection *connection_of_state(const void *state)
 
 size_t connection_peek(const struct connection *connection, size_t from, void *buffer, size_t bytes)
 {
-    if (connection->input == NULL || from >= connection->input->tot_len)
-        return 0;
-    return pbuf_copy_partial(connection->input, buffer, (u16_t)(bytes < 0xffff ? bytes : 0xffff),
-                             (u16_t)from);
+    return chain_copy(connection->input, from, buffer, bytes);
 }
 
 void connection_take(struct connection *connection, size_t bytes)
 {
     if (bytes == 0)
         return;
-    tcp_recved(connection->tcp, (u16_t)bytes);
-    connection->input = pbuf_free_header(connection->input, (u16_t)bytes);
+    window_open(connection->tcp, bytes);
+    connection->input = chain_drop(connection->input, bytes);
+}
+
+void connection_widen(struct connection *connection)
+{
+    window_widen(connection->tcp);
 }
 
 void connection_cut(struct connection *connection, size_t from, size_t bytes)
@@ -125,8 +129,9 @@ bool connection_peer_closed(const struct connection *connection)
 
 size_t connection_room(const struct connection *connection)
 {
+    const size_t room = window_room(connection->tcp, TCP_SND_BUF);
     bool full = tcp_sndqueuelen(connection->tcp) + QUEUE_KEPT > TCP_SND_QUEUELEN;
-    return full || connection->closing ? 0 : tcp_sndbuf(connection->tcp);
+    return full || connection->closing ? 0 : LWIP_MIN(room, TCP_SND_BUF);
 }
 
 bool connection_can_write(const struct connection *connection, size_t bytes, size_t more)
@@ -142,6 +147,7 @@ size_t connection_write(struct connection *connection, const void *data, size_t 
         bytes = room;
     if (bytes == 0)
         return 0;
+    connection->tcp->snd_buf = (tcpwnd_size_t)room;
     if (tcp_write(connection->tcp, data, (u16_t)bytes, TCP_WRITE_FLAG_COPY) == ERR_OK)
         return bytes;
     starved = true;
@@ -193,8 +199,8 @@ static void free_connection(struct connection *connection)
 static void close_now(struct connection *connection)
 {
     struct tcp_pcb *tcp = connection->tcp;
-    if (connection->input != NULL)
-        connection_take(connection, connection->input->tot_len);
+    connection_take(connection, chain_bytes(connection->input));
+    tcp->rcv_wnd = TCP_WND_MAX(tcp); /* otherwise lwIP assumes unread data, and resets it */
     free_connection(connection);
     tcp_arg(tcp, NULL);
     tcp_recv(tcp, NULL);
@@ -328,7 +334,7 @@ static void append_input(struct connection *connection, struct pbuf *data)
     last->len = (u16_t)(last->len + bytes);
     for (struct pbuf *buffer = connection->input; buffer != NULL; buffer = buffer->next)
         buffer->tot_len = (u16_t)(buffer->tot_len + bytes);
-    data = pbuf_free_header(data, bytes);
+    data = chain_drop(data, bytes);
     if (data != NULL)
         pbuf_cat(connection->input, data);
 }

@@ -89,7 +89,9 @@ size_t connection_peek(const struct connection *connection, size_t from, void *b
                        size_t bytes);
 /* The first `bytes` are done with: the client may send so much more. */
 void connection_take(struct connection *connection, size_t bytes);
-/* Take `bytes` bytes out from amid them, behind the first `from`. */
+/* Bulk data arrives: let the client send more ahead, if buffers allow it. */
+void connection_widen(struct connection *connection);
+/* Take `bytes` bytes out from amid them, behind the first `from`. Not after connection_widen. */
 void connection_cut(struct connection *connection, size_t from, size_t bytes);
 /* Who is at its two ends: the client's address and port, then the world's, with blanks between. */
 #define CONNECTION_ENDS_BYTES 48

@@ -91,6 +91,7 @@ struct ssh_channel {
     unsigned columns, rows, port, status;
     size_t input_from, input_bytes; /* in the ring */
     size_t variables_bytes, modes_bytes;
+    uint8_t *wide_input; /* owned: a ring of SSH_WIDE_WINDOW_BYTES instead of `input`, or NULL */
     alignas(16) unsigned char state[SSH_STATE_BYTES];
     uint8_t input[SSH_WINDOW_BYTES];
     char variables[SSH_VARIABLES_BYTES];
@@ -195,5 +196,8 @@ bool forwarding_is_permitted(const struct ssh_grant *grant, char kind, struct wi
 bool settings_take_terminal(struct ssh_channel *channel, struct wire_reader *reader);
 bool settings_take_variable(struct ssh_channel *channel, struct wire_reader *reader);
 void settings_take_size(struct ssh_channel *channel, struct wire_reader *reader);
+
+/* channel_input.c: the client has sent `data`. */
+void channel_take_data(struct ssh_channel *channel, struct wire_text data);
 
 #endif

@@ -78,6 +78,8 @@ static bool take_input(struct connection *connection, struct client *client)
     size_t bytes = connection_peek(connection, 0, piece, sizeof piece);
     size_t taken = client->over ? bytes : ssh_receive(client->ssh, piece, bytes);
     connection_take(connection, taken);
+    if (taken == sizeof piece && ssh_is_logged_in(client->ssh))
+        connection_widen(connection);
     return taken > 0;
 }
 

@@ -4,6 +4,7 @@
  * `ends_output`, `closes`) and said by channels_tend when there is room: so nothing of it can pile
  * up. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/ssh/engine.h"
@@ -58,6 +59,7 @@ static void free_channel(struct ssh_channel *channel)
 {
     struct ssh *ssh = channel->ssh;
     ssh->channels[channel->number] = NULL;
+    free(channel->wide_input);
     ssh->host->release(channel);
 }
 
@@ -249,61 +251,6 @@ static void take_request(struct ssh_channel *channel, struct wire_reader *reader
     }
 }
 
-/* --- Input ------------------------------------------------------------------------------------ */
-
-static void take_data(struct ssh_channel *channel, struct wire_text data)
-{
-    if (data.bytes > channel->window) {
-        ssh_fail(channel->ssh, "the client sent more than a channel takes");
-        return;
-    }
-    channel->window -= (uint32_t)data.bytes;
-    if (channel->closes || channel->input_ended) {
-        channel->taken += (uint32_t)data.bytes;
-        return;
-    }
-    size_t at = (channel->input_from + channel->input_bytes) % SSH_WINDOW_BYTES;
-    size_t first = SSH_WINDOW_BYTES - at < data.bytes ? SSH_WINDOW_BYTES - at : data.bytes;
-    memcpy(channel->input + at, data.at, first);
-    memcpy(channel->input, data.at + first, data.bytes - first);
-    channel->input_bytes += data.bytes;
-    if (channel->service != NULL && data.bytes > 0)
-        channel->service->arrived(channel);
-}
-
-size_t ssh_channel_peek(const struct ssh_channel *channel, size_t from, void *buffer, size_t bytes)
-{
-    if (from >= channel->input_bytes)
-        return 0;
-    size_t left = channel->input_bytes - from, at = (channel->input_from + from) % SSH_WINDOW_BYTES;
-    if (bytes > left)
-        bytes = left;
-    size_t first = SSH_WINDOW_BYTES - at < bytes ? SSH_WINDOW_BYTES - at : bytes;
-    memcpy(buffer, channel->input + at, first);
-    memcpy((uint8_t *)buffer + first, channel->input, bytes - first);
-    return bytes;
-}
-
-size_t ssh_channel_unread(const struct ssh_channel *channel)
-{
-    return channel->input_bytes;
-}
-
-void ssh_channel_take(struct ssh_channel *channel, size_t bytes)
-{
-    channel->input_bytes -= bytes;
-    /* From its beginning when it is empty: so keys that are typed touch one page. */
-    channel->input_from =
-        channel->input_bytes == 0 ? 0 : (channel->input_from + bytes) % SSH_WINDOW_BYTES;
-    channel->taken += (uint32_t)bytes;
-    channel->ssh->host->due(channel->ssh->owner);
-}
-
-bool ssh_channel_input_ended(const struct ssh_channel *channel)
-{
-    return channel->input_ended;
-}
-
 /* --- Messages --------------------------------------------------------------------------------- */
 
 static void take_window(struct ssh_channel *channel, uint32_t more)
@@ -341,7 +288,7 @@ void channels_take_message(struct ssh *ssh, enum message message, struct wire_re
     } else if (message == MESSAGE_CHANNEL_WINDOW) {
         take_window(channel, wire_take_number(reader));
     } else if (message == MESSAGE_CHANNEL_DATA) {
-        take_data(channel, wire_take_text(reader));
+        channel_take_data(channel, wire_take_text(reader));
     } else if (message == MESSAGE_CHANNEL_EOF) {
         channel->input_ended = true;
         if (channel->service != NULL)

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "include/abi_rings.h"
 #include "include/check.h"
 #include "replicate/limits.h"
 
@@ -179,9 +180,11 @@ static void release_until(struct gate *gate, const struct gate_mark *mark)
     const struct machine *machine = gate->machine;
     while (gate->transmit_released != mark->transmit_end) {
         const struct abi_frame_slot *copy = &gate->copies[gate->transmit_released % ABI_FRAME_SLOTS];
-        machine->world_frame_send(machine->context, copy->frame, copy->bytes);
+        if (copy->bytes != ABI_FRAME_ERASED_BYTES || copy->frame[ABI_FRAME_EXPENDABLE] != 1) {
+            machine->world_frame_send(machine->context, copy->frame, copy->bytes);
+            gate->frames_released++;
+        }
         gate->transmit_released++;
-        gate->frames_released++;
     }
     while (gate->console_released != mark->console_end) {
         uint32_t at = gate->console_released % ABI_CONSOLE_BYTES;
@@ -218,6 +221,11 @@ bool gate_transmit_short(const struct gate *gate, const struct image *image, uin
 {
     struct abi_ring_state state;
     return read_produced(gate, image, &state) == STATUS_OK && state.transmit_produced - seen > ABI_FRAME_SLOTS - ABI_FRAME_SLOTS_LOW;
+}
+
+uint32_t gate_transmit_taken(const struct gate *gate)
+{
+    return gate->transmit_taken;
 }
 
 uint32_t gate_transmit_released(const struct gate *gate)

@@ -390,6 +390,15 @@ enum status image_make_zero(struct image *image, uint32_t page)
     return status;
 }
 
+void *image_dirty_bytes(struct image *image, uint64_t offset)
+{
+    const uint32_t page = (uint32_t)(offset / REPLICATE_PAGE_BYTES);
+    CHECK(page < image->pages_max);
+    return image->pages[page].state == PAGE_DIRTY
+               ? image_frame(image, page) + offset % REPLICATE_PAGE_BYTES
+               : NULL;
+}
+
 uint32_t image_dirty_pages(const struct image *image)
 {
     return image->dirty_count;

@@ -87,6 +87,9 @@ bool image_is_zero(const struct image *image, uint32_t page);
 MUST_CHECK enum status image_make_zero(struct image *image, uint32_t page);
 uint32_t image_dirty_pages(const struct image *image);
 
+/* The bytes from `offset` to the end of its page, to be changed in place. NULL: it is not DIRTY. */
+void *image_dirty_bytes(struct image *image, uint64_t offset);
+
 /* Close the epoch: every DIRTY page becomes FROZEN and read-only; one pages_flush. O(dirty). BUSY: FROZEN pages of the previous freeze are left.
  * From here on captured pages are appended to `delta` and their old bytes to `undo` until capture ends; both are borrowed until then.
  * Up to `busy_pages_max` pages that have changed within BUSY_EPOCHS are captured at once instead,

@@ -16,15 +16,6 @@ static uint64_t failure(int64_t number)
 
 /* -- waiting -- */
 
-static bool receive_pending(const struct world *world)
-{
-    struct abi_ring_state state;
-    if (image_read(world->image, ABI_RING_STATE_ADDRESS - ABI_WORLD_BASE, &state, sizeof state) != STATUS_OK) {
-        return false;
-    }
-    return state.receive_consumed != world->receive_produced;
-}
-
 bool world_wait_over(const struct world *world)
 {
     return world->wake || world_clock_ns(world) >= world->record.wait_deadline_ns;
@@ -45,7 +36,7 @@ static bool call_wait(struct world *world, const uint64_t arguments[4], uint64_t
     record->wait_resumed = arguments[1];
     record->wait_epoch = arguments[2];
     bool epoch_reached = arguments[2] != 0 && world->committed >= arguments[2];
-    if (world_wait_over(world) || arguments[1] != world->resumed || epoch_reached || receive_pending(world)) {
+    if (world_wait_over(world) || arguments[1] != world->resumed || epoch_reached || world_frames_pending(world) != 0) {
         world->wake = false;
         world_note_wake(world);
         record->waiting = 0;

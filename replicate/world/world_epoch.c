@@ -201,8 +201,11 @@ static void freeze_epoch(struct world *world)
     flight->frozen_ns = now_ns(world);
     flight->capture_ns = flight->seal_ns = 0;
     world_write_progress(world);
+    const uint32_t transmit_first = gate_transmit_taken(world->gate);
     if (gate_close_epoch(world->gate, world->image, epoch) != STATUS_OK) {
         world_stop(world, WORLD_STOP_RINGS, "the world broke the rules of its transmit or console ring");
+    } else if (has_programs(world)) {
+        world_erase_frames(world, transmit_first);
     }
     world->record.epoch = epoch;
     world->record.clock_ns = world_clock_ns(world);

@@ -73,6 +73,7 @@ struct world {
     uint32_t progress_written;       /* transmit_released as the ABI page says */
     uint32_t console_progress_written;
     uint32_t receive_produced;
+    uint64_t frames_in_frozen;       /* frames_in at the last freeze */
     uint64_t stalled_ns;             /* world_stalls, */
     uint64_t stalled_at;             /* ... and its address */
     uint64_t stall_logged_ns;        /* when the last long one was logged */
@@ -133,6 +134,10 @@ bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *resu
 uint64_t world_report(struct world *world, const uint64_t arguments[4]);
 /* Move queued frames into the receive ring as far as there is room. */
 void world_deliver_frames(struct world *world);
+/* world_rings.c: frames in the receive ring, by the world's own count, which may be any number. */
+uint32_t world_frames_pending(const struct world *world);
+/* At a freeze, after the gate has copied the frames from `transmit_first` on. O(frames). */
+void world_erase_frames(struct world *world, uint32_t transmit_first);
 /* Does the world's wait end now? */
 bool world_wait_over(const struct world *world);
 /* Build the fresh world in the open epoch, if all nodes can take it over; else it is tried again. */

@@ -19,7 +19,13 @@ enum {
      * it more time. After a takeover the world itself asks for what was lost. */
     RETRANSMIT_TICKS_LEAST = 20,
     /* What the far side has taken is made up for in pieces of several segments. */
-    ROOM_BYTES_LEAST = TCP_SND_BUF / 4,
+    ROOM_BYTES_LEAST = 16384,
+    /* What each connection may queue. All together may queue one wide window beyond that, because
+     * the leader drops frames for which the world's ring has no room. */
+    QUEUE_BYTES_SURE = 44 * TCP_MSS,
+    QUEUE_BUFFERS_SURE = 96,
+    /* A new leader announces the world several times within this time. */
+    ANNOUNCING_MS = 500,
     /* lwIP doubles its pause with each retransmission and gives up after some; while the client
      * waits we do neither for ever. */
     RETRANSMISSIONS_COUNTED_MOST = 2,
@@ -156,6 +162,13 @@ void connection_knock(struct connection *connection)
     if (connection->state == CONNECTION_OPENING) {
         tcp_rexmit_rto(connection->far);
     }
+    /* The world would ask for a lost wide window segment by segment, with a commit for each. */
+    struct tcp_pcb *far = connection->state == CONNECTION_OPEN ? connection->far : NULL;
+    if (far != NULL && far->snd_nxt - far->lastack > QUEUE_BYTES_SURE &&
+        clock_ms() >= connection->resent_ms + ANNOUNCING_MS) {
+        connection->resent_ms = clock_ms();
+        tcp_rexmit_rto(far);
+    }
 }
 
 void connection_probe(struct connection *connection)
@@ -167,21 +180,43 @@ void connection_probe(struct connection *connection)
 
 /* --- Bytes --- */
 
+static size_t queued_bytes(const struct tcp_pcb *far)
+{
+    return far->snd_lbb - far->lastack;
+}
+
+/* Its part of the wide window, which it shares with the other connections that send in bulk. */
+static size_t queue_bytes_max(const struct tcp_pcb *far)
+{
+    size_t senders = 1;
+    if (queued_bytes(far) < ROOM_BYTES_LEAST || far->snd_wnd <= QUEUE_BYTES_SURE) {
+        return QUEUE_BYTES_SURE;
+    }
+    for (const struct tcp_pcb *other = tcp_active_pcbs; other != NULL; other = other->next) {
+        senders += other != far && other->snd_nxt - other->lastack >= ROOM_BYTES_LEAST;
+    }
+    return LWIP_MAX(TCP_SND_BUF / senders, QUEUE_BYTES_SURE);
+}
+
 /* How much the far connection takes now. Its queue is bounded in bytes and in segments. */
 static size_t far_room(const struct connection *connection)
 {
     const struct tcp_pcb *far = connection->far;
-    if (far == NULL || connection->client_ended || tcp_sndqueuelen(far) + 2 >= TCP_SND_QUEUELEN) {
+    if (far == NULL || connection->client_ended) {
         return 0;
     }
-    size_t segments_bytes = (size_t)(TCP_SND_QUEUELEN - 2 - tcp_sndqueuelen(far)) * tcp_mss(far);
-    size_t bytes = segments_bytes < tcp_sndbuf(far) ? segments_bytes : tcp_sndbuf(far);
-    return bytes >= ROOM_BYTES_LEAST || far->unsent == NULL ? bytes : 0;
+    const size_t bytes_max = queue_bytes_max(far), buffers = tcp_sndqueuelen(far) + 2u;
+    const size_t buffers_max = bytes_max > QUEUE_BYTES_SURE ? TCP_SND_QUEUELEN : QUEUE_BUFFERS_SURE;
+    if (buffers >= buffers_max || queued_bytes(far) >= bytes_max) {
+        return 0;
+    }
+    size_t bytes = LWIP_MIN((buffers_max - buffers) * tcp_mss(far), bytes_max - queued_bytes(far));
+    return bytes >= ROOM_BYTES_LEAST || far->unsent == NULL ? LWIP_MIN(bytes, QUEUE_BYTES_SURE) : 0;
 }
 
 static void read_client(struct connection *connection)
 {
-    static uint8_t bytes[TCP_SND_BUF];
+    static uint8_t bytes[QUEUE_BYTES_SURE];
     size_t room = far_room(connection);
     ssize_t got = room > 0 ? recv(connection->client, bytes, room, 0) : -1;
     if (room == 0 || (got < 0 && (errno == EAGAIN || errno == EINTR))) {
@@ -197,7 +232,13 @@ static void read_client(struct connection *connection)
         tcp_shutdown(connection->far, 0, 1);
         return;
     }
-    tcp_output(connection->far);
+    /* A world acknowledges many segments at once, which lwIP's slow start counts as two. */
+    struct tcp_pcb *far = connection->far;
+    if (far->snd_wnd > QUEUE_BYTES_SURE && (far->flags & (TF_INFR | TF_RTO)) == 0 &&
+        queue_bytes_max(far) > QUEUE_BYTES_SURE) {
+        far->cwnd = TCP_SND_BUF;
+    }
+    tcp_output(far);
 }
 
 /* A program that says little at a time says the next only when this is acknowledged. */
@@ -223,7 +264,9 @@ static void write_client(struct connection *connection)
     connection->waiting_bytes -= (size_t)put;
     memmove(connection->waiting, connection->waiting + put, connection->waiting_bytes);
     if (connection->far != NULL && !connection->far_ended) {
-        tcp_recved(connection->far, (u16_t)put);
+        for (; put > 0; put -= UINT16_MAX) {
+            tcp_recved(connection->far, (u16_t)LWIP_MIN(put, UINT16_MAX));
+        }
         acknowledge(connection->far);
     }
 }

@@ -36,6 +36,7 @@ struct connection {
     bool client_ended; /* it sends no more */
     bool client_told;  /* it knows that no more comes */
     bool far_ended;
+    uint64_t resent_ms; /* when connection_knock last retransmitted its data */
     uint64_t deadline_ms; /* OPENING, RESET: when waiting ends */
     /* OPEN, the client sends no more: when to see whether it is still there, and the next pause */
     uint64_t look_ms;

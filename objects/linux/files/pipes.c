@@ -23,6 +23,7 @@ struct pipe {
     unsigned readers, writers;
     unsigned readers_born, writers_born; /* all that ever were: who opens waits for another one */
     bool wanted;                         /* somebody found it empty since something was put */
+    bool zeroes;                         /* pipe_zero_when_read */
     struct node *node;                   /* that has it as `bound`; NULL: it has no name */
     uint8_t *ring;
 };
@@ -123,8 +124,18 @@ bool pipe_reserve(struct pipe *pipe, size_t bytes)
     return wanted == pipe->ring_bytes || set_ring(pipe, wanted);
 }
 
+void pipe_zero_when_read(struct pipe *pipe)
+{
+    pipe->zeroes = true;
+}
+
 static void consume(struct pipe *pipe, size_t bytes)
 {
+    if (pipe->zeroes) {
+        size_t to_end = pipe->ring_bytes - pipe->first, piece = bytes < to_end ? bytes : to_end;
+        memset(pipe->ring + pipe->first, 0, piece);
+        memset(pipe->ring, 0, bytes - piece);
+    }
     struct pipe_packets *packets = packets_of(pipe);
     if (packets != NULL) {
         for (; packets->count > 0 && bytes_to_packet_end(packets) <= bytes; packets->count--) {

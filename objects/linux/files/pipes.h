@@ -11,6 +11,8 @@ struct pipe;
 
 /* With one who reads and one who writes. NULL: there is no memory. */
 struct pipe *pipe_new(void);
+/* For a pipe that is refilled once in each epoch: what only passes through is then not replicated. */
+void pipe_zero_when_read(struct pipe *pipe);
 /* Bytes taken, 0 at the end, or -EAGAIN. */
 int64_t pipe_take(struct pipe *pipe, void *buffer, size_t bytes);
 /* As pipe_take, and all stays there. */

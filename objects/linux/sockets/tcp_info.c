@@ -20,6 +20,9 @@ void tcp_describe(const struct socket *socket, struct tcp_info *info)
     info->tcpi_ca_state = figures.retransmits > 0 ? TCP_CA_Loss : TCP_CA_Open;
     info->tcpi_retransmits = (uint8_t)figures.retransmits;
     info->tcpi_probes = (uint8_t)figures.probes;
+    info->tcpi_options = figures.is_scaled ? TCPI_OPT_WSCALE : 0;
+    info->tcpi_snd_wscale = figures.send_scale & 15u;
+    info->tcpi_rcv_wscale = figures.receive_scale & 15u;
     info->tcpi_rto = figures.rto_ms * 1000;
     info->tcpi_snd_mss = info->tcpi_rcv_mss = info->tcpi_advmss = segment;
     info->tcpi_unacked = figures.unacknowledged;

@@ -8,6 +8,9 @@
 #include "objects/network/mib.h"
 #include "objects/network/stream.h"
 
+/* Running worlds have only 16 bits at the address of this variable of tcp_in.c. */
+#define recv_acked recv_acked_bytes
+
 #undef MIB2_STATS_INC
 #define MIB2_STATS_INC(member) (mib_counters()->member++)
 #define LWIP_HOOK_TCP_OUT_ADD_TCPOPTS(packet, head, pcb, options) \

@@ -3,9 +3,11 @@
 #include <lwip/pbuf.h>
 
 #include "objects/core/gates.h"
+#include "objects/network/chain.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream/inside.h"
+#include "objects/network/window.h"
 
 static void on_failed(void *argument, err_t error);
 static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf *packet,
@@ -70,7 +72,7 @@ static void drop_unread(struct stream *stream)
     if (stream->unread == NULL)
         return;
     if (stream->connection != NULL)
-        tcp_recved(stream->connection, stream->unread->tot_len);
+        window_open(stream->connection, chain_bytes(stream->unread));
     (void)pbuf_free(stream->unread);
     stream->unread = NULL;
 }
@@ -158,7 +160,7 @@ static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf
     } else if (stream->unread == NULL) {
         stream->unread = packet;
     } else {
-        pbuf_cat(stream->unread, packet); /* less than 64 KiB in all: TCP_WND */
+        pbuf_cat(stream->unread, packet);
     }
     if (stream->acknowledges_at_once && stream->connection != NULL)
         tcp_ack_now(connection);

@@ -38,8 +38,8 @@ static uint32_t next_window(struct cubic *cubic, uint16_t segment_bytes, uint32_
     target = LWIP_MIN(LWIP_MAX(target, window), window * 3 / 2);
     const uint32_t step = segment_bytes * bytes / cubic->window;
     cubic->reno_window += cubic->reno_window < cubic->plateau ? step * 9 / 17 : step;
-    cubic->reno_window = LWIP_MIN(cubic->reno_window, UINT16_MAX);
-    const int64_t next = LWIP_MIN(window + (target - window) * bytes / window, UINT16_MAX);
+    cubic->reno_window = LWIP_MIN(cubic->reno_window, TCP_WND);
+    const int64_t next = LWIP_MIN(window + (target - window) * bytes / window, TCP_WND);
     return LWIP_MAX((uint32_t)next, cubic->reno_window);
 }
 

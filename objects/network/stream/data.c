@@ -1,6 +1,7 @@
 /* What streams read and write, and the memory that this takes. */
 #include <lwip/pbuf.h>
 
+#include "objects/network/chain.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream/inside.h"
@@ -22,12 +23,10 @@ void stream_set_failure(struct stream *stream, enum network_status failure)
 enum network_status stream_read(struct stream *stream, void *buffer, size_t bytes, size_t *got)
 {
     if (stream->unread != NULL && !stream->reading_ended) {
-        u16_t taken = pbuf_copy_partial(stream->unread, buffer,
-                                        bytes < UINT16_MAX ? (u16_t)bytes : UINT16_MAX, 0);
-        stream->unread = pbuf_free_header(stream->unread, taken);
+        const size_t taken = chain_copy(stream->unread, 0, buffer, bytes);
+        stream->unread = chain_drop(stream->unread, taken);
         if (stream->connection != NULL)
-            window_move(stream->connection, taken,
-                        stream->unread == NULL ? 0 : stream->unread->tot_len);
+            window_move(stream->connection, taken, chain_bytes(stream->unread));
         *got = taken;
         return NETWORK_OK;
     }
@@ -45,15 +44,12 @@ enum network_status stream_read(struct stream *stream, void *buffer, size_t byte
 
 size_t stream_peek(const struct stream *stream, void *buffer, size_t bytes, size_t offset)
 {
-    return offset >= stream_unread(stream)
-               ? 0
-               : pbuf_copy_partial(stream->unread, buffer,
-                                   bytes < UINT16_MAX ? (u16_t)bytes : UINT16_MAX, (u16_t)offset);
+    return stream->reading_ended ? 0 : chain_copy(stream->unread, offset, buffer, bytes);
 }
 
 size_t stream_unread(const struct stream *stream)
 {
-    return stream->unread == NULL || stream->reading_ended ? 0 : stream->unread->tot_len;
+    return stream->reading_ended ? 0 : chain_bytes(stream->unread);
 }
 
 bool stream_is_full(const struct stream *stream)
@@ -95,10 +91,7 @@ size_t stream_room(const struct stream *stream)
         tcp_sndqueuelen(stream->connection) + 2 > queue_length_max(stream) ||
         has_enough_unsent(stream))
         return 0;
-    if (stream->room_max == 0)
-        return tcp_sndbuf(stream->connection);
-    size_t used = stream_under_way(stream);
-    return used < stream->room_max ? stream->room_max - used : 0;
+    return window_room(stream->connection, LWIP_MAX(stream->room_max, TCP_SND_BUF));
 }
 
 /* Of the network's memory, at most: each piece under way stands in a buffer of its own. */
@@ -165,8 +158,7 @@ enum network_status stream_write(struct stream *stream, const void *data, size_t
             piece = TCP_MSS;
         if (stream->segment_bytes_max != 0) /* stream_room counts on one new segment a piece */
             piece = LWIP_MIN(piece, tcp_mss(stream->connection));
-        if (stream->room_max != 0) /* lwIP counts in 16 bits */
-            stream->connection->snd_buf = (tcpwnd_size_t)LWIP_MIN(room, TCP_SND_BUF);
+        stream->connection->snd_buf = (tcpwnd_size_t)room;
         u8_t more = done + piece < bytes ? TCP_WRITE_FLAG_MORE : 0;
         if (!may_send(stream) ||
             !enqueue(stream->connection, (const char *)data + done, piece, more))
@@ -203,8 +195,9 @@ void stream_amend_segment(const struct tcp_pcb *connection, struct tcp_hdr *head
     const struct stream_extras *extras = stream == NULL ? NULL : stream_extras(stream);
     if (extras == NULL)
         return;
-    if (extras->window_bytes_max != 0 && lwip_ntohs(head->wnd) > extras->window_bytes_max)
-        head->wnd = lwip_htons((u16_t)extras->window_bytes_max);
+    const unsigned scale = (TCPH_FLAGS(head) & TCP_SYN) != 0 ? 0 : connection->rcv_scale;
+    if (extras->window_bytes_max != 0 && lwip_ntohs(head->wnd) > extras->window_bytes_max >> scale)
+        head->wnd = lwip_htons((u16_t)(extras->window_bytes_max >> scale));
     const u32_t pointer = extras->urgent_end - lwip_ntohl(head->seqno);
     if (extras->sends_urgent && pointer > 0 && pointer <= UINT16_MAX) {
         TCPH_SET_FLAG(head, TCP_URG);

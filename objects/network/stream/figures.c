@@ -70,6 +70,9 @@ static void add_connection(const struct tcp_pcb *connection, struct stream_figur
     figures->rto_ms = (uint32_t)connection->rto * TCP_SLOW_INTERVAL;
     figures->congestion_window = connection->cwnd;
     figures->slow_start_threshold = connection->ssthresh;
+    figures->is_scaled = (connection->flags & TF_WND_SCALE) != 0;
+    figures->send_scale = connection->snd_scale;
+    figures->receive_scale = connection->rcv_scale;
     figures->send_window = connection->snd_wnd;
     figures->receive_window = connection->rcv_wnd;
     figures->bytes_unsent = connection->snd_lbb - connection->snd_nxt;

@@ -26,7 +26,9 @@
 #include "objects/programs/file_server/system.h"
 #include "objects/world/login/limits.h"
 
-enum { LINE_BYTES_MAX = 64, COPY_BYTES = 65536, USUAL_RIGHTS = 0644 };
+enum { LINE_BYTES_MAX = 64, USUAL_RIGHTS = 0644 };
+/* Of the buffer and of the output pipe. Both are replicated once for each TCP window. */
+enum { COPY_BYTES = 16384 };
 
 struct file_request {
     char verb[LINE_BYTES_MAX];
@@ -246,11 +248,13 @@ static int64_t list(struct file_request *request)
 static int64_t send_file(int64_t file)
 {
     struct stat facts = {0};
-    int64_t got = system_read(file, content, sizeof content);
-    int64_t error = got < 0 ? got : CALL(fstat, file, &facts);
+    int64_t error = CALL(fstat, file, &facts);
+    const size_t first = facts.st_size > (int64_t)sizeof content ? COPY_BYTES : sizeof content;
+    int64_t got = error != 0 ? error : system_read(file, content, first);
+    error = got < 0 ? got : CALL(fstat, file, &facts);
     if (error != 0)
         return error;
-    if (got < (int64_t)sizeof content)
+    if (got < (int64_t)first)
         facts.st_size = got;
     else if (facts.st_size < got)
         return -EFBIG;
@@ -287,6 +291,7 @@ _Noreturn void files_serve(void)
     } verbs[] = {
         {"put", put}, {"get", get}, {"look", look}, {"list", list}, {"folder", make_folder}};
     static struct file_request request;
+    (void)CALL(fcntl, 1, F_SETPIPE_SZ, COPY_BYTES); /* a larger pipe is only slower */
     client_say("files 1\n", 8);
     for (;;) {
         size_t i = 0;

@@ -3,7 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BUFFER_BYTES 65536u /* either way: what a pipe holds */
+/* For short messages. Longer ones bypass them, because a buffer is replicated in each epoch. */
+#define BUFFER_BYTES 4096u
 
 struct folder_entry {
     uint64_t number, next;
@@ -125,15 +126,24 @@ int64_t system_list(int64_t folder, void (*visit)(void *context, int64_t folder,
 
 /* --- The client ------------------------------------------------------------------------------- */
 
+static size_t receive(void *to, size_t bytes)
+{
+    int64_t got = flush() ? CALL(read, 0, to, bytes) : -EPIPE;
+    if (got <= 0)
+        system_exit(got < 0);
+    return (size_t)got;
+}
+
 void client_hear(void *to, size_t bytes)
 {
     for (size_t done = 0; done < bytes;) {
+        if (heard.from == heard.end && bytes - done >= sizeof heard.bytes) {
+            done += receive((char *)to + done, bytes - done);
+            continue;
+        }
         if (heard.from == heard.end) {
-            int64_t got = flush() ? CALL(read, 0, heard.bytes, sizeof heard.bytes) : -EPIPE;
-            if (got <= 0)
-                system_exit(got < 0);
+            heard.end = receive(heard.bytes, sizeof heard.bytes);
             heard.from = 0;
-            heard.end = (size_t)got;
         }
         size_t part = heard.end - heard.from < bytes - done ? heard.end - heard.from : bytes - done;
         memcpy((char *)to + done, heard.bytes + heard.from, part);

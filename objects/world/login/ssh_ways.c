@@ -71,6 +71,8 @@ static void arrived(struct ssh_channel *channel)
         if (taken == 0)
             return;
         ssh_channel_take(channel, taken);
+        if (taken == sizeof input && run_terminal(run) == NULL)
+            ssh_channel_widen(channel);
         runs_note_due(); /* a terminal echoes */
     }
     if (ssh_channel_input_ended(channel))

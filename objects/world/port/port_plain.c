@@ -50,6 +50,8 @@ static void ask(void *connection, size_t bytes_max)
     while (taken < bytes_max && (bytes = connection_peek(connection, 0, input, sizeof input)) > 0) {
         size_t part = run_type(run_of(connection), input, bytes);
         connection_take(connection, part);
+        if (part == sizeof input)
+            connection_widen(connection);
         taken += part;
         if (part < bytes)
             return;

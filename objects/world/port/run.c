@@ -100,6 +100,8 @@ static bool open_files(struct run *run)
         struct file *ends[2];
         if (!pipe_files(ends))
             return false;
+        if (i == 0)
+            pipe_zero_when_read(pipe_of(ends[0]));
         run->files[i] = ends[i > 0];
         run->ends[i] = ends[i == 0];
     }

@@ -40,16 +40,19 @@
     1 /* what is received stands in the heap, too, which lwIP's own check does not expect */
 #define LWIP_DISABLE_TCP_SANITY_CHECKS 1
 
-/* The world has no window scaling, so its windows are below 64 KiB. */
+/* The widest windows of a world (objects/network/lwip/lwipopts.h). */
 #define TCP_MSS 1460
-#define TCP_WND 65535
-#define TCP_SND_BUF 65535
-#define TCP_SND_QUEUELEN 96
+#define LWIP_WND_SCALE 1
+#define TCP_RCV_SCALE 3
+#define TCP_WND (224 * TCP_MSS)
+#define TCP_SND_BUF TCP_WND
+#define TCP_SND_QUEUELEN 320
+#define TCP_WND_UPDATE_THRESHOLD (16 * TCP_MSS)
 #define TCP_SNDLOWAT \
     (16 * 1024) /* not used by the raw API; the default does not suit large buffers */
 #define TCP_OVERSIZE TCP_MSS
 #define TCP_QUEUE_OOSEQ 1
-#define TCP_OOSEQ_MAX_PBUFS 64
+#define TCP_OOSEQ_MAX_PBUFS 256
 
 /* Timers count in ticks of twice the interval. A SYN is repeated as often as this, without
  * growing pauses: the world may be back at any moment. */
