@@ -303,7 +303,7 @@ struct thread *thread_current(void)
     return running;
 }
 
-/* On the thread's own stack, so that its call can be abandoned. */
+/* On the thread's own stack and before it joins a queue, so that its call can be abandoned. */
 static void check_canary(struct thread *thread)
 {
     const uint64_t *canary = (const uint64_t *)(const void *)thread->stack;
@@ -320,13 +320,13 @@ static void check_canary(struct thread *thread)
 /* From the running thread back to the scheduler. */
 static void to_scheduler(struct thread *thread)
 {
-    check_canary(thread);
     thread_switch_stacks(&thread->stack_pointer, scheduler_stack_pointer);
 }
 
 void thread_yield(void)
 {
     CHECK(running != NULL);
+    check_canary(running);
     queue_append(running);
     to_scheduler(running);
 }
@@ -349,6 +349,7 @@ bool thread_park(const void *awaited, uint64_t deadline_ns)
     CHECK(thread != NULL);
     thread->woken = awaited == &threads_any_event && thread->any_events_seen != any_events;
     if (!thread->woken) {
+        check_canary(thread);
         thread->state = THREAD_PARKED;
         thread->awaited = awaited;
         thread->deadline_ns = deadline_ns;
@@ -390,6 +391,7 @@ _Noreturn void thread_exit(void)
 {
     struct thread *thread = running;
     CHECK(thread != NULL);
+    check_canary(thread);
     thread->state = THREAD_FREE;
     kind_count[thread->place]--;
     threads_wake_all(&threads_exit_event);
@@ -596,6 +598,7 @@ void threads_let_go_on(void)
 void thread_rest(void *at, unsigned how)
 {
     struct thread *thread = running;
+    check_canary(thread);
     thread->rests_at = at;
     thread->rests_how = how;
     thread->state = THREAD_RESTS;

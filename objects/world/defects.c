@@ -113,6 +113,8 @@ static _Noreturn void abandon_call(const struct defect_note *note)
     if (!runs_on_stack_of_task() || STATE(abandoned_thread) == thread_current()->number)
         world_stop(note->reason);
     STATE(abandoned_thread) = thread_current()->number;
+    if (last_note()->process == note->process) /* those undos did not help */
+        STATE(undos_reported) = last_undo()->count;
     report(note, "it was killed, and the world may be damaged");
     health_note_damage();
     uint8_t *stack = budget_take(thread_current()->stack_bytes);

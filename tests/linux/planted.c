@@ -22,6 +22,11 @@ static void write_to(uint64_t address)
     __asm__ volatile("movb $1, (%0)" : : "r"(address) : "memory");
 }
 
+static void overrun_stack(void)
+{
+    memset(thread_current()->stack + ABI_PAGE_BYTES - 64, 0, 64);
+}
+
 static void wait_for_commit(void)
 {
     const int64_t epoch = abi_call(ABI_CALL_COMMIT, 0, 0, 0);
@@ -45,12 +50,20 @@ int64_t __wrap_linux_rename(uint64_t from, uint64_t to)
     if (strcmp(name, "/undo-jump") == 0)
         __asm__ volatile("call *%0" : : "r"(8ull) : "memory");
     if (strcmp(name, "/undo-stack") == 0) {
-        memset(thread_current()->stack + ABI_PAGE_BYTES - 64, 0, 64);
+        overrun_stack();
         thread_yield();
     }
     if (strcmp(name, "/committed") == 0) {
         wait_for_commit();
         write_to(8);
+    }
+    if (strcmp(name, "/then-yield") == 0 || strcmp(name, "/then-park") == 0) {
+        wait_for_commit();
+        overrun_stack();
+        if (strcmp(name, "/then-yield") == 0)
+            thread_yield();
+        else
+            (void)thread_park(name, 0);
     }
     while (strcmp(name, "/endless") == 0)
         __asm__ volatile("" ::: "memory");

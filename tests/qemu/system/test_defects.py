@@ -63,7 +63,9 @@ class OneNode(Planted):
 
     def test_a_call_that_cannot_be_undone_leaves_a_damaged_world(self):
         cluster = self.begin(nodes=1)
-        self.assertEqual(self.rename_to("/committed"), "/committed")
+        for name in "/committed", "/then-yield", "/then-park":
+            self.assertEqual(self.rename_to(name), name)
+        self.assertNotIn("undone", cluster.command("events"))
         cluster.stop()
         cluster.start()
         self.assertExit(cluster.try_command("status"), DEGRADED)
