@@ -36,6 +36,10 @@ enum {
     BUSY_PAGES_MAX = 384,
     /* ... if the epoch was no longer than this: in longer ones faults do not count. */
     BUSY_EPOCH_MS = 80,
+    /* A page that faults right after it was protected stays busy for so many epochs, changed or not:
+     * locks and reference counts end as they began. Only in epochs of at most so many pages. */
+    BUSY_LEASE_EPOCHS = 16,
+    BUSY_LEASE_PAGES_MAX = 2 * BUSY_PAGES_MAX / 3,
     /* Page store: writes under way, and blocks of one write. Few, so that the log's own requests find room in the device's queue. */
     STORE_REQUESTS_MAX = 8,
     STORE_BATCH_BLOCKS = 16,
@@ -76,6 +80,12 @@ enum {
      * longer than this: an epoch costs as much as thirty small requests. */
     GATHER_COMMITS = 2,
     GATHER_MS_MAX = 40,
+    /* A bulk transfer is under way for BULK_MS after two epochs with so many bytes of frames: more
+     * than an unscaled TCP window. Its next frames are awaited for BULK_PAUSE_US, or one window would
+     * fall apart into ever more epochs. */
+    BULK_BYTES = 96 * 1024,
+    BULK_MS = 250,
+    BULK_PAUSE_US = 3000,
     /* While a capture is under way the world and the capture take turns of this length. */
     CAPTURE_SLICE_US = 100,
 

@@ -294,6 +294,7 @@ enum status image_touch_write(struct image *image, uint32_t page)
     }
     if (entry->shadow != SHADOW_NONE) {
         kept_remove(image, entry->shadow);
+        entry->lease = entry->frozen == (uint8_t)image->freezes ? BUSY_LEASE_EPOCHS + 1 : 0;
     } else if (entry->hash != 0) {
         shadow_take(image, page);
         memcpy(image_shadow_content(image, entry->shadow), image_frame(image, page), REPLICATE_PAGE_BYTES);
@@ -409,7 +410,7 @@ uint32_t image_dirty_pages(const struct image *image)
 static bool is_busy(const struct image *image, const struct page *entry)
 {
     return entry->shadow != SHADOW_NONE && entry->rights == PAGE_WRITE &&
-           (uint8_t)(image->freezes - entry->changed) <= BUSY_EPOCHS;
+           (entry->lease > 0 || (uint8_t)(image->freezes - entry->changed) <= BUSY_EPOCHS);
 }
 
 enum status image_freeze(struct image *image, struct delta_writer *delta, struct undo_record *undo,
@@ -426,12 +427,15 @@ enum status image_freeze(struct image *image, struct delta_writer *delta, struct
     for (uint32_t i = 0; i < count; i++) {
         uint32_t page = image->dirty[i];
         struct page *entry = &image->pages[page];
+        entry->lease = entry->lease > 0 && count <= BUSY_LEASE_PAGES_MAX ? entry->lease - 1 : 0;
         if (image->dirty_count < busy_pages_max && is_busy(image, entry)) {
             capture_changes(image, page);
             image->dirty[image->dirty_count++] = page;
             continue;
         }
         entry->state = PAGE_FROZEN;
+        entry->frozen = (uint8_t)image->freezes;
+        entry->lease = 0;
         image->frozen[image->frozen_count++] = page;
         if (entry->rights == PAGE_WRITE) {
             image->machine->page_protect(image->machine->context, page, PAGE_READ);

@@ -17,6 +17,8 @@ struct page {
     uint8_t state;
     uint8_t rights;             /* of its segment */
     uint8_t changed;            /* the low bits of `freezes` when a capture last found a change */
+    uint8_t frozen;             /* the same, when it last became FROZEN */
+    uint8_t lease;              /* freezes for which it is still busy without a change */
 };
 
 /* A shadow is free, in use by a DIRTY or FROZEN page, or kept for a CLEAN one (then it is in the kept list). */

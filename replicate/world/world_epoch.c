@@ -33,6 +33,11 @@ bool world_has_room(const struct world *world)
     return image_dirty_pages(world->image) < DIRTY_PAGES_MAX - DIRTY_PAGES_RESERVE;
 }
 
+bool world_has_spare_room(const struct world *world)
+{
+    return image_dirty_pages(world->image) < DIRTY_PAGES_MAX / 2 + world->busy_pages;
+}
+
 void world_mark_dirty(struct world *world)
 {
     if (world->dirty_since_ns == 0) {
@@ -131,17 +136,22 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
 
 void world_note_wake(struct world *world)
 {
-    world->woke_ns = now_ns(world);
+    world->woke_ns = world->traffic_ns = now_ns(world);
     if (!output_pending(world)) {
         world->gathers_since_ns = world->woke_ns;
     }
+}
+
+static bool carries_bulk(const struct world *world)
+{
+    return world->gathers_since_ns < world->bulk_until_ns;
 }
 
 /* Programs serve many clients, and write many pages whatever they do: so their answers are gathered
  * until then, unless the world has done all that it can and no epoch is on its way. */
 static uint64_t gathered_ns(const struct world *world)
 {
-    uint64_t for_ns = GATHER_COMMITS * world->commit_ns;
+    uint64_t for_ns = carries_bulk(world) ? UINT64_MAX : GATHER_COMMITS * world->commit_ns;
     return world->gathers_since_ns + (for_ns < ms(GATHER_MS_MAX) ? for_ns : ms(GATHER_MS_MAX));
 }
 
@@ -150,7 +160,8 @@ static uint64_t output_due_ns(const struct world *world, bool waiting)
 {
     bool alone = world->flight_count == 0;
     if (has_programs(world)) {
-        return waiting && alone ? 0 : gathered_ns(world);
+        uint64_t quiet_ns = carries_bulk(world) ? world->traffic_ns + BULK_PAUSE_US * 1000u : 0;
+        return waiting && alone && quiet_ns < gathered_ns(world) ? quiet_ns : gathered_ns(world);
     }
     return waiting || alone ? 0 : world->last_freeze_ns + ms(RUNNING_OUTPUT_INTERVAL_MS);
 }
@@ -165,7 +176,7 @@ static uint64_t freeze_due_ns(const struct world *world)
         return UINT64_MAX;
     }
     bool waiting = world->record.waiting != 0 && !world_runnable(world);
-    if (image_dirty_pages(world->image) >= DIRTY_PAGES_MAX / 2 + world->busy_pages) {
+    if (!world_has_spare_room(world)) {
         return 0;
     }
     if (output_pending(world)) {
@@ -194,6 +205,14 @@ static uint32_t busy_pages_max(const struct world *world, uint64_t frozen_ns)
     return has_programs(world) && goes_on && is_short ? BUSY_PAGES_MAX : 0;
 }
 
+static void note_erased(struct world *world, size_t bytes, uint64_t frozen_ns)
+{
+    if (world->erased_bytes + bytes >= BULK_BYTES) {
+        world->bulk_until_ns = frozen_ns + ms(BULK_MS);
+    }
+    world->erased_bytes = bytes;
+}
+
 static void freeze_epoch(struct world *world)
 {
     struct flight *flight = world_flight(world, world->flight_count);
@@ -205,7 +224,7 @@ static void freeze_epoch(struct world *world)
     if (gate_close_epoch(world->gate, world->image, epoch) != STATUS_OK) {
         world_stop(world, WORLD_STOP_RINGS, "the world broke the rules of its transmit or console ring");
     } else if (has_programs(world)) {
-        world_erase_frames(world, transmit_first);
+        note_erased(world, world_erase_frames(world, transmit_first), flight->frozen_ns);
     }
     world->record.epoch = epoch;
     world->record.clock_ns = world_clock_ns(world);
@@ -414,7 +433,11 @@ void world_epoch_committed(struct world *world, uint64_t epoch)
     world->flight_first = (world->flight_first + 1) % EPOCHS_IN_FLIGHT_MAX;
     world->flight_count--;
     gate_release_epoch(world->gate, epoch);
-    uint64_t took_ns = now_ns(world) - oldest->frozen_ns;
+    world->traffic_ns = now_ns(world);
+    if (carries_bulk(world) && world->flight_count == 0) {
+        world->gathers_since_ns = world->traffic_ns; /* the rest of the window comes only now */
+    }
+    uint64_t took_ns = world->traffic_ns - oldest->frozen_ns;
     world->commit_ns = (3 * world->commit_ns + took_ns) / 4;
     histogram_add(&world->times.commit, took_ns);
     if (world->record.wait_epoch != 0 && world->record.wait_epoch <= epoch) {

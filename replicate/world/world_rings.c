@@ -21,27 +21,32 @@ uint32_t world_frames_pending(const struct world *world)
     return world->receive_produced - state.receive_consumed;
 }
 
-static void erase_consumed(struct world *world)
+static size_t erase_consumed(struct world *world)
 {
+    size_t bytes = 0;
     const uint64_t came = world->frames_in - world->frames_in_frozen;
     for (uint32_t age = world_frames_pending(world); age < came && age < ABI_FRAME_SLOTS; age++) {
         struct abi_frame_slot *slot =
             dirty_slot(world, ABI_RECEIVE_ADDRESS, world->receive_produced - 1 - age);
         if (slot != NULL && slot->bytes <= ABI_FRAME_BYTES_MAX) {
+            bytes += slot->bytes;
             memset(slot, 0, sizeof slot->bytes + slot->bytes);
         }
     }
     world->frames_in_frozen = world->frames_in;
+    return bytes;
 }
 
-void world_erase_frames(struct world *world, uint32_t transmit_first)
+size_t world_erase_frames(struct world *world, uint32_t transmit_first)
 {
-    erase_consumed(world);
+    size_t bytes = erase_consumed(world);
     for (uint32_t count = transmit_first; count != gate_transmit_taken(world->gate); count++) {
         struct abi_frame_slot *slot = dirty_slot(world, ABI_TRANSMIT_ADDRESS, count);
         if (slot != NULL && slot->frame[ABI_FRAME_EXPENDABLE] == 1) {
+            bytes += slot->bytes;
             memset(slot->frame, 0, ABI_FRAME_BYTES_MAX);
             slot->bytes = ABI_FRAME_ERASED_BYTES;
         }
     }
+    return bytes;
 }

@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "../../../include/inet_sum.h"
+
 #ifndef SSIZE_MAX
 #define SSIZE_MAX LONG_MAX
 #endif
@@ -21,6 +23,7 @@ uint32_t lwip_random(void);
 
 #define LWIP_PLATFORM_DIAG(message)
 #define LWIP_PLATFORM_ASSERT(what) lwip_assert_failed(what, __FILE__, __LINE__)
+#define LWIP_CHKSUM inet_sum
 #define LWIP_RAND() lwip_random()
 
 #endif

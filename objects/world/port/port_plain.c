@@ -47,7 +47,8 @@ static void ask(void *connection, size_t bytes_max)
 {
     char input[WAY_PIECE_BYTES];
     size_t bytes, taken = 0;
-    while (taken < bytes_max && (bytes = connection_peek(connection, 0, input, sizeof input)) > 0) {
+    (void)bytes_max; /* no signal can wait behind this input, so it may fill the pipe */
+    while ((bytes = connection_peek(connection, 0, input, sizeof input)) > 0) {
         size_t part = run_type(run_of(connection), input, bytes);
         connection_take(connection, part);
         if (part == sizeof input)

@@ -390,10 +390,34 @@ static void test_signal_interrupts(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, ssh_set_up, ssh_tear_down)
 
+static void test_a_widened_window_keeps_all_input_in_order(void **state)
+{
+    (void)state;
+    static uint8_t data[SSH_WIDE_WINDOW_BYTES], kept[SSH_WIDE_WINDOW_BYTES];
+    const size_t piece = SSH_DATA_BYTES_MAX;
+    for (size_t i = 0; i < sizeof data; i++)
+        data[i] = pattern(i);
+    log_in();
+    uint32_t number = open_shell(1000, 1000);
+    send_data(number, kept, 100);
+    send_data(number, data, piece);
+    ssh_channel_take(seen.channel, 100);
+    ssh_channel_widen(seen.channel);
+    ssh_sent(server, 0);
+    (void)expect_message(MESSAGE_CHANNEL_WINDOW);
+    for (size_t at = piece; at < sizeof data; at += piece)
+        send_data(number, data + at, piece);
+    assert_int_equal(ssh_channel_peek(seen.channel, 0, kept, sizeof kept), sizeof kept);
+    assert_memory_equal(kept, data, sizeof data);
+    send_data(number, data, 1);
+    expect_end("more than a channel takes");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_command_and_login_name_reach_the_service),
+        TEST(test_a_widened_window_keeps_all_input_in_order),
         TEST(test_input_is_kept_until_it_is_taken),
         TEST(test_input_beyond_the_window_ends),
         TEST(test_output_keeps_to_the_clients_window_and_packets),

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "include/abi_rings.h"
 #include "replicate/limits.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/world_sides.h"
@@ -576,10 +577,110 @@ static void test_world_commit_call_names_the_epoch_that_covers_it(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, sides_set_up, sides_tear_down)
 
+static void wait_and_settle(struct side *host)
+{
+    while (wait_call(host, UINT64_MAX)) {
+    }
+    side_settle(host);
+}
+
+/* Full frames of the byte 7 arrive. The world consumes the first ones, and answers. */
+static void receive_frames(struct side *host, uint32_t count, uint32_t consumed)
+{
+    uint8_t frame[ABI_FRAME_BYTES_MAX];
+    memset(frame, 7, sizeof frame);
+    for (; count > 0; count--) {
+        world_frame_received(host->world, frame, sizeof frame);
+    }
+    assert_true(side_poke(host,
+                          ABI_RING_STATE_ADDRESS + offsetof(struct abi_ring_state, receive_consumed),
+                          &consumed, sizeof consumed));
+    produce_frame(host, ANSWERS, 1);
+}
+
+static void test_world_replicates_only_the_frames_that_it_has_not_consumed(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides), *standby = &sides->side[1];
+    struct abi_frame_slot slots[4];
+    receive_frames(host, 4, 3);
+    sides_pass(sides, GATHER_MS_MAX);
+    side_settle(host);
+    sides_commit(sides, host, standby, SIDES_LOG_MAX);
+    assert_int_equal(image_read(world_image(standby->world), ABI_RECEIVE_ADDRESS - ABI_WORLD_BASE,
+                                slots, sizeof slots),
+                     STATUS_OK);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal(slots[i].frame[ABI_FRAME_BYTES_MAX - 1], i < 3 ? 0 : 7);
+    }
+}
+
+static void test_world_expendable_frame_is_sent_whole_but_not_again_after_a_failover(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides), *standby = &sides->side[1];
+    const uint64_t slot = ABI_TRANSMIT_ADDRESS + (ANSWERS + 1) * ABI_FRAME_SLOT_BYTES;
+    produce_frame(host, ANSWERS, 8);
+    produce_frame(host, ANSWERS + 1, 9);
+    assert_true(side_poke(host, slot + offsetof(struct abi_frame_slot, frame[ABI_FRAME_EXPENDABLE]),
+                          "\1", 1));
+    wait_and_settle(host);
+    sides_commit(sides, host, standby, SIDES_LOG_MAX);
+    assert_int_equal(sides->last_frame_byte, 9);
+    world_step_down(host->world);
+    world_host(standby->world);
+    wait_and_settle(standby);
+    sides_commit(sides, standby, host, SIDES_LOG_MAX);
+    assert_int_equal(sides->frames_sent, ANSWERS + 3);
+    assert_int_equal(sides->last_frame_byte, 8);
+}
+
+static void test_world_awaits_more_frames_only_during_a_bulk_transfer(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides);
+    receive_frames(host, 100, 100);
+    wait_and_settle(host);
+    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    produce_frame(host, ANSWERS + 1, 1);
+    wait_and_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 0);
+    sides_pass(sides, BULK_PAUSE_US / 1000);
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    sides_pass(sides, BULK_MS);
+    assert_true(wait_call(host, 0));
+    produce_frame(host, ANSWERS + 2, 1);
+    wait_and_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+}
+
+static void test_world_page_that_is_written_in_each_epoch_rarely_faults(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides);
+    unsigned faults = 0;
+    for (uint32_t i = 0; i < 2 * BUSY_LEASE_EPOCHS; i++) {
+        const uint64_t offset = side_heap(host) - ABI_WORLD_BASE;
+        faults += image_dirty_bytes(world_image(host->world), offset) == NULL;
+        assert_true(side_poke(host, side_heap(host), "=", 1));
+        produce_frame(host, ANSWERS + i, 1);
+        wait_and_settle(host);
+        sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+        assert_true(wait_call(host, 0));
+    }
+    assert_int_equal(faults, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_world_output_waits_for_the_commit_of_its_epoch),
+        TEST(test_world_replicates_only_the_frames_that_it_has_not_consumed),
+        TEST(test_world_expendable_frame_is_sent_whole_but_not_again_after_a_failover),
+        TEST(test_world_awaits_more_frames_only_during_a_bulk_transfer),
+        TEST(test_world_page_that_is_written_in_each_epoch_rarely_faults),
         TEST(test_world_that_filled_its_ring_is_woken_when_a_quarter_is_free),
         TEST(test_world_takeover_sends_again_what_its_image_does_not_call_released),
         TEST(test_world_is_told_the_keys_of_ssh_at_its_birth),

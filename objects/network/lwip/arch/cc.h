@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "../../../../include/inet_sum.h"
+
 #ifndef SSIZE_MAX
 #define SSIZE_MAX LONG_MAX
 #endif
@@ -25,6 +27,7 @@ int lwip_refuse_packet(struct pbuf *packet);
 
 #define LWIP_PLATFORM_DIAG(message)
 #define LWIP_PLATFORM_ASSERT(what) lwip_assert_failed(what, __FILE__, __LINE__)
+#define LWIP_CHKSUM inet_sum
 #define LWIP_RAND() lwip_random()
 
 #endif
