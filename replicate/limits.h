@@ -80,12 +80,13 @@ enum {
      * longer than this: an epoch costs as much as thirty small requests. */
     GATHER_COMMITS = 2,
     GATHER_MS_MAX = 40,
-    /* A bulk transfer is under way for BULK_MS after two epochs with so many bytes of frames: more
-     * than an unscaled TCP window. Its next frames are awaited for BULK_PAUSE_US, or one window would
-     * fall apart into ever more epochs. */
+    /* replicate/world/bulk.h. So many bytes of frames in recent epochs are a bulk transfer. */
     BULK_BYTES = 96 * 1024,
-    BULK_MS = 250,
-    BULK_PAUSE_US = 3000,
+    /* Its window is over when the rings stand still for so long: while the world waits, or runs. */
+    BULK_WAITING_MS = 3,
+    BULK_RUNNING_MS = 16,
+    BULK_LOOK_MS = 4, /* between two looks at the rings; a longer gap was a stall of this node */
+    BULK_MS_MAX = 250,
     /* While a capture is under way the world and the capture take turns of this length. */
     CAPTURE_SLICE_US = 100,
 

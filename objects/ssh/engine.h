@@ -3,7 +3,7 @@
  *   transport.c     greeting, packets (cipher.h); hands each message to the part it belongs to
  *   key_exchange.c  which keys packets have
  *   login.c         who the client is
- *   ssh_channels.c  what it is there for
+ *   ssh_channels.c  what it is there for; channel_input.c buffers what the client sends
  *   forwarding.c    remote forwards, and which forwards its key permits
  *   settings.c      what it says of a channel before that: terminal and environment */
 #ifndef OBJECTS_SSH_ENGINE_H

@@ -421,8 +421,8 @@ static void tell_status(struct ssh_channel *channel)
     channel->has_status = false;
 }
 
-/* The client may send on when a half of the window is free again: a small piece each time would cost
- * as much as what it sends. */
+/* The client may send on when half of the initial window is free again: a small piece each time
+ * would cost as much as what it sends. */
 static void tell_window(struct ssh_channel *channel)
 {
     struct wire_writer *writer = message_begin(channel->ssh, MESSAGE_CHANNEL_WINDOW);

@@ -346,6 +346,7 @@ void world_host(struct world *world)
     uint32_t kind = ran_here && !world->hosted_before ? ABI_RESUME_POWER : ABI_RESUME_TAKEOVER;
     world->hosting = true;
     world->hosted_before = true;
+    world->bulk = (struct bulk){0};
     world->stalled_ns = world->undo_repeats = 0;
     memcpy(world->registers, world->record.registers, sizeof world->registers);
     world->paused = world->freezes_held = world->blocked = world->freeze_asked = false;

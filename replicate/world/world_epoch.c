@@ -123,6 +123,9 @@ static bool sleeps_long(const struct world *world, bool waiting)
 static uint64_t age_due_ns(const struct world *world, bool waiting)
 {
     uint64_t since = world->dirty_since_ns;
+    if (bulk_is_under_way(&world->bulk)) { /* the next window is on its way */
+        return since + ms(BULK_MS_MAX);
+    }
     if (!has_programs(world) || world->heard) {
         return since + ms(waiting ? WAITING_DIRTY_AGE_MS : RUNNING_DIRTY_AGE_MS);
     }
@@ -136,22 +139,18 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
 
 void world_note_wake(struct world *world)
 {
-    world->woke_ns = world->traffic_ns = now_ns(world);
+    world->woke_ns = now_ns(world);
     if (!output_pending(world)) {
         world->gathers_since_ns = world->woke_ns;
+        bulk_begin_window(&world->bulk, world->woke_ns);
     }
-}
-
-static bool carries_bulk(const struct world *world)
-{
-    return world->gathers_since_ns < world->bulk_until_ns;
 }
 
 /* Programs serve many clients, and write many pages whatever they do: so their answers are gathered
  * until then, unless the world has done all that it can and no epoch is on its way. */
 static uint64_t gathered_ns(const struct world *world)
 {
-    uint64_t for_ns = carries_bulk(world) ? UINT64_MAX : GATHER_COMMITS * world->commit_ns;
+    uint64_t for_ns = GATHER_COMMITS * world->commit_ns;
     return world->gathers_since_ns + (for_ns < ms(GATHER_MS_MAX) ? for_ns : ms(GATHER_MS_MAX));
 }
 
@@ -159,9 +158,11 @@ static uint64_t gathered_ns(const struct world *world)
 static uint64_t output_due_ns(const struct world *world, bool waiting)
 {
     bool alone = world->flight_count == 0;
+    if (bulk_is_under_way(&world->bulk)) {
+        return alone ? bulk_due_ns(&world->bulk, waiting) : world->last_freeze_ns + ms(BULK_MS_MAX);
+    }
     if (has_programs(world)) {
-        uint64_t quiet_ns = carries_bulk(world) ? world->traffic_ns + BULK_PAUSE_US * 1000u : 0;
-        return waiting && alone && quiet_ns < gathered_ns(world) ? quiet_ns : gathered_ns(world);
+        return waiting && alone ? 0 : gathered_ns(world);
     }
     return waiting || alone ? 0 : world->last_freeze_ns + ms(RUNNING_OUTPUT_INTERVAL_MS);
 }
@@ -205,14 +206,6 @@ static uint32_t busy_pages_max(const struct world *world, uint64_t frozen_ns)
     return has_programs(world) && goes_on && is_short ? BUSY_PAGES_MAX : 0;
 }
 
-static void note_erased(struct world *world, size_t bytes, uint64_t frozen_ns)
-{
-    if (world->erased_bytes + bytes >= BULK_BYTES) {
-        world->bulk_until_ns = frozen_ns + ms(BULK_MS);
-    }
-    world->erased_bytes = bytes;
-}
-
 static void freeze_epoch(struct world *world)
 {
     struct flight *flight = world_flight(world, world->flight_count);
@@ -224,7 +217,8 @@ static void freeze_epoch(struct world *world)
     if (gate_close_epoch(world->gate, world->image, epoch) != STATUS_OK) {
         world_stop(world, WORLD_STOP_RINGS, "the world broke the rules of its transmit or console ring");
     } else if (has_programs(world)) {
-        note_erased(world, world_erase_frames(world, transmit_first), flight->frozen_ns);
+        world_erase_frames(world, transmit_first);
+        bulk_note_freeze(&world->bulk);
     }
     world->record.epoch = epoch;
     world->record.clock_ns = world_clock_ns(world);
@@ -353,6 +347,9 @@ void world_tick(struct world *world)
     if (world->record.life == WORLD_LIFE_RUNNING && !world->paused) {
         world_deliver_frames(world);
     }
+    if (bulk_is_under_way(&world->bulk)) {
+        bulk_look(&world->bulk, world_rings_position(world), now_ns(world));
+    }
     if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= now_ns(world) && log_has_room(world)) {
         freeze_epoch(world);
     }
@@ -392,6 +389,7 @@ uint64_t world_deadline_ns(const struct world *world)
     if (runnable) { /* look for output */
         uint64_t look = now + ms(RUNNING_OUTPUT_INTERVAL_MS);
         look = has_programs(world) && gathered_ns(world) > look ? gathered_ns(world) : look;
+        look = bulk_is_under_way(&world->bulk) ? now + ms(BULK_LOOK_MS) : look;
         deadline = look < deadline ? look : deadline;
     }
     if (!runnable && world->record.life == WORLD_LIFE_RUNNING && world->record.waiting != 0 && !world->paused &&
@@ -433,11 +431,8 @@ void world_epoch_committed(struct world *world, uint64_t epoch)
     world->flight_first = (world->flight_first + 1) % EPOCHS_IN_FLIGHT_MAX;
     world->flight_count--;
     gate_release_epoch(world->gate, epoch);
-    world->traffic_ns = now_ns(world);
-    if (carries_bulk(world) && world->flight_count == 0) {
-        world->gathers_since_ns = world->traffic_ns; /* the rest of the window comes only now */
-    }
-    uint64_t took_ns = world->traffic_ns - oldest->frozen_ns;
+    uint64_t took_ns = now_ns(world) - oldest->frozen_ns;
+    bulk_begin_window(&world->bulk, oldest->frozen_ns + took_ns);
     world->commit_ns = (3 * world->commit_ns + took_ns) / 4;
     histogram_add(&world->times.commit, took_ns);
     if (world->record.wait_epoch != 0 && world->record.wait_epoch <= epoch) {

@@ -3,6 +3,7 @@
 #define EIDOLON_REPLICATE_WORLD_INTERNAL_H
 
 #include "replicate/limits.h"
+#include "replicate/world/bulk.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/gate.h"
 #include "replicate/world/world.h"
@@ -74,9 +75,7 @@ struct world {
     uint32_t console_progress_written;
     uint32_t receive_produced;
     uint64_t frames_in_frozen;       /* frames_in at the last freeze */
-    size_t erased_bytes;             /* of frames, at the last freeze */
-    uint64_t bulk_until_ns;          /* a bulk transfer is under way */
-    uint64_t traffic_ns;             /* when the world last woke, or its output was released */
+    struct bulk bulk;
     uint64_t stalled_ns;             /* world_stalls, */
     uint64_t stalled_at;             /* ... and its address */
     uint64_t stall_logged_ns;        /* when the last long one was logged */
@@ -141,9 +140,10 @@ uint64_t world_report(struct world *world, const uint64_t arguments[4]);
 void world_deliver_frames(struct world *world);
 /* world_rings.c: frames in the receive ring, by the world's own count, which may be any number. */
 uint32_t world_frames_pending(const struct world *world);
-/* At a freeze, after the gate has copied the frames from `transmit_first` on. O(frames).
- * Returns the bytes erased. */
-size_t world_erase_frames(struct world *world, uint32_t transmit_first);
+/* For bulk_look. */
+uint32_t world_rings_position(const struct world *world);
+/* At a freeze, after the gate has copied the frames from `transmit_first` on. O(frames). */
+void world_erase_frames(struct world *world, uint32_t transmit_first);
 /* Does the world's wait end now? */
 bool world_wait_over(const struct world *world);
 /* Build the fresh world in the open epoch, if all nodes can take it over; else it is tried again. */

@@ -12,6 +12,7 @@ from wire import Tap, segment_of, tcp_frame  # noqa: E402
 
 WORLD_ADDRESS, NEIGHBOUR_ADDRESS = "10.0.2.15", "10.0.2.77"
 SEGMENT_BYTES = 1460
+SCALE_OPTION = bytes([1, 3, 3, 7])
 BUFFERS_OF_WORLD = 1024
 
 # Each connection gets what it is told to get and is kept, or closed; nothing is read.
@@ -102,6 +103,16 @@ class SegmentsTest(unittest.TestCase):
         """All that comes before `end`, the first byte last: what is queued behind it is taken at once."""
         neighbour.say_all(1, end)
         neighbour.say(0, b"x")
+
+    def test_a_later_syn_does_not_scale_the_window(self):
+        neighbour = Neighbour(self.tap, 8001)
+        neighbour.say(0, b"x")
+        neighbour.wait_acknowledged(1)
+        self.tap.send(tcp_frame(neighbour.source, neighbour.target, neighbour.first + 1, 0, Tap.SYN,
+                                options=SCALE_OPTION))
+        neighbour.say(1, b"y")
+        answer = neighbour.answer(lambda one: one.acknowledge == (neighbour.first + 2) % 2**32)
+        self.assertEqual(answer.window, neighbour.window_of_world - 2)
 
     def test_repeated_syns_do_not_count_as_retries(self):
         """A world that has paused finds all copies at once, and its timer runs before the ACK."""

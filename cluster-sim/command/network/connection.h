@@ -36,7 +36,7 @@ struct connection {
     bool client_ended; /* it sends no more */
     bool client_told;  /* it knows that no more comes */
     bool far_ended;
-    uint64_t resent_ms; /* when connection_knock last retransmitted its data */
+    uint64_t resent_ms;   /* when connection_knock last retransmitted its data */
     uint64_t deadline_ms; /* OPENING, RESET: when waiting ends */
     /* OPEN, the client sends no more: when to see whether it is still there, and the next pause */
     uint64_t look_ms;
@@ -50,7 +50,8 @@ struct connection {
 bool connection_open(struct connection *connection, unsigned forward, int client,
                      uint16_t client_port, const uint8_t address[4], uint16_t port);
 
-/* The other side may have come back: ask it at once, if it has not answered yet. */
+/* The other side may have come back: ask it at once, if it has not answered yet, and
+ * retransmit a wide window. */
 void connection_knock(struct connection *connection);
 
 /* Ask the far side whether it knows the connection: one that does not resets it. */

@@ -54,3 +54,8 @@ class UpgradeState(TestCase):
         self.assertEqual(self.sessions(cluster)["echo"], before)
         connection.send("after\n")
         connection.wait_for("after\n")
+        # More than a window passes through the converted connection.
+        for _ in range(4):
+            data = os.urandom(20000)
+            connection.send(data)
+            self.assertEqual(connection.read_exactly(len(data)), data)
