@@ -13,7 +13,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/limits.h"
 
-/* Start time of process `pid` in clock ticks since boot (field 22 of its stat). False: there is none, or it is a zombie. */
+/* Start time of process `pid` in clock ticks since boot (field 22 of its stat). False: there is
+ * none, or it has ended. A zombie with more threads (field 20) still holds its ports and locks. */
 static bool process_start_time(pid_t pid, unsigned long long *start_time)
 {
     char path[64];
@@ -23,11 +24,15 @@ static bool process_start_time(pid_t pid, unsigned long long *start_time)
         return false;
     }
     const char *at = strrchr(text, ')');     /* the name before it may hold anything */
-    if (at == NULL || at[1] != ' ' || at[2] == 'Z' || at[2] == 'X') {
+    if (at == NULL || at[1] != ' ' || at[2] == 'X') {
         return false;
     }
     at += 2;
+    const bool is_zombie = *at == 'Z';
     for (int field = 3; field < 22; field++) {
+        if (field == 20 && is_zombie && strtol(at, NULL, 10) <= 1) {
+            return false;
+        }
         at = strchr(at, ' ');
         if (at == NULL) {
             return false;

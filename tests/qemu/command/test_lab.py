@@ -20,9 +20,10 @@ from lab import DEGRADED, FAILED, NO_QUORUM, OK, TIMED_OUT, USAGE, eidolon, wait
 
 BROADCAST = b"\xff" * 6
 
-# It plays a background process that is descheduled between removing its pid file and exiting.
+# It plays a background process that is descheduled between removing its pid file and exiting. Its
+# main thread is a zombie by then.
 SLOW_TO_END = """
-import os, signal, time
+import ctypes, os, signal, threading, time
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 started = open("/proc/self/stat").read().rpartition(")")[2].split()[22 - 3]
 boot = open("/proc/sys/kernel/random/boot_id").read().strip()
@@ -31,7 +32,8 @@ with open("switch.pid", "w") as file:
 print(flush=True)
 signal.sigwait([signal.SIGTERM])
 os.unlink("switch.pid")
-time.sleep(0.3)
+threading.Timer(0.3, os._exit, [0]).start()
+ctypes.CDLL(None).pthread_exit(None)
 """
 
 
@@ -51,7 +53,8 @@ def process_fields(pid):
 
 def alive(pid):
     try:
-        return process_fields(pid)[3 - 3] not in "ZX"
+        fields = process_fields(pid)  # a zombie's other threads still hold its descriptors
+        return fields[3 - 3] not in "ZX" or int(fields[20 - 3]) > 1
     except (FileNotFoundError, ProcessLookupError):  # the second: it ended after the open
         return False
 
