@@ -14,6 +14,9 @@ own_flags_linux += -isystem objects/network/lwip -isystem $(sources_dir)/lwip/sr
 	-isystem $(bearssl_include) -isystem $(http_library_include)
 linux_library_sources := $(sort $(wildcard $(addsuffix /*.c,objects/core objects/network \
 	objects/network/ipv6 objects/network/stream)))
+# Nothing refers to a conversion, so the linker would not take its file from an archive.
+linux_sources += $(filter %_before.c,$(linux_library_sources))
+linux_library_sources := $(filter-out %_before.c,$(linux_library_sources))
 $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(linux_library_sources) $(linux_session_sources))))
 
 # Functions that tell programs the time without a call, as a library that each finds in its memory.

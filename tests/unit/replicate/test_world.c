@@ -642,6 +642,7 @@ static void test_world_awaits_more_frames_only_during_a_bulk_transfer(void **sta
     receive_frames(host, 100, 100);
     wait_and_settle(host);
     sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    assert_true(wait_call(host, 0));
     produce_frame(host, ANSWERS + 1, 1);
     wait_and_settle(host);
     assert_int_equal(side_facts(host).in_flight, 0);
