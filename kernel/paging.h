@@ -15,8 +15,6 @@
 #define ENTRY_LARGE (1ull << 7)
 #define ENTRY_GLOBAL (1ull << 8)
 #define ENTRY_HAS_FRAME (1ull << 9) /* ours, of a world's page: whatever ring 3 may do with it */
-#define ENTRY_WRITTEN (1ull << 10)  /* ours, of a program's page: kernel/space.c */
-#define ENTRY_EXPECTED (1ull << 11)
 #define ENTRY_NO_EXECUTE (1ull << 63)
 #define ENTRY_ADDRESS 0x000ffffffffff000ull
 

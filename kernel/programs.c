@@ -13,7 +13,7 @@
 #include "kernel/world_memory.h"
 #include "replicate/world/world_rules.h"
 
-enum { ENTRIES = 512, PLACES_AROUND = 16, PLACES_EXPECTED = 128 };
+enum { ENTRIES = 512, PLACES_AROUND = 16 };
 enum { OPCODE_INT3 = 0xcc, OPCODE_INT1 = 0xf1, INT_N_BYTES = 2 };
 
 /* All that a space may show. */
@@ -157,26 +157,6 @@ static void show_around(const struct heap_pages *heap, const struct space_view *
     }
 }
 
-/* A server writes to much the same pages for each request. A fault costs several times as much as
- * comparing a page in vain, so the first one opens its neighbours too. */
-static void open_expected(struct node *node, const struct heap_pages *heap,
-                          const struct space_view *view, uint64_t table, uint64_t address)
-{
-    struct spaces *spaces = world_memory_spaces();
-    uint64_t at = address & ~(PLACES_EXPECTED * ABI_PAGE_BYTES - 1);
-    const uint64_t end = at + PLACES_EXPECTED * ABI_PAGE_BYTES;
-    for (; (at = space_next_expected(spaces, view, at, end)) < end; at += ABI_PAGE_BYTES) {
-        const uint64_t entry = read_entry(heap, table, number_of(at));
-        if ((entry & ABI_ENTRY_WRITABLE) == 0) {
-            continue;
-        }
-        if (!spaces_have_room(spaces) || !node_world_expect_write(node, page_of(entry))) {
-            return;
-        }
-        show(view, at, entry);
-    }
-}
-
 /* Make the page present, and such that it can be written to. False: the world has to wait for room, or
  * is stopped. */
 static bool touch(struct node *node, uint32_t page, bool write)
@@ -222,13 +202,9 @@ static bool fill(struct node *node, const struct user_registers *registers,
     const struct space_view view =
         target.overlaps ? space_look_overlapping(world_memory_spaces(), registers->space, address)
                         : space_look(world_memory_spaces(), registers->space, address);
-    const bool was_expected = space_next_expected(world_memory_spaces(), &view, address,
-                                                  address + ABI_PAGE_BYTES) == address;
     show(&view, address, entry);
     if (!write) {
         show_around(&heap, &view, table, address);
-    } else if (was_expected) {
-        open_expected(node, &heap, &view, table, address);
     }
     return true;
 }

@@ -386,8 +386,7 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
 {
     CHECK(page < spaces->config.pages);
     volatile uint64_t *entry = entry_of(spaces, view->table, address);
-    const uint64_t history = *entry & (ENTRY_WRITTEN | ENTRY_EXPECTED);
-    uint64_t old = *entry & ~(ENTRY_ACCESSED | ENTRY_DIRTY | history);
+    uint64_t old = *entry & ~(ENTRY_ACCESSED | ENTRY_DIRTY);
     uint64_t now = frame_of(spaces, page) | ENTRY_PRESENT | ENTRY_USER |
                    (write ? ENTRY_WRITABLE : 0) | (execute ? 0 : ENTRY_NO_EXECUTE);
     if (old == now) {
@@ -400,7 +399,7 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
         add_record(spaces, view, address, page);
     }
     spaces->shown[page / 8] |= (uint8_t)(1u << page % 8);
-    *entry = now | history;
+    *entry = now;
     /* A write that the processor takes for forbidden makes it look again. To tell it would cost an
      * emulated one a part of its translations. */
     bool misleads = (old & ENTRY_PRESENT) != 0 && (old | ENTRY_WRITABLE) != now;
@@ -446,30 +445,6 @@ void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64
     }
 }
 
-/* Two bits count by the processor's dirty bit. A write is expected after two epochs that had one,
- * until two in a row have opened the page in vain. */
-static uint64_t write_protected(uint64_t entry)
-{
-    const uint64_t both = ENTRY_WRITTEN | ENTRY_EXPECTED;
-    uint64_t history = entry & both;
-    if ((entry & ENTRY_DIRTY) != 0) {
-        history = history == 0 ? ENTRY_WRITTEN : both;
-    } else {
-        history = history == both ? ENTRY_EXPECTED : 0;
-    }
-    return (entry & ~(ENTRY_WRITABLE | ENTRY_DIRTY | both)) | history;
-}
-
-uint64_t space_next_expected(const struct spaces *spaces, const struct space_view *view,
-                             uint64_t address, uint64_t end)
-{
-    const uint64_t *entry = &spaces->tables[view->table][address / PAGE_BYTES % ENTRIES];
-    while (address < end && (*entry++ & (ENTRY_EXPECTED | ENTRY_WRITABLE)) != ENTRY_EXPECTED) {
-        address += PAGE_BYTES;
-    }
-    return address;
-}
-
 void spaces_protect(struct spaces *spaces, uint32_t page)
 {
     uint32_t at = spaces->record_of[page];
@@ -479,7 +454,7 @@ void spaces_protect(struct spaces *spaces, uint32_t page)
         volatile uint64_t *entry = entry_of(spaces, record->table, record->address);
         if (space->life == record->life && (*entry & ENTRY_WRITABLE) != 0 &&
             (*entry & ENTRY_ADDRESS) == frame_of(spaces, page)) {
-            *entry = write_protected(*entry);
+            *entry &= ~ENTRY_WRITABLE;
             note_stale(spaces, space, record->address);
         }
         uint32_t next = record->next;

@@ -81,10 +81,6 @@ bool space_shows(struct spaces *spaces, const struct space_view *view, uint64_t 
  * now, and if spaces_have_room. */
 void space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
                 uint32_t page, bool write, bool execute);
-/* The first page of [address, end), all in the view, that is write-protected and will probably be
- * written to again; else `end`. The view stays valid. */
-uint64_t space_next_expected(const struct spaces *spaces, const struct space_view *view,
-                             uint64_t address, uint64_t end);
 /* Can one more place be written to? If not, the epoch has to end first. */
 bool spaces_have_room(const struct spaces *spaces);
 

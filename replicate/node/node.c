@@ -595,11 +595,6 @@ void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address)
     world_stalls(node->world, for_ns, address);
 }
 
-bool node_world_expect_write(struct node *node, uint32_t page)
-{
-    return world_expect_write(node->world, page);
-}
-
 void node_world_wait_for_room(struct node *node)
 {
     world_wait_for_room(node->world);

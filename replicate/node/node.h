@@ -73,8 +73,6 @@ bool node_world_allows(const struct node *node, uint64_t address, bool write, bo
 bool node_world_give(struct node *node, uint64_t address, const void *data, size_t bytes);
 /* The world stands still until its epoch has ended. */
 void node_world_wait_for_room(struct node *node);
-/* As world_expect_write. */
-bool node_world_expect_write(struct node *node, uint32_t page);
 /* For `status`: the world's own code has computed for so long without progress (ABI_CALL_WATCH),
  * and is at `address` now. */
 void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address);

@@ -141,9 +141,6 @@ void world_heap(const struct world *world, uint32_t *first, uint32_t *end);
 bool world_allows(const struct world *world, uint64_t address, bool write, bool execute);
 bool world_give(struct world *world, uint64_t address, const void *data, size_t bytes);
 void world_wait_for_room(struct world *world);
-/* The running world will probably write to `page`: make it writable without a fault. False: the
- * epoch has no room to spare, or the page may not be written. */
-bool world_expect_write(struct world *world, uint32_t page);
 void world_stalls(struct world *world, uint64_t for_ns, uint64_t address);
 
 /* -- facts -- */

@@ -268,17 +268,6 @@ void world_page_fault(struct world *world, uint64_t address, bool write, bool ex
     }
 }
 
-bool world_expect_write(struct world *world, uint32_t page)
-{
-    if (!world_has_spare_room(world) ||
-        world_rules_page_rights(&world->record, page) != PAGE_WRITE ||
-        image_touch_write(world->image, page) != STATUS_OK) {
-        return false;
-    }
-    world_mark_dirty(world);
-    return true;
-}
-
 /* -- frames -- */
 
 static bool put_frame(struct world *world, const struct queued_frame *frame)

@@ -33,11 +33,6 @@ bool world_has_room(const struct world *world)
     return image_dirty_pages(world->image) < DIRTY_PAGES_MAX - DIRTY_PAGES_RESERVE;
 }
 
-bool world_has_spare_room(const struct world *world)
-{
-    return image_dirty_pages(world->image) < DIRTY_PAGES_MAX / 2 + world->busy_pages;
-}
-
 void world_mark_dirty(struct world *world)
 {
     if (world->dirty_since_ns == 0) {
@@ -177,7 +172,7 @@ static uint64_t freeze_due_ns(const struct world *world)
         return UINT64_MAX;
     }
     bool waiting = world->record.waiting != 0 && !world_runnable(world);
-    if (!world_has_spare_room(world)) {
+    if (image_dirty_pages(world->image) >= DIRTY_PAGES_MAX / 2 + world->busy_pages) {
         return 0;
     }
     if (output_pending(world)) {

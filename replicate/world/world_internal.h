@@ -119,8 +119,6 @@ uint64_t world_wall_clock_ns(const struct world *world);
 MUST_CHECK enum status world_write(struct world *world, uint64_t address, const void *data, size_t bytes);
 /* Is there room for the kernel to dirty pages beside its reserve? */
 bool world_has_room(const struct world *world);
-/* Is the open epoch still below the size at which it is closed? */
-bool world_has_spare_room(const struct world *world);
 /* Note that the open epoch has dirty pages. */
 void world_mark_dirty(struct world *world);
 /* A wait of the world has ended. */

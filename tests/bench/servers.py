@@ -117,6 +117,7 @@ def load_postgres(address, replicas, warm_s, run_s):
     question = "select count(*) from pg_stat_replication where replay_lsn is not null"
     wait_until(lambda: client("psql", address, "-Atc", question, check=False) == f"{replicas}\n",
                "PostgreSQL answers", READY_S, pause_s=1)
+    os.makedirs(FOLDER, exist_ok=True)
     pgbench = debian_system.pgbench(debian_system.tar(*PACKAGES), FOLDER)
     if replicas:  # one of two standbys makes a majority
         client("psql", address, "-c", "alter system set synchronous_standby_names = 'ANY 1 (*)'",

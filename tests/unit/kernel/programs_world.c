@@ -125,15 +125,6 @@ void node_world_page_fault(struct node *node, uint64_t address, bool write, bool
     }
 }
 
-bool node_world_expect_write(struct node *node, uint32_t page)
-{
-    if (dirty >= WORLD_DIRTY_MAX / 2) {
-        return false;
-    }
-    node_world_page_fault(node, ABI_WORLD_BASE + page * ABI_PAGE_BYTES, true, false);
-    return true;
-}
-
 bool node_world_give(struct node *node, uint64_t address, const void *data, size_t bytes)
 {
     for (uint64_t at = address; at < address + bytes; at++) {
@@ -251,13 +242,10 @@ void programs_world_map(uint32_t root, uint64_t address, uint32_t page, uint64_t
 /* --- The processor --- */
 
 /* Its entry for `address`; 0: it has none. */
-static uint64_t look_up(uint64_t tables, uint64_t address, enum programs_access access)
+static uint64_t look_up(uint64_t tables, uint64_t address)
 {
     for (unsigned shift = 39;; shift -= 9) {
         uint64_t entry = ((const uint64_t *)tables)[address >> shift & 511];
-        if (shift == 12 && access == ACCESS_WRITE && (entry & ENTRY_WRITABLE) != 0) {
-            ((uint64_t *)tables)[address >> shift & 511] |= ENTRY_DIRTY;
-        }
         if ((entry & ENTRY_PRESENT) == 0 || shift == 12) {
             return (entry & ENTRY_PRESENT) == 0 ? 0 : entry;
         }
@@ -287,7 +275,7 @@ uint8_t *programs_world_touch(uint64_t address, enum programs_access access)
             tables = spaces_roots(spaces).closed;
         }
         const bool is_canonical = (address + (1ull << 47)) >> 48 == 0;
-        uint64_t entry = tables == 0 || !is_canonical ? 0 : look_up(tables, address, access);
+        uint64_t entry = tables == 0 || !is_canonical ? 0 : look_up(tables, address);
         if (allows(entry, access)) {
             return frames + ((entry & ENTRY_ADDRESS) - FRAMES) + address % ABI_PAGE_BYTES;
         }

@@ -13,7 +13,6 @@
 #include "kernel/limits.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"
-#include "kernel/world_memory.h"
 #include "tests/unit/kernel/programs_world.h"
 
 enum { ROOT = WORLD_HEAP + 1, TABLES = WORLD_HEAP + 2, DATA = WORLD_HEAP + 100 };
@@ -535,45 +534,10 @@ static void test_programs_tick_of_any_number_ends_the_turn_in_time(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-static void write_two_pages(unsigned epochs)
-{
-    programs_world_map(ROOT, HIGH, DATA, ABI_ENTRY_WRITABLE, &tables);
-    programs_world_map(ROOT, HIGH + ABI_PAGE_BYTES, DATA + 1, ABI_ENTRY_WRITABLE, &tables);
-    for (; epochs > 0; epochs--) {
-        assert_non_null(programs_world_touch(HIGH, ACCESS_WRITE));
-        assert_non_null(programs_world_touch(HIGH + ABI_PAGE_BYTES, ACCESS_WRITE));
-        programs_world_freeze();
-    }
-}
-
-static void test_programs_expected_page_opens_without_a_fault_until_it_is_unused(void **state)
-{
-    (void)state;
-    write_two_pages(2);
-    for (unsigned epoch = 0; epoch < 4; epoch++) {
-        assert_non_null(programs_world_touch(HIGH, ACCESS_WRITE));
-        assert_int_equal(world_memory_writable(DATA + 1), epoch < 2);
-        programs_world_freeze();
-        programs_world_check();
-    }
-}
-
-static void test_programs_expected_page_that_became_read_only_stays_closed(void **state)
-{
-    (void)state;
-    write_two_pages(2);
-    programs_world_map(ROOT, HIGH + ABI_PAGE_BYTES, DATA + 1, 0, &tables);
-    assert_non_null(programs_world_touch(HIGH, ACCESS_WRITE));
-    assert_false(world_memory_writable(DATA + 1));
-    assert_refused(HIGH + ABI_PAGE_BYTES, ACCESS_WRITE);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_programs_see_a_page_with_the_rights_of_its_entry),
-        TEST(test_programs_expected_page_opens_without_a_fault_until_it_is_unused),
-        TEST(test_programs_expected_page_that_became_read_only_stays_closed),
         TEST(test_programs_write_again_behind_each_epoch_and_only_then),
         TEST(test_programs_wait_when_the_epoch_is_full),
         TEST(test_programs_are_shown_pages_of_the_heap_alone),
