@@ -84,7 +84,7 @@ void keeper_restart(struct node *node);
  * UNKNOWN_VERSION: it cannot be applied. */
 MUST_CHECK enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
                                     const struct group_entry *entry, const uint8_t *body);
-/* Must any other committed entry wait, as it would cost a moment its checkpoint? */
+/* Must any other committed entry wait, as it would make the running checkpoint fail? */
 bool keeper_delays(const struct node *node, const struct group_entry *entry);
 /* What the moments take is not known yet: the list has changed lately. */
 bool keeper_counts(const struct node *node);

@@ -63,9 +63,8 @@ static enum status keep(struct node *node, struct checkpoint *place, const struc
 
 bool keeper_delays(const struct node *node, const struct group_entry *entry)
 {
-    bool would_overflow = entry->type == GROUP_ENTRY_RESET ||
-                          (!world_hosting(node->world) && store_copies_short(node->store));
-    return node->keeper.keeping != 0 && would_overflow;
+    return (node->keeper.keeping != 0 && entry->type == GROUP_ENTRY_RESET) ||
+           (!world_hosting(node->world) && store_copies_short(node->store));
 }
 
 /* -- going back -- */
@@ -237,8 +236,7 @@ bool keeper_hurries(const struct node *node)
     const struct moment *moment =
         keeper->keeping != 0 ? moment_list_find(&keeper->list, keeper->keeping) : NULL;
     return keeper->waits || keeper->request.token != 0 ||
-           (moment != NULL &&
-            (moment->kind != MOMENT_SCHEDULED || store_copies_short(node->store)));
+           (moment != NULL && moment->kind != MOMENT_SCHEDULED);
 }
 
 void keeper_tick(struct node *node)
@@ -256,8 +254,7 @@ void keeper_tick(struct node *node)
     store_survey_step(node->store);
     node->checkpoint_wanted |= keeper->list_index > store_checkpoint(node->store)->raft_index;
     keeper_host_tick(node);
-    world_hold_for_moment(
-        node->world, keeper->holds || (keeper->keeping != 0 && store_copies_short(node->store)));
+    world_hold_for_moment(node->world, keeper->holds || store_copies_short(node->store));
 }
 
 uint64_t keeper_deadline_ns(const struct node *node)

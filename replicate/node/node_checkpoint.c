@@ -85,7 +85,9 @@ static void step_checkpoint(struct node *node)
     } else if (status == STATUS_CORRUPT) {
         node_restart(node, "a page in memory no longer has the hash it was captured with");
     } else if (status != STATUS_OK) {
-        node_log(node, LOG_ERROR, "the checkpoint failed: %s; the old one is intact", status_sentence(status));
+        node_log(node, LOG_ERROR, "the checkpoint failed: %s; the old one is intact",
+                 status == STATUS_FULL ? "too many pages changed before they were written"
+                                       : status_sentence(status));
         node->checkpoint_retry_ns = node_now_ns(node) + (uint64_t)NODE_CHECKPOINT_RETRY_MS * 1000000u;
     }
 }
@@ -95,7 +97,7 @@ void node_checkpoint_tick(struct node *node)
     uint64_t work_ns = epochs_work_ns(node) - node->checkpoint_work_ns;
     group_checkpoint_due(node->group, work_ns >= NODE_REPLAY_MS * 1000000ull);
     bool urgent = group_log_nearly_full(node->group);
-    store_hurry(node->store, urgent || keeper_hurries(node));
+    store_hurry(node->store, urgent || store_copies_short(node->store) || keeper_hurries(node));
     if (node->checkpoint_wanted && (urgent || node->keep_until_ns != 0)) {
         catchup_yield_moment(node->catchup);
     }

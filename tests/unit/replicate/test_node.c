@@ -10,6 +10,7 @@
 
 #include "consensus/group_internal.h"
 #include "consensus/log_internal.h"
+#include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_cluster.h"
 
 enum { TURNS = 20000 };
@@ -160,6 +161,44 @@ static void test_node_checkpoint_behind_a_change_of_members_that_stays_waits(voi
     assert_true(store_checkpointing(node->store));
 }
 
+/* Changes the last `count` pages as fast as the host allows, against a checkpoint's order. */
+static void write_pages(struct nodes_node *host, uint32_t count, uint8_t value)
+{
+    struct world *world = host->node->world;
+    for (uint32_t done = 0, turns = 0; done < count; turns++) {
+        assert_true(turns < TURNS);
+        while (done < count && world_has_room(world)) {
+            uint64_t address = ABI_WORLD_BASE + NODES_WORLD_BYTES - ++done * ABI_PAGE_BYTES;
+            assert_int_equal(world_write(world, address, &value, 1), STATUS_OK);
+        }
+        nodes_turn(nodes);
+    }
+    assert_goes_on();
+}
+
+static void test_node_checkpoint_outlasts_a_world_that_rewrites_its_pages(void **state)
+{
+    (void)state;
+    enum { PAGES = STORE_COPIES_MAX + 1000 };
+    struct nodes_node *host = nodes_host(nodes);
+    struct nodes_node *both[] = {host, &nodes->node[host->number % nodes->count + 1]};
+    write_pages(host, PAGES, 1);
+    for (uint8_t i = 0; i < 2; i++) {
+        struct node *node = both[i]->node;
+        const uint64_t epoch = store_checkpoint(node->store)->epoch;
+        node->checkpoint_wanted = true;
+        for (unsigned turn = 0; turn < TURNS && !store_checkpointing(node->store); turn++) {
+            nodes_turn(nodes);
+        }
+        write_pages(host, PAGES, (uint8_t)(2 + i));
+        for (unsigned turn = 0; turn < TURNS && store_checkpointing(node->store); turn++) {
+            nodes_turn(nodes);
+        }
+        assert_int_equal(both[i]->errors, 0);
+        assert_true(store_checkpoint(node->store)->epoch > epoch);
+    }
+}
+
 static const struct nodes_node *watched;
 
 static bool watched_stands_aside(const struct nodes *all)
@@ -256,6 +295,8 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_node_log_that_does_not_open_is_not_read_again_and_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_node_log_that_goes_bad_while_it_runs_is_kept_until_others_do_without_it, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_node_contradiction_without_a_leader_is_reported_to_the_next_one, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_node_checkpoint_outlasts_a_world_that_rewrites_its_pages, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
