@@ -111,6 +111,8 @@
  *   health isolation roots|flush|off|emulator|old-code|old-kernel stalled_ms N damaged_ms N exhausted NAMES|-
  *                 (of the node that runs a world of programs; since release 0.4) stalled_ms: the world's
  *                 own code has computed for so long without progress. The rest: struct abi_notices
+ *   throttled pid N name NAME
+ *                 (only while the world throttles a heavy writer) struct abi_throttled
  *   notice overdue 0|1 reason TEXT
  *                 (for each line that the world's programs keep for who asks; of the node that runs it) overdue 1: the program was to change it by
  *                 now, and hangs. objects/session/notices.h has the texts

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/abi_backlog.h"
 #include "include/management.h"
 #include "include/release.h"
 #include "replicate/node/node_internal.h"
@@ -213,6 +214,20 @@ static const char *isolation_word(uint32_t isolation)
     }
 }
 
+static void say_throttled(const struct node_answer *answer, const struct abi_notices *notices)
+{
+    struct abi_throttled throttled;
+    char name[sizeof throttled.name + 1] = "?";
+    memcpy(&throttled, notices->reserved, sizeof throttled);
+    for (size_t at = 0; at < sizeof throttled.name && throttled.name[at] != '\0'; at++) {
+        const char letter = throttled.name[at];
+        name[at] = letter > ' ' && letter <= '~' ? letter : '?';
+    }
+    if (throttled.pid != 0) {
+        node_say(answer, "throttled pid %u name %s", (unsigned)throttled.pid, name);
+    }
+}
+
 static void say_health(const struct node *node, const struct node_answer *answer,
                        const struct world_facts *world)
 {
@@ -228,6 +243,7 @@ static void say_health(const struct node *node, const struct node_answer *answer
     node_say(answer, "health isolation %s stalled_ms %llu damaged_ms %llu exhausted %s",
              isolation_word(notices->isolation), (ull)(world->stalled_ns / 1000000u),
              (ull)notices->damaged_ms, exhausted);
+    say_throttled(answer, notices);
 }
 
 static void command_status(struct node *node, const struct node_answer *answer)

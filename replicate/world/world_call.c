@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/abi_backlog.h"
 #include "include/abi_defects.h"
 #include "include/check.h"
 #include "replicate/world/moment_list.h"
@@ -94,6 +95,14 @@ static uint64_t call_commit(struct world *world, uint64_t epoch)
     }
     world->freeze_asked = true;
     return world->epoch + 1;
+}
+
+static uint64_t call_backlog(const struct world *world)
+{
+    static_assert(EPOCHS_IN_FLIGHT_MAX <= ABI_BACKLOG_IN_FLIGHT_MASK, "the count fits");
+    return abi_backlog_pack((struct abi_backlog){.faults = (uint32_t)world->write_faults,
+                                                 .in_flight = world->flight_count,
+                                                 .committed = world->committed});
 }
 
 static bool call_status(struct world *world, const uint64_t arguments[4], uint64_t *result)
@@ -204,6 +213,9 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
         return call_entropy(world, arguments, result);
     case ABI_CALL_COMMIT:
         *result = call_commit(world, arguments[0]);
+        return true;
+    case ABI_CALL_BACKLOG:
+        *result = call_backlog(world);
         return true;
     case ABI_CALL_STATUS:
         return call_status(world, arguments, result);

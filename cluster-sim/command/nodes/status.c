@@ -119,6 +119,9 @@ static void parse_line(struct node_status *node, const char *line)
     } else if (strncmp(line, "node ", 5) == 0) {
         get_word(line, "incarnation", node->incarnation);
         node->boot = get_number(line, "boot");
+    } else if (strncmp(line, "throttled ", 10) == 0) {
+        node->health.throttled_pid = get_number(line, "pid");
+        get_word(line, "name", node->health.throttled);
     } else if (strncmp(line, "processor ", 10) == 0) {
         get_word(line, "lacks", node->lacks);
         node->lacks[0] = node->lacks[0] == '-' ? 0 : node->lacks[0];

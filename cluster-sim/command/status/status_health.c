@@ -50,6 +50,15 @@ void status_print_isolation(const struct cluster *cluster, const struct cluster_
     }
 }
 
+void status_print_throttled(const struct cluster_status *status)
+{
+    const struct world_health *health = health_of(status);
+    if (health->throttled_pid != 0) {
+        printf("throttled: %s (pid %llu) writes faster than the cluster commits\n",
+               health->throttled, (unsigned long long)health->throttled_pid);
+    }
+}
+
 void status_advise_health(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct world_health *health = health_of(status);
@@ -85,5 +94,7 @@ void status_print_health_json(const struct cluster_status *status)
     json_string_field("isolation_method", health->isolation, is_isolated(health));
     printf(",\"hangs\":%s", !is_known ? "null" : health->stalled_ms >= HANGS_MS ? "true" : "false");
     json_string_field("exhausted", health->exhausted, is_known);
+    json_string_field("throttled", health->throttled, health->throttled_pid != 0);
+    json_number_field("throttled_pid", health->throttled_pid, health->throttled_pid != 0);
     json_number_field("damaged_ms", health->damaged_ms, health->damaged_ms != 0);
 }

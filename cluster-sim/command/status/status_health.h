@@ -11,6 +11,8 @@ void status_judge_health(struct cluster_status *status);
 
 /* A line if programs are not isolated. */
 void status_print_isolation(const struct cluster *cluster, const struct cluster_status *status);
+/* A line if a program is throttled. */
+void status_print_throttled(const struct cluster_status *status);
 /* What is wrong and what to do, as further lines of status_advise. */
 void status_advise_health(const struct cluster *cluster, const struct cluster_status *status);
 /* Further members of the world's object. */

@@ -159,6 +159,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     print_time(cluster, status);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         status_print_isolation(cluster, status);
+        status_print_throttled(status);
         print_linux(cluster, status);
     }
     if (defaults_of(cluster)->has_prompt) {
