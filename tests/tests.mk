@@ -81,6 +81,7 @@ $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 	objects/linux/memory/shelves.c \
 	objects/linux/memory/tables.c \
 	objects/linux/misc/shortage.c)
+$(build)/asan/tests/unit/test_dirtying: $(call objects_of,asan,objects/linux/process/dirtying.c)
 
 # What a user types.
 $(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \

@@ -6,6 +6,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/process/throttle.h"
 
 STATE_VARIABLE(uint32_t, shortages_told);
 
@@ -38,8 +39,21 @@ static void write_shortages(uint32_t shortages)
         notices()->exhausted[at] = text[at];
 }
 
+static void write_throttled(void)
+{
+    const uint8_t *bytes = (const uint8_t *)throttle_last();
+    const struct abi_notices *told = (const struct abi_notices *)ABI_NOTICES_ADDRESS;
+    if (memcmp(told->reserved, bytes, sizeof told->reserved) == 0)
+        return;
+    count_change();
+    for (size_t at = 0; at < sizeof told->reserved; at++)
+        notices()->reserved[at] = bytes[at];
+    count_change();
+}
+
 void health_poll(void)
 {
+    write_throttled();
     const uint32_t shortages = shortages_now();
     if (shortages == STATE(shortages_told) && notices()->isolation == isolation_state())
         return;

@@ -1,4 +1,4 @@
-/* What `status` says of the world itself: isolation, exhausted resources and damage.
+/* What `status` says of the world itself: isolation, exhausted resources, throttling and damage.
  *
  * It stands in struct abi_notices, which the kernel reads. So it is also known of a world that does
  * not answer. */

@@ -19,8 +19,10 @@
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/misc/random.h"
 #include "objects/linux/process/load.h"
+#include "objects/linux/process/nice.h"
 #include "objects/linux/process/shares.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
 #include "objects/network/network.h"
 #include "objects/session/exec.h"
@@ -101,6 +103,7 @@ static uint64_t poll(uint64_t now_ns)
     budget_poll();
     dropping_poll();
     arrival_poll();
+    throttle_poll(now_ns);
     network_poll(now_ns);
     uint64_t boot_due_ns = boot_poll(now_ns);
     runs_poll();
@@ -112,10 +115,12 @@ static uint64_t poll(uint64_t now_ns)
     uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);
     shares_poll(now_ns);
+    nice_poll();
     health_poll();
     if (poll_is_due())
         return now_ns;
     uint64_t due_ns = earlier(earlier(signals_due_ns, network_due_ns), boot_due_ns);
+    due_ns = earlier(due_ns, throttle_due_ns(now_ns));
     return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 

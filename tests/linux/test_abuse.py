@@ -36,6 +36,11 @@ class Shares(unittest.TestCase):
         self.addCleanup(machine.stop)
         self.assertEqual(machine.run("/tests/shares users"), "done\n")
 
+    def test_a_nice_process_gets_fewer_turns(self):
+        machine = LinuxWorld({"/tests/shares": str(PROGRAMS.parent / "linux-alone" / "shares")})
+        self.addCleanup(machine.stop)
+        self.assertEqual(machine.run("/tests/shares nice"), "done\n")
+
 
 class Stacks(unittest.TestCase):
     def test_the_stacks_of_ended_threads_are_free_memory_again(self):

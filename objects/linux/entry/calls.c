@@ -10,6 +10,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/stops.h"
@@ -27,7 +28,7 @@ static void take_turns(void)
     static unsigned calls_in_turn;
     const bool has_had_turn = ++calls_in_turn % CALLS_A_TURN == 0 || entry_watch.tick_is_due;
     if ((has_had_turn && thread_yield_is_due()) || turns_is_over())
-        thread_yield();
+        throttle_yield();
 }
 
 const char *calls_name(uint64_t number)
@@ -99,6 +100,7 @@ static int64_t carry_out(struct task *task, struct registers *registers)
 {
     uint64_t number = registers->rax;
     count(task, number);
+    throttle_note_call(task, number);
     usage_begin_call(task, number);
     int64_t result = make(task, number, registers);
     while (task->record.again) {

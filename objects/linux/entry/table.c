@@ -183,10 +183,10 @@ const struct call calls[CALLS] = {
     FULL(fstatfs),
     ABSENT(sysfs),
     FULL(getpriority),
-    PARTIAL(setpriority, "The nice value is stored without effect."),
+    PARTIAL(setpriority, "The nice value counts among the threads of one user."),
     PARTIAL(sched_setparam, "As `sched_setscheduler`."),
     FULL(sched_getparam),
-    PARTIAL(sched_setscheduler, "The policy is stored without effect. Real-time and deadline "
+    PARTIAL(sched_setscheduler, "`SCHED_BATCH` is as `SCHED_OTHER`. Real-time and deadline "
                                 "policies are refused."),
     FULL(sched_getscheduler),
     FULL(sched_get_priority_max),

@@ -27,6 +27,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/load.h"
+#include "objects/linux/process/throttle.h"
 #include "objects/linux/sockets/socket.h"
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
@@ -344,7 +345,7 @@ bool file_pause(struct file *file, uint64_t done, uint64_t moved)
         !thread_yield_is_due())
         return true;
     file_hold(file);
-    thread_yield();
+    throttle_yield();
     return !task->ends && !task->process->ending;
 }
 

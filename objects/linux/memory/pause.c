@@ -2,13 +2,14 @@
 
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/process/throttle.h"
 
 bool pause_for_others(void)
 {
     const struct task *task = task_current();
     if (task == NULL)
         return true;
-    thread_yield();
+    throttle_yield();
     return !task->ends && !task->process->ending;
 }
 

@@ -1,5 +1,5 @@
 /* How each task wants to be scheduled: its niceness and its class. Both are kept, told and handed on
- * to children as on Linux, and all take turns alike. Classes that would come before all others are
+ * to children as on Linux, and nice.h applies them. Classes that would come before all others are
  * refused, as in a container. */
 #include <asm-generic/errno.h>
 #include <linux/ioprio.h>

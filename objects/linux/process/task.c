@@ -15,7 +15,9 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/process/load.h"
+#include "objects/linux/process/nice.h"
 #include "objects/linux/process/shares.h"
+#include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/stops.h"
@@ -74,7 +76,7 @@ void task_enter(struct thread *thread)
     if (task == NULL)
         return;
     entered_ns = abi_clock();
-    turns_begin(thread, entered_ns);
+    turns_begin(thread, entered_ns, throttle_is_paced(task));
     space_enter(task->process->space);
     task_load_bases(task);
 }
@@ -111,6 +113,8 @@ void task_leave(struct thread *thread)
     task_save_bases(task);
     uint64_t now_ns = abi_clock();
     turns_end(thread, entered_ns, now_ns);
+    nice_end_turn(task, now_ns - entered_ns);
+    throttle_end_turn(task, now_ns - entered_ns, now_ns);
     task->cpu_ns += now_ns - entered_ns;
     entered_ns = now_ns;
     usage_end_turn(task);
@@ -126,7 +130,7 @@ void entry_on_tick(struct registers *registers)
 {
     struct task *task = task_current();
     task->registers = registers;
-    thread_yield(); /* also when nobody else waits: alarms and frames are looked at then */
+    throttle_yield(); /* also when nobody else waits: alarms and frames are looked at then */
     signals_deliver(registers, -1);
     task_rest(registers);
     if (!timers_count_computing(task->process))
@@ -267,6 +271,8 @@ struct task *task_new(struct process *process, const struct registers *begins)
     *last = task;
     process->tasks++;
     usage_begin_task(task);
+    nice_begin_task(task);
+    throttle_begin_task(task);
     return task;
 }
 

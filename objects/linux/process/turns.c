@@ -46,7 +46,7 @@ static void close_epoch_in_pause(uint64_t now_ns, uint64_t due_ns)
     abi_require(ABI_CALL_COMMIT, 0, 0, 0);
 }
 
-void turns_begin(const struct thread *thread, uint64_t now_ns)
+void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief)
 {
     uint64_t due_ns = threads_first_due_ns();
     if (!thread->comes_first && first_ran_last)
@@ -57,6 +57,8 @@ void turns_begin(const struct thread *thread, uint64_t now_ns)
         due_ns = now_ns + TURN_FIRST_NS;
     if (!thread->comes_first && due_ns < turns.others_until_ns)
         due_ns = turns.others_until_ns;
+    if (is_brief && due_ns > now_ns + TURN_FIRST_NS)
+        due_ns = now_ns + TURN_FIRST_NS;
     uint64_t ns = due_ns < now_ns + ABI_TICK_NS_MIN ? ABI_TICK_NS_MIN : due_ns - now_ns;
     if (ns > TURN_FIRST_NS)
         ns /= 2; /* the kernel does not count its own time: the rest is looked at again */

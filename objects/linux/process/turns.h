@@ -5,7 +5,7 @@
  *   who computes ends then.
  * - Others keep an eighth of the time, and take it only once the first ones have computed for long.
  * - While others compute, epochs are closed right after the first ones have run.
- * - Where none comes first, turns are TURN_NS, and the kernel is not called for them. */
+ * - Where none comes first or is throttled, turns are TURN_NS, and need no call of the kernel. */
 #ifndef OBJECTS_LINUX_PROCESS_TURNS_H
 #define OBJECTS_LINUX_PROCESS_TURNS_H
 
@@ -20,8 +20,9 @@ void turns_init(void);
 /* In each round of the scheduler, before it chooses. */
 void turns_poll(uint64_t now_ns);
 
-/* The thread of a task begins to run; it has run since `entered_ns`. */
-void turns_begin(const struct thread *thread, uint64_t now_ns);
+/* The thread of a task begins to run, for TURN_FIRST_NS if `is_brief`; it has run since
+ * `entered_ns`. */
+void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief);
 void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns);
 
 /* The running task goes on computing. If no other thread can run, it gets no tick before the next

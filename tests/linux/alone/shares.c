@@ -1,6 +1,7 @@
 /* How the processor is shared. Run it as root; it prints "done".
  *
  *   shares users    root does not wait for all threads of another user
+ *   shares nice     a process at nice 10 gets fewer turns, but some
  *   shares alone    a program that computes alone is seldom preempted; only on a node */
 #include <sched.h>
 #include <signal.h>
@@ -13,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SPINNERS = 40, ROOT_TURNS = 10 };
+enum { SPINNERS = 40, ROOT_TURNS = 10, NICE_TURNS = 8 };
 
 static volatile struct {
     int last;   /* the spinner that ran last */
@@ -58,6 +59,34 @@ static bool share_with_spinners(void)
     return turns < SPINNERS;
 }
 
+/* Two spinners at nice 0 take about 18 turns for each of this process's; without weights, 2. */
+static bool share_by_nice(void)
+{
+    pid_t children[2];
+    shared = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (setuid(65534) != 0)
+        return false;
+    for (int i = 0; i < 2; i++) {
+        children[i] = fork();
+        if (children[i] < 0)
+            return false;
+        if (children[i] == 0)
+            spin(i + 1);
+    }
+    const bool is_nice = nice(10) == 10;
+    const long before = shared->turns;
+    for (int i = 0; i < NICE_TURNS; i++) {
+        for (shared->last = 0; shared->last == 0;)
+            continue;
+    }
+    const long turns = shared->turns - before;
+    for (int i = 0; i < 2; i++)
+        kill(children[i], SIGKILL);
+    if (turns < 4L * NICE_TURNS)
+        printf("the others had %ld turns during %d at nice 10\n", turns, NICE_TURNS);
+    return is_nice && turns >= 4L * NICE_TURNS;
+}
+
 static long preemptions(void)
 {
     static const char name[] = "nonvoluntary_ctxt_switches:";
@@ -93,7 +122,9 @@ static bool compute_alone(void)
 
 int main(int count, char **words)
 {
-    if (count != 2 || !(strcmp(words[1], "users") == 0 ? share_with_spinners() : compute_alone()))
+    if (count != 2 || !(strcmp(words[1], "users") == 0  ? share_with_spinners()
+                        : strcmp(words[1], "nice") == 0 ? share_by_nice()
+                                                        : compute_alone()))
         return 1;
     puts("done");
     return 0;

@@ -1,0 +1,17 @@
+/* The tasks of one user share that user's processor time (shares.h) by their nice values.
+ *
+ * As on Linux, each step is a factor of 1.25, and SCHED_IDLE gets a fifth of what nice 19 does. */
+#ifndef OBJECTS_LINUX_PROCESS_NICE_H
+#define OBJECTS_LINUX_PROCESS_NICE_H
+
+#include <stdint.h>
+
+struct task;
+
+void nice_begin_task(const struct task *task);
+/* After shares_poll: chooses among the runnable tasks of the user who is next. O(runnable threads).
+ * It writes nothing while they all have the same nice value. */
+void nice_poll(void);
+void nice_end_turn(const struct task *task, uint64_t took_ns);
+
+#endif

@@ -1,0 +1,37 @@
+/* Write throttling: a heavy writer (dirtying.h) waits for commits, so that the whole world does not
+ * block on a full epoch, and replies do not queue behind its pages.
+ *
+ * - While requests arrive or a control task runs, it writes one small batch for each commit.
+ * - Otherwise it waits only while the pipeline has enough work, and its epochs stay large.
+ * - It waits only where it would yield anyway. A signal or a live update ends the wait. So does a
+ *   thread of its process that blocks on a futex, as the writer may hold that lock.
+ * - Control tasks are never throttled, and nothing is on a kernel without ABI_CALL_BACKLOG. */
+#ifndef OBJECTS_LINUX_PROCESS_THROTTLE_H
+#define OBJECTS_LINUX_PROCESS_THROTTLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "include/abi_backlog.h"
+
+struct task;
+
+void throttle_begin_task(const struct task *task);
+/* In each round of the scheduler, before the network consumes the frames that have arrived. */
+void throttle_poll(uint64_t now_ns);
+/* At the end of that round: when the next one is due, or ABI_NEVER. */
+uint64_t throttle_due_ns(uint64_t now_ns);
+
+/* Whether the task is to get a short turn. */
+bool throttle_is_paced(const struct task *task);
+/* The task makes system call `number`. Cheap. */
+void throttle_note_call(const struct task *task, uint64_t number);
+/* Charges the turn's pages. While all turns are short it makes no call and writes nothing. */
+void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_ns);
+/* As thread_yield; then a heavy writer waits. */
+void throttle_yield(void);
+
+/* The process that waited last, if that was recently. Borrowed. */
+const struct abi_throttled *throttle_last(void);
+
+#endif

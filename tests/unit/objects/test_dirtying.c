@@ -1,0 +1,99 @@
+/* The policy of write throttling (objects/linux/process/dirtying.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "objects/linux/process/dirtying.h"
+
+enum { MS = 1000000 };
+
+static struct dirtying task;
+static struct abi_backlog backlog;
+static bool is_strict;
+
+static int set_up(void **state)
+{
+    (void)state;
+    task = (struct dirtying){0};
+    backlog = (struct abi_backlog){.in_flight = 1, .committed = UINT16_MAX - 10};
+    is_strict = false;
+    return 0;
+}
+
+/* Of 100 turns beside clients, with a commit before each: after how many the task has to wait. */
+static unsigned count_waits(uint32_t pages, bool sleeps)
+{
+    unsigned waits = 0;
+    for (unsigned turn = 0; turn < 100; turn++) {
+        backlog.committed++;
+        task.has_waited = sleeps;
+        dirtying_charge(&task, pages, MS, &backlog, is_strict);
+        waits += dirtying_decide(&task, &backlog, true) == DIRTYING_WAIT_ALL;
+    }
+    return waits;
+}
+
+static void test_dirtying_writer_beside_clients_waits_after_each_batch(void **state)
+{
+    (void)state;
+    assert_int_equal(count_waits(512, false), 98);
+    assert_int_equal(count_waits(DIRTYING_BATCH_PAGES / 2, false), 50);
+}
+
+static void test_dirtying_writer_alone_waits_only_behind_a_busy_pipeline(void **state)
+{
+    (void)state;
+    dirtying_charge(&task, 2000, MS, &backlog, is_strict);
+    assert_int_equal(dirtying_decide(&task, &backlog, false), DIRTYING_NO_WAIT);
+    backlog.in_flight = 2;
+    assert_int_equal(dirtying_decide(&task, &backlog, false), DIRTYING_WAIT_OLDEST);
+}
+
+static void test_dirtying_server_never_waits(void **state)
+{
+    (void)state;
+    assert_int_equal(count_waits(380, true), 0);
+}
+
+static void test_dirtying_writer_that_the_cluster_keeps_up_with_never_waits(void **state)
+{
+    (void)state;
+    assert_int_equal(count_waits(120, false), 0);
+    backlog.in_flight = 0;
+    assert_int_equal(count_waits(512, false), 0);
+}
+
+static void test_dirtying_writer_that_only_computes_becomes_light(void **state)
+{
+    (void)state;
+    assert_int_not_equal(count_waits(1000, false), 0);
+    dirtying_charge(&task, 0, 1100ull * MS, &backlog, is_strict);
+    assert_int_equal(count_waits(120, false), 0);
+}
+
+static void test_dirtying_beside_a_control_task_only_servers_are_spared(void **state)
+{
+    (void)state;
+    is_strict = true;
+    backlog.in_flight = 0;
+    assert_int_equal(count_waits(120, true), 0);
+    assert_int_equal(count_waits(120, false), 92);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_dirtying_writer_beside_clients_waits_after_each_batch, set_up),
+        cmocka_unit_test_setup(test_dirtying_writer_alone_waits_only_behind_a_busy_pipeline,
+                               set_up),
+        cmocka_unit_test_setup(test_dirtying_server_never_waits, set_up),
+        cmocka_unit_test_setup(test_dirtying_writer_that_the_cluster_keeps_up_with_never_waits,
+                               set_up),
+        cmocka_unit_test_setup(test_dirtying_writer_that_only_computes_becomes_light, set_up),
+        cmocka_unit_test_setup(test_dirtying_beside_a_control_task_only_servers_are_spared, set_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
