@@ -82,6 +82,7 @@ enum {
     GATHER_MS_MAX = 40,
     /* replicate/world/bulk.h. So many bytes of frames in recent epochs are a bulk transfer. */
     BULK_BYTES = 96 * 1024,
+    BULK_FRAME_BYTES = 1024,
     /* Its window is over when the rings stand still for so long: while the world waits, or runs. */
     BULK_WAITING_MS = 3,
     BULK_RUNNING_MS = 16,

@@ -10,7 +10,8 @@
 
 /* The one that a connection has (lwipopts.h): network.c keeps a word there, too. */
 #define EXTRA_ARGUMENT 0
-#define TF_WIDENED 0x8000u /* by window_widen; a bit of `flags` that lwIP does not use */
+#define TF_WIDENED 0x8000u /* by claim_width; a bit of `flags` that lwIP does not use */
+#define WIDE_MAX (PBUF_POOL_SIZE / 2 / (TCP_WND / TCP_MSS)) /* together, half of all buffers */
 #define SLOTS_KEPT (ABI_FRAME_SLOTS - TCP_WND / TCP_MSS) /* of each ring, for other connections */
 
 static bool is_scaled(const struct tcp_pcb *connection)
@@ -21,6 +22,19 @@ static bool is_scaled(const struct tcp_pcb *connection)
 static bool may_be_wide(const struct tcp_pcb *connection)
 {
     return is_scaled(connection) && network_buffers_left() > PBUF_POOL_SIZE / 8 * 7;
+}
+
+/* True: the connection has just become one of those with a wide window. */
+static bool claim_width(struct tcp_pcb *connection)
+{
+    if ((connection->flags & TF_WIDENED) != 0 || !may_be_wide(connection))
+        return false;
+    unsigned wide = 0;
+    for (const struct tcp_pcb *other = tcp_active_pcbs; other != NULL; other = other->next)
+        wide += (other->flags & TF_WIDENED) != 0;
+    if (wide < WIDE_MAX)
+        tcp_set_flags(connection, TF_WIDENED);
+    return wide < WIDE_MAX;
 }
 
 static tcpwnd_size_t fair_window(void)
@@ -51,7 +65,10 @@ void window_watch(struct tcp_pcb *listener)
 void window_move(struct tcp_pcb *connection, size_t bytes, size_t unread)
 {
     const size_t promised = connection->rcv_wnd + bytes + unread;
-    const size_t fair = may_be_wide(connection) ? TCP_WND : fair_window();
+    if (bytes + unread >= TCP_WND_START / 4)
+        (void)claim_width(connection);
+    const bool is_wide = (connection->flags & TF_WIDENED) != 0 && may_be_wide(connection);
+    const size_t fair = is_wide ? TCP_WND : fair_window();
     if (promised < fair)
         bytes += LWIP_MIN(fair - promised, bytes);
     else if (promised > TCP_WND_START && fair < TCP_WND)
@@ -75,10 +92,8 @@ void window_open(struct tcp_pcb *connection, size_t bytes)
 
 void window_widen(struct tcp_pcb *connection)
 {
-    if ((connection->flags & TF_WIDENED) != 0 || !may_be_wide(connection))
-        return;
-    tcp_set_flags(connection, TF_WIDENED);
-    window_open(connection, TCP_WND - TCP_WND_START);
+    if (claim_width(connection))
+        window_open(connection, TCP_WND - TCP_WND_START);
 }
 
 size_t window_unread(const struct tcp_pcb *connection)

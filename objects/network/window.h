@@ -5,7 +5,7 @@
  * while few are in use, and at least two segments.
  *
  * A commit lies between two windows, so bulk transfers need more. A window grows up to TCP_WND, but
- * only while its data is read and nearly all buffers are free.
+ * only while its data is read and nearly all buffers are free, and for 18 connections at a time.
  *
  * Called by streams, by the world's own ports, and by network.c. */
 #ifndef OBJECTS_NETWORK_WINDOW_H

@@ -129,7 +129,11 @@ bool connection_peer_closed(const struct connection *connection)
 
 size_t connection_room(const struct connection *connection)
 {
-    const size_t room = window_room(connection->tcp, TCP_SND_BUF);
+    const struct port_service *service = service_of(connection);
+    const size_t used = connection->tcp->snd_lbb - connection->tcp->lastack;
+    const size_t room = service != NULL && service->sends_bulk
+                            ? window_room(connection->tcp, TCP_SND_BUF)
+                            : TCP_SND_BUF - LWIP_MIN(used, TCP_SND_BUF);
     bool full = tcp_sndqueuelen(connection->tcp) + QUEUE_KEPT > TCP_SND_QUEUELEN;
     return full || connection->closing ? 0 : LWIP_MIN(room, TCP_SND_BUF);
 }

@@ -50,6 +50,8 @@ struct port_service {
     void (*say)(struct connection *connection, const char *sentence);
     /* The connection has gone: forget it. */
     void (*gone)(struct connection *connection);
+    /* It may write a wide window ahead. Its room can then shrink without a write. */
+    bool sends_bulk;
 };
 
 /* What this world offers, defined by its own program, with NULL behind it. Who says nothing gets the

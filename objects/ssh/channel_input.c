@@ -2,7 +2,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/state.h"
 #include "objects/ssh/engine.h"
+
+STATE_VARIABLE(unsigned, wide_channels);
 
 /* A range of the ring: `first` bytes at `at`, and the rest at `ring`. */
 struct range {
@@ -77,14 +80,12 @@ void ssh_channel_take(struct ssh_channel *channel, size_t bytes)
 
 void ssh_channel_widen(struct ssh_channel *channel)
 {
-    unsigned wide = 0;
-    if (channel->wide_input != NULL)
+    if (channel->wide_input != NULL || STATE(wide_channels) == SSH_WIDE_CHANNELS_MAX)
         return;
-    for (unsigned i = 0; i < SSH_CHANNELS_MAX; i++)
-        wide += channel->ssh->channels[i] != NULL && channel->ssh->channels[i]->wide_input != NULL;
-    uint8_t *ring = wide < SSH_WIDE_CHANNELS_MAX ? malloc(SSH_WIDE_WINDOW_BYTES) : NULL;
+    uint8_t *ring = malloc(SSH_WIDE_WINDOW_BYTES);
     if (ring == NULL)
         return;
+    STATE(wide_channels)++;
     (void)ssh_channel_peek(channel, 0, ring, channel->input_bytes);
     channel->wide_input = ring;
     channel->input_from = 0;
@@ -95,4 +96,10 @@ void ssh_channel_widen(struct ssh_channel *channel)
 bool ssh_channel_input_ended(const struct ssh_channel *channel)
 {
     return channel->input_ended;
+}
+
+void channel_free_input(struct ssh_channel *channel)
+{
+    STATE(wide_channels) -= channel->wide_input != NULL;
+    free(channel->wide_input);
 }

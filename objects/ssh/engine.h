@@ -199,5 +199,6 @@ void settings_take_size(struct ssh_channel *channel, struct wire_reader *reader)
 
 /* channel_input.c: the client has sent `data`. */
 void channel_take_data(struct ssh_channel *channel, struct wire_text data);
+void channel_free_input(struct ssh_channel *channel);
 
 #endif

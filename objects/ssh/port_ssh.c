@@ -257,7 +257,8 @@ const struct port_service port_ssh = {.begin = begin,
                                       .writable = writable,
                                       .expired = expired,
                                       .say = say,
-                                      .gone = gone};
+                                      .gone = gone,
+                                      .sends_bulk = true};
 
 void port_ssh_init(void)
 {

@@ -165,10 +165,10 @@ size_t ssh_channel_peek(const struct ssh_channel *channel, size_t from, void *bu
 size_t ssh_channel_unread(const struct ssh_channel *channel);
 /* The first `bytes` are done with: the client may send so much more. */
 void ssh_channel_take(struct ssh_channel *channel, size_t bytes);
-/* Bulk data arrives: enlarge the window, unless memory is short or the connection has enough such
- * channels. With its packets' overhead the window fits the widest one of TCP. */
+/* Bulk data arrives: enlarge the window, unless memory is short or the world has enough such
+ * channels, whose rings come from its heap. With its packets' overhead the window fits the widest one of TCP. */
 #define SSH_WIDE_WINDOW_BYTES (304u * 1024u)
-#define SSH_WIDE_CHANNELS_MAX 2
+#define SSH_WIDE_CHANNELS_MAX 4
 void ssh_channel_widen(struct ssh_channel *channel);
 /* No more input comes. */
 bool ssh_channel_input_ended(const struct ssh_channel *channel);

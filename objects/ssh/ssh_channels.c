@@ -4,7 +4,6 @@
  * `ends_output`, `closes`) and said by channels_tend when there is room: so nothing of it can pile
  * up. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "objects/ssh/engine.h"
@@ -59,7 +58,7 @@ static void free_channel(struct ssh_channel *channel)
 {
     struct ssh *ssh = channel->ssh;
     ssh->channels[channel->number] = NULL;
-    free(channel->wide_input);
+    channel_free_input(channel);
     ssh->host->release(channel);
 }
 

@@ -9,6 +9,15 @@ bool bulk_is_under_way(const struct bulk *bulk)
     return bulk->recent_bytes >= BULK_BYTES;
 }
 
+void bulk_note_frame(struct bulk *bulk, const uint8_t *frame, uint32_t bytes)
+{
+    enum { TYPE_AT = 12, IPV4 = 0x0800, IPV6 = 0x86dd, PROTOCOL_AT = 23, NEXT_AT = 20, TCP = 6 };
+    const int type = bytes < BULK_FRAME_BYTES ? 0 : frame[TYPE_AT] << 8 | frame[TYPE_AT + 1];
+    if ((type == IPV4 && frame[PROTOCOL_AT] == TCP) || (type == IPV6 && frame[NEXT_AT] == TCP)) {
+        bulk->open_bytes += bytes;
+    }
+}
+
 void bulk_note_freeze(struct bulk *bulk)
 {
     bulk->recent_bytes = bulk->recent_bytes / 2 + bulk->open_bytes;

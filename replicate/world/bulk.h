@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 struct bulk {
-    uint64_t open_bytes;   /* of frames in the open epoch; the caller adds to it */
+    uint64_t open_bytes;   /* of frames in the open epoch */
     uint64_t recent_bytes; /* of closed epochs, halved at each freeze */
     uint64_t began_ns;     /* of the current window */
     uint64_t moved_ns, looked_ns;
@@ -18,6 +18,9 @@ struct bulk {
 };
 
 bool bulk_is_under_way(const struct bulk *bulk);
+
+/* An Ethernet frame comes or goes. Only long TCP segments count. */
+void bulk_note_frame(struct bulk *bulk, const uint8_t *frame, uint32_t bytes);
 
 void bulk_note_freeze(struct bulk *bulk);
 

@@ -307,7 +307,7 @@ static bool put_frame(struct world *world, const struct queued_frame *frame)
     world->receive_produced = produced;
     world->wake = true;
     world->frames_in++;
-    world->bulk.open_bytes += frame->bytes;
+    bulk_note_frame(&world->bulk, frame->frame, frame->bytes);
     return true;
 }
 

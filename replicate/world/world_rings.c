@@ -51,7 +51,7 @@ void world_erase_frames(struct world *world, uint32_t transmit_first)
     for (uint32_t count = transmit_first; count != gate_transmit_taken(world->gate); count++) {
         struct abi_frame_slot *slot = dirty_slot(world, ABI_TRANSMIT_ADDRESS, count);
         if (slot != NULL && slot->frame[ABI_FRAME_EXPENDABLE] == 1) {
-            world->bulk.open_bytes += slot->bytes;
+            bulk_note_frame(&world->bulk, slot->frame, slot->bytes);
             memset(slot->frame, 0, ABI_FRAME_BYTES_MAX);
             slot->bytes = ABI_FRAME_ERASED_BYTES;
         }

@@ -55,7 +55,7 @@ size_t stream_unread(const struct stream *stream)
 bool stream_is_full(const struct stream *stream)
 {
     return stream->state == STREAM_OPEN && stream->connection != NULL &&
-           stream->connection->rcv_wnd < TCP_MSS;
+           stream->connection->rcv_wnd < TCP_MSS + (1u << stream->connection->rcv_scale) - 1;
 }
 
 size_t stream_under_way(const struct stream *stream)

@@ -155,7 +155,8 @@ const struct port_service port_plain = {.word = "run",
                                         .begin = begin,
                                         .arrived = arrived,
                                         .writable = arrived,
-                                        .gone = gone};
+                                        .gone = gone,
+                                        .sends_bulk = true};
 
 const struct port_service port_system_files = {.word = "exec",
                                                .for_programs = true,
@@ -164,4 +165,5 @@ const struct port_service port_system_files = {.word = "exec",
                                                .arrived = arrived,
                                                .writable = arrived,
                                                .say = way_refusal,
-                                               .gone = gone};
+                                               .gone = gone,
+                                               .sends_bulk = true};

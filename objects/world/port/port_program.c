@@ -234,4 +234,5 @@ const struct port_service port_program = {.word = "program",
                                           .writable = writable,
                                           .expired = expired,
                                           .say = say,
-                                          .gone = gone};
+                                          .gone = gone,
+                                          .sends_bulk = true};

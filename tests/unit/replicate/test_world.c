@@ -589,6 +589,7 @@ static void receive_frames(struct side *host, uint32_t count, uint32_t consumed)
 {
     uint8_t frame[ABI_FRAME_BYTES_MAX];
     memset(frame, 7, sizeof frame);
+    frame[12] = 8, frame[13] = 0, frame[23] = 6; /* TCP over IPv4 */
     for (; count > 0; count--) {
         world_frame_received(host->world, frame, sizeof frame);
     }
