@@ -2,6 +2,7 @@
  *
  *   group.c          life: create, start, stop, tick, facts
  *   group_step.c     the only caller of raft_step; what an update asks for
+ *   group_election.c when to stand for election
  *   group_send.c     messages on their way out
  *   group_receive.c  hellos and messages on their way in
  *   group_apply.c    what is committed; checkpoints
@@ -73,6 +74,17 @@ struct membership {
     uint64_t retry_ns;
 };
 
+enum election_pace { ELECTION_RANDOM, ELECTION_FOLLOWING, ELECTION_ASKING };
+
+struct election {
+    enum election_pace pace;         /* as of the last step */
+    bool heard;                      /* the leader, since the last step */
+    uint64_t leader_id, leader_term; /* that was heard last */
+    /* The leader that was given up last (0: none), its boot number, and the machine time. */
+    uint64_t missed_id, missed_boot, missed_ns;
+    uint64_t yielded_round; /* the library's time at which that round of pre-votes began */
+};
+
 struct group {
     struct group_config config;
     struct log *log;
@@ -82,9 +94,7 @@ struct group {
     struct raft raft;
     struct awake awake;             /* the library's time */
     struct timers timers;
-    uint64_t heard_leader_id;       /* who was heard as leader last */
-    /* For whose silence this node stood last, and since which start that one ran: one that has started again was dead, not late. */
-    uint64_t missed_leader_id, missed_leader_boot;
+    struct election election;
 
     uint64_t raft_id;
     char address[GROUP_ADDRESS_BYTES];
@@ -111,7 +121,6 @@ struct group {
     bool disk_unwell;
     uint64_t apply_retry_ns;
 
-    bool asks_often;                /* whether it would be elected, as it was refused */
     bool was_leader;                /* as of the last step */
     bool led;                       /* ops.lead was called, ops.lost not yet */
     uint64_t barrier_index;         /* of our leadership */
@@ -172,8 +181,6 @@ MUST_CHECK enum status group_open_library(struct group *group, char reason[REASO
 /* Give one event to the library and do what it asks for. Returns the library's error. */
 int group_step(struct group *group, struct raft_event *event);
 void group_step_timeouts(struct group *group);
-/* The leader `raft_id` was heard, `worked`: with entries. Wait for it as long as its beats have shown. */
-void group_leader_heard(struct group *group, uint64_t raft_id, bool worked);
 /* Does this node leave an election to others, as it has yet to apply what it knows to be committed (it has just started, or fills its image)? If the others
  * are behind, too, who is through first stands. Nor does it stand with a log that has no room for its barrier. */
 /* When this node asks for votes, or as the leader for news, if nothing else happens; UINT64_MAX: it leaves that to others. */
@@ -188,6 +195,14 @@ void group_configuration_make(const struct disk_member *members, uint32_t count,
 /* The same as the content of an entry, in a block of the library's heap. */
 void group_encode_change(const struct disk_member *members, uint32_t count, struct raft_buffer *out);
 bool group_is_leader(const struct group *group);
+
+/* -- group_election.c -- */
+/* Call before the library gets `append`, whose term is not older than ours. */
+void group_leader_heard(struct group *group, const struct message_append *append);
+/* Set the library's timeouts after it has handled `event`; `updated`: the flags of its update. */
+void group_election_stepped(struct group *group, const struct raft_event *event, unsigned updated);
+/* Does this node leave its current round of pre-votes to a rival? It then ignores grants. */
+bool group_election_yields(const struct group *group);
 
 /* -- group_send.c -- */
 void group_enqueue(struct group *group, const struct raft_message *message);

@@ -235,7 +235,7 @@ static enum status receive_append(struct group *group, const struct message *mes
         }
     }
     if (append->front.term >= term) {
-        group_leader_heard(group, append->front.from, append->count > 0);
+        group_leader_heard(group, append);
     }
     library->type = RAFT_APPEND_ENTRIES;
     library->append_entries = (struct raft_append_entries){
@@ -289,6 +289,9 @@ static enum status receive_vote_result(struct group *group, const struct message
     if (result->pre_vote != 0 && result->granted != 0 && result->front.term != raft_current_term(&group->raft) + 1) {
         return STATUS_OK; /* not what is asked for now: late, or to an earlier life */
     }
+    if (result->pre_vote != 0 && result->granted != 0 && group_election_yields(group)) {
+        return STATUS_OK;
+    }
     library->type = RAFT_REQUEST_VOTE_RESULT;
     library->request_vote_result = (struct raft_request_vote_result){
         .version = LIBRARY_VERSION_RESULT,
@@ -331,9 +334,6 @@ enum status group_message(struct group *group, unsigned node, const struct peers
     struct group_peer *peer = &group->peers[node];
     if (!group_running(group) || !peer->up || message->front.from != peer->raft_id || message->front.to != group->raft_id) {
         return STATUS_OK;
-    }
-    if (peer->raft_id == group->missed_leader_id && peer->hello.boot_number == group->missed_leader_boot) {
-        timers_former_leader_lives(&group->timers, awake_look(&group->awake, group_now_ns(group)));
     }
     struct raft_message library = {.server_id = peer->raft_id, .server_address = peer->address};
     uint64_t term_believed = raft_current_term(&group->raft) + GROUP_TERM_JUMP_MAX;

@@ -36,37 +36,6 @@ void group_encode_change(const struct disk_member *members, uint32_t count, stru
 
 /* -- what an update asks for -- */
 
-/* How long it took to notice that the leader is silent, for the management port: once for a silence, however often this node stands. */
-static void candidacy_changed(struct group *group)
-{
-    bool asked = group->raft.state == RAFT_CANDIDATE && group->raft.candidate_state.disrupt_leader; /* by its leader, who hands over */
-    if (group->raft.state == RAFT_CANDIDATE && !asked && group->leader_heard_ns != group->detected_heard_ns) {
-        group->detections++;
-        group->detection_ns = group_now_ns(group) - group->leader_heard_ns;
-        group->detected_heard_ns = group->leader_heard_ns;
-        timers_silent(&group->timers, group->awake.now_ns);
-        group->missed_leader_id = group->heard_leader_id;
-        group->missed_leader_boot = group->peers[raft_id_node(group->heard_leader_id)].hello.boot_number;
-    }
-}
-
-/* Others may miss the leader later than this node does, and refuse until then. To ask once more costs
- * nobody anything, so who is refused does not wait as long as before an election, in which votes are
- * kept on disk. Not so behind a silence as long as the configured timeout: on a busy machine leaders
- * come back from those, and need the time. */
-static void pace_questions(struct group *group)
-{
-    uint64_t silent_ns = group_now_ns(group) - group->leader_heard_ns;
-    uint64_t limit_ns = group->config.boot->election_timeout_ms * 1000000ull;
-    bool asks = group->timers.adapts && group->raft.state == RAFT_CANDIDATE &&
-                group->raft.candidate_state.in_pre_vote && silent_ns < limit_ns;
-    if (asks != group->asks_often) {
-        group->asks_often = asks;
-        uint32_t timeout_ms = timers_election_ms(&group->timers, group->awake.now_ns);
-        raft_set_election_timeout(&group->raft, asks ? GROUP_ASK_MS : timeout_ms);
-    }
-}
-
 static void leadership_changed(struct group *group)
 {
     bool leader = group->raft.state == RAFT_LEADER;
@@ -123,13 +92,12 @@ int group_step(struct group *group, struct raft_event *event)
     int error = raft_step(&group->raft, event, &update);
     CHECK((update.flags & (RAFT_UPDATE_SNAPSHOT)) == 0); /* InstallSnapshot is never given to it */
     group->poked = true;
-    pace_questions(group);
+    group_election_stepped(group, event, update.flags);
     /* A step that fails may have raised the term before. */
     if ((update.flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0) {
         vote_set(group->vote, raft_current_term(&group->raft), raft_voted_for(&group->raft));
     }
     if ((update.flags & (RAFT_UPDATE_STATE)) != 0) {
-        candidacy_changed(group);
         leadership_changed(group);
     }
     if (error != 0) {
@@ -217,6 +185,7 @@ enum status group_open_library(struct group *group, char reason[REASON_BYTES_MAX
 {
     const struct boot_config *boot = group->config.boot;
     timers_start(&group->timers, boot);
+    group->election = (struct election){.pace = ELECTION_RANDOM};
     awake_begin(&group->awake, group_now_ns(group), pulse_ns(group));
     uint32_t seed = 0;
     group->config.machine->entropy(group->config.machine->context, &seed, sizeof seed);
@@ -278,22 +247,6 @@ uint64_t group_stands_ns(const struct group *group)
         at_ns += group->image_missing || group->disk_unwell ? (uint64_t)GROUP_FILLING_TIMEOUTS * group->config.boot->election_timeout_ms * 1000000u : 0;
     }
     return awake_machine_ns(&group->awake, at_ns);
-}
-
-void group_leader_heard(struct group *group, uint64_t raft_id, bool worked)
-{
-    uint64_t now_ns = awake_look(&group->awake, group_now_ns(group));
-    group->leader_heard_ns = group_now_ns(group);
-    timers_heard(&group->timers, now_ns, raft_id != group->heard_leader_id);
-    if (worked) {
-        timers_worked(&group->timers, now_ns); /* behind the other: the beat was as slow as it may be without work */
-    }
-    group->heard_leader_id = raft_id;
-    uint32_t timeout_ms = timers_election_ms(&group->timers, now_ns), held_ms = group->raft.election_timeout;
-    /* Setting it draws the node's own timeout anew: not for a trifle. */
-    if (timeout_ms > held_ms + held_ms / 8 || timeout_ms < held_ms - held_ms / 8) {
-        raft_set_election_timeout(&group->raft, timeout_ms);
-    }
 }
 
 void group_step_timeouts(struct group *group)

@@ -61,6 +61,8 @@ enum {
     GROUP_HOST_LAG_ENTRIES = 260,
     /* Who asks whether it would be elected, and is refused, asks again after one to two of these. */
     GROUP_ASK_MS = 15,
+    /* Followers with equal timeouts stand so far apart, by node number: about a round trip. */
+    GROUP_STAGGER_MS = 2,
     /* Heap of the raft library: index and term records, progress, messages; and, at start, 40 bytes for each entry of the log. */
     RAFT_HEAP_BYTES_MAX = 8 << 20,
     /* After this a leader believes that a follower's snapshot is lost; what is on its way is announced again. */

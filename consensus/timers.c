@@ -14,23 +14,56 @@ void timers_start(struct timers *timers, const struct boot_config *boot)
     };
 }
 
-/* The longest delay, as far as it counts still. */
-static uint64_t remembered_ns(const struct timers *timers, uint64_t now_ns)
+static uint64_t larger(uint64_t a, uint64_t b)
 {
-    uint64_t age_ms = (now_ns - timers->longest_at_ns) / MS_NS;
-    uint64_t halves = age_ms / TIMERS_MEMORY_MS;
+    return a > b ? a : b;
+}
+
+static uint64_t peak_ns(const struct timers_peak *peak, uint64_t half_life_ms, uint64_t now_ns)
+{
+    uint64_t age_ms = (now_ns - peak->at_ns) / MS_NS;
+    uint64_t halves = age_ms / half_life_ms;
     if (halves >= 32) {
         return 0;
     }
-    uint64_t left_ns = timers->longest_ns >> halves;
-    return left_ns - left_ns / 2 * (age_ms % TIMERS_MEMORY_MS) / TIMERS_MEMORY_MS;
+    uint64_t left_ns = peak->delay_ns >> halves;
+    return left_ns - left_ns / 2 * (age_ms % half_life_ms) / half_life_ms;
 }
 
-static void note(struct timers *timers, uint64_t now_ns, uint64_t delay_ns)
+static void note(struct timers *timers, uint64_t now_ns, uint64_t delay_ns, bool lasts)
 {
-    if (delay_ns >= remembered_ns(timers, now_ns)) {
-        timers->longest_ns = delay_ns;
-        timers->longest_at_ns = now_ns;
+    /* Without a bound, one outage would slow detection for many half-lives. */
+    uint64_t bound_ns = timers->election_ms * MS_NS * 2;
+    struct timers_peak peak = {delay_ns < bound_ns ? delay_ns : bound_ns, now_ns};
+    if (peak.delay_ns >= peak_ns(&timers->recent, TIMERS_RECENT_MS, now_ns)) {
+        timers->recent = peak;
+    }
+    if (lasts && peak.delay_ns >= peak_ns(&timers->lasting, TIMERS_MEMORY_MS, now_ns)) {
+        timers->lasting = peak;
+    }
+}
+
+static bool has_learned(const struct timers *timers, uint64_t now_ns)
+{
+    return timers->learn_until_ns != 0 && now_ns >= timers->learn_until_ns;
+}
+
+static bool is_newcomer(const struct timers *timers, uint64_t now_ns)
+{
+    return timers->adapts && !timers->cold_start && !has_learned(timers, now_ns);
+}
+
+void timers_voted(struct timers *timers)
+{
+    timers->cold_start |= timers->learn_until_ns == 0;
+}
+
+void timers_catching_up(struct timers *timers, uint64_t now_ns)
+{
+    if (is_newcomer(timers, now_ns)) {
+        timers->learn_until_ns = now_ns + TIMERS_SETTLE_MS * MS_NS;
+        timers->recent.delay_ns = 0;
+        timers->heard_ns = 0;
     }
 }
 
@@ -42,12 +75,16 @@ void timers_worked(struct timers *timers, uint64_t now_ns)
 void timers_heard(struct timers *timers, uint64_t now_ns, bool another)
 {
     if (timers->learn_until_ns == 0) {
-        timers->learn_until_ns = now_ns + TIMERS_LEARN_MS * MS_NS;
+        uint64_t learn_ms = timers->cold_start ? TIMERS_LEARN_MS : TIMERS_SETTLE_MS;
+        timers->learn_until_ns = now_ns + learn_ms * MS_NS;
     }
-    if (timers->heard_ns != 0 && !another) {
+    if (another) {
+        timers->settled_ns = now_ns + TIMERS_SETTLE_MS * MS_NS;
+    } else if (timers->heard_ns != 0) {
         uint64_t beat_ns = timers_heartbeat_ms(timers, now_ns, false) * MS_NS;
         uint64_t interval_ns = now_ns - timers->heard_ns;
-        note(timers, now_ns, interval_ns > beat_ns ? interval_ns - beat_ns : 0);
+        bool lasts = has_learned(timers, now_ns) && now_ns >= timers->settled_ns;
+        note(timers, now_ns, interval_ns > beat_ns ? interval_ns - beat_ns : 0, lasts);
     }
     timers->heard_ns = now_ns;
 }
@@ -62,7 +99,7 @@ void timers_silent(struct timers *timers, uint64_t now_ns)
 void timers_former_leader_lives(struct timers *timers, uint64_t now_ns)
 {
     if (timers->silence_ns != 0 && now_ns - timers->silence_at_ns <= LATE_MS_MAX * MS_NS) {
-        note(timers, now_ns, 2 * (timers->silence_ns + now_ns - timers->silence_at_ns));
+        note(timers, now_ns, 2 * (timers->silence_ns + now_ns - timers->silence_at_ns), true);
     }
     timers->silence_ns = 0;
 }
@@ -76,14 +113,22 @@ uint32_t timers_heartbeat_ms(const struct timers *timers, uint64_t now_ns, bool 
 
 uint32_t timers_election_ms(const struct timers *timers, uint64_t now_ns)
 {
-    bool learned = timers->learn_until_ns != 0 && now_ns >= timers->learn_until_ns;
-    if (!timers->adapts || !learned) {
+    if (!timers->adapts || !has_learned(timers, now_ns)) {
         return timers->election_ms;
     }
     uint64_t beat_ms = timers_heartbeat_ms(timers, now_ns, false);
-    uint64_t wanted_ms = 2 * (beat_ms + remembered_ns(timers, now_ns) / MS_NS);
-    if (wanted_ms < TIMERS_ELECTION_MS_MIN) {
-        return TIMERS_ELECTION_MS_MIN;
-    }
+    uint64_t recent_ms = peak_ns(&timers->recent, TIMERS_RECENT_MS, now_ns) / MS_NS;
+    uint64_t lasting_ms = peak_ns(&timers->lasting, TIMERS_MEMORY_MS, now_ns) / MS_NS;
+    uint64_t wanted_ms =
+        larger(beat_ms + TIMERS_STALL_MS + 2 * recent_ms, 2 * (beat_ms + lasting_ms));
     return wanted_ms < timers->election_ms ? (uint32_t)wanted_ms : timers->election_ms;
+}
+
+uint32_t timers_support_ms(const struct timers *timers, uint64_t now_ns)
+{
+    if (!is_newcomer(timers, now_ns)) {
+        return timers_election_ms(timers, now_ns);
+    }
+    uint64_t beat_ms = timers_heartbeat_ms(timers, now_ns, false);
+    return (uint32_t)larger(TIMERS_ELECTION_MS_MIN, 2 * beat_ms);
 }

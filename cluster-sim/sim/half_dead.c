@@ -21,7 +21,12 @@ void sim_hold(struct sim_node *node, uint64_t duration_ns)
     }
     node->frozen_until_ns = until;
     /* How much of it may count as another's silence: one pulse. */
-    uint64_t pulse_ns = TIMERS_HEARTBEAT_MS * 10000ull * GROUP_PULSE_PERCENT;
+    uint32_t beat_ms = TIMERS_HEARTBEAT_MS;
+    if (sim_serving(node)) {
+        const struct group *group = node->node->group;
+        beat_ms = timers_heartbeat_ms(&group->timers, group->awake.now_ns, true);
+    }
+    uint64_t pulse_ns = beat_ms * 10000ull * GROUP_PULSE_PERCENT;
     node->held_ns += until - from > pulse_ns ? until - from - pulse_ns : 0;
 }
 

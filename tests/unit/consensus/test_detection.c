@@ -11,9 +11,9 @@
 #include "consensus/timers.h"
 #include "tests/unit/support/group_cluster.h"
 
-/* A leader dies just behind its beat at worst; of the two others one stands between one timeout and
- * two. An election takes some messages and two flushes. */
-enum { BEHIND_MS_MAX = 2 * TIMERS_ELECTION_MS_MIN + TIMERS_HEARTBEAT_MS + 25 };
+/* At worst a leader dies just after its beat. An election takes some messages and two flushes. */
+enum { ELECTION_MS_MAX = 25 };
+enum { BEHIND_MS_MAX = TIMERS_HEARTBEAT_MS + TIMERS_STALL_MS + ELECTION_MS_MAX };
 
 static struct cluster *with_default_timers(uint64_t seed)
 {
@@ -54,7 +54,7 @@ static unsigned ms_without_leader(struct cluster *cluster)
     return ms;
 }
 
-static void test_detection_of_a_dead_leader_takes_two_timeouts_at_most(void **state)
+static void test_detection_of_a_dead_leader_takes_one_timeout(void **state)
 {
     (void)state;
     enum { DEATHS = 20 };
@@ -68,8 +68,7 @@ static void test_detection_of_a_dead_leader_takes_two_timeouts_at_most(void **st
         split += ms > BEHIND_MS_MAX;
         cluster_destroy(cluster);
     }
-    /* Two whose timeouts end within a message's way of each other may elect nobody at first. */
-    assert_true(split <= DEATHS / 5);
+    assert_int_equal(split, 0);
 }
 
 /* Of a dead leader's silence nobody learns patience: neither who stood in vain, nor by its return. */
@@ -137,13 +136,76 @@ static void test_detection_ends_no_leadership_that_is_late_now_and_then(void **s
     }
 }
 
+static void test_detection_elects_at_once_when_pre_votes_cross(void **state)
+{
+    (void)state;
+    struct cluster *cluster = with_default_timers(600);
+    work_for(cluster, TIMERS_LEARN_MS + 500);
+    struct cluster_node *leader = cluster_leader(cluster);
+    struct cluster_node *a = cluster_follower(cluster, leader, 0);
+    struct cluster_node *b = cluster_follower(cluster, leader, 1);
+    uint64_t term = cluster_facts(leader).term;
+    hold_back(cluster, a->number, b->number, true);
+    hold_back(cluster, b->number, a->number, true);
+    cluster_power_cut(leader);
+    cluster_run(cluster, BEHIND_MS_MAX);
+    assert_int_equal(cluster_facts(a).role, GROUP_CANDIDATE);
+    assert_int_equal(cluster_facts(b).role, GROUP_CANDIDATE);
+    hold_back(cluster, a->number, b->number, false);
+    hold_back(cluster, b->number, a->number, false);
+    assert_true(ms_without_leader(cluster) <= ELECTION_MS_MAX);
+    assert_int_equal(cluster_facts(a).term, term + 1);
+    cluster_destroy(cluster);
+}
+
+static void test_detection_is_as_quick_when_only_a_newcomer_can_win(void **state)
+{
+    (void)state;
+    struct cluster *cluster = with_default_timers(601);
+    work_for(cluster, TIMERS_LEARN_MS + 500);
+    struct cluster_node *leader = cluster_leader(cluster);
+    struct cluster_node *newcomer = cluster_follower(cluster, leader, 0);
+    unsigned other = cluster_follower(cluster, leader, 1)->number;
+    cluster_power_cut(newcomer);
+    cluster_power_on(newcomer);
+    work_for(cluster, TIMERS_SETTLE_MS / 2);
+    hold_back(cluster, leader->number, other, true);
+    cluster_submit_some(cluster, 1, 100);
+    cluster_run(cluster, 3);
+    cluster_power_cut(leader);
+    assert_true(ms_without_leader(cluster) <= BEHIND_MS_MAX + 2 * GROUP_ASK_MS);
+    assert_ptr_equal(cluster_leader(cluster), newcomer);
+    cluster_destroy(cluster);
+}
+
+static void test_detection_does_not_repeat_a_false_failover(void **state)
+{
+    (void)state;
+    struct cluster *cluster = with_default_timers(602);
+    work_for(cluster, TIMERS_LEARN_MS + 500);
+    uint64_t term = cluster_facts(cluster_leader(cluster)).term;
+    for (unsigned i = 0; i < 3; i++) {
+        struct cluster_node *leader = cluster_leader(cluster);
+        leader->held = true;
+        cluster_run(cluster, 150);
+        leader->held = false;
+        cluster_run(cluster, 50);
+        work_for(cluster, TIMERS_LEARN_MS + 500);
+        assert_int_equal(cluster_facts(leader).term, term + 1);
+    }
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_detection_of_a_dead_leader_takes_two_timeouts_at_most),
+        cmocka_unit_test(test_detection_of_a_dead_leader_takes_one_timeout),
         cmocka_unit_test(test_detection_stays_as_quick_after_many_deaths),
         cmocka_unit_test(test_detection_waits_for_the_patient_node_only_as_long_as_that_does),
         cmocka_unit_test(test_detection_ends_no_leadership_that_is_late_now_and_then),
+        cmocka_unit_test(test_detection_elects_at_once_when_pre_votes_cross),
+        cmocka_unit_test(test_detection_is_as_quick_when_only_a_newcomer_can_win),
+        cmocka_unit_test(test_detection_does_not_repeat_a_false_failover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,8 @@
 
 #define MS 1000000ull
 
+enum { CALM_MS = TIMERS_HEARTBEAT_MS + TIMERS_STALL_MS };
+
 static struct timers timers;
 static uint64_t now;
 
@@ -37,23 +39,57 @@ static void test_timers_hold_as_configured_until_something_was_learned(void **st
 {
     (void)state;
     assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
+    timers_voted(&timers);
     beat_for(TIMERS_LEARN_MS - 100, TIMERS_HEARTBEAT_MS);
+    assert_int_equal(timers_support_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
     assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
     beat_for(200, TIMERS_HEARTBEAT_MS);
-    assert_int_equal(timers_election_ms(&timers, now), TIMERS_ELECTION_MS_MIN);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_a_late_beat_is_remembered_for_minutes(void **state)
+static void test_timers_a_late_beat_is_remembered_for_long(void **state)
 {
     (void)state;
     beat_for(TIMERS_LEARN_MS, TIMERS_HEARTBEAT_MS);
     now += 60 * MS;
     beat_for(100, TIMERS_HEARTBEAT_MS);
-    assert_in_range(timers_election_ms(&timers, now), 145, 150); /* 15 ms and 60, twice */
+    assert_in_range(timers_election_ms(&timers, now), 185, CALM_MS + 2 * 60);
     beat_for(TIMERS_MEMORY_MS, TIMERS_HEARTBEAT_MS);
     assert_in_range(timers_election_ms(&timers, now), 86, 90);
     beat_for(2 * TIMERS_MEMORY_MS, TIMERS_HEARTBEAT_MS);
-    assert_int_equal(timers_election_ms(&timers, now), TIMERS_ELECTION_MS_MIN);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
+}
+
+static void test_timers_a_newcomer_supports_others_before_it_would_stand(void **state)
+{
+    (void)state;
+    beat_for(TIMERS_SETTLE_MS - 100, TIMERS_HEARTBEAT_MS);
+    assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
+    assert_int_equal(timers_support_ms(&timers, now), TIMERS_ELECTION_MS_MIN);
+    beat_for(200, TIMERS_HEARTBEAT_MS);
+    assert_int_equal(timers_support_ms(&timers, now), CALM_MS);
+}
+
+static void test_timers_delays_of_a_newcomer_that_catches_up_do_not_count(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 50; i++) {
+        beat_for(200, 100);
+        timers_catching_up(&timers, now);
+    }
+    beat_for(TIMERS_SETTLE_MS, TIMERS_HEARTBEAT_MS);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
+}
+
+static void test_timers_delays_of_a_new_leader_count_for_seconds_only(void **state)
+{
+    (void)state;
+    beat_for(TIMERS_LEARN_MS, TIMERS_HEARTBEAT_MS);
+    timers_heard(&timers, now, true);
+    beat_for(500, 100);
+    assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
+    beat_for(7000, TIMERS_HEARTBEAT_MS);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
 static void test_timers_never_wait_longer_than_configured(void **state)
@@ -86,12 +122,12 @@ static void test_timers_a_dead_leader_teaches_nothing(void **state)
     now += 20 * MS;
     timers_heard(&timers, now, true); /* the next one */
     beat_for(100, TIMERS_HEARTBEAT_MS);
-    assert_int_equal(timers_election_ms(&timers, now), TIMERS_ELECTION_MS_MIN);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
     now += 5000 * MS; /* the dead one starts again */
     timers_former_leader_lives(&timers, now);
     timers_heard(&timers, now, true);
     timers_worked(&timers, now);
-    assert_int_equal(timers_election_ms(&timers, now), TIMERS_ELECTION_MS_MIN);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
 static void test_timers_rest_while_there_is_no_work(void **state)
@@ -109,7 +145,7 @@ static void test_timers_rest_while_there_is_no_work(void **state)
     }
     assert_in_range(timers_election_ms(&timers, now), 2 * BOOT_CONFIG_HEARTBEAT_MS, 110);
     beat_for(100, TIMERS_HEARTBEAT_MS); /* the slow beats were not late */
-    assert_int_equal(timers_election_ms(&timers, now), TIMERS_ELECTION_MS_MIN);
+    assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
 static void test_timers_that_a_user_has_set_stay(void **state)
@@ -133,7 +169,10 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, NULL)
     const struct CMUnitTest tests[] = {
         TEST(test_timers_hold_as_configured_until_something_was_learned),
-        TEST(test_timers_a_late_beat_is_remembered_for_minutes),
+        TEST(test_timers_a_late_beat_is_remembered_for_long),
+        TEST(test_timers_a_newcomer_supports_others_before_it_would_stand),
+        TEST(test_timers_delays_of_a_newcomer_that_catches_up_do_not_count),
+        TEST(test_timers_delays_of_a_new_leader_count_for_seconds_only),
         TEST(test_timers_never_wait_longer_than_configured),
         TEST(test_timers_a_leader_that_lived_teaches_patience),
         TEST(test_timers_a_dead_leader_teaches_nothing),
