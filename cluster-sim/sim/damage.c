@@ -185,6 +185,11 @@ static void lose(struct sim *sim, struct sim_node *node)
     }
 }
 
+void sim_replace_disk(struct sim_node *node)
+{
+    lose(node->sim, node);
+}
+
 /* A place of the log that its recovery needs: an entry behind the checkpoint, in a batch that a later, durable one calls flushed. 0: there is none. */
 static uint64_t needed_place(struct sim *sim, const struct sim_node *node)
 {

@@ -23,6 +23,7 @@ static const struct scenario {
     unsigned pause_ms;
     bool heavy, late_rot, programs, moments, defects;
     bool plain; /* what a user's node would write: see struct sim */
+    void (*script)(struct sim *sim); /* injects its own faults; NULL: none */
 } scenarios[] = {
     {.name = "mix", .faults = "all"},
     {.name = "lost-disks", .faults = "crash,disk-loss,loss,move,cut", .interval_ms = 2500, .pause_ms = 1500},
@@ -46,6 +47,8 @@ static const struct scenario {
     {.name = "programs", .faults = "cut,one-way,crash,move,loss", .interval_ms = 1200, .pause_ms = 200, .programs = true},
     {.name = "moments", .faults = "crash,power,disk-loss,old-disk,one-way,freeze,move,aimed,slow-disk,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
     {.name = "bad-moments", .faults = "rot,lying-flush,disk-error,full-disk,hung-disk,crash,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
+    {.name = "failover", .faults = "none", .pause_ms = 1000, .script = sim_failover_run},
+    {.name = "stalls", .faults = "none", .pause_ms = 1000, .script = sim_stalls_run},
     {.name = "calm", .faults = "none", .interval_ms = 1000, .pause_ms = 2000},
     {.name = "plain", .faults = "none", .interval_ms = 1000, .pause_ms = 2000, .plain = true},
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
@@ -262,7 +265,11 @@ static int run_seed(const struct options *options, uint64_t seed)
     sim.moments = scenario->moments;
     sim.faults = options->faults;
     sim_create(&sim, seed, options->nodes, options->minutes);
+    if (scenario->script != NULL) {
+        scenario->script(&sim);
+    }
     sim_run(&sim);
+    sim_failover_print(&sim);
     double took = cpu_seconds() - started;
     int code = sim.failed;
     if (code != 0) {

@@ -4,7 +4,8 @@
  * thread; no real time; everything random comes from the seed, so that the same seed and build give the same trace hash. Files: main.c
  * options and runs; core.c time, events, the trace; node.c a node's life; disk.c, net.c models of the machine; world.c the
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
- * check.c, clock.c, raft.c, promise.c, settle.c the invariants; moments.c the world's past. */
+ * check.c, clock.c, raft.c, promise.c, settle.c the invariants; moments.c the world's past;
+ * failover.c, stalls.c the speed and the accuracy of failure detection. */
 #ifndef EIDOLON_CLUSTER_SIM_SIM_H
 #define EIDOLON_CLUSTER_SIM_SIM_H
 
@@ -27,6 +28,7 @@ enum {
     SIM_KEYS = 16,
     SIM_TRACE_LINES = 600,
     SIM_BANNED_MAX = 64,
+    SIM_PAUSES_MAX = 256,
 };
 
 #define SIM_MS 1000000ull
@@ -223,6 +225,18 @@ struct sim_past {
     bool asks;
 };
 
+enum sim_failover_case {
+    SIM_FAILOVER_CALM,
+    SIM_FAILOVER_SUCCESSIVE, /* the previous leader has just returned */
+    SIM_FAILOVER_JOINED,     /* a node with a blank disk has just become a voter */
+    SIM_FAILOVER_CASES,
+};
+
+struct sim_pauses {
+    unsigned count;
+    unsigned ms[SIM_PAUSES_MAX]; /* ascending */
+};
+
 struct sim_event {
     uint64_t at_ns;
     uint64_t order;
@@ -242,6 +256,7 @@ struct sim {
     bool programs;                   /* the world's memory is used through address spaces, as programs beside its own code do */
     bool moments;                    /* moments are kept, and gone back to */
     struct sim_past past;
+    struct sim_pauses pauses[SIM_FAILOVER_CASES];
     bool late_rot;                   /* a log that rots where it must be noticed does so behind the recovery, before it is applied */
     bool plain;                      /* disks as `eidolon create` makes them, and no checkpoints but those that a full log asks for */
     uint64_t fill_step_ns;           /* what a step of reading an image from the disk takes, in which its node does nothing else */
@@ -429,8 +444,21 @@ void sim_release(struct sim_node *node);
 void sim_check_silence(struct sim_node *node);
 void sim_half_dead_start(struct sim *sim);
 
+/* -- failover.c -- */
+void sim_failover_run(struct sim *sim);
+void sim_failover_print(const struct sim *sim);
+
+/* -- stalls.c -- */
+/* From now on all nodes stall as on a quiet machine. */
+void sim_stalls_start(struct sim *sim);
+/* The node stalls once, soon: its emulator translates code that runs for the first time. */
+void sim_stall_cold(struct sim_node *node);
+void sim_stalls_run(struct sim *sim);
+
 /* -- damage.c: faults that make a disk forget -- */
 void sim_damage(struct sim *sim, enum sim_fault kind);
+/* The node restarts with a blank disk. All nodes must be undamaged voters. */
+void sim_replace_disk(struct sim_node *node);
 void sim_resumed(struct sim_node *node);
 /* It has another image than all others no more. */
 void sim_flip_mended(struct sim_node *node);
