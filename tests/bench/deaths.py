@@ -4,6 +4,7 @@ import contextlib
 import os
 import subprocess
 import time
+from functools import partial
 
 import compat
 import programs
@@ -13,6 +14,8 @@ from throttle import NOTHING, WELL, ThrottledCluster
 
 # How evenly a leader is heard is learned while there is work (consensus/timers.h).
 LEARN_S = 5
+# A leader that returns sooner counts as stalled, and its followers raise their timeouts.
+OUTAGE_S = 2
 WORK = """
 import _thread, time
 
@@ -41,6 +44,7 @@ def pull_cable(cluster, host):
 
 
 def mend_cable(cluster, host):
+    time.sleep(OUTAGE_S)
     cluster.heal()
 
 
@@ -52,10 +56,30 @@ def start_disk(cluster, host):
     cluster.throttle(host, WELL)
 
 
+def stay_calm(cluster, host):
+    time.sleep(LEARN_S)
+
+
+def go_on(cluster, host):
+    """The previous leader has only just returned."""
+
+
+def replace_follower(cluster, host):
+    follower = cluster.others(host)[0]
+    cluster.kill(follower)
+    cluster.lose_disk(follower)
+    cluster.start_node(follower)
+    cluster.wait_ok()
+
+
+# What precedes the fault, the fault, its repair, and the number of samples. The order matters:
+# the first successive kill follows the last calm one.
 DEATHS = {
-    "killed": (kill, revive, 100),
-    "its cable is pulled": (pull_cable, mend_cable, 30),
-    "its disk answers nothing": (stop_disk, start_disk, 30),
+    "killed": (stay_calm, kill, revive, 30),
+    "killed just after a failover": (go_on, kill, revive, 30),
+    "killed just after a node joined": (replace_follower, kill, revive, 15),
+    "its cable is pulled": (stay_calm, pull_cable, mend_cable, 30),
+    "its disk answers nothing": (stay_calm, stop_disk, start_disk, 30),
 }
 
 
@@ -78,12 +102,12 @@ def release_0_1():
     return cluster
 
 
-def pauses_at_deaths(client, times, harm, mend):
+def pauses_at_deaths(client, times, harm, mend, prepare=lambda host: time.sleep(LEARN_S)):
     """How many ns the client waits each time that its host dies by `harm(node)`. `mend(node)`
-    returns when the cluster has all nodes again."""
+    returns when the cluster has all nodes again. `prepare(node)` precedes each death."""
     pauses = []
     for _ in range(times):
-        time.sleep(LEARN_S)
+        prepare(client.node)
         host = client.node
         client.mark()
         harm(host)
@@ -96,13 +120,15 @@ def pauses_at_deaths(client, times, harm, mend):
 
 def measure_pauses(results, cluster, client, name, times):
     """How long the client waits each time that the host dies by DEATHS[name]."""
-    harm, mend, _ = DEATHS[name]
+    prepare, harm, mend, _ = DEATHS[name]
 
     def mend_all(host):
         mend(cluster, host)
         cluster.wait_ok()
 
-    pauses = pauses_at_deaths(client, times, lambda host: harm(cluster, host), mend_all)
+    pauses = pauses_at_deaths(
+        client, times, partial(harm, cluster), mend_all, partial(prepare, cluster)
+    )
     release = "release 0.1, " if isinstance(cluster, compat.StoredCluster) else ""
     results.add(
         f"{release}a client's pause, host: {name}",
