@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from world import DEADLINE_S, WorldTest, wait_until
 RING_SLOTS = 256  # ABI_FRAME_SLOTS
 
+# Both servers listen when their source has run, however late their thread begins.
 ECHO = """
 import socket, _thread
 def serve(c):
@@ -18,12 +19,12 @@ def serve(c):
         if not d: break
         c.sendall(d)
     c.close()
+server = socket.socket()
+server.bind(('', 8001))
+server.listen(5)
 def listen():
-    s = socket.socket()
-    s.bind(('', 8001))
-    s.listen(5)
     while True:
-        c, a = s.accept()
+        c, a = server.accept()
         _thread.start_new_thread(serve, (c,))
 _thread.start_new_thread(listen, ())
 """
@@ -36,12 +37,12 @@ def count(c):
         c.send(b'%d\\n' % n)
         n += 1
         time.sleep(0.01)
+server = socket.socket()
+server.bind(('', 8001))
+server.listen(5)
 def listen():
-    s = socket.socket()
-    s.bind(('', 8001))
-    s.listen(5)
     while True:
-        c, a = s.accept()
+        c, a = server.accept()
         _thread.start_new_thread(count, (c,))
 _thread.start_new_thread(listen, ())
 """
