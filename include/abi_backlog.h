@@ -9,6 +9,8 @@
 /* Returns a packed struct abi_backlog, so that asking dirties no page; -ABI_ENOSYS on an older
  * kernel. */
 #define ABI_CALL_BACKLOG 28
+/* Returns the size of all deltas so far, in KiB. It jumps at a resume. Came with the call above. */
+#define ABI_CALL_DELTA_KIB 29
 
 #define ABI_BACKLOG_FAULTS_MASK 0xffffu
 #define ABI_BACKLOG_IN_FLIGHT_MASK 0xfu

@@ -208,6 +208,9 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
     case ABI_CALL_BACKLOG:
         *result = call_backlog(world);
         return true;
+    case ABI_CALL_DELTA_KIB:
+        *result = world->delta_bytes_sum / 1024;
+        return true;
     case ABI_CALL_STATUS:
         return call_status(world, arguments, result);
     case ABI_CALL_MOMENT:

@@ -21,8 +21,9 @@
 struct throttle_task {
     struct dirtying dirtying;
     bool is_held;
-    bool is_excused; /* from the rest of this wait */
-    uint8_t reserved[6];
+    bool is_excused;    /* from the rest of this wait */
+    uint32_t delta_kib; /* ABI_CALL_DELTA_KIB when its batch began */
+    uint64_t reserved;
 };
 
 struct throttle {
@@ -186,6 +187,14 @@ static void pause_for_control(const struct task *task, uint64_t held_since_ns)
                           now_ns + (pause_ns < PAUSE_NS_MAX ? pause_ns : PAUSE_NS_MAX));
 }
 
+static void begin_batch(struct throttle_task *entry)
+{
+    const uint32_t delta_kib = (uint32_t)abi_call(ABI_CALL_DELTA_KIB, 0, 0, 0);
+    dirtying_begin_batch(&entry->dirtying, delta_kib - entry->delta_kib,
+                         abi_clock() < STATE(throttle).control_until_ns);
+    entry->delta_kib = delta_kib;
+}
+
 static void hold(const struct task *task, uint64_t epoch)
 {
     struct throttle *all = &STATE(throttle);
@@ -203,10 +212,10 @@ static void hold(const struct task *task, uint64_t epoch)
     }
     pause_for_control(task, began_ns);
     entry->is_held = false;
-    if (entry->is_excused)
-        entry->dirtying.batch_pages = DIRTYING_BATCH_PAGES; /* it waits at its next yield */
-    else
+    if (!entry->is_excused) { /* otherwise it waits at its next yield */
+        begin_batch(entry);
         thread_yield(); /* it was woken after throttle_due_ns */
+    }
     entry->is_excused = false;
 }
 

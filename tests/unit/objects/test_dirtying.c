@@ -31,16 +31,31 @@ static unsigned count_waits(uint32_t pages, bool sleeps)
         backlog.committed++;
         task.has_waited = sleeps;
         dirtying_charge(&task, pages, MS, &backlog, is_strict);
-        waits += dirtying_decide(&task, &backlog, true) == DIRTYING_WAIT_ALL;
+        if (dirtying_decide(&task, &backlog, true) == DIRTYING_WAIT_ALL) {
+            dirtying_begin_batch(&task, 4U * task.batch_pages, is_strict);
+            waits++;
+        }
     }
     return waits;
+}
+
+/* The pages that a heavy writer dirties before it waits, after 1,024 that made such a delta. */
+static unsigned count_batch(uint32_t delta_kib)
+{
+    unsigned pages = 0;
+    task = (struct dirtying){0};
+    dirtying_charge(&task, 2000, 0, &backlog, is_strict);
+    dirtying_begin_batch(&task, delta_kib, is_strict);
+    for (; dirtying_decide(&task, &backlog, true) == DIRTYING_NO_WAIT; pages++)
+        dirtying_charge(&task, 1, 0, &backlog, is_strict);
+    return pages;
 }
 
 static void test_dirtying_writer_beside_clients_waits_after_each_batch(void **state)
 {
     (void)state;
     assert_int_equal(count_waits(512, false), 98);
-    assert_int_equal(count_waits(DIRTYING_BATCH_PAGES / 2, false), 50);
+    assert_int_equal(count_waits(24, false), 50);
 }
 
 static void test_dirtying_writer_alone_waits_only_behind_a_busy_pipeline(void **state)
@@ -83,6 +98,28 @@ static void test_dirtying_beside_a_control_task_only_servers_are_spared(void **s
     assert_int_equal(count_waits(120, false), 92);
 }
 
+static void test_dirtying_batch_has_more_pages_if_less_of_each_changes(void **state)
+{
+    (void)state;
+    assert_int_equal(count_batch(4096), 48);
+    assert_int_equal(count_batch(1024), 120);
+    assert_int_equal(count_batch(0), 240);
+}
+
+static void test_dirtying_batch_beside_a_control_task_is_half_as_large(void **state)
+{
+    (void)state;
+    is_strict = true;
+    assert_int_equal(count_batch(4096), 24);
+    assert_int_equal(count_batch(0), 120);
+}
+
+static void test_dirtying_deltas_of_others_do_not_starve_a_writer(void **state)
+{
+    (void)state;
+    assert_int_equal(count_batch(UINT32_MAX), 48);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -94,6 +131,9 @@ int main(void)
                                set_up),
         cmocka_unit_test_setup(test_dirtying_writer_that_only_computes_becomes_light, set_up),
         cmocka_unit_test_setup(test_dirtying_beside_a_control_task_only_servers_are_spared, set_up),
+        cmocka_unit_test_setup(test_dirtying_batch_has_more_pages_if_less_of_each_changes, set_up),
+        cmocka_unit_test_setup(test_dirtying_batch_beside_a_control_task_is_half_as_large, set_up),
+        cmocka_unit_test_setup(test_dirtying_deltas_of_others_do_not_starve_a_writer, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
