@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "include/abi_backlog.h"
 #include "include/abi_rings.h"
 #include "replicate/limits.h"
 #include "replicate/world/world_internal.h"
@@ -575,6 +576,51 @@ static void test_world_commit_call_names_the_epoch_that_covers_it(void **state)
     assert_int_equal(done, 1);
 }
 
+static uint64_t ask_kernel(struct side *host, uint64_t call)
+{
+    const uint64_t none[4] = {0};
+    uint64_t result;
+    assert_true(world_call(host->world, call, none, &result));
+    return result;
+}
+
+static void test_world_backlog_counts_faults_and_follows_an_epoch_to_its_commit(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    const struct abi_backlog before = abi_backlog_unpack(ask_kernel(host, ABI_CALL_BACKLOG));
+    assert_true(side_poke(host, side_heap(host), "x", 1));
+    assert_true(side_poke(host, side_heap(host) + 1, "y", 1));
+    assert_true(side_poke(host, side_heap(host) + 4096, "z", 1));
+    const uint64_t epoch = ask_kernel(host, ABI_CALL_COMMIT);
+    side_settle(host);
+    struct abi_backlog now = abi_backlog_unpack(ask_kernel(host, ABI_CALL_BACKLOG));
+    assert_int_equal(now.faults, before.faults + 2);
+    assert_int_equal(now.in_flight, 1);
+    assert_int_equal(now.committed, epoch - 1);
+    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    now = abi_backlog_unpack(ask_kernel(host, ABI_CALL_BACKLOG));
+    assert_int_equal(now.in_flight, 0);
+    assert_int_equal(now.committed, epoch);
+}
+
+static void test_world_delta_size_grows_by_the_bytes_that_changed(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0];
+    uint8_t page[4096];
+    memset(page, 7, sizeof page);
+    sides_born(sides);
+    const uint64_t before_kib = ask_kernel(host, ABI_CALL_DELTA_KIB);
+    for (uint64_t i = 0; i < 32; i++) {
+        assert_true(side_poke(host, side_heap(host) + i * sizeof page, page, i < 8 ? 4096 : 1));
+    }
+    assert_int_not_equal(ask_kernel(host, ABI_CALL_COMMIT), 0);
+    side_settle(host);
+    assert_in_range(ask_kernel(host, ABI_CALL_DELTA_KIB) - before_kib, 32, 36);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, sides_set_up, sides_tear_down)
 
 static void wait_and_settle(struct side *host)
@@ -733,6 +779,8 @@ int main(void)
         TEST(test_world_facts_page_is_not_writable_while_the_kernel_dirties_it),
         TEST(test_world_call_with_an_address_outside_fails_and_writes_nothing),
         TEST(test_world_commit_call_names_the_epoch_that_covers_it),
+        TEST(test_world_backlog_counts_faults_and_follows_an_epoch_to_its_commit),
+        TEST(test_world_delta_size_grows_by_the_bytes_that_changed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
