@@ -131,6 +131,15 @@ $(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan, \
 	cluster-sim/command/agent/owner_server.c \
 	cluster-sim/command/base/file.c)
 
+# A port forward, with the command's lwIP.
+flags_tests/unit/command/test_connection.c.o = $(lwip_flags_host)
+$(build)/asan/tests/unit/test_connection: $(build)/host/liblwip.a $(call objects_of,asan, \
+	$(lwip_users) \
+	cluster-sim/command/state/hosts.c \
+	cluster-sim/command/base/outcome.c \
+	cluster-sim/command/state/placement.c \
+	cluster-sim/command/base/file.c)
+
 # One program for each decoder. libsodium is the host's: what the fuzzer should see is our code.
 fuzz_programs := $(patsubst %.c,$(build)/fuzz/%,$(fuzz_sources))
 fuzz_libraries := $(addprefix $(build)/fuzz/,libsupport.a libportable.a libraft.a) $(build)/host/libsodium.a

@@ -180,9 +180,10 @@ void connection_probe(struct connection *connection)
 
 /* --- Bytes --- */
 
+/* As tcp_write counts them: a segment that is partly acknowledged is still queued whole. */
 static size_t queued_bytes(const struct tcp_pcb *far)
 {
-    return far->snd_lbb - far->lastack;
+    return TCP_SND_BUF - far->snd_buf;
 }
 
 /* Its part of the wide window, which it shares with the other connections that send in bulk. */

@@ -1,0 +1,113 @@
+/* A port forward's connection (cluster-sim/command/network/connection.h), between a socket pair and
+ * a scripted world. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <lwip/inet_chksum.h>
+#include <lwip/priv/tcp_priv.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/network/connection.h"
+#include "cluster-sim/command/network/peer.h"
+#include "cluster-sim/command/network/stack.h"
+#include "cluster-sim/command/state/placement.h"
+
+enum { IP_AT = 14, TCP_AT = IP_AT + IP_HLEN, CLIENT_PORT = 40000, WORLD_PORT = 80, ROUNDS = 20 };
+
+static struct connection connection;
+static int client;
+static uint32_t sent_end; /* the sequence number after the last segment to the world */
+
+bool peer_is_gone(int connected)
+{
+    (void)connected;
+    return false;
+}
+
+static void note_frame(void *context, const uint8_t *frame, size_t bytes)
+{
+    (void)context;
+    const struct tcp_hdr *head = (const struct tcp_hdr *)(frame + TCP_AT);
+    sent_end = lwip_ntohl(head->seqno) + (uint32_t)(bytes - TCP_AT - TCPH_HDRLEN_BYTES(head));
+}
+
+/* The world acknowledges all before `sequence`, and offers a wide window. */
+static void acknowledge(uint32_t sequence, uint8_t flags)
+{
+    struct __attribute__((packed)) {
+        uint8_t ethernet[IP_AT];
+        struct ip_hdr ip;
+        struct tcp_hdr tcp;
+        uint8_t options[8];
+    } frame = {
+        .ethernet[12] = 0x08,
+        .ip = {._v_hl = 0x45, ._len = lwip_htons(sizeof frame - IP_AT), ._proto = IP_PROTO_TCP},
+        .tcp = {.src = lwip_htons(WORLD_PORT),
+                .dest = lwip_htons(CLIENT_PORT),
+                .seqno = lwip_htonl(flags == TCP_SYN ? 0 : 1),
+                .ackno = lwip_htonl(sequence),
+                .wnd = UINT16_MAX},
+        .options = {LWIP_TCP_OPT_MSS, 4, TCP_MSS >> 8, TCP_MSS & 255, LWIP_TCP_OPT_WS, 3, 3},
+    };
+    const uint16_t bytes = sizeof frame - TCP_AT;
+    struct pbuf segment = {.payload = &frame.tcp, .len = bytes, .tot_len = bytes};
+    TCPH_HDRLEN_FLAGS_SET(&frame.tcp, bytes / 4, TCP_ACK | flags);
+    memcpy(&frame.ip.src, private_world_address, 4);
+    memcpy(&frame.ip.dest, private_gateway_address, 4);
+    frame.ip._chksum = inet_chksum(&frame.ip, IP_HLEN);
+    frame.tcp.chksum = inet_chksum_pseudo(&segment, IP_PROTO_TCP, bytes, &connection.far->remote_ip,
+                                          &connection.far->local_ip);
+    assert_true(stack_input((const uint8_t *)&frame, sizeof frame));
+}
+
+/* The client sends until the connection's queue is full. */
+static void flood(void)
+{
+    static const uint8_t data[1 << 17];
+    static struct poll_set set;
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        (void)send(client, data, sizeof data, MSG_NOSIGNAL);
+        set.count = 0;
+        connection_fill(&connection, &set, 0);
+        assert_true(poll(set.entries, (nfds_t)set.count, 0) >= 0);
+        connection_serve(&connection, &set);
+        assert_int_equal(connection.state, CONNECTION_OPEN);
+    }
+}
+
+/* A reader that resumes acknowledges the one byte of a window probe. */
+static void test_connection_partly_acknowledged_segment_keeps_it_open(void **state)
+{
+    (void)state;
+    int pair[2];
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+    client = pair[0];
+    stack_init(note_frame, NULL);
+    assert_true(
+        connection_open(&connection, 0, pair[1], CLIENT_PORT, private_world_address, WORLD_PORT));
+    const uint32_t first = sent_end + 1;
+    acknowledge(first, TCP_SYN);
+    acknowledge(first, 0);
+    flood();
+    assert_int_equal(sent_end - first, TCP_SND_BUF);
+
+    acknowledge(first + 1, 0);
+    flood();
+    acknowledge(sent_end, 0);
+    flood();
+    assert_int_equal(sent_end - first, 2 * TCP_SND_BUF);
+    close(client);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_connection_partly_acknowledged_segment_keeps_it_open),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
