@@ -46,6 +46,10 @@ class Emulator(lab.TestCase):
         self.assertNotIn(DEFECT, printed + cluster.log(1))
         self.assertEqual(cluster.status()["worlds"][0]["isolation"], "on")
 
+    def test_shortcuts_for_jumps_strings_and_vectors_change_no_result(self):
+        result = run_check(self.start()[0], "shortcuts")
+        self.assertEqual((result.stdout, result.returncode), ("all right\n", OK), result.stderr)
+
     def test_other_qemu_works_and_both_command_and_node_warn(self):
         cluster, printed = self.start(EIDOLON_QEMU=OTHER_QEMU)
         self.assertRegex(printed, f"warning: {OTHER_QEMU} is not .*{DEFECT}.*unset EIDOLON_QEMU")
