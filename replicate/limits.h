@@ -86,10 +86,18 @@ enum {
     /* Its window is over when the rings stand still for so long: while the world waits, or runs. */
     BULK_WAITING_MS = 3,
     BULK_RUNNING_MS = 16,
+    BULK_WINDOW_FRAMES = 160, /* ... or when it waits after so many: most of the widest window */
     BULK_LOOK_MS = 4, /* between two looks at the rings; a longer gap was a stall of this node */
     BULK_MS_MAX = 250,
     /* While a capture is under way the world and the capture take turns of this length. */
     CAPTURE_SLICE_US = 100,
+    /* replicate/world/dry_run.h. One is shorter than a heartbeat, and sees the time of a failover pass. */
+    DRY_RUN_MS = 10,
+    DRY_RUN_OUTAGE_MS = 100,
+    /* A series is long enough to translate what a Python program needs. The pause after it is so many
+     * times as long as its runs could take. */
+    DRY_RUN_SERIES_MAX = 24,
+    DRY_RUN_PACE = 50,
 
     /* A node looks at one page of its memory so often while it is awake anyway: hashing one is less than a thousandth of that time. */
     NODE_SCRUB_INTERVAL_MS = 10,
@@ -97,7 +105,7 @@ enum {
     NODE_LIFE_YOUNG_MS = 60000,
     /* A checkpoint is due when applying what lies behind the last one would take so long: a start has
      * to do it before the world goes on, and more comes while the checkpoint is made. */
-    NODE_REPLAY_MS = 1000,
+    NODE_REPLAY_MS = 2000,
     /* A checkpoint that failed is not begun again sooner. */
     NODE_CHECKPOINT_RETRY_MS = 1000,
     /* ... one that found no room, if some is being made: each try looks at all pages. */
@@ -141,6 +149,8 @@ enum {
     MOMENTS_STORE_SHARE = 4,
     /* Reads of a moment's blocks in one step: about 3 ms under software emulation. */
     MOMENTS_STEP_BLOCKS = 16,
+    /* Damaged pages of restore points that a node remembers. Each attempt to rewind finds one. */
+    MOMENTS_ROTTEN_MAX = 64,
     /* Slots whose flags one step of a survey looks at: as long. */
     MOMENTS_STEP_SLOTS = 65536,
     /* How often a disk that takes its time, or a store that does something else, is asked again. */
@@ -150,6 +160,9 @@ enum {
     /* A request that nobody has repeated for so long is forgotten, unless it is in the log. */
     MOMENTS_REQUEST_MS = 10000,
 };
+
+/* For a function with a hot loop. An emulator takes up to twice as long for one across two pages. */
+#define WITHIN_A_PAGE __attribute__((aligned(4096), noinline))
 
 /* What a step that paces itself took; a machine that was held up in the middle of it did not work all that time. */
 static inline uint64_t replicate_step_ns(uint64_t began_ns, uint64_t ended_ns)

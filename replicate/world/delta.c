@@ -12,6 +12,7 @@ enum {
     /* A run of at least one byte and the gap behind it. */
     RUNS_MAX = REPLICATE_PAGE_BYTES / (1 + RUN_GAP_BYTES) + 1,
     WINDOW_BYTES = 64, /* in which runs are sought at once */
+    STRIDE_BYTES = 128, /* that are compared at once */
     LENGTH_SHIFT = 12, /* in a run's head, above its offset */
 };
 
@@ -40,21 +41,33 @@ static uint64_t word_at(const uint8_t *bytes)
     return word;
 }
 
-/* The first word at or behind `at` that differs, or `bytes` (a multiple of 8). Four words a turn: most of a page is equal. */
-static uint32_t next_difference(const uint8_t *a, const uint8_t *b, uint32_t at, uint32_t bytes)
+/* Without a jump, each of which is expensive under emulation. `bytes`: a constant multiple of 8. */
+static inline __attribute__((always_inline)) bool differ(const uint8_t *a, const uint8_t *b, size_t bytes)
 {
-    while (at + 32 <= bytes) {
-        uint64_t difference = (word_at(a + at) ^ word_at(b + at)) | (word_at(a + at + 8) ^ word_at(b + at + 8)) |
-                              (word_at(a + at + 16) ^ word_at(b + at + 16)) | (word_at(a + at + 24) ^ word_at(b + at + 24));
-        if (difference != 0) {
-            break;
-        }
-        at += 32;
+    uint64_t difference = 0;
+#pragma GCC unroll 16
+    for (size_t at = 0; at < bytes; at += 8) {
+        difference |= word_at(a + at) ^ word_at(b + at);
     }
-    while (at < bytes && word_at(a + at) == word_at(b + at)) {
+    return difference != 0;
+}
+
+/* The first word at or behind `at` that differs, or `bytes` (a multiple of 8). Most of a page is
+ * equal, but changes come in clusters. */
+static inline __attribute__((always_inline)) uint32_t next_difference(const uint8_t *a, const uint8_t *b, size_t at, size_t bytes)
+{
+    if (at + 32 <= bytes && !differ(a + at, b + at, 32)) {
+        for (at += 32; at + STRIDE_BYTES <= bytes && !differ(a + at, b + at, STRIDE_BYTES);) {
+            at += STRIDE_BYTES;
+        }
+        while (at + 32 <= bytes && !differ(a + at, b + at, 32)) {
+            at += 32;
+        }
+    }
+    while (at < bytes && !differ(a + at, b + at, 8)) {
         at += 8;
     }
-    return at;
+    return (uint32_t)at;
 }
 
 /* Bit i: byte i of `word` is not zero. */
@@ -86,13 +99,13 @@ static uint32_t bits_count(uint64_t bits)
 }
 
 /* Find the runs in which `a` and `b` differ; `bytes` is a multiple of 8, at most a page. */
-static void find_runs(const uint8_t *a, const uint8_t *b, uint32_t bytes, struct run_list *out)
+WITHIN_A_PAGE static void find_runs(const uint8_t *a, const uint8_t *b, uint32_t bytes, struct run_list *out)
 {
     static_assert(RUN_GAP_BYTES == 4, "`above` and `below` reach as far");
     uint32_t count = 0, sum = 0, changed = 0, stretches = 0, next = 0;
     uint32_t begin = 0, end = 0u - RUN_GAP_BYTES; /* of the last run; at first too far away for any other */
     uint64_t before = 0; /* bit 63: the byte before differs */
-    for (uint32_t at = next_difference(a, b, 0, bytes); at < bytes; at = next_difference(a, b, next, bytes)) {
+    for (uint32_t at; (at = next_difference(a, b, next, bytes)) < bytes;) {
         uint32_t window = bytes - at < WINDOW_BYTES ? bytes - at : WINDOW_BYTES;
         uint64_t bits = window == WINDOW_BYTES ? bytes_different(a + at, b + at, WINDOW_BYTES) : bytes_different(a + at, b + at, window);
         before = at == next ? before : 0;
@@ -329,8 +342,8 @@ void undo_record_init(struct undo_record *undo, void *buffer, size_t capacity)
 
 bool delta_page_is_zero(const uint8_t *content)
 {
-    for (const uint8_t *at = content; at < content + REPLICATE_PAGE_BYTES; at += 32) {
-        if ((word_at(at) | word_at(at + 8) | word_at(at + 16) | word_at(at + 24)) != 0) {
+    for (const uint8_t *at = content; at < content + REPLICATE_PAGE_BYTES; at += STRIDE_BYTES) {
+        if (differ(at, zero_page, STRIDE_BYTES)) {
             return false;
         }
     }
@@ -339,6 +352,9 @@ bool delta_page_is_zero(const uint8_t *content)
 
 bool delta_append_page(struct page_items *now, struct page_items *before, uint32_t page, const uint8_t *old_content, const uint8_t *new_content)
 {
+    if (old_content == NULL && (new_content == NULL || delta_page_is_zero(new_content))) {
+        return false; /* a buffer that data has only passed through */
+    }
     struct run_list list;
     find_runs(old_content != NULL ? old_content : zero_page, new_content != NULL ? new_content : zero_page, REPLICATE_PAGE_BYTES, &list);
     if (list.count == 0) {

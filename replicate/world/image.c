@@ -137,7 +137,7 @@ void image_remove_page(struct image *image, uint32_t page)
 
 /* -- content -- */
 
-void image_note_content(struct image *image, uint32_t page, const uint8_t *content)
+WITHIN_A_PAGE void image_note_content(struct image *image, uint32_t page, const uint8_t *content)
 {
     struct page *entry = &image->pages[page];
     bool absent = content == NULL || delta_page_is_zero(content);
@@ -183,7 +183,7 @@ uint32_t image_present_pages(const struct image *image)
     return image->present;
 }
 
-enum status image_scrub_page(const struct image *image, uint32_t page)
+WITHIN_A_PAGE enum status image_scrub_page(const struct image *image, uint32_t page)
 {
     const struct page *entry = &image->pages[page];
     if (entry->state == PAGE_ABSENT || (entry->state != PAGE_CLEAN && entry->hash == 0)) {
@@ -192,8 +192,9 @@ enum status image_scrub_page(const struct image *image, uint32_t page)
     const uint8_t *content = entry->state == PAGE_CLEAN
                                  ? image_frame(image, page)
                                  : image_shadow_content(image, entry->shadow);
-    uint32_t check = delta_page_is_zero(content) ? 0 : page_check(page, content);
-    return check == entry->check ? STATUS_OK : STATUS_CORRUPT;
+    const bool is_intact =
+        entry->check == 0 ? delta_page_is_zero(content) : page_check(page, content) == entry->check;
+    return is_intact ? STATUS_OK : STATUS_CORRUPT;
 }
 
 /* -- init -- */

@@ -22,6 +22,7 @@ static inline uint32_t page_check(uint32_t page, const uint8_t *content)
 {
     const uint64_t factor = 0x9fb21c651e98df25ull;
     uint64_t a = hash64_fold(page + 1ull, factor), b = ~a, c = a << 1, d = ~c;
+#pragma GCC unroll 4
     for (const uint8_t *at = content; at < content + REPLICATE_PAGE_BYTES; at += 32) {
         a = hash64_fold(a ^ hash64_load(at), factor);
         b = hash64_fold(b ^ hash64_load(at + 8), factor);
