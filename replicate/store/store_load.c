@@ -283,8 +283,8 @@ enum status store_moment_verify(struct store *store, const struct image *image)
             return status;
         }
         if (status != STATUS_OK) {
-            store->past.rotten_page = load->page;
-            store->past.rotten_slot = store->next.pages[load->page].slot;
+            store->past.rotten[store->past.rotten_count++ % MOMENTS_ROTTEN_MAX] =
+                (struct rotten_page){load->page, store->next.pages[load->page].slot};
             return give_up(store, status);
         }
         reads++;
@@ -367,9 +367,11 @@ enum status store_moment_install(struct store *store, const void *who, uint32_t 
         return STATUS_BUSY; /* one that does not verify is forgotten: the next one is nearest */
     }
     build_upon(store, base != 0 ? store->past.load.image.map_levels : store->superblock.map_levels);
-    uint32_t rotten = store->past.rotten_page;
-    if (store->past.rotten_slot != 0 && store->next.pages[rotten].slot == store->past.rotten_slot) {
-        map_set_next(store, rotten, NULL);
+    for (uint32_t i = 0; i < MOMENTS_ROTTEN_MAX; i++) {
+        const struct rotten_page *rotten = &store->past.rotten[i];
+        if (rotten->slot != 0 && store->next.pages[rotten->page].slot == rotten->slot) {
+            map_set_next(store, rotten->page, NULL);
+        }
     }
     uint32_t checkpoint_slots = (uint32_t)store->superblock.page_count + TABLE_BLOCKS + 1;
     enum status status = store_pull_begin(store, moment, hashes, checks, checkpoint_slots);

@@ -44,7 +44,10 @@ struct store_past {
     uint32_t table_blocks_sealed;
     uint32_t pulled_number; /* the install under way is of this moment; 0: of a checkpoint */
     bool pulled_part;
-    uint32_t rotten_page, rotten_slot; /* of a moment, found last: no image is built upon it */
+    struct rotten_page {
+        uint32_t page, slot;
+    } rotten[MOMENTS_ROTTEN_MAX]; /* of moments, found last: no image is built upon them */
+    uint32_t rotten_count;
     bool surveyed;
     uint64_t changes;
     uint32_t slots; /* KEPT and not CURRENT */
