@@ -24,6 +24,7 @@ static const struct boot_network *network;
 static const struct net_events *events;
 static bool held;
 static uint64_t held_since_ns;
+static bool sent_in_round;
 static unsigned announced = WORLD_ANNOUNCEMENTS;
 static uint64_t logged_at_ns;
 static struct world_ipv6 ipv6;
@@ -117,6 +118,7 @@ void world_port_hold(bool hold)
 
 void world_port_tick(uint64_t now_ns)
 {
+    sent_in_round = false;
     if (announced < WORLD_ANNOUNCEMENTS && now_ns >= held_since_ns + announce_after_ns[announced]) {
         announced++;
         announce();
@@ -248,6 +250,10 @@ void world_port_send(const void *frame, size_t bytes)
         return;
     }
     send_copy(frame, bytes);
+    if (!sent_in_round) { /* a single reply does not wait for the end of the loop's round */
+        sent_in_round = true;
+        card_flush();
+    }
 }
 
 /* The world's stack keeps a neighbour's hardware address for minutes, and learns a new one only from

@@ -69,8 +69,10 @@ void recovery_begin(void)
 struct tcp_pcb *recovery_connection(const struct heads *heads)
 {
     struct tcp_hdr segment;
+    if (recovery_ends_ns != 0 && abi_clock() >= recovery_ends_ns)
+        recovery_ends_ns = 0; /* so that further frames need no call of the kernel */
     struct tcp_pcb *pcb =
-        abi_clock() < recovery_ends_ns ? heads_connection(heads, tcp_active_pcbs, &segment) : NULL;
+        recovery_ends_ns != 0 ? heads_connection(heads, tcp_active_pcbs, &segment) : NULL;
     return pcb != NULL && (recovery_of(pcb) & RECOVERING) != 0 ? pcb : NULL;
 }
 

@@ -329,6 +329,10 @@ static void append_input(struct connection *connection, struct pbuf *data)
         connection->input = data;
         return;
     }
+    if (data->tot_len >= TCP_MSS) { /* packing would gain little */
+        pbuf_cat(connection->input, data);
+        return;
+    }
     struct pbuf *last = connection->input;
     while (last->next != NULL)
         last = last->next;

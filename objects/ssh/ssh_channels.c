@@ -452,8 +452,8 @@ static void tend(struct ssh_channel *channel)
 
 void channels_tend(struct ssh *ssh)
 {
-    for (unsigned i = 0; i < SSH_CHANNELS_MAX && output_room(ssh) > 0; i++) {
-        if (ssh->channels[i] != NULL && !ssh->channels[i]->opening)
+    for (unsigned i = 0; i < SSH_CHANNELS_MAX; i++) {
+        if (ssh->channels[i] != NULL && !ssh->channels[i]->opening && output_room(ssh) > 0)
             tend(ssh->channels[i]);
     }
 }

@@ -35,6 +35,7 @@
 #define TURN_EPOCH_NS 50000000ull
 #define TURN_PAUSE_NS 8000000ull
 #define TURN_FIRST_NS 1000000ull /* likewise, among those that come first */
+#define TURN_BRIEF_NS 250000ull  /* of a throttled writer, which dirties a small batch in it */
 
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");
 

@@ -20,7 +20,7 @@ void turns_init(void);
 /* In each round of the scheduler, before it chooses. */
 void turns_poll(uint64_t now_ns);
 
-/* The thread of a task begins to run, for TURN_FIRST_NS if `is_brief`; it has run since
+/* The thread of a task begins to run, for TURN_BRIEF_NS if `is_brief`; it has run since
  * `entered_ns`. */
 void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief);
 void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns);

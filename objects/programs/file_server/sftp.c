@@ -12,7 +12,8 @@
 #include "objects/world/login/limits.h"
 
 enum { FIRST_HANDLE = 3 };
-#define ANSWERED INT64_MAX /* what a request returns in place of 0 or an error */
+enum { PIPE_BYTES = 16384 }; /* of the output, which is replicated once for each TCP window */
+#define ANSWERED INT64_MAX   /* what a request returns in place of 0 or an error */
 #define AT_END (INT64_MAX - 1)
 #define DATA_BYTES_MAX (LOGIN_PACKET_BYTES_MAX - 1024u)
 
@@ -499,6 +500,7 @@ static bool only_reads(uint8_t type, struct wire_reader rest)
 
 _Noreturn void sftp_serve(bool is_read_only)
 {
+    (void)CALL(fcntl, 1, F_SETPIPE_SZ, PIPE_BYTES); /* if that fails, downloads are only slower */
     for (;;) {
         client_hear(request, 4);
         uint32_t bytes = wire_load(request);
