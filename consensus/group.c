@@ -337,7 +337,7 @@ uint64_t group_deadline_ns(const struct group *group)
     deadline = earlier(deadline, awake_look_due_ns(&group->awake));
     deadline = earlier(deadline, membership_deadline_ns(group));
     if (group_apply_pending(group)) {
-        deadline = earlier(deadline, group->apply_busy ? group->apply_retry_ns : 0);
+        deadline = earlier(deadline, group_apply_due_ns(group));
     }
     if (vote_durable(group->vote) && group_pump_waits(group)) {
         deadline = earlier(deadline, group_now_ns(group) + PUMP_RETRY_NS);

@@ -148,6 +148,8 @@ uint64_t group_appended_ns(const struct group *group, uint64_t index);
 void group_applied(const struct group *group, uint64_t *index, uint64_t *term, uint64_t *configuration_index, struct disk_member *members, uint32_t *count);
 /* False for a moment after `lost`: the last applied entry may be a part of an epoch that was undone, and is no place for a checkpoint. */
 bool group_applied_whole(const struct group *group);
+/* This follower has nothing to do, and all other nodes are there to commit without it. */
+bool group_can_pause(const struct group *group);
 /* Leader: fields for a manifest of the checkpoint at (index, term, configuration). */
 void group_snapshot_describe(const struct group *group, struct group_snapshot *out);
 /* Is the entry at `index` known to be committed here, under another term than `term`? A checkpoint that ends with it is a lie. */

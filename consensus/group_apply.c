@@ -126,6 +126,21 @@ bool group_unready(const struct group *group)
            group->applied_index + GROUP_HOST_LAG_ENTRIES < raft_commit_index(&group->raft);
 }
 
+bool group_can_pause(const struct group *group)
+{
+    if (!group_running(group) || group->raft.state != RAFT_FOLLOWER || group_unready(group) ||
+        group_apply_pending(group)) {
+        return false;
+    }
+    for (unsigned node = 1; node <= group->config.boot->node_count; node++) {
+        if (node != group->config.boot->node_number && !group->peers[node].up) {
+            return false;
+        }
+    }
+    return group->raft.follower_state.current_leader.id != 0 &&
+           log_persisted(group->log) == log_last_index(group->log);
+}
+
 /* Is there an entry to apply, at the place where applying goes on? */
 static bool prepare_apply(struct group *group)
 {
@@ -135,10 +150,25 @@ static bool prepare_apply(struct group *group)
     return group_running(group) && group_apply_pending(group);
 }
 
+/* Clients wait for a follower's acknowledgement, not for its image. So it first stores the epoch that
+ * is arriving, and applies earlier ones while the leader runs the world. */
+uint64_t group_apply_due_ns(const struct group *group)
+{
+    const uint64_t last = log_last_index(group->log);
+    if (group->apply_busy) {
+        return group->apply_retry_ns;
+    }
+    if (group_is_leader(group) || last - group->applied_index > GROUP_DEFER_ENTRIES_MAX ||
+        (log_persisted(group->log) == last && !log_ends_within_epoch(group->log))) {
+        return 0;
+    }
+    return log_appended_ns(group->log, group->applied_index + 1) + GROUP_DEFER_MS * 1000000ull;
+}
+
 void group_apply_committed(struct group *group)
 {
     size_t bytes = 0;
-    if (!prepare_apply(group) || (group->apply_busy && group_now_ns(group) < group->apply_retry_ns)) {
+    if (!prepare_apply(group) || group_now_ns(group) < group_apply_due_ns(group)) {
         return;
     }
     group->apply_busy = false;

@@ -218,6 +218,8 @@ bool group_pump_waits(const struct group *group);
 /* -- group_apply.c -- */
 void group_apply_committed(struct group *group);
 bool group_apply_pending(const struct group *group);
+/* When the next pending entry is to be applied. */
+uint64_t group_apply_due_ns(const struct group *group);
 /* The world would stand still if it came here now: the image is not there, or far behind. */
 bool group_unready(const struct group *group);
 /* Entries behind the last checkpoint. */

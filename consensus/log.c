@@ -66,6 +66,15 @@ uint32_t log_body_bytes(const struct log *log, uint64_t index)
     return log_slot_of(log, index)->body_bytes;
 }
 
+bool log_ends_within_epoch(const struct log *log)
+{
+    struct group_entry entry = {0};
+    if (log->last > log->base_index && log->last >= log->resident_first) {
+        memcpy(&entry, log->memory + log_slot_of(log, log->last)->memory, sizeof entry);
+    }
+    return entry.part + 1 < entry.parts;
+}
+
 uint64_t log_persisted(const struct log *log)
 {
     return log->persisted;

@@ -14,6 +14,7 @@
 #include "kernel/trap.h"
 #include "kernel/user.h"
 #include "kernel/world_memory.h"
+#include "replicate/limits.h"
 
 enum { SYSCALL_INSTRUCTION_BYTES = 2 };
 
@@ -94,6 +95,21 @@ static void run_world(struct node *node, uint64_t now_ns)
     if (has_programs(node)) {
         programs_count_time(node, registers, timer_now_ns() - now_ns);
     }
+}
+
+/* Devices wait until it is over. False: none was due. */
+static bool run_dry(struct node *node, uint64_t now_ns)
+{
+    const uint64_t until_ns = now_ns + DRY_RUN_MS * 1000000ull;
+    if (!has_programs(node) || !node_dry_run_begin(node)) {
+        return false;
+    }
+    for (; now_ns < until_ns && node_world_runnable(node); now_ns = timer_now_ns()) {
+        timer_arm(until_ns);
+        run_world(node, now_ns);
+    }
+    node_dry_run_end(node);
+    return true;
 }
 
 /* Tell everyone what has happened. Returns true if more is waiting already. */
@@ -181,7 +197,7 @@ static void heed_power_button(struct node *node)
     }
 }
 
-void loop_run(struct node *node)
+void loop_run(struct node *node, bool is_emulated)
 {
     log_defer();
     for (;;) {
@@ -208,7 +224,7 @@ void loop_run(struct node *node)
             }
             timer_arm(more || deadline_ns < least_until_ns ? least_until_ns : deadline_ns);
             run_world(node, now_ns);
-        } else if (!more && deadline_ns > now_ns) {
+        } else if (!more && deadline_ns > now_ns && !(is_emulated && run_dry(node, now_ns))) {
             timer_arm(deadline_ns);
             processor_idle();
         }

@@ -15,7 +15,7 @@
 MUST_CHECK enum status loop_start(struct node *node, const struct boot_config *boot,
                                   const struct boot_network *network);
 
-/* Run `node` for ever. */
-_Noreturn void loop_run(struct node *node);
+/* Run `node` for ever. `is_emulated`: a follower makes dry runs (replicate/world/dry_run.h). */
+_Noreturn void loop_run(struct node *node, bool is_emulated);
 
 #endif

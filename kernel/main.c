@@ -189,5 +189,5 @@ _Noreturn void kernel_main(uint64_t start_info)
     struct node *node = create_node(&given);
     node_start(node);
     require(loop_start(node, given.config, given.network), "the network", "give the node a network card: virtio (QEMU: a virtio-net-pci device) or Intel 82574");
-    loop_run(node);
+    loop_run(node, processor_is_emulated());
 }

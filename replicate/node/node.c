@@ -12,6 +12,7 @@
 #include "include/machine_log.h"
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/dry_run.h"
 
 /* How often a disk that has not given the image's pages is asked again. */
 enum { FILL_RETRY_NS = 1000000 };
@@ -553,6 +554,17 @@ bool node_majority(const struct node *node)
 bool node_world_runnable(const struct node *node)
 {
     return !node->restarting && world_runnable(node->world);
+}
+
+bool node_dry_run_begin(struct node *node)
+{
+    return takes_part(node) && !node->filling && !node->leading && group_can_pause(node->group) &&
+           dry_run_begin(node->world);
+}
+
+void node_dry_run_end(struct node *node)
+{
+    dry_run_end(node->world);
 }
 
 uint8_t *node_world_registers(struct node *node)

@@ -52,6 +52,10 @@ void node_time_told(struct node *node, const struct machine_time *time);
 /* -- the world, while this node is its host -- */
 /* May ring 3 be entered now? */
 bool node_world_runnable(const struct node *node);
+/* As replicate/world/dry_run.h, if this node has time for one. Nothing of the node but node_world_*
+ * may be called between the two. */
+bool node_dry_run_begin(struct node *node);
+void node_dry_run_end(struct node *node);
 /* The saved registers: WORLD_REGISTERS_BYTES (replicate/world/world_record.h), 64-byte aligned. The kernel saves into and loads from it, and sanitises what
  * it loads. Their layout is the kernel's: machine_registers_init (include/machine.h) makes those of a birth. */
 uint8_t *node_world_registers(struct node *node);

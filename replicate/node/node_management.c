@@ -428,6 +428,7 @@ static void command_metrics(struct node *node, const struct node_answer *answer)
     node_say(answer, "metric world_delta_runs %llu", (ull)world.delta_runs);
     node_say(answer, "metric world_delta_changed_bytes %llu", (ull)world.delta_changed_bytes);
     node_say(answer, "metric world_write_faults %llu", (ull)world.write_faults);
+    node_say(answer, "metric world_dry_runs %llu", (ull)world.dry_runs);
     node_say(answer, "metric world_undone_epochs %llu", (ull)world.undone_epochs);
     node_say(answer, "metric world_frames_in %llu", (ull)world.frames_in);
     node_say(answer, "metric world_frames_dropped %llu", (ull)world.frames_dropped);

@@ -57,10 +57,11 @@ static enum status create_buffers(struct world *world)
 
 enum status world_create(struct world **out, const struct world_config *config)
 {
-    struct world *world = reserve(config->machine, sizeof *world);
+    struct world *world = reserve(config->machine, 2 * sizeof *world);
     if (world == NULL) {
         return STATUS_NO_MEMORY;
     }
+    world->before_dry_run = world + 1;
     world->machine = config->machine;
     world->boot = config->boot;
     world->keys = config->keys;
@@ -330,10 +331,13 @@ static void announce_resume(struct world *world, uint32_t kind)
     status = image_read(world->image, ABI_RECEIVE_INFO_ADDRESS - ABI_WORLD_BASE, &receive, sizeof receive);
     CHECK(status == STATUS_OK);
     world->receive_produced = receive.produced;
-    gate_resume(world->gate, info.transmit_released, info.console_released);
-    gate_resume_health(world->gate, world->image);
     status = world_write(world, ABI_INFO_ADDRESS, &info, sizeof info);
     CHECK(status == STATUS_OK); /* nothing else is dirty: there is room */
+    if (world->is_dry_run) {
+        return;
+    }
+    gate_resume(world->gate, info.transmit_released, info.console_released);
+    gate_resume_health(world->gate, world->image);
     machine->world_address_hold(machine->context, true);
 }
 
@@ -548,6 +552,7 @@ void world_facts(struct world *world, struct world_facts *out)
         .delta_runs = world->delta_runs,
         .delta_changed_bytes = world->delta_changed_bytes,
         .write_faults = world->write_faults,
+        .dry_runs = world->dry_runs.count,
         .undone_epochs = world->undone_epochs,
         .frames_in = world->frames_in,
         .frames_dropped = world->frames_dropped,

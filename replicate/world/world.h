@@ -157,6 +157,7 @@ struct world_facts {
     uint64_t memory_bytes;            /* that the world has */
     char reason[WORLD_REASON_BYTES];  /* why it is stopped, or not born yet */
     uint64_t freezes, freeze_pages, write_faults, undone_epochs, frames_in, frames_dropped, frames_out;
+    uint64_t dry_runs;
     uint64_t delta_bytes, delta_item_bytes, delta_pages, delta_runs, delta_changed_bytes; /* before sealing; struct page_items */
     uint32_t in_flight, dirty_pages, present_pages;
 };

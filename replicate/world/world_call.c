@@ -6,6 +6,7 @@
 #include "include/abi_backlog.h"
 #include "include/abi_defects.h"
 #include "include/check.h"
+#include "replicate/world/dry_run.h"
 #include "replicate/world/moment_list.h"
 #include "replicate/world/world_code.h"
 #include "replicate/world/world_internal.h"
@@ -190,6 +191,10 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
     if (refusal != 0) {
         *result = (uint64_t)refusal;
         return true;
+    }
+    if (world->is_dry_run && !dry_run_allows(number)) {
+        world->paused = true;
+        return false;
     }
     switch (number) {
     case ABI_CALL_WAIT:

@@ -110,7 +110,7 @@ uint64_t world_report(struct world *world, const uint64_t arguments[4])
 static void log_stall(struct world *world)
 {
     const uint64_t now_ns = world->machine->now_ns(world->machine->context);
-    if (now_ns - world->stall_logged_ns < STALL_LOG_PAUSE_NS) {
+    if (world->is_dry_run || now_ns - world->stall_logged_ns < STALL_LOG_PAUSE_NS) {
         return;
     }
     world->stall_logged_ns = now_ns;

@@ -77,7 +77,9 @@ void world_stop(struct world *world, uint32_t code, const char *reason)
     }
     world->freeze_asked = true;
     world_mark_dirty(world);
-    world_log_stop(world);
+    if (!world->is_dry_run) {
+        world_log_stop(world);
+    }
 }
 
 /* -- freeze -- */
@@ -154,6 +156,9 @@ static uint64_t output_due_ns(const struct world *world, bool waiting)
 {
     bool alone = world->flight_count == 0;
     if (bulk_is_under_way(&world->bulk)) {
+        if (waiting && world_open_frames(world) >= BULK_WINDOW_FRAMES) {
+            return 0;
+        }
         return alone ? bulk_due_ns(&world->bulk, waiting) : world->last_freeze_ns + ms(BULK_MS_MAX);
     }
     if (has_programs(world)) {

@@ -29,6 +29,13 @@ struct queued_frame {
     uint8_t frame[ABI_FRAME_SLOT_BYTES - 4];
 };
 
+struct dry_runs {
+    uint64_t count;
+    uint64_t due_ns;
+    uint64_t epoch;                  /* at which the last series ended */
+    uint32_t in_series;
+};
+
 struct world {
     const struct machine *machine;
     const struct boot_config *boot;
@@ -50,6 +57,10 @@ struct world {
     uint64_t reset_epoch;            /* the world began anew then; 0: not in this boot */
     bool clock_guessed;              /* when it was resumed last, nobody knew what its clocks showed */
     struct world_clock clock;        /* of the running world or, on a standby, of what its host runs */
+
+    bool is_dry_run;                 /* then `hosting` is set, too */
+    struct world *before_dry_run;    /* a copy of all this */
+    struct dry_runs dry_runs;
 
     /* Host. */
     bool hosting;
@@ -138,6 +149,8 @@ uint64_t world_report(struct world *world, const uint64_t arguments[4]);
 void world_deliver_frames(struct world *world);
 /* world_rings.c: frames in the receive ring, by the world's own count, which may be any number. */
 uint32_t world_frames_pending(const struct world *world);
+/* Frames of the open epoch, in the direction that has more. */
+uint64_t world_open_frames(const struct world *world);
 /* For bulk_look. */
 uint32_t world_rings_position(const struct world *world);
 /* At a freeze, after the gate has copied the frames from `transmit_first` on. O(frames). */

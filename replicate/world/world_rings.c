@@ -32,6 +32,13 @@ uint32_t world_rings_position(const struct world *world)
     return state.receive_consumed + state.transmit_produced;
 }
 
+uint64_t world_open_frames(const struct world *world)
+{
+    const uint64_t in = world->frames_in - world->frames_in_frozen;
+    const uint32_t out = ring_state(world).transmit_produced - gate_transmit_taken(world->gate);
+    return in > out ? in : out;
+}
+
 static void erase_consumed(struct world *world)
 {
     const uint64_t came = world->frames_in - world->frames_in_frozen;

@@ -65,6 +65,40 @@ static void test_group_at_rest_nobody_is_behind(void **state)
     }
 }
 
+static void test_group_follower_stores_a_whole_epoch_before_it_applies_parts(void **state)
+{
+    (void)state;
+    uint64_t first, last;
+    const uint64_t epoch = ++cluster->next_epoch;
+    assert_int_equal(cluster_submit_part(leader, epoch, 0, 2, 100, &first), STATUS_OK);
+    cluster_run(cluster, GROUP_DEFER_MS - 10);
+    assert_int_equal(cluster_facts(follower).commit_index, first);
+    assert_int_equal(follower->applied_index, first - 1);
+    assert_int_equal(cluster_submit_part(leader, epoch, 1, 2, 100, &last), STATUS_OK);
+    cluster_run(cluster, 8);
+    assert_in_range(follower->applied_index, first, last);
+}
+
+static void test_group_follower_defers_applying_for_a_bounded_time(void **state)
+{
+    (void)state;
+    uint64_t first;
+    assert_int_equal(cluster_submit_part(leader, ++cluster->next_epoch, 0, 2, 100, &first),
+                     STATUS_OK);
+    cluster_run(cluster, GROUP_DEFER_MS + 10);
+    assert_int_equal(follower->applied_index, first);
+}
+
+static void test_group_follower_cannot_pause_while_commits_depend_on_it(void **state)
+{
+    (void)state;
+    assert_false(group_can_pause(leader->group));
+    assert_true(group_can_pause(follower->group));
+    cluster_power_cut(cluster_follower(cluster, leader, 1));
+    cluster_run(cluster, 10000);
+    assert_false(group_can_pause(follower->group));
+}
+
 static void test_group_leader_tells_how_old_the_state_of_a_follower_is(void **state)
 {
     (void)state;
@@ -173,6 +207,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_group_at_rest_nobody_is_behind),
+        TEST(test_group_follower_stores_a_whole_epoch_before_it_applies_parts),
+        TEST(test_group_follower_defers_applying_for_a_bounded_time),
+        TEST(test_group_follower_cannot_pause_while_commits_depend_on_it),
         TEST(test_group_leader_tells_how_old_the_state_of_a_follower_is),
         TEST(test_group_leader_knows_it_too_when_its_log_was_cut),
         TEST(test_group_follower_whose_disk_stands_tells_so),

@@ -21,6 +21,8 @@ static uint64_t interrupt_count;
 static uint64_t armed_ns;
 static uint64_t world_armed_ns[ROUNDS_MAX + 1];
 static bool world_runs;
+static bool is_emulated;
+static unsigned dry_runs_due;
 static unsigned due_ticks;         /* so many ticks of a round leave something due */
 static unsigned ticks[ROUNDS_MAX + 1];
 
@@ -114,7 +116,19 @@ uint32_t world_memory_pages_max(void)
 uint32_t node_world_abi(const struct node *node)
 {
     (void)node;
-    return ABI_VERSION_OLDEST;
+    return ABI_VERSION_PROGRAMS;
+}
+
+bool node_dry_run_begin(struct node *node)
+{
+    (void)node;
+    return dry_runs_due > 0;
+}
+
+void node_dry_run_end(struct node *node)
+{
+    (void)node;
+    dry_runs_due--;
 }
 
 bool programs_call(struct node *node, struct user_registers *registers, uint64_t number, const uint64_t arguments[4], uint64_t *result)
@@ -276,7 +290,7 @@ static void run_until_halt(unsigned read_in_round, bool world)
     round_of_read = read_in_round;
     world_runs = world;
     if (setjmp(halted) == 0) {
-        loop_run(NULL);
+        loop_run(NULL, is_emulated);
     }
 }
 
@@ -324,6 +338,19 @@ static void test_loop_with_work_that_does_not_end_gives_the_world_short_turns(vo
     assert_int_equal(world_armed_ns[1], timer_now_ns() + WORLD_TURN_NS_MIN);
 }
 
+static void test_loop_makes_a_dry_run_only_under_emulation_and_then_looks_again(void **state)
+{
+    (void)state;
+    dry_runs_due = 1;
+    run_until_halt(0, false);
+    assert_int_equal(dry_runs_due, 1);
+    is_emulated = true;
+    run_until_halt(0, false);
+    is_emulated = false;
+    assert_int_equal(dry_runs_due, 0);
+    assert_int_equal(rounds, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -332,6 +359,7 @@ int main(void)
         cmocka_unit_test(test_loop_after_an_interrupt_inside_of_its_work_gives_the_world_a_short_turn),
         cmocka_unit_test(test_loop_does_what_its_work_made_due_before_the_world_has_its_turn),
         cmocka_unit_test(test_loop_with_work_that_does_not_end_gives_the_world_short_turns),
+        cmocka_unit_test(test_loop_makes_a_dry_run_only_under_emulation_and_then_looks_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

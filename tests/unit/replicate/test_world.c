@@ -703,6 +703,21 @@ static void test_world_awaits_more_frames_only_during_a_bulk_transfer(void **sta
     assert_int_equal(side_facts(host).in_flight, 1);
 }
 
+static void test_world_awaits_no_more_frames_after_a_whole_window(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = serve_programs(sides);
+    receive_frames(host, 100, 100);
+    wait_and_settle(host);
+    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+    assert_true(wait_call(host, 0));
+    for (uint32_t i = 1; i <= BULK_WINDOW_FRAMES; i++) {
+        produce_frame(host, ANSWERS + i, 1);
+    }
+    wait_and_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 1);
+}
+
 static void test_world_at_work_on_a_window_is_frozen_only_when_it_stops_moving(void **state)
 {
     struct sides *sides = *state;
@@ -749,6 +764,7 @@ int main(void)
         TEST(test_world_replicates_only_the_frames_that_it_has_not_consumed),
         TEST(test_world_expendable_frame_is_sent_whole_but_not_again_after_a_failover),
         TEST(test_world_awaits_more_frames_only_during_a_bulk_transfer),
+        TEST(test_world_awaits_no_more_frames_after_a_whole_window),
         TEST(test_world_at_work_on_a_window_is_frozen_only_when_it_stops_moving),
         TEST(test_world_page_that_is_written_in_each_epoch_rarely_faults),
         TEST(test_world_that_filled_its_ring_is_woken_when_a_quarter_is_free),

@@ -1,0 +1,69 @@
+/* Dry runs come in series. Each begins at the committed epoch and gets further than the last, as more
+ * code is translated. A series ends when the world has done all that it can. */
+#include "replicate/world/dry_run.h"
+
+#include "include/abi_backlog.h"
+#include "include/check.h"
+#include "replicate/world/world_internal.h"
+
+#define NS_PER_MS 1000000ull
+
+static uint64_t now_ns(const struct world *world)
+{
+    return world->machine->now_ns(world->machine->context);
+}
+
+bool dry_run_begin(struct world *world)
+{
+    if (world->hosting || world->record.life != WORLD_LIFE_RUNNING ||
+        world->committed == world->dry_runs.epoch || now_ns(world) < world->dry_runs.due_ns) {
+        return false;
+    }
+    *world->before_dry_run = *world;
+    world->is_dry_run = true;
+    world_host(world);
+    world->clock.world_ns += DRY_RUN_OUTAGE_MS * NS_PER_MS;
+    world->clock.wall_ns += DRY_RUN_OUTAGE_MS * NS_PER_MS;
+    return true;
+}
+
+bool dry_run_allows(uint64_t number)
+{
+    switch (number) {
+    case ABI_CALL_WAIT:
+    case ABI_CALL_CLOCK:
+    case ABI_CALL_WALL_CLOCK:
+    case ABI_CALL_ENTROPY:
+    case ABI_CALL_COMMIT:
+    case ABI_CALL_BACKLOG:
+    case ABI_CALL_DELTA_KIB:
+    case ABI_CALL_STATUS:
+    case ABI_CALL_DISCARD:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void schedule_next(struct world *world, bool was_cut_short)
+{
+    struct dry_runs *runs = &world->dry_runs;
+    uint64_t pause_ms = DRY_RUN_MS / 2;
+    runs->count++;
+    if (++runs->in_series == DRY_RUN_SERIES_MAX || !was_cut_short) {
+        pause_ms = (uint64_t)runs->in_series * DRY_RUN_MS * DRY_RUN_PACE;
+        runs->in_series = 0;
+        runs->epoch = world->committed;
+    }
+    runs->due_ns = now_ns(world) + pause_ms * NS_PER_MS;
+}
+
+void dry_run_end(struct world *world)
+{
+    CHECK(world->is_dry_run);
+    CHECK(world->flight_count == 0);
+    const bool was_cut_short = world_runnable(world);
+    image_undo_open(world->image);
+    *world = *world->before_dry_run;
+    schedule_next(world, was_cut_short);
+}
