@@ -46,7 +46,7 @@ def measure_beginning(results, quick):
     for command in COMMANDS:
         with using(command):
             WatchedCluster(3).remove()  # the cache has its world from now on
-    rounds = [[begin(command) for command in COMMANDS] for _ in range(1 if quick else 9)]
+    rounds = [[begin(command) for command in COMMANDS] for _ in range(1 if quick else 3)]
     for step, name in enumerate(STEPS):
         for clock, unit in enumerate(("", ", processor time")):
             ours, *earlier = (statistics.median(one[step][clock] for one in of_command)
@@ -80,7 +80,7 @@ def echo_times(connection):
 
 def measure_echo(results, quick):
     times = [[] for _ in COMMANDS]
-    for _ in range(1 if quick else 3):
+    for _ in range(1 if quick else 2):
         for command, of_command in zip(COMMANDS, times):
             with using(command), WatchedCluster(3) as cluster:
                 cluster.start()

@@ -3,6 +3,7 @@ import statistics
 import time
 
 from instruments import ProcessorTime, require_host, started_cluster
+from images import restart_ns
 from transfers import MIB, Transfers, counters
 
 COPY_CPU_NS = 80e6  # the aim for one MiB
@@ -10,6 +11,11 @@ COPY_CPU_NS = 80e6  # the aim for one MiB
 
 def measure_once(cluster, leader, transfers, way):
     """For each MiB: ns on the clock, ns of the nodes' CPU time, MiB of deltas, and epochs."""
+    if way == "put":  # like the others, it replaces no file
+        cluster.command("shell", "--", "rm", "-f", "/put")
+    # A checkpoint, so that none of the previous way's data falls into this one.
+    cluster.command("history", "keep", "before")
+    cluster.command("history", "drop", "before")
     before, used = counters(cluster, leader), ProcessorTime(cluster)
     getattr(transfers, way)()
     took_ns = (time.monotonic() - used.began) * 1e9
@@ -21,7 +27,26 @@ def measure_once(cluster, leader, transfers, way):
             (took_ns, cpu_ns, grown["world_delta_bytes"] / MIB, grown["world_freezes"])]
 
 
-def measure_transfers(results, quick):
+def measure_gigabyte(results):
+    """Neither a large transfer nor the start after it may disturb the cluster."""
+    with started_cluster(world_memory=1536) as cluster:
+        leader = cluster.wait_host()
+        transfers = Transfers(cluster, cluster.parent, 1024)
+        for way in "put", "get":
+            results.add(f"{way} of 1 GiB: time for a MiB", 1,
+                        measure_once(cluster, leader, transfers, way)[0])
+        results.add("start with that GiB", 1, restart_ns(cluster))
+        transfers.check("put")
+        logs = "".join(cluster.log(node) for node in cluster.nodes)
+    results.add("failed checkpoints meanwhile", logs.count("is durable"),
+                logs.count("checkpoint failed"), unit="count")
+    results.add("failovers meanwhile", 1, logs.count("hosts the world") - 2, unit="count",
+                note="besides the two starts")
+
+
+def measure_transfers(results, quick, long):
+    if long:
+        measure_gigabyte(results)
     rounds, mib = (1, 8) if quick else (3, 24)
     runs = {way: [] for way in Transfers.WAYS}
     with started_cluster(world_memory=256) as cluster:

@@ -167,7 +167,7 @@ def measure_scans(results, quick):
         with using(command), started_cluster(3) as cluster:
             cluster.execute(WORLD, session="plant")
             for name, source in NEIGHBOURS.items():
-                watched[name].append(watch_scans(cluster, source, 5 if quick else 20))
+                watched[name].append(watch_scans(cluster, source, 2 if quick else 5))
     for name, of_commands in watched.items():
         for ms in PERIODS_MS:
             add_lateness(results, name, ms, *of_commands)
@@ -181,4 +181,4 @@ def measure_gaps(results, quick):
             ("a move", lambda host: cluster.move(cluster.others(host)[0]), lambda host: None),
         ):
             name = f"a scan of 20 ms: from one to the next, {name}"
-            measure_gap(results, cluster, name, harm, mend, 2 if quick else 10)
+            measure_gap(results, cluster, name, harm, mend, 2 if quick else 3)

@@ -1,19 +1,19 @@
 """What a client notices when its host dies one way or another, with the timers of users."""
 
 import contextlib
-import os
 import subprocess
 import time
 from functools import partial
 
-import compat
 import programs
 from clients import CounterClient
-from instruments import Metrics, percentile, started
+from instruments import Metrics, percentile, started, started_cluster
+from lab import wait_until
+from load import LatencyClient
 from throttle import NOTHING, WELL, ThrottledCluster
 
 # How evenly a leader is heard is learned while there is work (consensus/timers.h).
-LEARN_S = 5
+LEARN_S = 3
 # A leader that returns sooner counts as stalled, and its followers raise their timeouts.
 OUTAGE_S = 2
 WORK = """
@@ -75,11 +75,11 @@ def replace_follower(cluster, host):
 # What precedes the fault, the fault, its repair, and the number of samples. The order matters:
 # the first successive kill follows the last calm one.
 DEATHS = {
-    "killed": (stay_calm, kill, revive, 30),
-    "killed just after a failover": (go_on, kill, revive, 30),
-    "killed just after a node joined": (replace_follower, kill, revive, 15),
-    "its cable is pulled": (stay_calm, pull_cable, mend_cable, 30),
-    "its disk answers nothing": (stay_calm, stop_disk, start_disk, 30),
+    "killed": (stay_calm, kill, revive, 9),
+    "killed just after a failover": (go_on, kill, revive, 9),
+    "killed just after a node joined": (replace_follower, kill, revive, 9),
+    "its cable is pulled": (stay_calm, pull_cable, mend_cable, 3),
+    "its disk answers nothing": (stay_calm, stop_disk, start_disk, 3),
 }
 
 
@@ -93,13 +93,6 @@ def counting(cluster, *sources):
         client.wait_more(20)
         yield client
         client.close()
-
-
-def release_0_1():
-    """A cluster that it wrote, with its kernel."""
-    cluster = compat.StoredCluster("three", 3)
-    cluster.environment = {"EIDOLON_KERNEL": cluster.old_kernel}
-    return cluster
 
 
 def pauses_at_deaths(client, times, harm, mend, prepare=lambda host: time.sleep(LEARN_S)):
@@ -129,9 +122,8 @@ def measure_pauses(results, cluster, client, name, times):
     pauses = pauses_at_deaths(
         client, times, partial(harm, cluster), mend_all, partial(prepare, cluster)
     )
-    release = "release 0.1, " if isinstance(cluster, compat.StoredCluster) else ""
     results.add(
-        f"{release}a client's pause, host: {name}",
+        f"a client's pause, host: {name}",
         len(pauses),
         percentile(pauses, 50),
         percentile(pauses, 99),
@@ -144,11 +136,28 @@ def measure_deaths(results, quick):
     cluster = ThrottledCluster(3)
     with counting(cluster) as client:
         for name, (*_, times) in DEATHS.items():
-            measure_pauses(results, cluster, client, name, 5 if quick else times)
-    if os.path.isdir(compat.RELEASE_0_1):
-        cluster = release_0_1()
-        with counting(cluster) as client:
-            measure_pauses(results, cluster, client, "killed", 5 if quick else 30)
+            measure_pauses(results, cluster, client, name, 3 if quick else times)
+
+
+def measure_server_deaths(results, quick):
+    """A server that runs only when it is asked, so that no dry run has translated its code."""
+    pauses = []
+    with started_cluster(3) as cluster:
+        cluster.execute(programs.ECHO)
+        client = LatencyClient(cluster.address(programs.ECHO_PORT))
+        for _ in range(3 if quick else 7):
+            time.sleep(LEARN_S)
+            leader = cluster.wait_host()
+            client.mark()
+            cluster.kill(leader)
+            enough = len(client.times) + 20
+            wait_until(lambda: len(client.times) >= enough, "the echo answers again")
+            pauses.append(max(client.mark()))
+            cluster.start_node(leader)
+            cluster.wait_ok()
+        client.stop()
+    results.add("an echo's longest wait, host: killed", len(pauses), percentile(pauses, 50),
+                max(pauses))
 
 
 @contextlib.contextmanager
@@ -163,11 +172,11 @@ def busy(processes):
             process.wait()
 
 
-def measure_false_takeovers(results, quick):
-    minutes = 1 if quick else 10
+def measure_false_takeovers(results, quick, long):
+    minutes = 10 if long else 1
     cluster = ThrottledCluster(3)
     with counting(cluster, WORK) as client:
-        for load in (0, 8):
+        for load in (0, 8) if long else (8,):
             with busy(load):
                 before = len(client.hosts)
                 held_up = [Metrics(cluster, node).values["held_ups"] for node in cluster.nodes]

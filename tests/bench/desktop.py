@@ -103,5 +103,5 @@ def measure_pauses(results, cluster, count):
 def measure_desktop(results, quick):
     with started_cluster(3) as cluster:
         cluster.execute("root.coin = 5")
-        measure_loads(results, cluster, 5 if quick else 20)
-        measure_pauses(results, cluster, 5 if quick else 30)
+        measure_loads(results, cluster, 3 if quick else 5)
+        measure_pauses(results, cluster, 1 if quick else 3)

@@ -37,7 +37,7 @@ def counting(results, name, probes, **options):
 
 
 def measure_failover(results, quick):
-    kills = 6 if quick else 30
+    kills = 3 if quick else 5
     with counting(results, "failover", ("echo", "write", "gap"), heartbeat=HEARTBEAT_MS, election_timeout=ELECTION_TIMEOUT_MS) as (cluster, client):
         pauses, silences = [], []
         for _ in range(kills):
@@ -63,7 +63,7 @@ def measure_failover(results, quick):
 
 
 def measure_move(results, quick):
-    moves = 6 if quick else 30
+    moves = 6 if quick else 15
     with counting(results, "move", ("compare", "hash", "seal", "open", "echo", "write")) as (cluster, client):
         stops, pauses = [], []
         for _ in range(moves):

@@ -47,8 +47,8 @@ def scans(cluster, seconds):
 
 
 def measure_fairness(results, quick):
-    count, seconds = (3, 3) if quick else (10, 10)
-    with started_cluster(3) as cluster:
+    count, seconds = (3, 3) if quick else (7, 5)
+    with started_cluster(3, world_memory=256) as cluster:
         cluster.command("put", DIRTIER, "--to", "/tmp/dirtier")
         idle_ns = percentile([shell_ns(cluster) for _ in range(count)], 50)
         with writer(cluster):
@@ -61,6 +61,6 @@ def measure_fairness(results, quick):
         cluster.execute(WORLD, session="plant")
         idle = scans(cluster, seconds)
         with writer(cluster), writer_rate(results, cluster, "beside a control task"):
-            marks = scans(cluster, seconds)
+            marks = scans(cluster, 4 * seconds)
         results.add("missed scans of 20 ms beside a heavy writer", len(marks), missed(marks, 20),
                     unit="scans", note=f"without it {missed(idle, 20)}, and {len(idle)} ran")

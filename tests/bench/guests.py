@@ -4,7 +4,7 @@ import shutil
 import subprocess
 import tempfile
 
-from lab import ROOT
+from lab import QEMU, ROOT
 from scenario import WatchedCluster
 
 FOLDER = os.path.join(ROOT, "build", "bench", "guest")
@@ -24,6 +24,7 @@ class Guests(WatchedCluster):
         self.environment = {
             "EIDOLON_QEMU": os.path.join(SOURCES, "qemu"),
             "EIDOLON_KERNEL": os.path.join(FOLDER, "vmlinuz"),
+            "GUEST_QEMU": QEMU,
             "GUEST_INITRD": os.path.join(FOLDER, "initrd"),
             "GUEST_APPEND": f"service={service}{' detection=fast' if fast else ''}",
         }

@@ -34,7 +34,7 @@ def mean_stop(cluster):
 def measure_image_size(results, quick, long=False):
     """The same epochs with more and more memory behind them. The machine changes its speed within minutes, so another cluster, whose image stays small, takes
     turns; the smallest image in the first cluster says what the two differ by without that."""
-    sizes = (8, 24) if quick else (8, 56, 248) + ((1000, 1600) if long else ())
+    sizes = (8, 24) if quick else (8, 128) + ((1000, 1600) if long else ())
     smallest, filled = None, 0
     with large_cluster(sizes[-1]) as cluster, large_cluster(sizes[0]) as other:
         results.probes["image size"] = probe_all(cluster, ("entry", "flush", "fault"))
@@ -44,7 +44,7 @@ def measure_image_size(results, quick, long=False):
         for size in sizes:
             fill(cluster, f"ballast{size}", size - filled)
             filled = size
-            turns = [(mean_stop(cluster), mean_stop(other)) for _ in range(3 if quick else 11)]
+            turns = [(mean_stop(cluster), mean_stop(other)) for _ in range(3 if quick else 5)]
             middle, beside = (percentile(stops, 50) for stops in zip(*turns))
             smallest = smallest or middle / beside
             results.add(f"stop at a freeze, 64 pages, {size} MiB of data", len(turns) * STOPS_A_MEAN, middle, reference=smallest * beside,

@@ -22,7 +22,7 @@ def run_requests(cluster, address):
 
 
 def measure_isolation(results, quick):
-    rounds = 6 if quick else 24
+    rounds = 4 if quick else 8
     for nodes, aim in AIMS.items():
         runs = {"on": [], "off": []}
         with started_cluster(nodes) as cluster:

@@ -66,7 +66,7 @@ def measure_language(results, quick):
     times = {rate: {} for rate in DIRTY_AGES_US}
     epochs = dict.fromkeys(DIRTY_AGES_US, 0)
     computed = {}
-    runs = 1 if quick else 3
+    runs = 1 if quick else 2
     with started_cluster(3) as cluster:
         for name, source in {**PROGRAMS, "search": SEARCH}.items():
             cluster.execute(source)

@@ -16,7 +16,7 @@ def measure_lines(results, quick):
         connection = Connection("%s:%d" % cluster.address(programs.COUNTER_PORT))
         connection.wait_for(b"\n")
         came = time.monotonic_ns()
-        while len(gaps) < (300 if quick else 3000):
+        while len(gaps) < (300 if quick else 600):
             if connection.receive(10):
                 gaps.append(time.monotonic_ns() - came)
                 came += gaps[-1]

@@ -34,14 +34,14 @@ def measure_first_start(results, quick):
         for more in {}, {f"/usr/share/{n}": os.urandom(100_000) for n in range(10 * SYSTEM_MB)}:
             with open(path, "wb") as file:
                 file.write(system_files.archive(files | more))
-            took.append([first_start_ns(path) for _ in range(1 if quick else 3)])
+            took.append([first_start_ns(path) for _ in range(1 if quick else 2)])
     small, large = map(statistics.median, took)
     results.add(f"first start: a system of {SYSTEM_MB} MB more answers later by", len(took[0]),
                 large - small, note=f"the small one after {small / 1e9:.1f} s")
 
 
 def measure_rest(results, quick):
-    rest_s = 10 if quick else 30
+    rest_s = 3 if quick else 5
     with tempfile.TemporaryDirectory() as folder:
         system = os.path.join(folder, "system.tar")
         debian_system.write_part(system, PACKAGES, [name.lower() for name in SERVERS],

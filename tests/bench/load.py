@@ -43,7 +43,7 @@ def disk_bytes(metrics):
 
 def measure_throughput(results, quick):
     """A world that writes whole pages as fast as it can: how long a MiB takes until it is committed."""
-    mebibytes = 32 if quick else 256
+    mebibytes = 32 if quick else 128
     with started_cluster(3) as cluster:
         probes = probe_all(cluster, ("seal", "compare", "hash", "memcpy", "stream", "bulk"))
         cluster.execute(PUMP, timeout_s=300)
@@ -166,7 +166,7 @@ def measure_catchup(results, quick):
         make_checkpoint(cluster, host)
         blank = cluster.others(host)[0]
         client = LatencyClient(cluster.address(programs.ECHO_PORT))
-        time.sleep(5 if quick else 20)
+        time.sleep(2 if quick else 4)
         alone = client.mark()
         cluster.kill(blank)
         cluster.lose_disk(blank)

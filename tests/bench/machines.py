@@ -93,5 +93,5 @@ def measure_hosts(results, quick):
     if os.geteuid() != 0:
         print("hosts: left out, as network namespaces take root")
         return
-    measure_first_client(results, 3 if quick else 10)
-    measure_host_deaths(results, 5 if quick else 30)
+    measure_first_client(results, 1 if quick else 2)
+    measure_host_deaths(results, 3 if quick else 5)

@@ -10,7 +10,7 @@ import debian_system
 from lab import ROOT, wait_until
 from load import LatencyClient
 
-SYSTEM_MB, QUICK_MB = 500, 50
+SYSTEM_MB, QUICK_MB = 200, 50
 PAGES = 1000
 ECHO_PORT = 8007
 CHANGE = f"dd if=/usr/share/data/{{}} of=/srv/changed bs=4096 count={PAGES} conv=notrunc"
@@ -107,7 +107,7 @@ def measure_rewinding(results, cluster, turns):
 
 
 def measure_moments(results, quick):
-    megabytes, turns = (QUICK_MB, 2) if quick else (SYSTEM_MB, 5)
+    megabytes, turns = (QUICK_MB, 2) if quick else (SYSTEM_MB, 3)
     with tempfile.TemporaryDirectory() as folder:
         write_system(folder, megabytes)
         with started_cluster(3, system=folder) as cluster:

@@ -22,6 +22,7 @@ READY_S = 300
 SCALE = 4  # of pgbench: 400,000 accounts
 PGBENCH_SCRIPTS = {"tpcb-like": ("-b", "tpcb-like"), "simple-update": ("-b", "simple-update"),
                    "in one piece": ("-f", os.path.join(SCRIPTS, "one_piece.sql"), "-s", SCALE)}
+PGBENCH_CASES = [(script, connections) for script in PGBENCH_SCRIPTS for connections in (1, 32)]
 WARM_TRANSACTIONS = 10  # of each connection: its process reads the catalogue during the first ones
 
 
@@ -113,7 +114,7 @@ def pass_by(steps, least_s, least_count):
     raise AssertionError(f"pgbench has ended after {count:.0f} transactions")
 
 
-def load_postgres(address, replicas, warm_s, run_s):
+def load_postgres(address, replicas, warm_s, run_s, cases=PGBENCH_CASES):
     question = "select count(*) from pg_stat_replication where replay_lsn is not null"
     wait_until(lambda: client("psql", address, "-Atc", question, check=False) == f"{replicas}\n",
                "PostgreSQL answers", READY_S, pause_s=1)
@@ -126,17 +127,16 @@ def load_postgres(address, replicas, warm_s, run_s):
         wait_until(lambda: client("psql", address, "-Atc", question) == f"{replicas}\n",
                    "the standbys count", READY_S, pause_s=1)
     client(pgbench, address, "-i", "-q", "-s", SCALE)
-    for script, words in PGBENCH_SCRIPTS.items():
-        for connections in CONNECTIONS[0], CONNECTIONS[-1]:
-            how = "-n", *words, "-M", "prepared", "-c", connections
-            with progress(pgbench, address, *how) as seconds:
-                pass_by(seconds, warm_s, WARM_TRANSACTIONS * connections)
-                yield script, connections
-                yield pass_by(seconds, run_s, 1)
+    for script, connections in cases:
+        how = "-n", *PGBENCH_SCRIPTS[script], "-M", "prepared", "-c", connections
+        with progress(pgbench, address, *how) as seconds:
+            pass_by(seconds, warm_s, WARM_TRANSACTIONS * connections)
+            yield script, connections
+            yield pass_by(seconds, run_s, 1)
 
 
 def measure(peers, server, place, nodes):
-    times_s = (1, 5) if peers.quick else (3, 15)
+    times_s = (1, 5) if peers.quick else (2, 10)
     name = f"{server}, {nodes} {'node' if place is in_world else 'Linux guest'}{'s' * (nodes > 1)}"
     with place(server, nodes) as (cluster, address):
         load = load_redis if server == "redis" else load_postgres

@@ -52,7 +52,7 @@ class System:
 class World(System):
     name = "our world, Python"
     adapter = counters.Line
-    detection = {True: "timeout 200 ms", False: "timeout 200 ms"}
+    detection = {True: "adaptive timeout", False: "adaptive timeout"}
 
     def create(self):
         return started_cluster(3, memory=MEMORY_MIB)

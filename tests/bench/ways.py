@@ -80,7 +80,7 @@ def echo_times(ways, count):
 
 def measure_ways(results, quick):
     """A key and its echo; a command."""
-    count = 200 if quick else 1000
+    count = 200 if quick else 500
     with started_cluster(3) as cluster, tempfile.NamedTemporaryFile("w") as file:
         file.write(cluster.command("ssh", "--config"))
         file.flush()

@@ -49,13 +49,13 @@ class Transfers:
         self.address = host, int(port)
 
     def put(self):
-        self.cluster.command("put", self.source, "--to", "/put")
+        self.cluster.command("put", self.source, "--to", "/put", timeout_s=180 + self.mib)
 
     def copy(self):
         self.cluster.command("shell", "--", "cp", "/put", "/copy")
 
     def get(self):
-        self.cluster.command("get", "/put", self.target)
+        self.cluster.command("get", "/put", self.target, timeout_s=180 + self.mib)
 
     def tcp_in(self):
         with socket.create_connection(self.address, timeout=180) as peer:
