@@ -49,7 +49,7 @@ enum {
     GROUP_APPLY_ENTRIES_MAX = 32,
     GROUP_APPLY_BYTES_MAX = 512 * 1024,
     /* While a follower stores new entries, it defers applying so many, up to this age: two TCP windows
-     * of a transfer. That is less than it takes to detect a dead leader. */
+     * of a transfer. With the default timers, a dead leader is detected later. */
     GROUP_DEFER_ENTRIES_MAX = 16,
     GROUP_DEFER_MS = 50,
     /* In hundredths of a heartbeat's interval: how often a node that hears nothing looks at its clock (consensus/awake.h). While a leader's

@@ -558,7 +558,8 @@ bool node_world_runnable(const struct node *node)
 
 bool node_dry_run_begin(struct node *node)
 {
-    return takes_part(node) && !node->filling && !node->leading && group_can_pause(node->group) &&
+    return takes_part(node) && !node->filling && !node->leading &&
+           node->boot->heartbeat_ms > DRY_RUN_MS && group_can_pause(node->group) &&
            dry_run_begin(node->world);
 }
 

@@ -89,7 +89,7 @@ static void test_group_follower_defers_applying_for_a_bounded_time(void **state)
     assert_int_equal(follower->applied_index, first);
 }
 
-static void test_group_follower_cannot_pause_while_commits_depend_on_it(void **state)
+static void test_group_follower_cannot_pause_while_another_node_is_down(void **state)
 {
     (void)state;
     assert_false(group_can_pause(leader->group));
@@ -209,7 +209,7 @@ int main(void)
         TEST(test_group_at_rest_nobody_is_behind),
         TEST(test_group_follower_stores_a_whole_epoch_before_it_applies_parts),
         TEST(test_group_follower_defers_applying_for_a_bounded_time),
-        TEST(test_group_follower_cannot_pause_while_commits_depend_on_it),
+        TEST(test_group_follower_cannot_pause_while_another_node_is_down),
         TEST(test_group_leader_tells_how_old_the_state_of_a_follower_is),
         TEST(test_group_leader_knows_it_too_when_its_log_was_cut),
         TEST(test_group_follower_whose_disk_stands_tells_so),
