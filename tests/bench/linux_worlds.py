@@ -40,14 +40,15 @@ def measure_first_start(results, quick):
                 large - small, note=f"the small one after {small / 1e9:.1f} s")
 
 
-def measure_rest(results, quick):
-    rest_s = 3 if quick else 5
+def measure_rest(results, quick, long):
+    rest_s = 30 if long else 3 if quick else 5
+    servers = list(SERVERS.values())[:None if long else -1]  # Java takes long to come to rest
     with tempfile.TemporaryDirectory() as folder:
         system = os.path.join(folder, "system.tar")
         debian_system.write_part(system, PACKAGES, [name.lower() for name in SERVERS],
                                  {"servers": os.path.join(ROOT, "tests", "programs", "servers")})
         with started_cluster(1, system=system) as cluster:
-            for count, (port, command) in enumerate(SERVERS.values(), 1):
+            for count, (port, command) in enumerate(servers, 1):
                 cluster.command("shell", "--", "sh", "-c", f"setsid -f {command} >/dev/null 2>&1")
                 wait_until(lambda: debian_system.listens(cluster, port), command, READY_S, 1)
                 time.sleep(rest_s)  # compilers and connections come to their end

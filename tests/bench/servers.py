@@ -153,5 +153,5 @@ def measure(peers, server, place, nodes):
 
 
 MEASUREMENTS = [(f"servers-{server}-{nodes}-{kind}", measure, server, place, nodes)
-                for server, nodes in (("redis", 3), ("redis", 1), ("postgres", 3), ("postgres", 1))
+                for server, nodes in (("redis", 3), ("redis", 1), ("postgres", 3))
                 for kind, place in (("world", in_world), ("guests", in_guests))]
