@@ -307,6 +307,9 @@ int64_t system_call(int64_t number, int64_t a, int64_t b, int64_t c, int64_t d, 
     case __NR_symlink:
     case __NR_link:
         return change(letter_of(a), letter_of(b));
+    case __NR_fcntl:
+        CHECK(a == 1 && b == F_SETPIPE_SZ);
+        return c;
     case __NR_renameat2:
         return change(letter_of(b), letter_of(d));
     default:
