@@ -224,7 +224,10 @@ void loop_run(struct node *node, bool is_emulated)
             }
             timer_arm(more || deadline_ns < least_until_ns ? least_until_ns : deadline_ns);
             run_world(node, now_ns);
-        } else if (!more && deadline_ns > now_ns && !(is_emulated && run_dry(node, now_ns))) {
+        } else if (!more && deadline_ns > now_ns) {
+            if (is_emulated && run_dry(node, now_ns)) {
+                continue;
+            }
             timer_arm(deadline_ns);
             processor_idle();
         }

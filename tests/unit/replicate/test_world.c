@@ -682,14 +682,20 @@ static void test_world_expendable_frame_is_sent_whole_but_not_again_after_a_fail
     assert_int_equal(sides->last_frame_byte, 8);
 }
 
-static void test_world_awaits_more_frames_only_during_a_bulk_transfer(void **state)
+static struct side *begin_bulk_transfer(struct sides *sides)
 {
-    struct sides *sides = *state;
     struct side *host = serve_programs(sides);
     receive_frames(host, 100, 100);
     wait_and_settle(host);
     sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
     assert_true(wait_call(host, 0));
+    return host;
+}
+
+static void test_world_awaits_more_frames_only_during_a_bulk_transfer(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = begin_bulk_transfer(sides);
     produce_frame(host, ANSWERS + 1, 1);
     wait_and_settle(host);
     assert_int_equal(side_facts(host).in_flight, 0);
@@ -706,11 +712,7 @@ static void test_world_awaits_more_frames_only_during_a_bulk_transfer(void **sta
 static void test_world_awaits_no_more_frames_after_a_whole_window(void **state)
 {
     struct sides *sides = *state;
-    struct side *host = serve_programs(sides);
-    receive_frames(host, 100, 100);
-    wait_and_settle(host);
-    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
-    assert_true(wait_call(host, 0));
+    struct side *host = begin_bulk_transfer(sides);
     for (uint32_t i = 1; i <= BULK_WINDOW_FRAMES; i++) {
         produce_frame(host, ANSWERS + i, 1);
     }
@@ -721,11 +723,7 @@ static void test_world_awaits_no_more_frames_after_a_whole_window(void **state)
 static void test_world_at_work_on_a_window_is_frozen_only_when_it_stops_moving(void **state)
 {
     struct sides *sides = *state;
-    struct side *host = serve_programs(sides);
-    receive_frames(host, 100, 100);
-    wait_and_settle(host);
-    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
-    assert_true(wait_call(host, 0));
+    struct side *host = begin_bulk_transfer(sides);
     for (uint32_t i = 1; i <= 3; i++) { /* the node stalls after each frame */
         produce_frame(host, ANSWERS + i, 1);
         side_settle(host);
