@@ -256,6 +256,8 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@EIDOLON_FAULTS=$(or $(FAULTS),100) $(long_test) servers_faults
 	@EIDOLON_FAULTS=$(or $(FAULTS),10) $(long_test) python_faults
 	@$(long_test) system_installs
+	@$(long_test) screen_install
+	@EIDOLON_FAULTS=$(or $(FAULTS),20) tests/qemu/run typing_survives
 	@EIDOLON_REWINDS=$(or $(REWINDS),30) $(long_test) history_long
 	@$(long_test) renewal_long
 	@BUILD=$(abspath $(build)) tests/linux/run earlier_release

@@ -12,7 +12,7 @@ const char help_overview[] =
     "  shell, ssh                    open a shell or run a command\n"
     "  run, exec, attach, session    run a local file or Python code; manage sessions\n"
     "  put, get                      copy files into or out of the world\n"
-    "  forward, desktop              manage port forwards; open the browser desktop\n"
+    "  forward, desktop, screen      port forwards; web interface; graphical session\n"
     "Monitoring\n"
     "  status, events, log           show health, past events or a log\n"
     "  monitor-key                   create a read-only key for a monitor\n"
@@ -97,13 +97,13 @@ const struct help_topic help_topics[] = {
           "200"},
          {"--ntp ADDRESS", "NTP server of the nodes, as IPV4[:PORT]", "none"},
          {"--system FILE",
-          "root file system: small, debian, a directory, a tar archive, or a container image from "
-          "`docker save`; debian needs mmdebstrap",
+          "root file system: small, debian, desktop (a graphical Debian), a directory, a tar "
+          "archive, or a container image from `docker save`; debian and desktop need mmdebstrap",
           "small"},
          {"--env NAME=VALUE", "environment variable for the world's programs; may be repeated",
           "none"},
-         {"--package NAME", "Debian package to install, with --system debian; may be repeated",
-          "none"},
+         {"--package NAME",
+          "Debian package to install, with --system debian or desktop; may be repeated", "none"},
          {"--cpu LEVEL", "x86-64-v2, or x86-64-v3 with AVX2; the world keeps it", "x86-64-v2"},
          {"--protection-keys", "not needed: processes are always isolated", NULL}, PLACE_OPTIONS),
      .example = "create demo --system debian --world-memory 2048"},
@@ -216,6 +216,16 @@ const struct help_topic help_topics[] = {
      .details = "The link admits one browser, once, within ten minutes.",
      .options = OPTIONS({"--open", "open the link with xdg-open", NULL}),
      .example = "desktop demo --open"},
+    {.name = "screen",
+     .details = "Starts the session if there is none. The link admits one browser to that screen, "
+                "once, within ten minutes. The world needs `create --system desktop` or --install.",
+     .options = OPTIONS(
+         {"--user NAME", "the user of the world whose screen it is", "the desktop's first user"},
+         {"--open", "open the link with xdg-open", NULL},
+         {"--vnc", "print an address for VNC viewers instead; it admits only the cluster's owner",
+          NULL},
+         {"--install", "first add the graphical desktop to a Debian world, or update it", NULL}),
+     .example = "screen demo --open"},
     {.name = "forward list",
      .details = "A persistent forward is closed while the cluster is stopped, or if its local "
                 "port was taken at `start`.",

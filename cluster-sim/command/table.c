@@ -8,6 +8,7 @@
 #include "cluster-sim/command/client/desktop.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/run.h"
+#include "cluster-sim/command/client/screen.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/ssh.h"
@@ -331,6 +332,8 @@ const struct command commands[] = {
      .with = rewind_command},
     {"desktop", "DIR [--open]", "print a link to the world's desktop for your browser",
      .prompt = true, .with = desktop},
+    {"screen", "DIR [--user NAME] [--open] [--vnc] [--install]",
+     "print a link to a user's graphical session", .with = screen_command},
     {"forward list", "DIR [-o table|json]", "list the port forwards", .with = forward_list},
     {"forward remove", "DIR [--node N] " ARGUMENT_MAPPING, "close a port forward",
      .with = forward_remove},

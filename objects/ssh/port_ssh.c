@@ -52,7 +52,7 @@ KEPT(041)
 static const struct ssh_host host = {.shell = &way_shell,
                                      .command = &way_command,
                                      .files = &way_files,
-                                     .way = &way_port,
+                                     .way = &way_screen_or_port,
                                      .listeners = &way_listeners,
                                      .reserve = reserve,
                                      .release = ssh_memory_give,

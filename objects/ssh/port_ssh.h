@@ -4,6 +4,7 @@
  *   ssh NAME@... SOURCE     runs a program in its names, as `eidolon exec` (way_command.c)
  *   sftp, scp               the system's files (objects/world/login/ssh_ways.h)
  *   ssh -L P:localhost:Q    leads to the world's own port Q (way_port.c)
+ *   ssh -L P:screen:5900    leads to the user's screen (objects/world/screen/ssh_viewer.c)
  *   ssh -R, ssh -A          listen in the world (objects/world/login/ssh_listeners.h)
  *
  * Connections are the world's port's (objects/session/port.h) and bounded with them. Of clients that
@@ -28,7 +29,8 @@ bool port_ssh_poll_is_due(void);
 
 /* --- For the ways ----------------------------------------------------------------------------- */
 
-extern const struct ssh_service way_shell, way_command, way_source, way_files, way_port;
+extern const struct ssh_service way_shell, way_command, way_source, way_files, way_port,
+    way_screen_or_port;
 extern const struct ssh_listening way_listeners;
 
 /* A program runs for the channel, or no longer does: meanwhile its connection gives way to no new

@@ -4,7 +4,7 @@ page := $(build)/page/index
 
 # The pinned Python compresses to the same bytes on every machine.
 $(page): objects/web/bundle $(wildcard objects/web/page/*) \
-		$(patsubst %,$(sources_dir)/%.stamp,xterm codemirror esbuild python)
+		$(patsubst %,$(sources_dir)/%.stamp,xterm codemirror novnc esbuild python)
 	$(call say,PAGE,'$(@D)')
 	$(quiet)$(cpython_run) objects/web/bundle $(build)
 

@@ -57,17 +57,30 @@ static void refuse(struct connection *connection, const char *status, const char
     connection_close(connection);
 }
 
-static void give_cookie(struct connection *connection, struct http_text link)
+/* Is the request for the screen of a user whom it names? */
+static bool names_screen(const struct http_request *request, char user[SCREEN_USER_BYTES_MAX + 1])
 {
-    char cookie[ACCESS_KEY_BYTES + 1];
+    struct http_text name = http_parameter(request->query, "user");
+    if (!http_text_is(request->path, way_screen.path) || !screen_user_is_valid(name.at, name.bytes))
+        return false;
+    (void)snprintf(user, SCREEN_USER_BYTES_MAX + 1, "%.*s", (int)name.bytes, name.at);
+    return true;
+}
+
+static void give_cookie(struct connection *connection, const struct http_request *request,
+                        struct http_text link)
+{
+    char cookie[ACCESS_COOKIE_BYTES], user[SCREEN_USER_BYTES_MAX + 1] = "";
+    const char *page = names_screen(request, user) ? "/screen?user=" : "/";
     if (access_take_link(link, cookie))
         answer(connection,
-               "HTTP/1.1 303 See Other\r\n%sLocation: /\r\nContent-Length: 0\r\n"
-               "Set-Cookie: %s=%s; HttpOnly; SameSite=Strict; Path=/\r\n\r\n",
-               rules, access_cookie_name(), cookie);
+               "HTTP/1.1 303 See Other\r\n%sLocation: %s%s\r\nContent-Length: 0\r\n"
+               "Set-Cookie: %s; HttpOnly; SameSite=Strict; Path=/\r\n\r\n",
+               rules, page, user, cookie);
     else /* the page says what to do, or the browser is known already */
-        answer(connection, "HTTP/1.1 303 See Other\r\n%sLocation: /\r\nContent-Length: 0\r\n\r\n",
-               rules);
+        answer(connection,
+               "HTTP/1.1 303 See Other\r\n%sLocation: %s%s\r\nContent-Length: 0\r\n\r\n", rules,
+               page, user);
 }
 
 static void serve_asset(struct connection *connection, const struct http_request *request)
@@ -107,9 +120,16 @@ static void forget_stranger(struct socket *socket)
 KEPT(174)
 static const struct socket_way way_stranger = {.begin = begin_stranger, .gone = forget_stranger};
 
+static bool is_admitted(const struct http_request *request)
+{
+    char user[SCREEN_USER_BYTES_MAX + 1];
+    return access_is_known(request, ACCESS_DESKTOP) ||
+           (names_screen(request, user) && access_is_known(request, user));
+}
+
 static void begin_socket(struct connection *connection, const struct http_request *request)
 {
-    static const struct socket_way *const ways[] = {&way_terminal, &way_browser};
+    static const struct socket_way *const ways[] = {&way_terminal, &way_browser, &way_screen};
     struct client *client = connection_state(connection);
     const struct socket_way *way = NULL;
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++)
@@ -119,8 +139,7 @@ static void begin_socket(struct connection *connection, const struct http_reques
         return;
     }
     connection_expect(connection, 0);
-    client->socket =
-        socket_begin(connection, access_is_known(request) ? way : &way_stranger, request);
+    client->socket = socket_begin(connection, is_admitted(request) ? way : &way_stranger, request);
 }
 
 static void serve(struct connection *connection, const struct http_request *request)
@@ -134,7 +153,7 @@ static void serve(struct connection *connection, const struct http_request *requ
     } else if (request->socket_key.bytes > 0) {
         begin_socket(connection, request);
     } else if (link.bytes > 0) {
-        give_cookie(connection, link);
+        give_cookie(connection, request, link);
     } else {
         serve_asset(connection, request);
     }

@@ -3,6 +3,7 @@
  *   /?link=KEY     exchanges a link for a cookie (access.h) and leads to /
  *   /ws            the desktop's WebSocket (browsers.h)
  *   /terminal?...  a terminal's (way_terminal.c)
+ *   /screen?user=NAME   a screen's page and its WebSocket; it takes `link`, too
  *   anything else  a file of the page (provided.h)
  *
  * Connections are the world's port's (objects/session/port.h) and bounded with them; one without a

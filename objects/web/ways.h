@@ -1,12 +1,18 @@
-/* What stands on a browser's WebSockets: terminals, and the desktop's own. */
+/* What stands on a browser's WebSockets: terminals, screens, and the desktop's own. */
 #ifndef OBJECTS_WEB_WAYS_H
 #define OBJECTS_WEB_WAYS_H
 
 #include "objects/web/socket.h"
 
 /* Codes of socket_close beside those of websocket.h; the page knows them. */
-enum { WEB_CLOSED_AGAIN = 1012, WEB_CLOSED_REFUSED = 1013, WEB_CLOSED_STRANGER = 4401 };
+enum {
+    WEB_CLOSED_AGAIN = 1012,
+    WEB_CLOSED_REFUSED = 1013,
+    WEB_CLOSED_STRANGER = 4401,
+    WEB_CLOSED_NO_SCREEN = 4404
+};
 
 extern const struct socket_way way_terminal, way_browser;
+extern const struct socket_way way_screen; /* objects/world/screen provides it */
 
 #endif

@@ -37,6 +37,7 @@
 #include "objects/world/port/run.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
+#include "objects/world/screen/relay.h"
 #include "objects/world/services/arrival.h"
 #include "objects/world/services/boot.h"
 #include "objects/world/update/renewal.h"
@@ -64,22 +65,21 @@ _Noreturn void __assert_func(const char *file, int line, const char *function, c
 extern const struct port_service port_greeting, port_program, port_plain, port_system,
     port_more_files, port_tar, port_session, port_terminal, port_exec, port_calls, port_trace,
     port_renew, port_sessions, port_new_session, port_system_files, port_no_exec, port_user,
-    port_settings;
+    port_settings, port_screen;
 const struct port_service *const port_services[] = {
-    &port_greeting,    &port_program,      &port_plain,
-    &port_system,      &port_more_files,   &port_tar,
-    &port_session,     &port_terminal,     &port_sessions,
-    &port_new_session, &port_system_files, &port_exec,
-    &port_calls,       &port_trace,        &port_renew,
-    &port_ssh,         &port_no_exec,      &port_web,
-    &port_user,        &port_settings,     NULL};
+    &port_greeting,     &port_program, &port_plain,    &port_system,   &port_more_files,
+    &port_tar,          &port_session, &port_terminal, &port_sessions, &port_new_session,
+    &port_system_files, &port_exec,    &port_calls,    &port_trace,    &port_renew,
+    &port_ssh,          &port_no_exec, &port_web,      &port_user,     &port_settings,
+    &port_screen,       NULL};
 
 static bool poll_is_due(void)
 {
     return runs_poll_is_due() || execs_poll_is_due() || viewers_poll_is_due() ||
            port_poll_is_due() || port_ssh_poll_is_due() || network_poll_is_due() ||
            dues_poll_is_due() || desktop_poll_is_due() || renewal_poll_is_due() ||
-           dropping_is_due() || boot_poll_is_due() || ssh_listeners_poll_is_due();
+           dropping_is_due() || boot_poll_is_due() || ssh_listeners_poll_is_due() ||
+           screens_poll_is_due();
 }
 
 static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
@@ -109,6 +109,7 @@ static uint64_t poll(uint64_t now_ns)
     runs_poll();
     uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();
+    screens_poll();
     port_ssh_poll();
     ssh_listeners_poll();
     python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));

@@ -84,18 +84,15 @@ static void add_call(char *link, const struct cluster *cluster)
         (void)snprintf(link + bytes, LINK_BYTES - bytes, "#%s+%s", command, folder);
 }
 
-enum outcome command_desktop(const struct cluster *cluster, bool open)
+enum outcome desktop_offer_link(const struct cluster *cluster, const char *path, bool open)
 {
-    char key[KEY_BYTES + 1], link[LINK_BYTES];
+    char link[LINK_BYTES];
     unsigned port = 0;
-    enum outcome outcome = ask_key(cluster, key);
-    if (outcome == OUTCOME_OK) {
-        outcome = open_port(cluster, &port);
-    }
+    enum outcome outcome = open_port(cluster, &port);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    (void)snprintf(link, sizeof link, "http://127.0.0.1:%u/?link=%s", port, key);
+    (void)snprintf(link, sizeof link, "http://127.0.0.1:%u%s", port, path);
     add_call(link, cluster);
     puts(link);
     (void)fflush(stdout);
@@ -104,4 +101,11 @@ enum outcome command_desktop(const struct cluster *cluster, bool open)
                                             "link above in yours, it is good once");
     }
     return OUTCOME_OK;
+}
+
+enum outcome command_desktop(const struct cluster *cluster, bool open)
+{
+    char path[sizeof "/?link=" + KEY_BYTES] = "/?link=";
+    enum outcome outcome = ask_key(cluster, path + strlen(path));
+    return outcome == OUTCOME_OK ? desktop_offer_link(cluster, path, open) : outcome;
 }

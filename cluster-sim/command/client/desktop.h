@@ -10,4 +10,8 @@
  * it stays the same for as long as the cluster lives, if it is free. */
 MUST_CHECK enum outcome command_desktop(const struct cluster *cluster, bool open);
 
+/* Likewise for another page of the desktop's server. `path` has the link's key in its query. */
+MUST_CHECK enum outcome desktop_offer_link(const struct cluster *cluster, const char *path,
+                                           bool open);
+
 #endif

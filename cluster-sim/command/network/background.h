@@ -12,7 +12,8 @@
  *   info                          `switch …`, `release …` (none up to 0.2.0), `node N net 0|1 …`, `forward …`, `cut …`, `isolated …`, `capture …` lines
  *   forward TARGET PORT HOSTPORT  open 127.0.0.1:HOSTPORT (0: any) to PORT of the world (TARGET 0) or a node: `port P`
  *   udp-forward TARGET PORT HOSTPORT    the same for UDP
- *   close RULE                    close the forwards that match one of these two (forward_rule.h)
+ *   screen-forward 0 5900 HOSTPORT USER the same for a screen
+ *   close RULE                    close the forwards that match one of these (forward_rule.h)
  *   cut FROM TO | isolate N | heal      cables; 0 is the gateway
  *   capture PATH | capture-stop
  *   manage N MS LINE              pass LINE to node N's management port, answer within MS

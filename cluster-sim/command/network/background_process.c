@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
 
@@ -98,6 +99,13 @@ bool background_process_end(void)
     return ended;
 }
 
+static bool keeps_port(const struct forward_rule *rule)
+{
+    return rule->target == FORWARD_TO_WORLD && !rule->is_udp &&
+           (rule->port == COMMAND_WORLD_TERMINAL_PORT || rule->port == COMMAND_WORLD_SSH_PORT ||
+            rule->port == COMMAND_WORLD_DESKTOP_PORT || forward_rule_is_screen(rule));
+}
+
 void background_process_keep_ports(void)
 {
     char text[COMMAND_SMALL_FILE_BYTES_MAX];
@@ -108,13 +116,9 @@ void background_process_keep_ports(void)
     }
     char *rest = text;
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
-        unsigned target, port, host_port;
-        if (sscanf(line, "forward %u %u %u", &target, &port, &host_port) == 3 && target == 0 &&
-            bytes < sizeof kept / 2 &&
-            (port == COMMAND_WORLD_TERMINAL_PORT || port == COMMAND_WORLD_SSH_PORT ||
-             port == COMMAND_WORLD_DESKTOP_PORT)) {
-            bytes += (size_t)snprintf(kept + bytes, sizeof kept - bytes, "forward 0 %u %u\n", port,
-                                      host_port);
+        struct forward_rule rule;
+        if (forward_rule_parse(line, &rule) && keeps_port(&rule) && bytes < sizeof kept / 2) {
+            bytes += (size_t)snprintf(kept + bytes, sizeof kept - bytes, "%s\n", line);
         }
     }
     if (file_write("network", kept, bytes) != 0) {

@@ -286,7 +286,8 @@ static bool needs_switch(const char *request)
 
 static void serve_line(struct background *background, struct background_client *client, char *line)
 {
-    if (strncmp(line, "forward ", 8) == 0 || strncmp(line, "udp-forward ", 12) == 0) {
+    if (strncmp(line, "forward ", 8) == 0 || strncmp(line, "udp-forward ", 12) == 0 ||
+        strncmp(line, "screen-forward ", 15) == 0) {
         serve_forward(background, client, line);
         return;
     }

@@ -157,6 +157,16 @@ bool connection_open(struct connection *connection, unsigned forward, int client
     return true;
 }
 
+bool connection_send_first(struct connection *connection, const char *text)
+{
+    if (tcp_write(connection->far, text, (u16_t)strlen(text), TCP_WRITE_FLAG_COPY) == ERR_OK) {
+        return true;
+    }
+    reset_far(connection);
+    reset_client(connection);
+    return false;
+}
+
 void connection_knock(struct connection *connection)
 {
     if (connection->state == CONNECTION_OPENING) {

@@ -50,6 +50,10 @@ struct connection {
 bool connection_open(struct connection *connection, unsigned forward, int client,
                      uint16_t client_port, const uint8_t address[4], uint16_t port);
 
+/* Directly after connection_open: `text` goes ahead of the client's bytes. False: there is no room,
+ * and the client is reset. */
+bool connection_send_first(struct connection *connection, const char *text);
+
 /* The other side may have come back: ask it at once, if it has not answered yet, and
  * retransmit a wide window. */
 void connection_knock(struct connection *connection);

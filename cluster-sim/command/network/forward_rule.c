@@ -21,33 +21,47 @@ bool forward_rule_parse(const char *line, struct forward_rule *rule)
         words[at] = strsep(&rest, " ");
     }
     bool is_udp = strcmp(words[0], "udp-forward") == 0;
-    if (words[3] == NULL || (!is_udp && strcmp(words[0], "forward") != 0) ||
+    bool is_screen = strcmp(words[0], "screen-forward") == 0;
+    if (words[3] == NULL || (!is_udp && !is_screen && strcmp(words[0], "forward") != 0) ||
         !parse_number(words[1], 0, COMMAND_NODES_MAX, &target) ||
         !parse_number(words[2], 1, UINT16_MAX, &port) ||
         !parse_number(words[3], 0, UINT16_MAX, &host_port)) {
         return false;
     }
-    *rule = (struct forward_rule){(unsigned)target, (uint16_t)port, (uint16_t)host_port, is_udp};
+    if (is_screen && (target != FORWARD_TO_WORLD || port != SCREEN_PORT || rest == NULL ||
+                      !screen_user_is_valid(rest, strlen(rest)))) {
+        return false;
+    }
+    *rule =
+        (struct forward_rule){(unsigned)target, (uint16_t)port, (uint16_t)host_port, is_udp, ""};
+    text_copy(rule->screen, sizeof rule->screen, is_screen ? rest : "");
     return true;
 }
 
 const char *forward_rule_format(const struct forward_rule *rule, char line[FORWARD_LINE_BYTES])
 {
-    (void)snprintf(line, FORWARD_LINE_BYTES, "%sforward %u %u %u", rule->is_udp ? "udp-" : "",
-                   rule->target, rule->port, rule->host_port);
+    const bool is_screen = forward_rule_is_screen(rule);
+    const char *kind = rule->is_udp ? "udp-" : is_screen ? "screen-" : "";
+    (void)snprintf(line, FORWARD_LINE_BYTES, "%sforward %u %u %u%s%s", kind, rule->target,
+                   rule->port, rule->host_port, is_screen ? " " : "", rule->screen);
     return line;
 }
 
 bool forward_rule_matches(const struct forward_rule *rule, const struct forward_rule *pattern)
 {
     return rule->target == pattern->target && rule->port == pattern->port &&
-           rule->is_udp == pattern->is_udp &&
+           rule->is_udp == pattern->is_udp && strcmp(rule->screen, pattern->screen) == 0 &&
            (pattern->host_port == 0 || rule->host_port == pattern->host_port);
 }
 
 bool forward_rule_is_terminal(const struct forward_rule *rule)
 {
     return forward_rule_matches(rule, &(struct forward_rule){.port = COMMAND_WORLD_TERMINAL_PORT});
+}
+
+bool forward_rule_is_screen(const struct forward_rule *rule)
+{
+    return rule->screen[0] != 0;
 }
 
 void forward_rules_parse(const char *text, struct forward_rules *rules)

@@ -2,6 +2,7 @@
  *
  *   forward TARGET PORT HOSTPORT        TCP
  *   udp-forward TARGET PORT HOSTPORT    UDP
+ *   screen-forward 0 5900 HOSTPORT USER VNC, to that user's screen
  *
  * These lines are requests to the background process, part of its `info`, and the content of two
  * files. DIR/network has the open forwards, and belongs to the background process while that runs.
@@ -13,17 +14,19 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/base/limits.h"
+#include "include/screen.h"
 #include "include/status.h"
 
 #define FORWARDS_FILE "forwards"
 
-enum { FORWARD_TO_WORLD = 0, FORWARD_LINE_BYTES = 40 };
+enum { FORWARD_TO_WORLD = 0, FORWARD_LINE_BYTES = 40 + SCREEN_USER_BYTES_MAX };
 
 struct forward_rule {
     unsigned target;    /* FORWARD_TO_WORLD or a node */
     uint16_t port;      /* of the target */
     uint16_t host_port; /* on 127.0.0.1; 0: any */
     bool is_udp;
+    char screen[SCREEN_USER_BYTES_MAX + 1]; /* its user; empty: it leads to `port` */
 };
 
 struct forward_rules {
@@ -39,6 +42,7 @@ const char *forward_rule_format(const struct forward_rule *rule, char line[FORWA
 /* Are they equal, except for a host port that `pattern` leaves open? */
 bool forward_rule_matches(const struct forward_rule *rule, const struct forward_rule *pattern);
 bool forward_rule_is_terminal(const struct forward_rule *rule);
+bool forward_rule_is_screen(const struct forward_rule *rule);
 
 /* The rules among the lines of `text`, as many as fit. */
 void forward_rules_parse(const char *text, struct forward_rules *rules);

@@ -84,11 +84,11 @@ bool tunnel_has_room(const struct tunnel *tunnel, uint16_t port)
     return count_clients(tunnel, TUNNEL_WAITING) + kept < COMMAND_TUNNEL_CLIENTS_MAX;
 }
 
-void tunnel_take(struct tunnel *tunnel, int client, uint16_t port)
+void tunnel_take(struct tunnel *tunnel, int client, const struct forward_rule *rule)
 {
     for (unsigned at = 0; at < COMMAND_TUNNEL_CLIENTS_MAX; at++) {
         if (tunnel->clients[at].state == TUNNEL_FREE) {
-            tunnel_client_begin(&tunnel->clients[at], client, port, clock_ms());
+            tunnel_client_begin(&tunnel->clients[at], client, rule, clock_ms());
             return;
         }
     }

@@ -52,9 +52,9 @@ void tunnel_init(struct tunnel *tunnel, const struct cluster *cluster);
 /* Is there a place for a client? Some are kept for those of the world's terminal. */
 bool tunnel_has_room(const struct tunnel *tunnel, uint16_t port);
 
-/* Join `client` (a non-blocking socket, taken) to `port` of the world. It waits until the world can be
- * reached, COMMAND_CONNECTION_OPENING_MS at most. */
-void tunnel_take(struct tunnel *tunnel, int client, uint16_t port);
+/* Join `client` (a non-blocking socket, taken) to the target of `rule`. It waits until the world
+ * can be reached, COMMAND_CONNECTION_OPENING_MS at most. */
+void tunnel_take(struct tunnel *tunnel, int client, const struct forward_rule *rule);
 
 /* End ssh, and with it all clients. */
 void tunnel_end(struct tunnel *tunnel);

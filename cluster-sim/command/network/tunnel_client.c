@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -49,10 +50,11 @@ void tunnel_client_reset(struct tunnel_client *client)
     release(client);
 }
 
-void tunnel_client_begin(struct tunnel_client *client, int socket, uint16_t port, uint64_t now_ms)
+void tunnel_client_begin(struct tunnel_client *client, int socket, const struct forward_rule *rule,
+                         uint64_t now_ms)
 {
     *client = (struct tunnel_client){.state = TUNNEL_WAITING,
-                                     .port = port,
+                                     .rule = *rule,
                                      .socket = socket,
                                      .control = -1,
                                      .control_index = -1,
@@ -67,7 +69,7 @@ void tunnel_client_begin(struct tunnel_client *client, int socket, uint16_t port
 
 struct message {
     size_t bytes;
-    uint8_t data[64];
+    uint8_t data[64 + SCREEN_USER_BYTES_MAX];
 };
 
 static void put_number(struct message *message, uint32_t number)
@@ -93,14 +95,16 @@ static uint32_t number_at(const uint8_t *from)
 }
 
 /* Both greetings at once: neither side waits for the other's. */
-static bool send_request(int control, uint16_t port)
+static bool send_request(int control, const struct forward_rule *rule)
 {
+    char screen[SCREEN_USER_BYTES_MAX + sizeof "." SCREEN_HOST];
+    (void)snprintf(screen, sizeof screen, "%s." SCREEN_HOST, rule->screen);
     struct message request = {.bytes = 0}, all = {.bytes = 0};
     put_number(&request, MUX_NEW_STDIO_FORWARD);
     put_number(&request, 0);
     put_text(&request, "");
-    put_text(&request, "localhost");
-    put_number(&request, port);
+    put_text(&request, forward_rule_is_screen(rule) ? screen : "localhost");
+    put_number(&request, rule->port);
     put_number(&all, 2 * sizeof(uint32_t));
     put_number(&all, MUX_HELLO);
     put_number(&all, MUX_VERSION);
@@ -135,7 +139,7 @@ bool tunnel_client_ask(struct tunnel_client *client, const char *control_path)
         return false;
     }
     bool asked = pipe2(in, O_CLOEXEC | O_NONBLOCK) == 0 &&
-                 pipe2(out, O_CLOEXEC | O_NONBLOCK) == 0 && send_request(control, client->port) &&
+                 pipe2(out, O_CLOEXEC | O_NONBLOCK) == 0 && send_request(control, &client->rule) &&
                  send_descriptor(control, in[0]) && send_descriptor(control, out[1]);
     close_one(&in[0]); /* ssh alone has these ends, so that theirs is seen */
     close_one(&out[1]);

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/base/poll.h"
+#include "cluster-sim/command/network/forward_rule.h"
 
 enum tunnel_client_state { TUNNEL_FREE, TUNNEL_WAITING, TUNNEL_OPENING, TUNNEL_OPEN };
 
@@ -31,7 +32,7 @@ struct tunnel_flow {
 
 struct tunnel_client {
     enum tunnel_client_state state;
-    uint16_t port;
+    struct forward_rule rule;
     int socket;
     int control; /* of ssh: the way ends with this connection; -1: it has */
     int control_index;
@@ -44,8 +45,9 @@ struct tunnel_client {
     uint8_t answer[256];
 };
 
-/* Take `socket` for `port`. */
-void tunnel_client_begin(struct tunnel_client *client, int socket, uint16_t port, uint64_t now_ms);
+/* Take `socket` for the target of `rule`. */
+void tunnel_client_begin(struct tunnel_client *client, int socket, const struct forward_rule *rule,
+                         uint64_t now_ms);
 
 /* Ask the ssh that listens at `control_path` for the way. False: it does not listen. */
 bool tunnel_client_ask(struct tunnel_client *client, const char *control_path);

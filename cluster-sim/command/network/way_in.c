@@ -128,6 +128,20 @@ static bool has_room(struct way_in *way_in, const struct forward_rule *forward)
                                   : find_place(way_in, forward) != NULL;
 }
 
+/* A screen is a service of the terminal's port. */
+static bool open_connection(struct connection *connection, const struct forward_rule *rule,
+                            int client, uint16_t client_port)
+{
+    const bool is_screen = forward_rule_is_screen(rule);
+    char request[sizeof "screen vnc \n" + SCREEN_USER_BYTES_MAX];
+    uint8_t address[4];
+    find_address(rule->target, address);
+    (void)snprintf(request, sizeof request, "screen vnc %s\n", rule->screen);
+    return connection_open(connection, rule->host_port, client, client_port, address,
+                           is_screen ? COMMAND_WORLD_TERMINAL_PORT : rule->port) &&
+           (!is_screen || connection_send_first(connection, request));
+}
+
 /* False: nobody waits there, or nobody can be taken now. */
 static bool take_client(struct way_in *way_in, const struct forward *forward)
 {
@@ -147,20 +161,18 @@ static bool take_client(struct way_in *way_in, const struct forward *forward)
         }
         return errno == ECONNABORTED;
     }
-    if (forward_rule_is_terminal(rule) && !may_enter(way_in, client)) {
+    if ((forward_rule_is_terminal(rule) || forward_rule_is_screen(rule)) &&
+        !may_enter(way_in, client)) {
         close(client);
         return true;
     }
     setsockopt(client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     setsockopt(client, SOL_SOCKET, SO_OOBINLINE, &on, sizeof on);
     if (way_in->tunnel != NULL) {
-        tunnel_take(way_in->tunnel, client, rule->port);
+        tunnel_take(way_in->tunnel, client, rule);
         return true;
     }
-    uint8_t address[4];
-    find_address(rule->target, address);
-    return connection_open(find_place(way_in, rule), rule->host_port, client, ntohs(from.sin_port),
-                           address, rule->port);
+    return open_connection(find_place(way_in, rule), rule, client, ntohs(from.sin_port));
 }
 
 /* --- Rounds --- */

@@ -3,7 +3,8 @@
  * Promises: listens on 127.0.0.1 only. A connection opens as soon as the other side answers, and
  * a client that has left by then was never there. The world's terminal gives a prompt to whoever
  * reaches it: only the owner of the cluster's folder and root come in there, whichever forward
- * they take, and never a world (admission.h); others get a sentence. At most COMMAND_FORWARDS_MAX forwards and COMMAND_CONNECTIONS_MAX
+ * they take, and never a world (admission.h); others get a sentence. The same holds for screens.
+ * At most COMMAND_FORWARDS_MAX forwards and COMMAND_CONNECTIONS_MAX
  * connections; more clients wait in line. Where the world is on a network of its own, all go through
  * a tunnel (tunnel.h). */
 #ifndef EIDOLON_COMMAND_WAY_IN_H

@@ -18,6 +18,8 @@ static void take_services_line(struct system_look *look, const char *line)
     unsigned boots;
     if (sscanf(line, "b %u %15[a-z] %15[a-z]", &boots, look->boot_state, look->manager) == 3) {
         look->boots = boots;
+    } else if (strncmp(line, "g ", 2) == 0) {
+        look->screen = line[2] == '1' ? SCREEN_AT_BOOT : SCREEN_ON_REQUEST;
     } else if (line[0] == 'F') {
         look->failures =
             sscanf(line, "F %u", &look->failed_count) == 1 ? FAILURES_TOLD : FAILURES_CHANGE;

@@ -21,6 +21,7 @@ struct system_look {
     enum system_state state; /* UNKNOWN: the world did not answer in time */
     enum system_python python;
     enum system_random random;
+    enum { SCREEN_UNTOLD, SCREEN_ON_REQUEST, SCREEN_AT_BOOT } screen; /* UNTOLD: older code */
     bool python_starts; /* ahead of its cluster, and is not through */
     bool has_services;  /* its system came with settings; then the ports of its image: */
     char ports[SYSTEM_PORTS_BYTES];

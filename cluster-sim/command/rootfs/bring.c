@@ -19,11 +19,16 @@
 #include "include/boot_config.h"
 #include "include/check.h"
 
-#define KINDS                                                                             \
-    "--system takes `debian`, `small`, a root file system as a folder or a tar, or what " \
-    "`docker save` writes"
+#define KINDS                                                                                \
+    "--system takes `debian`, `desktop`, `small`, a root file system as a folder or a tar, " \
+    "or what `docker save` writes"
 
-enum source { SOURCE_NAMED, SOURCE_DEBIAN, SOURCE_SMALL };
+enum source { SOURCE_NAMED, SOURCE_DEBIAN, SOURCE_DESKTOP, SOURCE_SMALL };
+
+static bool is_debian(enum source source)
+{
+    return source == SOURCE_DEBIAN || source == SOURCE_DESKTOP;
+}
 
 /* --- One tar --- */
 
@@ -34,9 +39,10 @@ static enum source source_of(const char *name)
     if (stat(name, &facts) == 0 && (S_ISREG(facts.st_mode) || folder_may_be_system(name))) {
         return SOURCE_NAMED;
     }
-    return strcmp(name, "debian") == 0  ? SOURCE_DEBIAN
-           : strcmp(name, "small") == 0 ? SOURCE_SMALL
-                                        : SOURCE_NAMED;
+    return strcmp(name, "debian") == 0    ? SOURCE_DEBIAN
+           : strcmp(name, "desktop") == 0 ? SOURCE_DESKTOP
+           : strcmp(name, "small") == 0   ? SOURCE_SMALL
+                                          : SOURCE_NAMED;
 }
 
 /* `tar` is closed, and is `next` from now on. */
@@ -94,9 +100,9 @@ static const char *make_tar(const struct arguments *arguments, enum source sourc
                             bool has_v3, struct stretch *tar, json_t **config)
 {
     struct stretch flat;
-    const char *wrong = source == SOURCE_DEBIAN ? scratch_new(tar) : open_named(path, tar);
-    if (wrong == NULL && source == SOURCE_DEBIAN) {
-        return debian_write(arguments, tar);
+    const char *wrong = is_debian(source) ? scratch_new(tar) : open_named(path, tar);
+    if (wrong == NULL && is_debian(source)) {
+        return debian_write(arguments, source == SOURCE_DESKTOP ? path : "", tar);
     }
     if (wrong != NULL || !container_is_in(*tar)) {
         return wrong;
@@ -114,7 +120,7 @@ static unsigned usual_world_mib(enum source source, unsigned system_mib)
 {
     unsigned step = COMMAND_WORLD_MIB_STEP;
     unsigned mib = system_mib + system_mib / 7 + COMMAND_WORLD_MIB_FOR_PROGRAMS +
-                   (source == SOURCE_DEBIAN ? BRING_DEBIAN_MIB_MORE : 0);
+                   (is_debian(source) ? BRING_DEBIAN_MIB_MORE : 0);
     mib = (mib + step - 1) / step * step;
     return mib < COMMAND_WORLD_MEMORY_MIB_MAX ? mib : COMMAND_WORLD_MEMORY_MIB_MAX;
 }
@@ -248,17 +254,19 @@ enum outcome bring_system(const struct arguments *arguments, struct create_optio
     uint64_t bytes = 0;
     enum outcome outcome = check_variables(arguments);
     if (outcome == OUTCOME_OK) {
-        outcome = debian_check_packages(arguments, source == SOURCE_DEBIAN);
+        outcome = debian_check_packages(arguments, is_debian(source));
     }
     outcome = outcome == OUTCOME_OK ? create_check_place(options->directory) : outcome;
     if (outcome == OUTCOME_OK && source == SOURCE_SMALL) {
         outcome = own_file_find(OWN_FILE_SMALL_SYSTEM, path);
+    } else if (outcome == OUTCOME_OK && source == SOURCE_DESKTOP) {
+        outcome = own_file_find(OWN_FILE_DESKTOP, path);
     }
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
     scratch_choose(options->directory);
-    const char *wrong = make_tar(arguments, source, source == SOURCE_SMALL ? path : named,
+    const char *wrong = make_tar(arguments, source, source == SOURCE_NAMED ? named : path,
                                  options->cpu_level == BOOT_CPU_V3, &tar, &config);
     wrong = wrong == NULL ? system_file_check(tar, &bytes) : wrong;
     wrong = wrong == NULL ? make_settings(arguments, config, options) : wrong;

@@ -35,8 +35,8 @@ enum outcome debian_check_packages(const struct arguments *arguments, bool is_de
 {
     if (arguments->package_count > 0 && !is_debian) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--package needs --system debian; add packages to another system where "
-                            "you build it, or later in the world");
+                            "--package needs --system debian or desktop; add packages to another "
+                            "system where you build it, or later in the world");
     }
     for (unsigned at = 0; at < arguments->package_count; at++) {
         if (!is_package_name(arguments->packages[at])) {
@@ -49,7 +49,8 @@ enum outcome debian_check_packages(const struct arguments *arguments, bool is_de
     return OUTCOME_OK;
 }
 
-const char *debian_write(const struct arguments *arguments, struct stretch *tar)
+const char *debian_write(const struct arguments *arguments, const char *desktop,
+                         struct stretch *tar)
 {
     const char *words[SHELL_WORDS + ARGUMENT_VARIABLES_MAX + 1] = {"sh", "-c", debian_script, "sh"};
     memcpy(words + SHELL_WORDS, arguments->packages, arguments->package_count * sizeof *words);
@@ -58,11 +59,13 @@ const char *debian_write(const struct arguments *arguments, struct stretch *tar)
     int status = 0;
     (void)snprintf(gateway, sizeof gateway, "%u.%u.%u.%u", address[0], address[1], address[2],
                    address[3]);
-    progress("making a Debian 12 from this machine's sources of packages; that takes a minute");
+    progress("making a Debian 12 from this machine's sources of packages; that takes %s",
+             desktop[0] == 0 ? "a minute" : "a few minutes");
     pid_t maker = fork();
     if (maker == 0) {
         (void)signal(SIGPIPE, SIG_DFL);
-        if (dup2(tar->file, STDOUT_FILENO) >= 0 && setenv("GATEWAY", gateway, 1) == 0) {
+        if (dup2(tar->file, STDOUT_FILENO) >= 0 && setenv("GATEWAY", gateway, 1) == 0 &&
+            setenv("DESKTOP", desktop, 1) == 0) {
             execv("/bin/sh", (char *const *)words);
         }
         _exit(NO_TOOL);

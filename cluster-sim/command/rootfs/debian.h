@@ -10,7 +10,8 @@
 MUST_CHECK enum outcome debian_check_packages(const struct arguments *arguments, bool is_debian);
 
 /* Into `tar`, which is empty, with those packages. It takes a minute; what goes wrong the tool says
- * itself. */
-const char *debian_write(const struct arguments *arguments, struct stretch *tar);
+ * itself. `desktop`: the path of the desktop package, or "" for none. */
+const char *debian_write(const struct arguments *arguments, const char *desktop,
+                         struct stretch *tar);
 
 #endif

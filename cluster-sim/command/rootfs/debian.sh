@@ -1,5 +1,6 @@
 # Writes a Debian 12 as a tar to standard output, from the sources that this machine's apt has, or
-# from EIDOLON_DEBIAN_MIRROR. The arguments are further packages.
+# from EIDOLON_DEBIAN_MIRROR. The arguments are further packages. DESKTOP, unless it is empty, is
+# the file of the desktop package.
 # Exit status 90: mmdebstrap is missing; 91: apt knows no source of Debian; 92: it cannot install
 # such a package.
 set -eu
@@ -39,12 +40,30 @@ done)
 
 packages=ca-certificates,curl,less,nano,netbase,procps,vim-tiny
 packages=$packages,dbus,libnss-systemd,logrotate,systemd-sysv
-for name; do packages=$packages,$name; done
+
+# With a desktop the further packages come in its run of apt, so that they use what it provides.
+install_desktop=true
+if [ -z "${DESKTOP:-}" ]; then
+    for name; do packages=$packages,$name; done
+else
+    # By the environment, as a hook in a user namespace may have no access to the file.
+    DESKTOP=$(gzip <"$DESKTOP" | base64)
+    install_desktop='echo "$DESKTOP" | base64 -d | gzip -d >"$1"/tmp/desktop.deb &&
+        { log=$(APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get -qqy -o DPkg::Chroot-Directory="$1" \
+            install "$1"/tmp/desktop.deb $WANTED 2>&1) || { echo "$log" | tail -n 30 >&2; exit 1; }; }'
+fi
 
 # mmdebstrap would notice a wrong package late, and hide apt's reason.
 export WANTED="$*" UNAVAILABLE='these packages cannot be installed'
 check='[ -z "$WANTED" ] || APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get -qqs install $WANTED >/dev/null ||
     { echo "$UNAVAILABLE" >&2; exit 1; }'
+
+# A font cache records its directory's time to the nanosecond, which an archive does not keep. Each
+# user's first program would read all fonts again.
+cache_fonts='[ ! -x "$1"/usr/bin/fc-cache ] || chroot "$1" sh -ec "
+    mkdir -p /usr/share/fonts /usr/local/share/fonts
+    find -L /usr/share/fonts /usr/local/share/fonts -type d -exec touch -d 2020-01-01 {} +
+    fc-cache --force --system-only"'
 
 # Files are memory, so manuals and translations stay out. Where the world has this machine's
 # loopback: docs/system.md.
@@ -58,6 +77,7 @@ errors=$(printf '%s\n' "$entries" | mmdebstrap --quiet --variant=minbase --forma
     --dpkgopt=force-unsafe-io \
     --aptopt='Acquire::Languages "none"' --aptopt='APT::Install-Recommends "false"' \
     --aptopt='Binary::apt::APT::Keep-Downloaded-Packages "false"' \
+    --customize-hook="$install_desktop" --customize-hook="$cache_fonts" \
     --customize-hook='sed -i -E "s,//(127\.0\.0\.1|localhost)([:/]),//$GATEWAY\2," "$1"/etc/apt/sources.list' \
     "$suite" - - 2>&1 >&3 3>&-) || status=$?
 case $errors in

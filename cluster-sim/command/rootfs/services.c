@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/client/screen.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
@@ -65,7 +66,7 @@ enum outcome services_welcome(const struct cluster *cluster)
         }
         outcome = forward_port(cluster, port);
     }
-    return outcome;
+    return outcome == OUTCOME_OK && look.screen == SCREEN_AT_BOOT ? screen_await(cluster) : outcome;
 }
 
 enum outcome services_print_log(const struct cluster *cluster, const char *name)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
@@ -40,7 +41,8 @@ static enum outcome take_rule(const struct cluster *cluster, const struct argume
     struct port_mapping mapping;
     bool is_valid = arguments_parse_mapping(arguments_word(arguments, 1), &mapping);
     CHECK(is_valid);
-    *rule = (struct forward_rule){FORWARD_TO_WORLD, mapping.port, mapping.local, mapping.is_udp};
+    *rule =
+        (struct forward_rule){FORWARD_TO_WORLD, mapping.port, mapping.local, mapping.is_udp, ""};
     return node == NULL ? OUTCOME_OK : cluster_parse_node(cluster, node, &rule->target);
 }
 
@@ -182,7 +184,7 @@ void forward_reopen_all(const struct cluster *cluster)
 static void print_rule(const struct forwards *forwards, const struct forward_rule *rule, bool json,
                        bool is_first)
 {
-    char local[24], target[24];
+    char local[24], target[sizeof "screen: " + SCREEN_USER_BYTES_MAX];
     const char *protocol = rule->is_udp ? "udp" : "tcp";
     const char *state = forward_rules_have(&forwards->open, rule) ? "open" : "closed";
     bool is_persistent = forward_rules_have(&forwards->persistent, rule);
@@ -192,11 +194,16 @@ static void print_rule(const struct forwards *forwards, const struct forward_rul
         json_number_field("node", rule->target, rule->target != FORWARD_TO_WORLD);
         json_number_field("port", rule->port, true);
         json_string_field("protocol", protocol, true);
+        if (forward_rule_is_screen(rule)) {
+            json_string_field("screen", rule->screen, true);
+        }
         json_string_field("state", state, true);
         printf(",\"persistent\":%s}", is_persistent ? "true" : "false");
         return;
     }
-    if (rule->target == FORWARD_TO_WORLD) {
+    if (forward_rule_is_screen(rule)) {
+        (void)snprintf(target, sizeof target, "screen:%s ", rule->screen);
+    } else if (rule->target == FORWARD_TO_WORLD) {
         (void)snprintf(target, sizeof target, "world:%u", rule->port);
     } else {
         (void)snprintf(target, sizeof target, "node%u:%u", rule->target, rule->port);
@@ -235,14 +242,25 @@ enum outcome forward_list(struct cluster *cluster, const struct arguments *argum
 
 /* --- Removing --- */
 
-static enum outcome remove_matching(const struct cluster *cluster,
-                                    const struct forward_rule *pattern)
+/* LOCAL:5900 also names the screen that is open at LOCAL. */
+static void adopt_screen(const struct forward_rules *open, struct forward_rule *pattern)
+{
+    for (unsigned at = 0; at < open->count; at++) {
+        if (!pattern->is_udp && pattern->port == SCREEN_PORT && !open->all[at].is_udp &&
+            open->all[at].host_port == pattern->host_port && pattern->target == FORWARD_TO_WORLD) {
+            text_copy(pattern->screen, sizeof pattern->screen, open->all[at].screen);
+        }
+    }
+}
+
+static enum outcome remove_matching(const struct cluster *cluster, struct forward_rule *pattern)
 {
     struct forwards forwards;
     enum outcome outcome = read_forwards(cluster, &forwards);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
+    adopt_screen(&forwards.open, pattern);
     bool is_open = forward_rules_have(&forwards.open, pattern);
     if (!is_open && !forward_rules_have(&forwards.persistent, pattern)) {
         return outcome_fail(OUTCOME_NOT_FOUND,

@@ -2,6 +2,7 @@
 
 #include <asm-generic/errno.h>
 #include <linux/poll.h>
+#include <linux/stat.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -47,16 +48,22 @@ int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct sock
     return 0;
 }
 
-struct socket *own_socket_listen_unix(struct node *node, const char *path)
+/* With its file. NULL: there is no memory. */
+static struct socket *new_unix_socket(void)
 {
     struct socket *socket = sockets_admit() ? unix_socket_new(SOCK_STREAM) : NULL;
+    if (socket == NULL || socket_add_file(socket, 0) != NULL)
+        return socket;
+    socket_end(socket);
+    free(socket);
+    return NULL;
+}
+
+struct socket *own_socket_listen_unix(struct node *node, const char *path)
+{
+    struct socket *socket = new_unix_socket();
     if (socket == NULL)
         return NULL;
-    if (socket_add_file(socket, 0) == NULL) {
-        socket_end(socket);
-        free(socket);
-        return NULL;
-    }
     struct end *end = end_of(socket);
     socket->user = node->user;
     socket->peer = (struct credentials){0, node->user, node->group};
@@ -69,6 +76,31 @@ struct socket *own_socket_listen_unix(struct node *node, const char *path)
     node->bound = end;
     node->opened++;
     return socket;
+}
+
+int64_t own_socket_connect_unix(const struct node *node, uint32_t user, uint32_t group,
+                                struct socket **connected)
+{
+    struct end *listener = S_ISSOCK(node->mode) ? node->bound : NULL;
+    if (listener == NULL || !listener->socket.listens || listener->socket.type != SOCK_STREAM ||
+        (listener->socket.shut & RCV_SHUTDOWN) != 0)
+        return -ECONNREFUSED;
+    if (listener->socket.peer.user != user)
+        return -EACCES;
+    if (listener->waiting_count >= BACKLOG) /* not its own backlog, as we cannot wait */
+        return -EAGAIN;
+    struct socket *client = new_unix_socket();
+    struct socket *server = client != NULL && sockets_admit() ? unix_socket_new(SOCK_STREAM) : NULL;
+    if (server == NULL) {
+        own_socket_close(client, false);
+        return -ENOMEM;
+    }
+    client->user = server->user = user;
+    client->peer = listener->socket.peer;
+    server->peer = (struct credentials){0, user, group};
+    unix_queue_connection(listener, client, server);
+    *connected = client;
+    return 0;
 }
 
 struct socket *own_socket_accept(struct socket *listener)
@@ -95,6 +127,11 @@ bool own_socket_is_readable(const struct socket *socket)
 int64_t own_socket_receive(struct socket *socket, void *buffer, size_t bytes)
 {
     return kind_of(socket)->receive(socket, buffer, bytes, 0, NULL);
+}
+
+int64_t own_socket_peek(struct socket *socket, void *buffer, size_t bytes)
+{
+    return kind_of(socket)->receive(socket, buffer, bytes, MSG_PEEK, NULL);
 }
 
 int64_t own_socket_send(struct socket *socket, const void *data, size_t bytes)

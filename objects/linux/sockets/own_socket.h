@@ -15,6 +15,11 @@ int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct sock
 /* On a new node of type S_IFSOCK, as its owner. `path` fits an address. NULL: there is no memory. */
 struct socket *own_socket_listen_unix(struct node *node, const char *path);
 
+/* Connect as `user` to that user's own listener at `node`. `*connected` is returned. 0;
+ * -ECONNREFUSED; -EACCES: another user listens; -EAGAIN: too many wait there; -ENOMEM. */
+int64_t own_socket_connect_unix(const struct node *node, uint32_t user, uint32_t group,
+                                struct socket **connected);
+
 /* Returned. NULL: nobody waits, or there is no memory. */
 struct socket *own_socket_accept(struct socket *listener);
 
@@ -22,6 +27,7 @@ struct socket *own_socket_accept(struct socket *listener);
 bool own_socket_is_readable(const struct socket *socket);
 /* As recv(2) and send(2) on a non-blocking socket. */
 int64_t own_socket_receive(struct socket *socket, void *buffer, size_t bytes);
+int64_t own_socket_peek(struct socket *socket, void *buffer, size_t bytes);
 int64_t own_socket_send(struct socket *socket, const void *data, size_t bytes);
 
 /* `resets`: a peer of TCP is to see that data was lost. `socket` may be NULL. */

@@ -135,6 +135,21 @@ static int64_t connect_datagrams(struct end *end, const struct address *address)
     return 0;
 }
 
+void unix_queue_connection(struct end *listener, struct socket *client, struct socket *server)
+{
+    join(client, server);
+    memcpy(server->values, listener->socket.values, sizeof server->values);
+    struct end *accepted = end_of(server);
+    accepted->name = listener->name;
+    if (listener->waiting == NULL)
+        listener->waiting = accepted;
+    else
+        listener->last_waiting->next = accepted;
+    listener->last_waiting = accepted;
+    listener->waiting_count++;
+    task_event(listener);
+}
+
 static int64_t unix_connect(struct socket *socket, const struct address *address)
 {
     struct end *end = end_of(socket), *listener;
@@ -159,17 +174,7 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
         unix_kind.close(other);
         return -ENOMEM;
     }
-    join(socket, other);
-    memcpy(other->values, listener->socket.values, sizeof other->values);
-    struct end *accepted = end_of(other);
-    accepted->name = listener->name;
-    if (listener->waiting == NULL)
-        listener->waiting = accepted;
-    else
-        listener->last_waiting->next = accepted;
-    listener->last_waiting = accepted;
-    listener->waiting_count++;
-    task_event(listener);
+    unix_queue_connection(listener, socket, other);
     return 0;
 }
 

@@ -58,6 +58,8 @@ struct end *end_of(const struct socket *socket);
 /* Who writes waits for this: reading is no news for the one who reads. */
 const void *room_of(const struct end *end);
 void set_peer(struct end *end, struct end *peer);
+/* Connect the two; `server` is taken, and waits to be accepted. */
+void unix_queue_connection(struct end *listener, struct socket *client, struct socket *server);
 /* One use less; the last one frees it. NULL: none. */
 void end_release(struct end *end);
 

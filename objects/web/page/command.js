@@ -15,7 +15,7 @@ export function beginCommand() {
     else found = localStorage.getItem(KEY)?.match(WORDS);
   } catch { /* a browser that keeps nothing */ }
   if (found) call = found.slice(1);
-  if (location.hash) history.replaceState(null, '', location.pathname);
+  if (location.hash) history.replaceState(null, '', location.pathname + location.search);
 }
 
 /* `eidolon VERB DIR MORE` */

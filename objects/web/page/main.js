@@ -16,6 +16,7 @@ import { keys } from './keys.js';
 import { ask, connect, on, state } from './link.js';
 import { attempt } from './notice.js';
 import { plot } from './plot.js';
+import { screen } from './screen.js';
 import { begin as beginSessions } from './sessions.js';
 import { watch } from './store.js';
 import { processes, system } from './system.js';
@@ -26,7 +27,9 @@ import { beginWindows, closeTop, nextWindow, openWindow, registerKind, showDeskt
 beginTheme();
 beginCommand();
 const kinds = { folder, editor, terminal, inspector, plot, cluster, history: past, control, failures, keys, welcome };
-for (const [name, kind] of Object.entries({ ...kinds, processes, system })) registerKind(name, kind);
+for (const [name, kind] of Object.entries({ ...kinds, processes, system, screen })) {
+  registerKind(name, kind);
+}
 
 const empty = h('div.empty', { hidden: true }, h('p', {}, 'Nothing is here yet.'),
   h('p.faint', {}, '\u201cNew\u201d, below, makes things. Or drop a file of this computer here.'));

@@ -5,6 +5,7 @@ import { button, bytesText, h } from './dom.js';
 import { Icons } from './icons.js';
 import { ask, world } from './link.js';
 import { attempt } from './notice.js';
+import { screen } from './screen.js';
 import { watch } from './store.js';
 import { openWindow } from './windows.js';
 
@@ -15,6 +16,9 @@ async function openShell() {
 
 export const systemMenu = () => (world.system ? [
   ['Shell', 'terminal', openShell],
+  // The Python of an earlier release names no users; '' is the default one.
+  ...(world.screens ?? ['']).map((user) => (
+    [screen.title({ user }), 'desktop', () => openWindow('screen', { user })])),
   ['Programs that run', 'run', () => openWindow('processes')],
   ['The system\u2019s folders', 'folder', () => openWindow('system')],
 ] : []);

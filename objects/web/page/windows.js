@@ -38,10 +38,11 @@ export function topWindow() {
   return [...windows.values()].filter((w) => !w.value.small).sort((a, b) => (a.value.z || 0) - (b.value.z || 0)).at(-1) ?? null;
 }
 
-/* Opens a window, or shows the one that has the same in it. `value`: {path} or {session}. */
+/* Opens a window, or shows the one that has the same in it. `value`: {path}, {session} or {user}. */
 export async function openWindow(kind, value = {}, size = kinds[kind].size) {
   const same = [...windows.values()].find((w) => w.value.kind === kind
-    && JSON.stringify(w.value.path) === JSON.stringify(value.path) && w.value.session === value.session);
+    && JSON.stringify(w.value.path) === JSON.stringify(value.path) && w.value.session === value.session
+    && w.value.user === value.user);
   if (same) {
     show(same.name);
     return same.name;

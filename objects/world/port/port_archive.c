@@ -11,7 +11,8 @@
  * who has the memory (../memory/budget.h), and `y 0`: the world has no Python, `y 1`: it has, or `y 2`:
  * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
  * Directly behind `h` it hears `z 1` if the warning of misc/random.h is due, else `z 0`. The lines
- * of boot_tell (../services/boot.h) follow those about the memory.
+ * of boot_tell (../services/boot.h) follow those about the memory. `g 1`: a graphical session
+ * starts at boot, else `g 0`; code without screens says neither.
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
@@ -30,6 +31,7 @@
 #include "objects/world/port/system.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
+#include "objects/world/screen/installation.h"
 #include "objects/world/services/arrival.h"
 #include "objects/world/services/boot.h"
 #include "objects/world/tar/tar_reader.h"
@@ -206,6 +208,7 @@ static void begin_system(struct connection *connection, struct words words)
     }
     if (bytes == 0) {
         tell_memory_and_boot(connection);
+        say_line(connection, "g %llu\n", screen_starts_at_boot());
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
         if (python_starts_ahead())
             say_line(connection, "a %llu\n", 1);

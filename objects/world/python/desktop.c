@@ -104,7 +104,7 @@ static int64_t give_link(uint64_t to, uint64_t bytes)
         return -EINVAL;
     if (!port_web_open())
         return -EADDRINUSE;
-    access_new_link(key);
+    access_new_link(ACCESS_DESKTOP, key);
     return program_give(to, key, ACCESS_KEY_BYTES) ? (int64_t)ACCESS_KEY_BYTES : -EFAULT;
 }
 

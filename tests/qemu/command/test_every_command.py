@@ -18,6 +18,7 @@ import conversations
 import lab
 import programs
 import test_readme
+import test_screen_access
 from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, ROOT, eidolon, wait_until
 from scenario import Scenario, covers
 from ssh_clients import Terminal
@@ -397,6 +398,7 @@ class Coverage(unittest.TestCase):
             table = file.read().partition("const struct command commands[] = {")[2]
         commands = set(re.findall(r'^    \{\s*(?:\.name = )?"([^"]+)"', table, re.M))
         covered = {command
-                   for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make)
+                   for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
+                                 test_screen_access.Access)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}
         self.assertEqual(commands - self.INTERNAL, covered)

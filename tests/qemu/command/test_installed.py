@@ -10,9 +10,9 @@ import lab
 from lab import ROOT
 
 # What `make install` needs of a build folder.
-BUILT = ("cpython", "eidolon", "guest", "host", "include", "kernel.elf", "linux", "linux.elf",
-         "page", "python.tar", "qemu-licences", "qemu-system-x86_64", "setup.stamp", "small.tar",
-         "third-party", "world")
+BUILT = ("cpython", "desktop.deb", "eidolon", "guest", "host", "include", "kernel.elf", "linux",
+         "linux.elf", "page", "python.tar", "qemu-licences", "qemu-system-x86_64", "setup.stamp",
+         "small.tar", "third-party", "world")
 
 
 def run(*command, folder=ROOT, **variables):

@@ -3,7 +3,9 @@
 import os
 
 import lab
+import mock_screen
 import test_hosts
+from ssh_clients import make_key, public_text
 
 
 class SystemOnHosts(test_hosts.Hosts):
@@ -26,3 +28,18 @@ class SystemOnHosts(test_hosts.Hosts):
         said = self.command("shell", "--", "cat", "/proc/meminfo")
         self.assertRegex(said.stdout, r"MemTotal: +1[6-9]\d{4} kB")
         self.assertEqual(self.status()["state"], "ok")
+
+    def test_the_owner_and_a_user_reach_screens_through_ssh(self):
+        self.wait_state("ok")
+        key = make_key(os.path.join(self.folder(), "key"))
+        script = mock_screen.INSTALL + mock_screen.allow_key("bob", public_text(key))
+        self.assertExit(self.command("shell", "--", "sh", "-c", script), lab.OK)
+        forward = self.command("screen", "--vnc")
+        self.assertExit(forward, lab.OK)
+        viewer = self.client.inside(lambda: self.connect(forward.stdout.strip()))
+        self.assertEqual(viewer.wait_for("\n"), b"RFB of ann\n")
+        viewer.send("a key")
+        viewer.wait_for("a key")
+        stanza = self.command("ssh", "--config").stdout
+        ssh = mock_screen.ssh_command(stanza, key, "bob", "screen:5900")
+        self.assertEqual(mock_screen.first_line(self.client.command(*ssh)), "RFB of bob\n")

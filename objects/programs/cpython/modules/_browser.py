@@ -28,6 +28,7 @@ CAME, GONE, MESSAGE, READY, POKED = range(5)  # enum browser_event_kind
 NAME_MAX = 24  # of a session: `-2` fits behind it
 # Of inotify: names in a folder; and its files, too. Each watch adds to the last, and tells once.
 OF_NAMES, OF_FILES = 0xA0000FC0, 0xA0000FC6
+ORDINARY_USERS = range(1000, 60000)  # Debian Policy, 9.2.2
 WORDS_BYTES_MAX = 400  # of a program's arguments
 
 
@@ -197,6 +198,12 @@ def names_of_users() -> dict[int, str]:
     content = nodes.read("/etc/passwd")
     lines = (line.split(":") for line in (content if isinstance(content, str) else "").split("\n"))
     return {int(words[2]): words[0] for words in lines if len(words) > 2 and words[2].isdecimal()}
+
+
+def screens() -> list[str]:
+    if not os.path.exists("/usr/lib/systemd/system/eidolon-screen@.service"):
+        return []
+    return [name for number, name in names_of_users().items() if number in ORDINARY_USERS]
 
 
 def process(number: int, users: dict[int, str]) -> dict[str, Any] | None:

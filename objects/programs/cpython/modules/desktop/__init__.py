@@ -25,6 +25,7 @@ and in a world with a system:
                         user, runs, bytes, ms, is_python}. `leader`: the process that a shell's have
                         in common; None: the session speaks Python
     shell(name)         begins a login shell as a session, and returns its name. OSError: why not
+    screens()           the users who can have a graphical session
     end(process, force) SIGTERM, or SIGKILL
 
 There `receive` heeds only programs of sessions; others by files that were looked at since it last

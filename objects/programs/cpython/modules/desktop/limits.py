@@ -30,3 +30,4 @@ BYTES_STEP, MS_STEP = 100000, 100  # of what a program uses: a smaller change is
 
 PAUSE_MS = 200  # between two looks at what programs changed: each push costs some 8 KB of log
 PAUSE_SHARE = 10  # and ten times what the last look took, so that looking costs a tenth at most
+SCREENS_MAX = 64  # users whose screens the menu offers

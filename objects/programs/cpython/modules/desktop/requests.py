@@ -21,6 +21,7 @@ from .limits import (
     PAUSE_MS,
     PAUSE_SHARE,
     PIECE_PLAIN_BYTES_MAX,
+    SCREENS_MAX,
     WAITED_MS_MAX,
 )
 from .plots import Plots, now_ms
@@ -225,7 +226,8 @@ class Desktop:
     def op_hello(self, client: int, request: dict) -> Any:
         self._notice_moves()  # one that comes back after a rewind is to hear of it first
         facts = {"release": eidolon.release, "client": client, "clients": CLIENTS_MAX}
-        return dict(facts, system=system.is_there(self.browser))
+        screens = self.browser.screens()[:SCREENS_MAX] if system.is_there(self.browser) else []
+        return dict(facts, system=system.is_there(self.browser), screens=screens)
 
     def op_watch(self, client: int, request: dict) -> None:
         path = request.get("path")

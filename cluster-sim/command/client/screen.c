@@ -1,0 +1,135 @@
+#include "cluster-sim/command/client/screen.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/client/desktop.h"
+#include "cluster-sim/command/client/screen_install.h"
+#include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/forward_rule.h"
+#include "include/boot_config.h"
+#include "include/screen.h"
+
+enum { KEY_BYTES = 32, SILENT_MS = 2000 };
+
+struct screen {
+    char user[SCREEN_USER_BYTES_MAX + 1];
+    char key[KEY_BYTES + 1];
+    char refusal[SYSTEM_SENTENCE_BYTES]; /* empty: the session runs */
+};
+
+/* `user`: "" for the default one. */
+static enum outcome ask(const struct cluster *cluster, const char *verb, const char *user,
+                        struct screen *screen)
+{
+    static struct remote remote;
+    char first[REMOTE_LINE_BYTES_MAX], line[REMOTE_LINE_BYTES_MAX];
+    *screen = (struct screen){.user = ""};
+    (void)snprintf(first, sizeof first, "screen %s %s\n", verb, user);
+    enum outcome outcome = remote_greet(&remote, cluster, "screen", first, "p 1", "p ", line);
+    if (outcome == OUTCOME_OK && remote.taken == remote.filled &&
+        !descriptor_wait(remote.descriptor, POLLIN, clock_ms() + SILENT_MS)) {
+        progress("waiting for the graphical session to start");
+    }
+    outcome = outcome == OUTCOME_OK ? system_read_end(&remote, line, screen->refusal) : outcome;
+    if (remote.descriptor >= 0) {
+        remote_close(&remote);
+    }
+    if (outcome == OUTCOME_OK && screen->refusal[0] == 0 &&
+        (sscanf(line, "x %32s %32[0-9a-f]", screen->user, screen->key) < 1 ||
+         !screen_user_is_valid(screen->user, strlen(screen->user)))) {
+        return outcome_fail(OUTCOME_FAILED, "the world sent an invalid answer");
+    }
+    return outcome;
+}
+
+enum outcome screen_await(const struct cluster *cluster)
+{
+    struct screen screen;
+    enum outcome outcome = ask(cluster, "start", "", &screen);
+    if (outcome == OUTCOME_OK && screen.refusal[0] != 0) {
+        progress("warning: there is no screen: %s", screen.refusal);
+    } else if (outcome == OUTCOME_OK) {
+        progress("the screen of `%s` is ready: %s screen %s --open", screen.user, command_name(),
+                 cluster->shown);
+    }
+    return outcome;
+}
+
+static enum outcome forward_vnc(const struct cluster *cluster, const char *user)
+{
+    static struct background_call call;
+    struct forward_rule rule = {.port = SCREEN_PORT};
+    char line[FORWARD_LINE_BYTES];
+    unsigned port;
+    text_copy(rule.screen, sizeof rule.screen, user);
+    enum status status = background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "%s",
+                                            forward_rule_format(&rule, line));
+    if (status == STATUS_OK && sscanf(call.text, "port %u", &port) == 1) {
+        printf("127.0.0.1:%u\n", port);
+        return OUTCOME_OK;
+    }
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        return background_report(cluster, &call, "screen --vnc", status);
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "the background process of %s is of an older release, which cannot forward "
+                        "a screen; `%s stop %s` and `start` replace it",
+                        cluster->shown, command_name(), cluster->shown);
+}
+
+static enum outcome check_world(const struct cluster *cluster)
+{
+    struct system_look look;
+    if (cluster->world_program != BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s runs no Linux programs, so it has no screen; create a "
+                            "cluster with --system desktop",
+                            cluster->shown);
+    }
+    enum outcome outcome = system_ask(cluster, "screen", &look);
+    if (outcome == OUTCOME_OK && look.screen == SCREEN_UNTOLD) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world of %s runs an older release, without screens; run: %s "
+                            "upgrade %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
+    return outcome;
+}
+
+enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *named = arguments_option(arguments, "--user"), *user = named == NULL ? "" : named;
+    const bool is_vnc = arguments_has(arguments, "--vnc");
+    const bool opens = arguments_has(arguments, "--open");
+    struct screen screen;
+    char path[sizeof "/screen?user=&link=" + sizeof screen.user + sizeof screen.key];
+    if (named != NULL && !screen_user_is_valid(user, strlen(user))) {
+        return outcome_fail(OUTCOME_USAGE, "--user cannot be `%.100s`: " SCREEN_USER_RULE, user);
+    }
+    if (is_vnc && opens) {
+        return outcome_fail(OUTCOME_USAGE, "--open is for a browser, and does not go with --vnc");
+    }
+    enum outcome outcome = check_world(cluster);
+    if (outcome == OUTCOME_OK && arguments_has(arguments, "--install")) {
+        outcome = screen_install(cluster, user);
+    }
+    if (outcome == OUTCOME_OK) {
+        outcome = ask(cluster, is_vnc ? "start" : "link", user, &screen);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (screen.refusal[0] != 0) {
+        return outcome_fail(OUTCOME_FAILED, "%s has no screen%s%s: %s", cluster->shown,
+                            named == NULL ? "" : " for ", user, screen.refusal);
+    }
+    if (is_vnc) {
+        return forward_vnc(cluster, screen.user);
+    }
+    (void)snprintf(path, sizeof path, "/screen?user=%s&link=%s", screen.user, screen.key);
+    return desktop_offer_link(cluster, path, opens);
+}

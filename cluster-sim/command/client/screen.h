@@ -1,0 +1,16 @@
+/* `eidolon screen`: a user's graphical session. objects/world/screen/port_screen.c has the
+ * protocol. */
+#ifndef EIDOLON_COMMAND_CLIENT_SCREEN_H
+#define EIDOLON_COMMAND_CLIENT_SCREEN_H
+
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/state/cluster.h"
+
+/* `eidolon screen DIR [--user NAME] [--open] [--vnc] [--install]` */
+MUST_CHECK enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments);
+
+/* For `start`: wait until the default user's session is ready. A session that fails is reported,
+ * but like any other failed service it does not fail the start. FAILED: the world is lost; said. */
+MUST_CHECK enum outcome screen_await(const struct cluster *cluster);
+
+#endif

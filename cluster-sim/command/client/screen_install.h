@@ -1,0 +1,11 @@
+/* `eidolon screen --install`: adds the graphical desktop to a running Debian. */
+#ifndef EIDOLON_COMMAND_CLIENT_SCREEN_INSTALL_H
+#define EIDOLON_COMMAND_CLIENT_SCREEN_INSTALL_H
+
+#include "cluster-sim/command/state/cluster.h"
+
+/* Install or update the package, and the desktop's page, which has no viewer in a world of an
+ * earlier release. `user`: a valid name for the default user, or "". FAILED: said. */
+MUST_CHECK enum outcome screen_install(const struct cluster *cluster, const char *user);
+
+#endif

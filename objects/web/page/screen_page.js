@@ -1,0 +1,12 @@
+/* The page `/screen?user=NAME`: one screen, as large as the browser's window. */
+
+import { beginCommand } from './command.js';
+import { h } from './dom.js';
+import { Screen } from './screen.js';
+
+const user = new URLSearchParams(location.search).get('user') ?? '';
+const body = h('main'), tools = h('div.screen-tools');
+beginCommand();
+document.title = user ? `${user} \u2013 Eidolon` : 'Eidolon';
+document.body.append(body, tools);
+new Screen(user, body, tools).focus();
