@@ -126,10 +126,18 @@ bool group_unready(const struct group *group)
            group->applied_index + GROUP_HOST_LAG_ENTRIES < raft_commit_index(&group->raft);
 }
 
+/* A dead leader's link stays up for longer than a failover takes. */
+static bool is_near_failover(const struct group *group)
+{
+    const uint64_t now_ns = group_now_ns(group), missed_ns = group->election.missed_ns;
+    return now_ns - group->leader_heard_ns >= GROUP_PAUSE_SILENCE_MS * 1000000ull ||
+           (missed_ns != 0 && now_ns - missed_ns < TIMERS_SETTLE_MS * 1000000ull);
+}
+
 bool group_can_pause(const struct group *group)
 {
     if (!group_running(group) || group->raft.state != RAFT_FOLLOWER || group_unready(group) ||
-        group_apply_pending(group)) {
+        group_apply_pending(group) || is_near_failover(group)) {
         return false;
     }
     for (unsigned node = 1; node <= group->config.boot->node_count; node++) {

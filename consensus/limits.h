@@ -67,6 +67,8 @@ enum {
     GROUP_ASK_MS = 15,
     /* Followers with equal timeouts stand so far apart, by node number: about a round trip. */
     GROUP_STAGGER_MS = 2,
+    /* After such a silence of its leader a follower begins no pause: an election may need it. */
+    GROUP_PAUSE_SILENCE_MS = 60,
     /* Heap of the raft library: index and term records, progress, messages; and, at start, 40 bytes for each entry of the log. */
     RAFT_HEAP_BYTES_MAX = 8 << 20,
     /* After this a leader believes that a follower's snapshot is lost; what is on its way is announced again. */

@@ -196,6 +196,25 @@ static void test_detection_does_not_repeat_a_false_failover(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_detection_lets_no_follower_pause_during_a_failover(void **state)
+{
+    (void)state;
+    struct cluster *cluster = with_default_timers(600);
+    work_for(cluster, TIMERS_LEARN_MS + 500);
+    struct cluster_node *leader = cluster_leader(cluster);
+    struct cluster_node *first = cluster_follower(cluster, leader, 0);
+    struct cluster_node *second = cluster_follower(cluster, leader, 1);
+    cluster_run(cluster, 2 * GROUP_DEFER_MS);
+    assert_true(group_can_pause(first->group));
+    leader->held = true; /* its links stay up */
+    cluster_run(cluster, GROUP_PAUSE_SILENCE_MS + 5);
+    for (unsigned ms = 0; ms < TIMERS_SETTLE_MS; ms++) {
+        assert_false(group_can_pause(first->group) || group_can_pause(second->group));
+        cluster_run(cluster, 1);
+    }
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +225,7 @@ int main(void)
         cmocka_unit_test(test_detection_elects_at_once_when_pre_votes_cross),
         cmocka_unit_test(test_detection_is_as_quick_when_only_a_newcomer_can_win),
         cmocka_unit_test(test_detection_does_not_repeat_a_false_failover),
+        cmocka_unit_test(test_detection_lets_no_follower_pause_during_a_failover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
