@@ -10,6 +10,7 @@ import faults
 from lab import FAILED, RESULTS, TestCase, wait_until
 from scenario import Scenario
 from screens import PROGRAM_S, Desktop, Screen
+from transfers import counters
 
 from chromium import Browser, find_browser  # screens has put it on the path
 
@@ -65,7 +66,9 @@ class Session(Scenario, TestCase):
         page.js("return navigator.clipboard.writeText('')")
         page.type("Control+a")
         page.type("Control+c")
-        self.assertEqual(page.wait("navigator.clipboard.readText()"), text)
+        copied = wait_until(lambda: page.js("return navigator.clipboard.readText()"), "the copy",
+                            PROGRAM_S)
+        self.assertEqual(copied, text)
 
     def test_it_is_ready_at_start_with_a_terminal_sudo_and_added_programs(self):
         self.assertIn("lxpanel", self.windows_at_start)
@@ -73,6 +76,7 @@ class Session(Scenario, TestCase):
         page.type("Control+Alt+t")
         self.cluster.wait_window("xterm")
         page.wait_still()
+        page.click(".vnc canvas")
         page.line("echo $(id -un) $(sudo id -un) >who; exit")
         self.assert_file("who", "user root\n")
         self.assertIn("galculator", self.cluster.sh("cat ~user/.cache/menus/*"))
@@ -82,7 +86,12 @@ class Session(Scenario, TestCase):
 
     def test_typing_survives_every_fault_and_a_rewind_reopens_the_window(self):
         page, cluster = self.editor("lines.txt"), self.cluster
-        typist = faults.Client("typist", lambda number: page.line(f"Line {number}"), 1)
+
+        def type_line(number):
+            page.line(f"Line {number}")
+            page.wait_still(0.7)  # a busy machine must not fall behind without end
+
+        typist = faults.Client("typist", type_line, 0)
         try:
             kinds = [faults.kill] * KILLS + [faults.lose_disk, move]
             faults.strike(cluster, len(kinds), [typist], 2, kinds=kinds)
@@ -160,10 +169,13 @@ class Session(Scenario, TestCase):
         page = self.editor("idle.txt")
         page.line("idle")
 
+        def epochs():  # `status` would wake the world
+            return [counters(self.cluster, node)["world_freezes"] for node in self.cluster.nodes]
+
         def is_quiet():
-            before = self.cluster.wait_equal_digests()
+            before = epochs()
             time.sleep(15)
-            return self.cluster.wait_equal_digests() == before
+            return epochs() == before
 
         wait_until(is_quiet, "15 s without an epoch", PROGRAM_S)
 
