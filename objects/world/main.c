@@ -109,7 +109,7 @@ static uint64_t poll(uint64_t now_ns)
     runs_poll();
     uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();
-    screens_poll();
+    uint64_t screens_due_ns = screens_poll(now_ns);
     port_ssh_poll();
     ssh_listeners_poll();
     python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));
@@ -121,7 +121,7 @@ static uint64_t poll(uint64_t now_ns)
     if (poll_is_due())
         return now_ns;
     uint64_t due_ns = earlier(earlier(signals_due_ns, network_due_ns), boot_due_ns);
-    due_ns = earlier(due_ns, throttle_due_ns(now_ns));
+    due_ns = earlier(due_ns, earlier(throttle_due_ns(now_ns), screens_due_ns));
     return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 

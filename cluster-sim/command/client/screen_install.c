@@ -85,6 +85,7 @@ enum outcome screen_install(const struct cluster *cluster, const char *user)
         "apt-get -q update\n"
         "apt-get -qy --no-install-recommends -o APT::Keep-Downloaded-Packages=false install "
         "/" PACKAGE "\n"
+        "[ -z \"$1\" ] || /usr/lib/eidolon/screen/default-user \"$1\"\n"
         "systemctl daemon-reload\n";
     int status = run_script(cluster, "command -v apt-get >/dev/null", "");
     if (status != 0) {

@@ -11,8 +11,9 @@ import { Keyboard } from './screen_keyboard.js';
 
 const RETRY_MS = [250, 500, 1000, 2000];
 const RESIZE_MS = 300; // every resize redraws and replicates the whole screen
+const USE_MS = 3000; // the answer to a click may come after the user has left the browser
 const SIDE_LEAST = 200;
-const CODE_ENDED = 1000, CODE_STRANGER = 4401, CODE_NO_SCREEN = 4404;
+const CODE_ENDED = 1000, CODE_FULL = 1013, CODE_STRANGER = 4401, CODE_NO_SCREEN = 4404;
 
 let loading = null, failures = 0;
 
@@ -61,19 +62,21 @@ export class Screen {
   constructor(user, body, tools) {
     this.user = user;
     this.tries = 0;
+    this.usedAt = -Infinity;
     this.view = h('div.view');
     this.message = h('div.message', { role: 'status' });
     this.hint = h('div.hint', { role: 'status', hidden: true });
-    this.clipboard = new Clipboard((text) => this.showHint(text));
+    this.clipboard = new Clipboard((text) => this.showHint(text), () => this.isInUse());
     this.keyboard = new Keyboard(this.clipboard);
     this.element = h('div.vnc', {
       onpointerdown: (event) => {
         if (this.message.hidden) this.focus();
         this.keyboard.follow(event);
       },
-      onpointerup: () => this.fit(),
+      onpointerup: () => this.used(),
     }, this.view, this.keyboard.element, this.message, this.hint);
     this.keyboard.element.addEventListener('focus', () => this.fit());
+    this.keyboard.element.addEventListener('keydown', () => this.used());
     // The margin around a scaled screen would take the focus away.
     this.view.addEventListener('mousedown', (event) => event.preventDefault());
     body.append(this.element);
@@ -88,6 +91,16 @@ export class Screen {
 
   tool(icon, title, action) {
     return button('', icon, () => { this.focus(); action(); }, { title, ariaLabel: title });
+  }
+
+  used() {
+    this.usedAt = performance.now();
+    this.fit();
+  }
+
+  isInUse() {
+    return document.activeElement === this.keyboard.element
+      && (document.hasFocus() || performance.now() < this.usedAt + USE_MS);
   }
 
   show(state, title, ...more) {
@@ -114,7 +127,7 @@ export class Screen {
     Object.assign(this.rfb, {
       scaleViewport: true, focusOnClick: false, background: 'none', compressionLevel: 1,
     });
-    this.rfb.resizeSession = this.hasRoom();
+    this.rfb.resizeSession = this.hasRoom() && (this.tries === 0 || this.isInUse());
     this.rfb.addEventListener('connect', () => {
       this.tries = 0;
       this.keyboard.attach(this.rfb, library);
@@ -137,7 +150,7 @@ export class Screen {
       this.show('stranger', 'This screen needs a new link.',
         h('p', {}, 'A link admits one browser, once. The cluster\u2019s owner gets another with:'),
         h('pre', {}, command('screen', '--user', name)));
-    } else if (code === CODE_NO_SCREEN) {
+    } else if (code === CODE_NO_SCREEN || code === CODE_FULL) {
       this.show('refused', 'There is no screen.', h('p', {}, reason), again('Try again'));
     } else if (code === CODE_ENDED && reason) {
       this.show('ended', 'The session has ended.', again('Start a new session'));

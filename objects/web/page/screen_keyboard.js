@@ -20,9 +20,9 @@ const isCharacter = (key = '') => [...key].length === 1;
 
 /* AltGr and Apple's Option choose a character. Windows reports AltGr as Ctrl and Alt. */
 function modifiersOf(event) {
-  const chooses = event.getModifierState('AltGraph')
-    || (IS_APPLE && event.altKey && !event.ctrlKey && !event.metaKey
-      && (isCharacter(event.key) || LOCAL_KEYS.has(event.key)));
+  const isOption = event.altKey && !event.ctrlKey && !event.metaKey
+    && (isCharacter(event.key) || LOCAL_KEYS.has(event.key));
+  const chooses = IS_APPLE ? isOption : event.getModifierState('AltGraph');
   return {
     XK_Shift_L: event.shiftKey,
     XK_Control_L: !chooses && (event.ctrlKey || (IS_APPLE && event.metaKey)),
@@ -55,7 +55,7 @@ export class Keyboard {
       oncompositionend: () => this.typeText(),
       onpaste: (event) => {
         event.preventDefault();
-        clipboard.send(event.clipboardData.getData('text/plain'));
+        if (!clipboard.send(event.clipboardData.getData('text/plain'))) this.pasteKey = null;
         this.finishPaste();
       },
       onfocus: () => clipboard.focused(),

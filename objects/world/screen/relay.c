@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
 #include "objects/linux/sockets/own_socket.h"
@@ -32,6 +33,8 @@ struct screen_relay {
 
 STATE_VARIABLE(struct screen_relay *, screen_relays);
 STATE_VARIABLE(bool, screens_are_due);
+/* TCP had room but no memory. Its port then reports room at once, so only a timer may retry. */
+STATE_VARIABLE(bool, screens_are_starved);
 
 struct screen_relay *screen_relay_open(const struct screen_viewer *ops, void *viewer,
                                        const char *user, size_t bytes)
@@ -189,9 +192,13 @@ static void carry_output(struct screen_relay *relay)
             own_socket_peek(relay->socket, piece, room < sizeof piece ? room : sizeof piece);
         if (got <= 0 && got != -EAGAIN)
             close_viewer(relay, NULL);
-        const size_t written = got <= 0 ? 0 : relay->ops->write(relay->viewer, piece, (size_t)got);
-        if (written == 0)
+        if (got <= 0)
             break;
+        const size_t written = relay->ops->write(relay->viewer, piece, (size_t)got);
+        if (written == 0) {
+            STATE(screens_are_starved) = true;
+            break;
+        }
         (void)own_socket_receive(relay->socket, piece, written);
         has_written = true;
     }
@@ -206,8 +213,10 @@ void screens_note_due(void)
     STATE(screens_are_due) = true;
 }
 
-void screens_poll(void)
+uint64_t screens_poll(uint64_t now_ns)
 {
+    if (STATE(screens_are_starved))
+        STATE(screens_are_starved) = false;
     if (STATE(screens_are_due))
         STATE(screens_are_due) = false;
     for (struct screen_relay *relay = STATE(screen_relays); relay != NULL; relay = relay->next) {
@@ -228,9 +237,10 @@ void screens_poll(void)
         own_socket_close(relay->socket, false);
         free(relay);
     }
+    return STATE(screens_are_starved) ? now_ns + NETWORK_MEMORY_RETRY_MS * 1000000ull : ABI_NEVER;
 }
 
 bool screens_poll_is_due(void)
 {
-    return STATE(screens_are_due);
+    return STATE(screens_are_due) && !STATE(screens_are_starved);
 }

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define SCREEN_NO_MEMORY "the world's memory is full"
 
@@ -39,8 +40,8 @@ void screen_relay_leave(struct screen_relay *relay);
 
 /* A viewer has input or room, and this round may be past screens_poll. */
 void screens_note_due(void);
-/* In each round of the scheduler, before port_ssh_poll. */
-void screens_poll(void);
+/* In each round of the scheduler, before port_ssh_poll. Returns when it must run again. */
+uint64_t screens_poll(uint64_t now_ns);
 bool screens_poll_is_due(void);
 
 #endif

@@ -146,6 +146,18 @@ class Session(Scenario, TestCase):
         self.assert_file("keys.txt", text)
         self.assert_copies(page, text)
 
+    def test_a_screen_that_is_not_in_use_cannot_write_the_clipboard(self):
+        user = self.editor("copy.txt")
+        watcher = self.screen()
+        watcher.js("""window.writes = 0; document.activeElement.blur();
+            navigator.clipboard.writeText = async () => { writes++; };""")
+        user.devtools("Emulation.setFocusEmulationEnabled", enabled=True)
+        watcher.devtools("Emulation.setFocusEmulationEnabled", enabled=True)
+        user.type("copied")
+        self.assert_copies(user, "copied")
+        watcher.wait_still()
+        self.assertEqual(watcher.js("return writes"), 0)
+
     def test_browsers_share_a_screen_whose_size_follows_the_one_in_use(self):
         first, second = self.screen(), self.screen(width=900, height=600)
         first.wait_size(900, 600)

@@ -31,6 +31,7 @@ cat >/usr/lib/systemd/system/eidolon-screen@.service <<'END'\n{UNIT}END
 cat >server.py <<'END'\n{SERVER}END
 cat >session <<'END'
 #!/bin/sh -e
+[ "$1" != prepare ] || exit 0
 cd "$RUNTIME_DIRECTORY"
 [ ! -e ~/broken ]
 [ "$1" = wait ] || echo started >>~/starts
