@@ -116,7 +116,10 @@ class Faults(RenewalOnHosts):
         # A host dies as soon as it has its part of the new world: whichever goes on, it joins that.
         command = self.begin_renewal()
         waits = os.path.join(self.files(gone), "next")
-        wait_until(lambda: os.path.exists(waits), "the new world waits on a host", 300, 0.001)
+        wait_until(lambda: os.path.exists(waits) or command.poll() is not None,
+                   "the new world waits on a host", 300, 0.001)
+        if command.poll() is not None:
+            self.fail(f"it ended too early: {command.stderr.read()}")
         gone.die()
         said = command.stderr.read()
         self.assertIn(command.wait(), (lab.FAILED, lab.DEGRADED, lab.TIMED_OUT), said)
