@@ -171,10 +171,11 @@ class System(unittest.TestCase):
 
     def test_it_comes_once(self):
         before = self.ask(b"system 0\n")
-        self.assertRegex(before, r"\Ap 1\nh 0\nz 0\nm \d+ 0 \d+ \d+ 0\nb 1 up none\nF 0\ny 0\n\Z")
+        rest = r" \d+ \d+ 0\nb 1 up none\nF 0\ng 0\ny 0\n\Z"
+        self.assertRegex(before, r"\Ap 1\nh 0\nz 0\nm \d+ 0" + rest)
         self.bring()
         behind = self.ask(b"system 0\n")
-        self.assertRegex(behind, r"\Ap 1\nh 1\nz 0\nm \d+ \d+ \d+ \d+ 0\nb 1 up none\nF 0\ny 0\n\Z")
+        self.assertRegex(behind, r"\Ap 1\nh 1\nz 0\nm \d+ \d+" + rest)
         self.assertGreater(int(behind.split()[7]), int(before.split()[7]))  # bytes of files
         self.assertEqual(self.ask(b"system 5\n"), "p 1\nh 1\n")
         self.assertEqual(Run(self.world, "/bin/sh", "-c", "echo here").end()[0], "here\n")
