@@ -37,11 +37,14 @@ enum {
      * version 3 */
     CAPABILITY_MOMENTS = 1u << 5,
     CAPABILITY_AVX = 1u << 6, /* runs worlds of ABI 3: told only in a cluster created for them */
+    /* pages its world: understands outlines, repairs and lists of warm pages, and has room for
+     * worlds of any size */
+    CAPABILITY_PAGING = 1u << 7,
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \
      (uint32_t)CAPABILITY_CLOCKS | (uint32_t)CAPABILITY_PAGE_CHECKS |   \
-     (uint32_t)CAPABILITY_MOMENTS)
+     (uint32_t)CAPABILITY_MOMENTS | (uint32_t)CAPABILITY_PAGING)
 
 struct release_hello {
     uint8_t major, minor, patch; /* all 0: release 0.1 */

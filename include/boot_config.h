@@ -50,7 +50,7 @@ struct boot_config {
     uint8_t time_server_port[2];    /* little-endian; 0: there is none */
     uint8_t world_program;          /* enum boot_world_program */
     uint8_t cpu_level;              /* enum boot_cpu_level */
-    uint8_t reserved[3];            /* zero */
+    uint8_t program_mib[3];         /* little-endian: ABI_PAGING_PROGRAM_MIB */
     uint64_t checksum;              /* hash64(BOOT_CONFIG_MAGIC, everything before this field) */
 };
 
@@ -69,6 +69,12 @@ static inline bool boot_config_adapts(const struct boot_config *config)
 static inline uint64_t boot_config_world_bytes_max(unsigned world_program)
 {
     return world_program == BOOT_WORLD_PYTHON ? ABI_WORLD_BYTES_MAX_OLDEST : ABI_WORLD_BYTES_MAX;
+}
+
+static inline uint32_t boot_config_program_mib(const struct boot_config *config)
+{
+    const uint8_t *bytes = config->program_mib;
+    return bytes[0] | (uint32_t)bytes[1] << 8 | (uint32_t)bytes[2] << 16;
 }
 
 /* The ABI version of the cluster's worlds that run programs. */

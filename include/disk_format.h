@@ -31,6 +31,7 @@
 #define DISK_PROBE_BULK_BLOCK 64u
 #define DISK_PROBE_BULK_REQUESTS 3u  /* of 64 blocks each */
 #define DISK_BYTES_MIN (64ull << 20)
+#define DISK_BYTES_MAX (1ull << 40)
 #define DISK_MEMBERS_MAX 8u       /* members of a Raft configuration: at most 5 nodes and ids on their way in or out */
 
 /* A Raft id is an incarnation of a node's disk: 56 random bits and the node number. */
@@ -143,12 +144,19 @@ static inline uint64_t disk_store_slots(uint64_t disk_bytes)
 {
     return (disk_bytes - disk_store_offset(disk_bytes)) / DISK_BLOCK_BYTES;
 }
-/* The smallest disk for a world: the image and everything of it changed once, with map nodes. */
-static inline uint64_t disk_bytes_min(uint64_t world_memory_bytes)
+/* The smallest disk that releases up to 0.6 accept: the image and all of it changed once. */
+static inline uint64_t disk_bytes_min_unpaged(uint64_t world_memory_bytes)
 {
     uint64_t least = (1ull << 20) + (16ull << 20) + world_memory_bytes * 9 / 4;
     uint64_t with_log = least < (68ull << 20) ? least : (1ull << 20) + (world_memory_bytes * 9 / 4) * 4 / 3;
     return with_log > DISK_BYTES_MIN ? with_log : DISK_BYTES_MIN;
+}
+/* The smallest disk for a world: its pages, their map, the log and the largest checkpoint. */
+static inline uint64_t disk_bytes_min(uint64_t world_memory_bytes)
+{
+    const uint64_t paged = world_memory_bytes + world_memory_bytes / 32 + (130ull << 20) + (1ull << 30);
+    const uint64_t unpaged = disk_bytes_min_unpaged(world_memory_bytes);
+    return paged < unpaged ? paged : unpaged;
 }
 
 /* The superblock, not sealed yet, with which a node's disk of a new cluster begins: checkpoint of the empty image, all nodes voters.

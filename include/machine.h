@@ -30,11 +30,11 @@ enum page_rights { PAGE_NONE, PAGE_READ, PAGE_WRITE, PAGE_EXECUTE };
  * a page fault. */
 enum machine_probe { MACHINE_PROBE_ENTRY, MACHINE_PROBE_FLUSH, MACHINE_PROBE_FAULT };
 
-enum block_operation { BLOCK_WRITE, BLOCK_FLUSH };
+enum block_operation { BLOCK_WRITE, BLOCK_FLUSH, BLOCK_READ };
 
 /* An asynchronous request to the node's disk. The struct and its buffer are the caller's and must live, unchanged, until
  * `done` was called. A write is durable only after a flush that was submitted after the write's completion has completed.
- * Writes may complete in any order. */
+ * Requests may complete in any order. A read fills `buffer`, and sees every write that had completed. */
 struct block_request {
     enum block_operation operation;
     uint64_t offset;                  /* bytes from the start of the disk */
@@ -102,11 +102,17 @@ struct machine {
 
     /* The frames behind the world's pages. Page number = (address - ABI_WORLD_BASE) / 4096, < pages_max. */
     uint32_t pages_max;
-    /* Kernel address of the page's frame, or NULL if the page is absent. Valid until page_remove. */
+    /* So many pages can have a frame at once. It may shrink between node_create and node_start. */
+    uint32_t frames_max;
+    /* Calls `used` for the pages that the world has touched since the last sweep, perhaps more than
+     * once; `by_program`: through a program's address space. NULL: the machine cannot tell. */
+    void (*pages_sweep)(void *context, void (*used)(void *user, uint32_t page, bool by_program),
+                        void *user);
+    /* Kernel address of the page's frame, or NULL if it has none. Valid until page_remove. */
     uint8_t *(*page_frame)(void *context, uint32_t page);
-    /* Give the absent page a zeroed frame, with PAGE_NONE. NO_MEMORY: no frame is left. */
+    /* Give the page a zeroed frame, with PAGE_NONE. NO_MEMORY: no frame is left. */
     enum status (*page_add)(void *context, uint32_t page);
-    /* Take the frame away; the page is absent. */
+    /* Take the frame away. Many in a row, before one pages_flush, cost little more than one. */
     void (*page_remove)(void *context, uint32_t page);
     /* What the world may do with the present page from now on. Taking a right away takes effect before the world runs again after pages_flush. */
     void (*page_protect)(void *context, uint32_t page, enum page_rights rights);

@@ -40,6 +40,13 @@ enum {
      * locks and reference counts end as they began. Only in epochs of at most so many pages. */
     BUSY_LEASE_EPOCHS = 16,
     BUSY_LEASE_PAGES_MAX = 2 * BUSY_PAGES_MAX / 3,
+    /* Pages that may differ from the checkpoint, discarded ones included: one checkpoint's most. */
+    UNSAVED_PAGES_MAX = 65536,
+    /* The list of pages that a start reads ahead: 32 MiB, several times a server's working set. */
+    WARM_PAGES_MAX = 8192,
+    /* Page store: reads of pages under way, and the pages of one read. */
+    STORE_READS_MAX = 32,
+    STORE_READ_BLOCKS = 16,
     /* Page store: writes under way, and blocks of one write. Few, so that the log's own requests find room in the device's queue. */
     STORE_REQUESTS_MAX = 8,
     STORE_BATCH_BLOCKS = 16,

@@ -210,7 +210,7 @@ enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
 
 bool keeper_counts(const struct node *node)
 {
-    return store_survey_deadline_ns(node->store) != UINT64_MAX ||
+    return store_upkeep_deadline_ns(node->store) != UINT64_MAX ||
            node->keeper.list_index > store_checkpoint(node->store)->raft_index;
 }
 
@@ -251,7 +251,7 @@ void keeper_tick(struct node *node)
     if (keeper->back == BACK_LACKING) {
         ask_for_rescue(node);
     }
-    store_survey_step(node->store);
+    store_upkeep_step(node->store);
     node->checkpoint_wanted |= keeper->list_index > store_checkpoint(node->store)->raft_index;
     keeper_host_tick(node);
     world_hold_for_moment(node->world, keeper->holds || store_copies_short(node->store));
@@ -260,7 +260,7 @@ void keeper_tick(struct node *node)
 uint64_t keeper_deadline_ns(const struct node *node)
 {
     /* The schedule and what peers lack are looked at while the node is awake anyway. */
-    uint64_t survey_ns = store_survey_deadline_ns(node->store);
+    uint64_t survey_ns = store_upkeep_deadline_ns(node->store);
     if (node->keeper.request.kind == REQUEST_NONE) {
         return survey_ns;
     }

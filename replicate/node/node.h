@@ -106,4 +106,18 @@ void node_set_ssh(struct node *node, const struct boot_ssh *ssh);
  * the nodes. */
 void node_set_network(struct node *node, const struct boot_network *network);
 
+/* -- paging (include/abi_paging.h) -- */
+
+enum node_touch {
+    NODE_TOUCH_READY, /* the page has its frame, and is writable if that was asked for */
+    NODE_TOUCH_WAITS, /* the world is not runnable: it waits, or was stopped. Repeat the access */
+    NODE_TOUCH_MISS,  /* tell the world's handler ABI_FAULT_MISS */
+    NODE_TOUCH_LOST,  /* tell it ABI_FAULT_LOST */
+};
+/* Ring 3, or the kernel for it, needs `page`, which the world's segments allow. The last two results
+ * come only with `may_tell`. */
+enum node_touch node_world_touch(struct node *node, uint32_t page, bool write, bool may_tell);
+/* Does the world want to be told of a miss of a program, or else of its own code at `rip`? */
+bool node_world_takes_miss(const struct node *node, bool of_program, uint64_t rip);
+
 #endif

@@ -23,7 +23,7 @@
 
 struct store;
 
-enum { STORE_BLOCK_BYTES = 4096 };
+enum { STORE_BLOCK_BYTES = 4096, STORE_CACHED_NODES_MIN = 48 };
 
 /* What a checkpoint stands for. */
 struct checkpoint {
@@ -54,11 +54,14 @@ struct store_config {
     uint8_t cluster_id[16];
     uint32_t node_number;
     uint32_t world_pages_max;
+    bool synchronous;                 /* reads use block_read and are never BUSY; nothing is paced */
+    uint32_t cached_nodes;            /* of maps, at least STORE_CACHED_NODES_MIN; 0: by the world's size */
+    uint32_t round_pages;             /* of one round of an install or import, at least 128; 0: the most */
 };
 
 MUST_CHECK enum status store_create(struct store **out, const struct store_config *config);
 
-/* Read superblocks and the whole map (not the pages). Synchronous, at boot. *disk says what was found; for CORRUPT and FOREIGN `reason`
+/* Read superblocks, record, table and the root of the map. Synchronous, at boot. *disk says what was found; for CORRUPT and FOREIGN `reason`
  * says what exactly. Returns OK whenever *disk could be told. */
 MUST_CHECK enum status store_open(struct store *store, enum store_disk *disk, char reason[REASON_BYTES_MAX]);
 /* Make this disk a stranger's under a new incarnation (blank, or given up as corrupt): both superblocks anew, `joining` = 1, empty checkpoint, no votes.
@@ -73,17 +76,24 @@ MUST_CHECK enum status store_begin(struct store *store, const uint64_t *incarnat
 const struct disk_superblock *store_superblock(const struct store *store);
 const struct checkpoint *store_checkpoint(const struct store *store);
 
-/* -- filling an image from the checkpoint, in bounded steps (boot, and after an install) -- */
-/* Bring some `pages_max` pages of `image` to the checkpoint's content (present hash equal:
- * skipped); the last read, of up to STORE_FILL_PAGES, is used whole. *done: nothing is left.
- * BUSY: the disk has not answered yet; again soon. CORRUPT: a slot does not verify; *page says
- * which. */
-MUST_CHECK enum status store_fill_step(struct store *store, struct image *image, uint32_t pages_max, bool *done, uint32_t *page);
-void store_fill_restart(struct store *store);
-/* How many page numbers are through, of *all. */
-uint64_t store_fill_progress(const struct store *store, uint64_t *all);
-/* Where the checkpoint has `page`; 0: absent. */
-uint32_t store_page_slot(const struct store *store, uint32_t page);
+/* -- the pages of an image --
+ * An image in memory holds changes to a *base*: the checkpoint that it was loaded from, or its own
+ * last one. An install or a rewind changes the checkpoint, but not the base. */
+/* The pages of the base. Valid for ever. */
+struct page_source store_source(struct store *store);
+/* The checkpoint becomes the base; *out is for image_restart. BUSY: call again soon; only a checkpoint
+ * of release 0.1 is read for this. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status store_rebase(struct store *store, struct image_sums *out);
+/* The list of warm pages that later checkpoints keep; copied. At most WARM_PAGES_MAX. */
+void store_set_warm(struct store *store, const uint32_t *pages, uint32_t count);
+/* The one on the disk, or the last one set; borrowed. BUSY: not read yet (store_upkeep_step). */
+MUST_CHECK enum status store_warm(const struct store *store, const uint32_t **pages, uint32_t *count);
+
+/* -- upkeep: the bitmap is read or rebuilt, dropped images are freed, restore points measured -- */
+/* A bounded part, paced as a checkpoint is. After store_open nothing can begin before some steps. */
+void store_upkeep_step(struct store *store);
+/* When that could do something, machine time; UINT64_MAX: nothing is left. */
+uint64_t store_upkeep_deadline_ns(const struct store *store);
 
 /* -- making a checkpoint of an image -- */
 /* The captured content of the image now is the checkpoint's. BUSY: one is under way, or an install is. NO_SPACE: too few free slots (a pin holds
@@ -100,40 +110,6 @@ void store_hurry(struct store *store, bool hurry);
  * the checkpoint ends (FULL). */
 void store_page_changing(void *store, uint32_t page, const uint8_t *captured);
 
-/* -- giving pages to a peer -- */
-/* Pin the current checkpoint for a puller, so that its slots stay. One pin at a time, replaced by the next. */
-void store_pin(struct store *store);
-void store_unpin(struct store *store);
-const struct checkpoint *store_pinned(const struct store *store); /* NULL: none */
-/* Hash of `page` in the pinned checkpoint (0: absent). */
-uint64_t store_pinned_hash(const struct store *store, uint32_t page);
-/* Its check (0: absent, or not known). */
-uint32_t store_pinned_check(const struct store *store, uint32_t page);
-/* Sealed page from the pinned checkpoint. NOT_FOUND: absent there, or no pin. CORRUPT/IO_ERROR:
- * our disk is bad. BUSY: it has not answered yet; ask for the same again soon. One read of a
- * block. */
-MUST_CHECK enum status store_pinned_page(struct store *store, uint32_t page, struct sealed_page *out);
-
-/* -- taking a checkpoint from a peer -- */
-/* Start (or restart with a newer manifest, keeping pages already received or held that match) an
- * install. hashes: world_pages_max entries; checks: as many, 0: not told, or NULL: none was. Both are
- * borrowed only during the call. BUSY: a checkpoint, or the end of an install, is under way: finish
- * it first. INVALID: the hashes do not add up to the digest, or a field is out of range. NO_SPACE:
- * too few free slots. IO_ERROR: the disk failed before. */
-MUST_CHECK enum status store_install_begin(struct store *store, const struct checkpoint *checkpoint,
-                                           const uint64_t *hashes, const uint32_t *checks);
-/* Up to `max` pages that are still missing, in ascending order, from *cursor on (0 to start over). Returns the count. */
-uint32_t store_install_missing(struct store *store, uint32_t *cursor, uint32_t *pages, uint32_t max);
-/* A page arrived: verified (seal, hash against the manifest), queued to a slot. CORRUPT: does not verify. STALE: not of this manifest. FULL: too many
- * writes outstanding; try again after a completion. */
-MUST_CHECK enum status store_install_page(struct store *store, const struct sealed_page *page);
-uint32_t store_install_left(const struct store *store);
-/* A bounded amount of work: when all pages are here, map, flush, superblock, flush. OK: more to do, or pages are
- * missing; EMPTY: durable, store_checkpoint() is the new one. IO_ERROR: the disk failed; the old checkpoint is intact. */
-MUST_CHECK enum status store_install_step(struct store *store);
-/* Give it up, unless its superblock is on its way already: then step on. */
-void store_install_abort(struct store *store);
-
 /* The disk failed while a superblock was written: nothing more is written until the next boot. */
 bool store_failed(const struct store *store);
 /* When store_checkpoint_step or store_install_step, whichever is under way, could do something: machine time in ns, in the past if now; UINT64_MAX:
@@ -141,6 +117,10 @@ bool store_failed(const struct store *store);
 uint64_t store_deadline_ns(const struct store *store);
 /* Handed to the disk since store_create: pages, map nodes, superblocks. */
 uint64_t store_written_bytes(const struct store *store);
+/* Blocks read, and map nodes looked at, since store_create: they show what an operation costs. */
+uint64_t store_read_blocks(const struct store *store);
+uint64_t store_node_visits(const struct store *store);
+/* The invariants that need no read. O(slots in use / 64). */
 void store_check(const struct store *store);
 
 #endif

@@ -6,16 +6,15 @@
  * not changed since, and keeping it writes nothing but the table.
  *
  * Promises: table and checkpoint become durable together, by one superblock. Without moments there is
- * no table, and the disk is of version 2. A slot is free only when a *survey*, a walk over the maps of
- * all images in bounded steps, has not met it. An image that does not verify is forgotten and harms
- * nothing else. No memory is taken for each slot or page.
+ * no table, and the disk is of version 2. An image that does not verify is forgotten and harms nothing
+ * else.
  *
  * To read a moment, as the command does: store_open; store_moments; store_moment_load until it is not
- * BUSY; store_moment_pin; then store_pinned, store_pinned_hash and store_pinned_page. */
+ * BUSY; store_moment_pin; then store_pinned and store_pinned_source. */
 #ifndef EIDOLON_REPLICATE_STORE_MOMENTS_H
 #define EIDOLON_REPLICATE_STORE_MOMENTS_H
 
-#include "replicate/store/store.h"
+#include "replicate/store/store_transfer.h"
 #include "replicate/world/moment_list.h"
 
 /* -- the table -- */
@@ -30,10 +29,10 @@ void store_tell_moments(struct store *store, const struct moment_list *list);
 bool store_moment_held(const struct store *store, uint32_t number);
 /* Grows whenever an image comes or goes. */
 uint64_t store_moments_changes(const struct store *store);
-/* This disk does without its image from now on; the next survey frees what it took. */
+/* This disk does without its image from now on; upkeep frees what it took. */
 void store_moment_forget(struct store *store, uint32_t number);
 /* For a checkpoint that finds no room: forget the oldest image, one with a name last, and say so;
- * none while a survey is under way. False: no room will come of moments. */
+ * none while upkeep is freeing slots. False: no room will come of moments. */
 bool store_moment_sacrifice(struct store *store);
 /* Nothing is under way, and it is known which slots are free: something may begin. */
 bool store_idle(const struct store *store);
@@ -41,20 +40,15 @@ bool store_idle(const struct store *store);
 bool store_copies_short(const struct store *store);
 
 /* -- room -- */
-/* A bounded part of the survey, if one is due, paced as a checkpoint is. One follows each change of
- * the images; until the first one after store_open has ended, nothing can be written (BUSY). */
-void store_survey_step(struct store *store);
-/* When that could do something, machine time; UINT64_MAX: the survey is over. */
-uint64_t store_survey_deadline_ns(const struct store *store);
 /* Slots that moments take beside the checkpoint, and how many they may: a quarter of all. */
 uint32_t store_moments_slots(const struct store *store);
 uint32_t store_moments_slots_max(const struct store *store);
-/* Those of one, which neither the checkpoint nor a later moment has, as of the last survey. */
+/* Those of one, which neither the checkpoint nor the next moment has, as upkeep measured. */
 uint32_t store_moment_slots(const struct store *store, uint32_t number);
 
 /* -- using an image --
- * Its map is loaded in the place of a checkpoint under way: so it is for one user at a time, `who`
- * (any address), and for a short while. Each use ends by _unload, _pin, _go_back or _install. */
+ * It takes the place of a checkpoint under way: so it is for one user at a time, `who`
+ * (any address), and for a short while. Each use ends by _unload, _pin or _go_back. */
 /* A bounded step. OK: it is loaded. BUSY: not yet, or the store does something else; call again soon.
  * NOT_FOUND: this disk does not have it. CORRUPT: it does not verify or cannot be read, and is
  * forgotten. */
@@ -63,9 +57,9 @@ MUST_CHECK enum status store_moment_load(struct store *store, const void *who, u
 void store_moment_unload(struct store *store, const void *who);
 /* The loaded moment takes the place of store_pin's checkpoint. It has no members and no index. */
 void store_moment_pin(struct store *store);
-/* A bounded step of reading those pages of the loaded moment that the checkpoint or `image` lack.
- * OK: all verify. BUSY and CORRUPT: as store_moment_load. */
-MUST_CHECK enum status store_moment_verify(struct store *store, const struct image *image);
+/* A bounded step of reading those pages of the loaded moment that the checkpoint lacks, up to
+ * MOMENTS_VERIFIED_MAX. OK: all verify. BUSY and CORRUPT: as store_moment_load. */
+MUST_CHECK enum status store_moment_verify(struct store *store);
 /* Begin a checkpoint that has the loaded moment's pages, as `rewind` says, at the place of the log
  * and with the members that `place` has; store_checkpoint_step goes on with it. No page is written.
  * NO_SPACE, IO_ERROR: as store_checkpoint_begin; the moment is unloaded. */
@@ -73,14 +67,11 @@ MUST_CHECK enum status store_moment_go_back(struct store *store, const struct ch
                                             const struct moment_rewind *rewind);
 
 /* -- taking an image from a peer -- */
-/* As store_install_begin, for the moment `number`; the checkpoint stays as it is. What the nearest
- * image that is here has already is not missing: that is loaded first, so BUSY also means to call
- * again soon, or store_moment_unload. STALE: the list has no such moment, or it is held. NO_SPACE:
- * what would be left is too little for a checkpoint. */
-MUST_CHECK enum status store_moment_install(struct store *store, const void *who, uint32_t number,
-                                            const struct checkpoint *moment, const uint64_t *hashes,
-                                            const uint32_t *checks);
-/* Nothing more is missing: what has come is made durable, for the next install to go on from. */
-void store_moment_install_cut_short(struct store *store);
+/* As store_install_begin, for the moment `number`; the checkpoint stays as it is. What it or the
+ * nearest image has is not missing. STALE: the list has no such moment, or it is held. A step ends
+ * with NO_SPACE if too little would be left for a checkpoint. */
+MUST_CHECK enum status store_moment_install(struct store *store, uint32_t number,
+                                            const struct checkpoint *moment,
+                                            const struct store_outlines *outlines);
 
 #endif

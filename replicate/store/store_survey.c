@@ -200,7 +200,7 @@ static void flags_step(struct store *store)
     }
 }
 
-void store_survey_step(struct store *store)
+void store_upkeep_step(struct store *store)
 {
     struct survey *survey = &store->past.survey;
     if (survey->phase == SURVEY_OVER) {
@@ -220,7 +220,7 @@ void store_survey_step(struct store *store)
     survey->next_step_ns = begun_ns + replicate_step_ns(begun_ns, store_now_ns(store)) * pace;
 }
 
-uint64_t store_survey_deadline_ns(const struct store *store)
+uint64_t store_upkeep_deadline_ns(const struct store *store)
 {
     return store->past.survey.phase == SURVEY_OVER ? UINT64_MAX : store->past.survey.next_step_ns;
 }

@@ -22,6 +22,7 @@
 #include "include/machine.h"
 #include "include/status.h"
 #include "replicate/limits.h"
+#include "replicate/world/page_source.h"
 
 struct image;
 
@@ -48,10 +49,28 @@ struct image_config {
     image_before_change_fn *before_change;
     image_segment_rights_fn *segment_rights;
     void *context;
+    struct page_source source;          /* zeros: there is no checkpoint, and nothing is evicted */
 };
 
 /* Reserve everything and start with an empty image (every page absent, digest 0). NO_MEMORY: the machine has not that much. */
 MUST_CHECK enum status image_create(struct image **out, const struct image_config *config);
+
+/* -- paging -- */
+
+/* Forget all pages, without before_change: the image is now what its source has. O(frames). */
+void image_restart(struct image *image, const struct image_sums *sums);
+/* Make the content of `page` known: it gets a frame unless it is zeros. BUSY, CORRUPT, IO_ERROR: as
+ * the source. NO_MEMORY: no frame can be freed before a checkpoint. */
+MUST_CHECK enum status image_fetch(struct image *image, uint32_t page);
+/* Is it known? Only then do image_captured, image_page_hash and image_page_check tell anything. */
+bool image_knows(const struct image *image, uint32_t page);
+/* The pages whose captured content has changed since the last durable checkpoint began, in any
+ * order. All are known, and stay so. Returns their count, at most UNSAVED_PAGES_MAX. */
+uint32_t image_list_unsaved(const struct image *image, uint32_t *pages);
+/* Called by the store: a checkpoint of those pages begins; it has ended. If it is `saved`, the source
+ * has them as they were at its beginning. */
+void image_checkpoint_begun(struct image *image);
+void image_checkpoint_ended(struct image *image, bool saved);
 
 /* -- content -- */
 

@@ -192,7 +192,7 @@ static void pass(unsigned milliseconds)
     for (unsigned i = 0; i < milliseconds; i++) {
         machine->fake.now_ns += MS;
         catchup_tick(catchup);
-        store_survey_step(store);
+        store_upkeep_step(store);
         fake_disk_drain(&machine->fake);
     }
 }

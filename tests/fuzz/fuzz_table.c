@@ -31,9 +31,9 @@ static void changing(void *context, uint32_t page, const uint8_t *captured)
 
 static void survey(void)
 {
-    for (unsigned turn = 0; store_survey_deadline_ns(store) != UINT64_MAX; turn++) {
+    for (unsigned turn = 0; store_upkeep_deadline_ns(store) != UINT64_MAX; turn++) {
         CHECK(turn < TURNS_MAX);
-        store_survey_step(store);
+        store_upkeep_step(store);
         machine.fake.now_ns += 1000000;
     }
 }

@@ -336,7 +336,7 @@ static void step(bool *checkpointing)
 {
     log_tick(node_log, false);
     vote_tick(node_vote);
-    store_survey_step(node->store);
+    store_upkeep_step(node->store);
     if (*checkpointing) {
         enum status status = store_checkpoint_step(node->store);
         assert_true(status == STATUS_OK || status == STATUS_EMPTY);

@@ -166,7 +166,7 @@ static bool all_hold_all(const struct nodes *all)
                 return false;
             }
         }
-        if (node != NULL && store_survey_deadline_ns(node->store) != UINT64_MAX) {
+        if (node != NULL && store_upkeep_deadline_ns(node->store) != UINT64_MAX) {
             return false;
         }
     }

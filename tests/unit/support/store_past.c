@@ -28,8 +28,8 @@ uint32_t past_keep(struct bench *bench, struct moment_list *list)
 
 void past_survey(struct bench *bench)
 {
-    while (store_survey_deadline_ns(bench->store) != UINT64_MAX) {
-        store_survey_step(bench->store);
+    while (store_upkeep_deadline_ns(bench->store) != UINT64_MAX) {
+        store_upkeep_step(bench->store);
         bench->fake.now_ns += 1000000;
     }
 }

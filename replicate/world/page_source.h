@@ -1,0 +1,43 @@
+/* Where an image finds the pages that have not changed since its checkpoint.
+ *
+ * No function waits. BUSY means that the reads have begun, or that there was no room for them: ask
+ * again at each tick, and within PAGE_SOURCE_RETRY_NS. Each call answers for the checkpoint of that
+ * moment, so no stale read can be delivered. CORRUPT: the page is lost. IO_ERROR: the disk failed. */
+#ifndef EIDOLON_REPLICATE_PAGE_SOURCE_H
+#define EIDOLON_REPLICATE_PAGE_SOURCE_H
+
+#include <stdint.h>
+
+#include "include/status.h"
+
+enum { PAGE_SOURCE_RETRY_NS = 1000000 };
+
+/* Both are 0 for a page of zeros. `check` alone is 0 if release 0.1 stored the page. */
+struct page_sums {
+    uint64_t hash;
+    uint32_t check;
+    uint32_t reserved; /* 0 */
+};
+
+/* Of all pages of an image, without its record. */
+struct image_sums {
+    uint64_t digest, checks;
+    uint32_t pages; /* that are not zeros */
+};
+
+struct page_source {
+    void *context;
+    /* Reads only the map. */
+    enum status (*find)(void *context, uint32_t page, struct page_sums *out);
+    /* The verified content and both sums. NOT_FOUND: the page is zeros. Up to `ahead` following
+     * pages come with the same read if they follow on the disk; ask for them at once afterwards.
+     * With `content` NULL it only tells whether the page has come (OK), and `out` may be NULL. */
+    enum status (*read)(void *context, uint32_t page, uint32_t ahead, uint8_t *content,
+                        struct page_sums *out);
+    /* The first page from `from` on that is not zeros. EMPTY: there is none. */
+    enum status (*next)(void *context, uint32_t from, uint32_t *page);
+    /* All pages are zeros from now on, and the next checkpoint builds on that. */
+    void (*clear)(void *context);
+};
+
+#endif
