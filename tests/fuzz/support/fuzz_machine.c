@@ -107,6 +107,10 @@ static enum status page_add(void *context, uint32_t page)
     struct fake_machine *fake = &machine->fake;
     CHECK(page < fake->machine.pages_max);
     CHECK(fake->frames[page] == NULL);
+    if (fake->frames_used >= fake->machine.frames_max) {
+        return STATUS_NO_MEMORY;
+    }
+    fake->frames_used++;
     fake->frames[page] = machine->frames + (size_t)page * PAGE;
     ASAN_UNPOISON_MEMORY_REGION(fake->frames[page], PAGE);
     memset(fake->frames[page], 0, PAGE);
@@ -120,6 +124,7 @@ static void page_remove(void *context, uint32_t page)
     struct fake_machine *fake = &machine->fake;
     CHECK(fake->frames[page] != NULL);
     ASAN_POISON_MEMORY_REGION(fake->frames[page], PAGE);
+    fake->frames_used--;
     fake->frames[page] = NULL;
     fake->rights[page] = PAGE_NONE;
 }
@@ -145,12 +150,14 @@ static void bring_back_pages(struct fuzz_machine *machine)
 {
     struct fake_machine *fake = &machine->fake;
     for (uint32_t page = 0; page < fake->machine.pages_max; page++) {
-        const uint8_t *kept = machine->kept_frames[page];
-        if (kept == NULL && fake->frames[page] == NULL) {
-            continue;
-        }
-        if (kept == NULL) {
+        if (machine->kept_frames[page] == NULL && fake->frames[page] != NULL) {
             page_remove(machine, page);
+        }
+    }
+    fake->machine.frames_max = machine->kept.machine.frames_max;
+    for (uint32_t page = 0; page < fake->machine.pages_max; page++) {
+        const uint8_t *kept = machine->kept_frames[page];
+        if (kept == NULL) {
             continue;
         }
         if (fake->frames[page] == NULL) {

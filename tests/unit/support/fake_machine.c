@@ -149,6 +149,8 @@ static enum status fake_block_submit(void *context, struct block_request *reques
         memcpy(write->data, request->buffer, request->bytes);
         *disk->unflushed_tail = write;
         disk->unflushed_tail = &write->next;
+    } else if (request->operation == BLOCK_READ) {
+        memset((void *)(uintptr_t)request->buffer, 0xa5, request->bytes);
     } else {
         request->offset = ++sequence; /* covers what was completed until now */
     }
@@ -215,6 +217,16 @@ static void forget_completed(struct fake_machine *fake, uint64_t until)
     }
 }
 
+static struct block_request **first_not_held(const struct fake_disk *disk,
+                                             struct block_request **at)
+{
+    while (*at != NULL && (*at)->operation == BLOCK_READ &&
+           (disk->reads_held || *at == disk->held_read)) {
+        at = &(*at)->next;
+    }
+    return at;
+}
+
 bool fake_disk_complete(struct fake_machine *fake, bool any_order)
 {
     struct fake_disk *disk = &fake->disk;
@@ -225,9 +237,19 @@ bool fake_disk_complete(struct fake_machine *fake, bool any_order)
     for (uint32_t skip = any_order ? test_random_below(&fake->seed, disk->queued) : 0; skip > 0; skip--) {
         at = &(*at)->next;
     }
+    at = first_not_held(disk, at);
+    at = *at != NULL ? at : first_not_held(disk, &disk->queue);
     struct block_request *request = *at;
+    if (request == NULL) {
+        return false;
+    }
     *at = request->next;
     disk->queued--;
+    if (request->operation == BLOCK_READ) {
+        void *buffer = (void *)(uintptr_t)request->buffer;
+        request->done(request, fake_block_read(fake, request->offset, buffer, request->bytes));
+        return true;
+    }
     disk->completions++;
     bool fails = fake_machine_fails(fake, request->operation == BLOCK_FLUSH ? FAKE_FLUSH : FAKE_WRITE);
     enum status status = disk->write_errors || fails ? STATUS_IO_ERROR : STATUS_OK;
@@ -285,6 +307,7 @@ void fake_disk_forget_unflushed(struct fake_machine *fake)
     disk->unflushed_tail = &disk->unflushed;
     disk->queue = NULL;
     disk->queued = 0;
+    disk->held_read = NULL;
 }
 
 /* -- pages -- */
@@ -301,10 +324,12 @@ static enum status fake_page_add(void *context, uint32_t page)
     struct fake_machine *fake = context;
     CHECK(page < fake->machine.pages_max);
     CHECK(fake->frames[page] == NULL);
-    if (fake->frames_left == 0 || fake_machine_fails(fake, FAKE_PAGE_ADD)) {
+    if (fake->frames_left == 0 || fake->frames_used >= fake->machine.frames_max ||
+        fake_machine_fails(fake, FAKE_PAGE_ADD)) {
         return STATUS_NO_MEMORY;
     }
     fake->frames_left--;
+    fake->frames_used++;
     fake->frames[page] = aligned_alloc(4096, 4096);
     CHECK(fake->frames[page] != NULL);
     memset(fake->frames[page], 0, 4096);
@@ -320,6 +345,7 @@ static void fake_page_remove(void *context, uint32_t page)
     fake->frames[page] = NULL;
     fake->rights[page] = PAGE_NONE;
     fake->frames_left++;
+    fake->frames_used--;
 }
 
 static void fake_page_protect(void *context, uint32_t page, enum page_rights rights)
@@ -440,6 +466,7 @@ void fake_machine_init(struct fake_machine *fake, uint64_t seed, uint32_t pages_
         .link_flush = no_link_action,
         .link_reset = no_link_action,
         .pages_max = pages_max,
+        .frames_max = pages_max,
         .page_frame = fake_page_frame,
         .page_add = fake_page_add,
         .page_remove = fake_page_remove,
@@ -465,7 +492,7 @@ static void release_memory(struct fake_machine *fake)
     free(fake->reserved);
     fake->reserved = NULL;
     fake->reserved_count = 0;
-    for (uint32_t page = 0; page < fake->machine.pages_max; page++) {
+    for (uint32_t page = 0; fake->frames_used > 0 && page < fake->machine.pages_max; page++) {
         if (fake->frames[page] != NULL) {
             fake_page_remove(fake, page);
         }

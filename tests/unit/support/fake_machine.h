@@ -2,6 +2,7 @@
  *
  * The disk keeps what a reader sees (`current`) and what survives a power cut (`durable`). A submitted request waits until the test completes
  * it, in any order it likes. At a power cut each 512-byte sector of each write that no flush covers survives or not, at random.
+ * A BLOCK_READ spoils its buffer when it is submitted, and reads the disk when it is completed.
  * Everything random comes from `seed`. Links: fake_links.h, or the test's own functions in machine.link_*. */
 #ifndef EIDOLON_TESTS_FAKE_MACHINE_H
 #define EIDOLON_TESTS_FAKE_MACHINE_H
@@ -35,13 +36,15 @@ struct fake_disk {
     struct fake_write **unflushed_tail;
     struct block_request *queue;        /* submitted, not completed, oldest first */
     uint32_t queued;
-    uint64_t completions;               /* requests completed so far */
+    uint64_t completions;               /* writes and flushes completed so far */
     uint64_t flushes;                   /* of them */
     uint64_t reads;                     /* that were answered */
     uint64_t dead_after;                /* no request completes once this many have; UINT64_MAX: never */
     uint64_t read_error_at;             /* a read that covers this offset fails; UINT64_MAX: none */
     bool write_errors;                  /* writes and flushes complete with IO_ERROR and change nothing */
     bool silent;                        /* it answers nothing; who waits for a read is a defect */
+    bool reads_held;                    /* no BLOCK_READ completes; writes and flushes do */
+    const struct block_request *held_read; /* the same for this one alone */
     uint32_t queue_max;
 };
 
@@ -56,6 +59,7 @@ struct fake_machine {
     uint8_t **frames;
     enum page_rights *rights;
     uint32_t frames_left;               /* page_add fails when 0 */
+    uint32_t frames_used;               /* or when this is machine.frames_max */
     uint64_t page_flushes;
     struct fake_reserved *reserved;
     size_t reserved_count;
