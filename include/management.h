@@ -11,7 +11,8 @@
  *                 not host answers `error NOT_LEADER ... reason host is node K`.
  *   reset         a fresh world in place of a stopped one (host only; `error REFUSED` if the world is not stopped)
  *   grow          give the world all the memory that this node has for it (host only). `error BUSY`
- *                 until that is committed: ask again. A node that has less stands aside then
+ *                 until that is committed: ask again. A node that has less stands aside then.
+ *                 `error UNSUPPORTED`: the world's code cannot use that much; upgrade it first
  *   leave         this node is to end: give the world to another one. `left 1`: nothing keeps it any more; the world is elsewhere, or nobody can take
  *                 it. `left 0`: ask again, soon
  *   ping TEXT     `pong TEXT`
@@ -105,6 +106,11 @@
  *                 epoch: last epoch applied to this node's image (host: last captured); digest: of the last committed one
  *   memory used N of N          bytes of the world's memory                                     (this one and the next: not said by older releases)
  *   memory room N               bytes that this node has for the world (not said by release 0.2.0)
+ *   paging cache N resident N unsaved N misses N misses_per_s N waited_ms N waiting_percent N
+ *                 (since release 0.7) bytes that this node's RAM can hold of the world, that it holds,
+ *                 and that its checkpoint lacks. misses: pages read on demand since this boot.
+ *                 waited_ms: time in which the world had nothing to run but waited for a page. The
+ *                 two rates are averages over about ten seconds
  *   past started_ms N takeovers N last_ms N waited_ms N from N
  *                 when this node started (ms since 1970; 0: it had no time of day); how often it took the world over from one that fell silent, since
  *                 then; when it did so last, how long clients waited, and from which node
