@@ -20,7 +20,6 @@
 #include "consensus/log_internal.h"
 #include "consensus/vote.h"
 #include "include/hash64.h"
-#include "replicate/store/store_private.h"
 #include "tests/unit/support/store_bench.h"
 
 enum { WORLD_PAGES = 70, PAGES_PRESENT = 20, BASE_INDEX = 100, TERM = 3, REGION_BYTES = 256 << 10, ENTRIES_MAX = 1 << 12, KEPT_ENTRIES = 12, SECTOR = MACHINE_SECTOR_BYTES };
@@ -28,8 +27,8 @@ enum { SLOTS_LOOKED_AT = 56, BODY_MAX = 3400, GO_ON_ENTRIES = 50, FRONT_BYTES = 
 static const uint64_t raft_id = 0x1101, peer_id = 0x2202;
 
 /* What a sector belongs to. */
-enum kind { SUPERBLOCK, VOTE, UNUSED, LOG, PAGE_OF_CHECKPOINT, MAP_NODE, RECORD, FREE_SLOT, KINDS };
-static const char *const kind_names[] = {"superblock", "vote", "unused", "log", "page", "map node", "world record", "free slot"};
+enum kind { SUPERBLOCK, VOTE, UNUSED, LOG, PAGE_OF_CHECKPOINT, MAP_NODE, RECORD, BITMAP, FREE_SLOT, KINDS };
+static const char *const kind_names[] = {"superblock", "vote", "unused", "log", "page", "map node", "world record", "bitmap", "free slot"};
 /* The last two are of whole blocks: two of them exchanged, and one written over by another (a write that went astray). */
 enum damage { FLIPPED, ZEROED, STALE, SWAPPED, BLOCKS_SWAPPED, OVERWRITTEN, DAMAGES };
 static const char *const damage_names[] = {"flipped", "zeroed", "stale", "swapped", "block swapped", "overwritten"};
@@ -126,7 +125,6 @@ static void close_epoch(void)
 
 static void make_checkpoint(void)
 {
-    node->store->slot_cursor = 0; /* as after a boot: slots are used again soon */
     bench_make_checkpoint(node);
     fake_disk_drain(&node->fake);
     if (node->epoch > KEPT_ENTRIES) {
@@ -167,7 +165,6 @@ static void install(void)
     for (unsigned i = 0; i < 5; i++) {
         close_epoch();
     }
-    node->store->slot_cursor = 0;
     bench_make_checkpoint(node);
     last_index = BASE_INDEX + node->epoch;
     log_restart(node_log, last_index, TERM);
@@ -209,22 +206,19 @@ static bool says(const char *sentence, const char *part)
     return strstr(sentence, part) != NULL;
 }
 
-/* The checkpoint's pages. False: one does not verify. */
+/* A miss of each page of the checkpoint. False: one does not verify. */
 static bool fill(void)
 {
-    bool done = false;
-    uint32_t page = 0;
-    store_fill_restart(reader->store);
-    image_clear(reader->image);
-    while (!done) {
-        enum status status = store_fill_step(reader->store, reader->image, 100, &done, &page);
-        if (status != STATUS_OK) {
-            assert_int_equal(status, STATUS_CORRUPT);
-            snprintf(reader->reason, sizeof reader->reason, "page %u in slot %u", (unsigned)page, (unsigned)store_page_slot(reader->store, page));
-            return false;
-        }
+    enum status status = bench_fill(reader);
+    bench_settle(reader);
+    if (status != STATUS_OK) {
+        assert_int_equal(status, STATUS_CORRUPT);
+        snprintf(reader->reason, sizeof reader->reason, "page %u", (unsigned)reader->failed_page);
+        return false;
     }
     assert_exact_image();
+    assert_true(store_idle(reader->store));
+    (void)survey_check(bench_survey(reader));
     return true;
 }
 
@@ -265,7 +259,8 @@ static enum outcome open_all(enum kind kind, uint64_t last)
     if (reader->fake.log_lines == lines) {
         return EXACT;
     }
-    assert_true(says(reader->fake.last_log, "superblock") || says(reader->fake.last_log, "vote slot"));
+    assert_true(says(reader->fake.last_log, "superblock") || says(reader->fake.last_log, "vote slot") ||
+                says(reader->fake.last_log, "bitmap"));
     return TOLD;
 }
 
@@ -317,19 +312,21 @@ static void slot_is(uint32_t slot, enum kind kind)
     }
 }
 
+static void head_is(void *user, enum store_head kind, uint32_t slot)
+{
+    (void)user;
+    slot_is(slot, kind == STORE_HEAD_LEDGER ? BITMAP : RECORD);
+}
+
 static void find_kinds_of_slots(void)
 {
-    const struct store *store = node->store;
     memset(slot_kinds, FREE_SLOT, sizeof slot_kinds);
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        slot_is(store->current.pages[page].slot, PAGE_OF_CHECKPOINT);
+    for (uint32_t index = 0; index < WORLD_PAGES; index++) {
+        slot_is(bench_slot(node, 0, index), PAGE_OF_CHECKPOINT);
+        slot_is(bench_slot(node, 1, index), MAP_NODE);
     }
-    for (uint32_t level = 0; level < store->levels; level++) {
-        for (uint32_t index = 0; index < store->node_count[level]; index++) {
-            slot_is(store->current.nodes[level][index].slot, MAP_NODE);
-        }
-    }
-    slot_is(store->current.record.slot, RECORD);
+    slot_is(bench_slot(node, 2, 0), MAP_NODE);
+    store_heads(node->store, head_is, NULL);
 }
 
 /* Bytes of the sector, from its start, that the next start needs. */
@@ -358,6 +355,7 @@ static uint32_t bytes_in_use(enum kind kind, uint64_t offset)
     case PAGE_OF_CHECKPOINT:
     case MAP_NODE:
     case RECORD:
+    case BITMAP:
         return SECTOR;
     case UNUSED:
     case FREE_SLOT:

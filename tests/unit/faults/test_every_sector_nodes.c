@@ -21,7 +21,7 @@
 
 #include "consensus/group_internal.h"
 #include "consensus/log_internal.h"
-#include "replicate/store/store_private.h"
+#include "replicate/store/store_inspect.h"
 #include "tests/unit/support/node_cluster.h"
 
 enum { SECTOR = MACHINE_SECTOR_BYTES, BLOCK = DISK_BLOCK_BYTES, FRONT = 5 * BLOCK, LOG_LOOKED_AT = 1 << 20, STORE_LOOKED_AT = 512 << 10, MARGIN = 512 << 10 };
@@ -97,7 +97,6 @@ static void make_checkpoints(void)
 {
     for (unsigned number = 1; number <= nodes->count; number++) {
         nodes->node[number].node->checkpoint_wanted = true;
-        nodes->node[number].node->store->slot_cursor = 0; /* slots are used again soon */
         nodes_forget_lines(&nodes->node[number]);
     }
     nodes_run(nodes, LIFE_MS, NULL);
@@ -148,7 +147,9 @@ static void live(unsigned count)
     nodes_run(nodes, REST_MS, NULL);
     assert_true(nodes_whole(nodes));
     assert_true(victim->node->group->log->head + MARGIN < LOG_LOOKED_AT);
-    assert_true(victim->node->store->slot_cursor * BLOCK < STORE_LOOKED_AT);
+    for (uint32_t slot = STORE_LOOKED_AT / BLOCK; slot < 2 * STORE_LOOKED_AT / BLOCK; slot++) {
+        assert_true(store_slot_free(victim->node->store, slot));
+    }
     taken_committed = nodes->committed;
     nodes->asleep = false;
     for (unsigned number = 1; number <= count; number++) {

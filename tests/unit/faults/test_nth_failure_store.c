@@ -11,9 +11,8 @@
 
 #include <cmocka.h>
 
-#include "replicate/store/store_private.h"
 #include "tests/unit/support/nth_failure.h"
-#include "tests/unit/support/store_bench.h"
+#include "tests/unit/support/store_pull.h"
 
 enum { FEW = 40, IDLE_MAX = 50 };
 
@@ -51,6 +50,9 @@ static struct bench *begin(enum fake_call call, uint64_t n)
     }
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
+    bench_reboot(bench); /* the map has to be read again */
+    bench_restart_image(bench);
+    bench_settle(bench);
     fake_machine_fail_once(&bench->fake, call, n);
     return bench;
 }
@@ -60,7 +62,8 @@ static bool end(struct bench *bench, uint64_t older, uint64_t newer, bool durabl
 {
     bool reached = fake_machine_has_failed(&bench->fake);
     fake_machine_fail_once(&bench->fake, FAKE_CALLS, 0);
-    store_check(bench->store);
+    bench_settle(bench);
+    (void)survey_check(bench_survey(bench));
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_OK);
     uint64_t found = store_checkpoint(bench->store)->epoch;
@@ -89,34 +92,12 @@ static bool checkpoint_life(enum fake_call call, uint64_t n)
     return end(bench, older, bench->epoch, status == STATUS_EMPTY);
 }
 
-/* The first page that is missing, sealed by the source; what the disk of the receiver says to it. */
-static enum status pull_one(struct bench *bench)
-{
-    uint32_t cursor = 0, page;
-    if (store_install_missing(bench->store, &cursor, &page, 1) == 0) {
-        return STATUS_EMPTY;
-    }
-    struct sealed_page sealed;
-    assert_int_equal(store_pinned_page(source->store, page, &sealed), STATUS_OK);
-    return store_install_page(bench->store, &sealed);
-}
-
 static bool install_life(enum fake_call call, uint64_t n)
 {
     struct bench *bench = begin(call, n);
     uint64_t older = bench->epoch;
-    uint64_t hashes[PAGES];
-    for (uint32_t page = 0; page < PAGES; page++) {
-        hashes[page] = store_pinned_hash(source->store, page);
-    }
-    enum status status =
-        store_install_begin(bench->store, store_pinned(source->store), hashes, NULL);
-    for (unsigned idle = 0; status == STATUS_OK && idle < IDLE_MAX; bench->fake.now_ns += 1000000) {
-        enum status pulled = pull_one(bench);
-        assert_true(pulled == STATUS_OK || pulled == STATUS_EMPTY || pulled == STATUS_FULL || pulled == STATUS_IO_ERROR || pulled == STATUS_STALE);
-        status = store_install_step(bench->store);
-        idle = fake_disk_complete(&bench->fake, true) ? 0 : idle + 1;
-    }
+    assert_int_equal(pull_begin(bench, source, 0), STATUS_OK);
+    enum status status = pull_run(bench, source, UINT32_MAX);
     assert_true(status == STATUS_EMPTY || (status == STATUS_IO_ERROR && fake_machine_has_failed(&bench->fake)));
     return end(bench, older, store_pinned(source->store)->epoch, status == STATUS_EMPTY);
 }
@@ -187,6 +168,7 @@ NTH_FAILURE_TEST(test_checkpoint_each_full_queue_is_tried_again, checkpoint_life
 NTH_FAILURE_TEST(test_install_each_failed_write_leaves_a_whole_one, install_life, FAKE_WRITE, 5)
 NTH_FAILURE_TEST(test_install_each_failed_flush_leaves_a_whole_one, install_life, FAKE_FLUSH, 2)
 NTH_FAILURE_TEST(test_install_each_full_queue_is_tried_again, install_life, FAKE_SUBMIT, 7)
+NTH_FAILURE_TEST(test_install_each_failed_read_leaves_a_whole_one, install_life, FAKE_READ, 1)
 NTH_FAILURE_TEST(test_adopt_each_failed_write_can_be_adopted_again, adopt_life, FAKE_WRITE, 2)
 NTH_FAILURE_TEST(test_boot_each_failed_reservation_is_no_memory, boot_life, FAKE_RESERVE, 5)
 NTH_FAILURE_TEST(test_boot_each_failed_read_is_told_and_harms_nothing, boot_life, FAKE_READ, 4)
@@ -201,6 +183,7 @@ int main(void)
         cmocka_unit_test(test_install_each_failed_write_leaves_a_whole_one),
         cmocka_unit_test(test_install_each_failed_flush_leaves_a_whole_one),
         cmocka_unit_test(test_install_each_full_queue_is_tried_again),
+        cmocka_unit_test(test_install_each_failed_read_leaves_a_whole_one),
         cmocka_unit_test(test_adopt_each_failed_write_can_be_adopted_again),
         cmocka_unit_test(test_boot_each_failed_reservation_is_no_memory),
         cmocka_unit_test(test_boot_each_failed_read_is_told_and_harms_nothing),

@@ -2,6 +2,7 @@
  * every event of the disk: of the writes that no flush covers, every subset survives (up to a stated number, then some of them), and each is torn at
  * sectors. From each such disk the node must start again, with a whole checkpoint and with everything that it had called durable.
  * Moments are kept, dropped and gone back to meanwhile, and now and then there are none: each checkpoint has its own, whole.
+ * The bitmap of each such disk equals a survey of its maps.
  *
  * EIDOLON_TEST_IMAGES: stop after that many disks (`make test-long`); by default a sample. */
 #include <setjmp.h>
@@ -18,7 +19,6 @@
 #include "consensus/log.h"
 #include "consensus/vote.h"
 #include "include/hash64.h"
-#include "replicate/store/store_private.h"
 #include "tests/unit/support/store_past.h"
 
 enum { WORLD_PAGES = 24, BASE_INDEX = 100, TERM = 3, REGION_BYTES = 1 << 20, TURNS_MAX = 100000, EVENTS_MAX = 4096, WINDOW_MAX = 24 };
@@ -62,6 +62,9 @@ static void record_done(struct block_request *request, enum status status);
 
 static enum status recording_submit(void *context, struct block_request *request)
 {
+    if (request->operation == BLOCK_READ) {
+        return real_submit(context, request);
+    }
     assert_true(record_count < EVENTS_MAX);
     struct record *record = &records[record_count];
     *record = (struct record){.offset = request->offset, .bytes = request->bytes, .request = request, .done = request->done, .context = request->context};
@@ -164,10 +167,12 @@ static void assert_starts(void)
     const struct checkpoint *checkpoint = store_checkpoint(reader->store);
     assert_true(checkpoint->epoch >= promise.checkpoint_epoch);
     assert_true(checkpoint->epoch <= promise.checkpoint_begun);
-    image_clear(reader->image);
     assert_int_equal(bench_fill(reader), STATUS_OK);
     assert_int_equal(image_digest(reader->image) + record_hashes[checkpoint->epoch], digests[checkpoint->epoch]);
     assert_has_its_moments();
+    bench_settle(reader);
+    assert_true(store_idle(reader->store) && !store_leaks(reader->store));
+    (void)survey_check(bench_survey(reader));
     memcpy(reader->fake.disk.current, superblocks, sizeof superblocks);
 
     uint64_t offset = store_superblock(reader->store)->log_offset;
@@ -342,6 +347,7 @@ static void step(bool *checkpointing)
         assert_true(status == STATUS_OK || status == STATUS_EMPTY);
         if (status == STATUS_EMPTY) {
             *checkpointing = false;
+            (void)survey_check(bench_survey(node));
             log_cut(node_log, store_checkpoint(node->store)->raft_index);
         }
     }
@@ -359,7 +365,6 @@ static void step(bool *checkpointing)
 /* In turn: two moments come, the world goes back to the first, that one goes, all go. */
 static void begin_checkpoint(uint64_t number)
 {
-    node->store->slot_cursor = 0; /* what is free is overwritten soon */
     if (number % 5 < 2) {
         (void)past_add(node, &moments);
     } else if (number % 5 > 2) {
@@ -370,8 +375,8 @@ static void begin_checkpoint(uint64_t number)
         assert_int_equal(bench_begin_checkpoint(node), STATUS_OK);
     } else {
         past_begin_going_back(node, moments.moments[0].number);
-        digests[node->epoch] = node->store->next_checkpoint.digest;
-        record_hashes[node->epoch] = world_record_hash(&node->store->next_checkpoint.record);
+        digests[node->epoch] = digests[moments.moments[0].epoch];
+        record_hashes[node->epoch] = record_hashes[moments.moments[0].epoch];
         append_entry();
         rewinds++;
     }
@@ -431,7 +436,7 @@ static void test_every_write_prefix_starts_again_and_loses_nothing_durable(void 
         for (unsigned i = 0; i < steps; i++) {
             step(&checkpointing);
         }
-        if (!checkpointing && turn % 3 == 2 && log_persisted(node_log) == log_last_index(node_log)) {
+        if (store_idle(node->store) && !checkpointing && turn % 3 == 2 && log_persisted(node_log) == log_last_index(node_log)) {
             begin_checkpoint(checkpoints++);
             checkpointing = true;
         }

@@ -78,12 +78,17 @@ static void assert_all_pages_verify(struct store *store)
     static struct sealed_page page;
     unsigned found = 0;
     for (uint32_t at = 0; at < NODES_WORLD_BYTES / STORE_BLOCK_BYTES; at++) {
-        if (store_pinned_hash(store, at) != 0) {
-            assert_int_equal(store_pinned_page(store, at, &page), STATUS_OK);
-            found++;
+        enum status status;
+        for (unsigned turn = 0; (status = store_pinned_page(store, at, 0, &page)) == STATUS_BUSY;
+             turn++) {
+            assert_true(turn < TURNS);
+            nodes_turn(nodes);
         }
+        assert_true(status == STATUS_OK || status == STATUS_NOT_FOUND);
+        found += status == STATUS_OK;
     }
     assert_true(found > 0);
+    assert_int_equal(found, store_pinned_pages(store));
 }
 
 static void test_node_keeps_a_checkpoint_while_newer_ones_come(void **state)

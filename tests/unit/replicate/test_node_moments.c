@@ -11,9 +11,9 @@
 
 #include "include/abi.h"
 #include "include/management.h"
-#include "replicate/store/store_private.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/store_survey.h"
 
 enum { TURNS = 20000, SEED = 9 };
 
@@ -44,12 +44,18 @@ static int set_up_one(void **state)
     return start(1);
 }
 
+static struct survey survey_of(const struct nodes_node *node)
+{
+    return (struct survey){
+        .store = node->node->store, .keys = &node->node->keys, .disk = node->fake.disk.current};
+}
+
 static int tear_down(void **state)
 {
     (void)state;
     for (unsigned number = 1; number <= nodes->count; number++) {
         if (nodes->node[number].node != NULL && nodes->node[number].node->disk == STORE_DISK_OK) {
-            store_check(nodes->node[number].node->store);
+            (void)survey_check(survey_of(&nodes->node[number]));
         }
     }
     nodes_destroy(nodes);
@@ -126,10 +132,21 @@ static uint32_t go_back(uint32_t number)
 
 /* -- looking -- */
 
+static void read_world(const struct nodes_node *node, uint64_t place, void *out, size_t bytes)
+{
+    struct image *image = world_image(node->node->world);
+    for (unsigned turn = 0; image_fetch(image, (uint32_t)(place / ABI_PAGE_BYTES)) == STATUS_BUSY;
+         turn++) {
+        assert_true(turn < TURNS);
+        nodes_turn(nodes);
+    }
+    assert_int_equal(image_read(image, place, out, bytes), STATUS_OK);
+}
+
 static struct abi_info info_of(const struct nodes_node *node)
 {
     struct abi_info info;
-    assert_int_equal(image_read(world_image(node->node->world), 0, &info, sizeof info), STATUS_OK);
+    read_world(node, 0, &info, sizeof info);
     return info;
 }
 
@@ -137,7 +154,7 @@ static struct abi_info info_of(const struct nodes_node *node)
 static uint64_t count_of(const struct nodes_node *node)
 {
     uint64_t count, place = info_of(node).heap_base - ABI_WORLD_BASE;
-    assert_int_equal(image_read(world_image(node->node->world), place, &count, 8), STATUS_OK);
+    read_world(node, place, &count, 8);
     return count;
 }
 
@@ -305,15 +322,10 @@ static void test_rewind_brings_a_stopped_world_back(void **state)
 /* The first page of the moment that the checkpoint does not share. */
 static void rot_a_page(struct nodes_node *node, uint32_t moment)
 {
-    struct store *store = node->node->store;
-    while (store_moment_load(store, node, moment) == STATUS_BUSY) {
-    }
     uint32_t page = (uint32_t)((info_of(node).heap_base - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
-    assert_int_not_equal(store->next.pages[page].slot, store->current.pages[page].slot);
-    uint64_t offset = store_slot_offset(store, store->next.pages[page].slot);
-    node->fake.disk.current[offset] ^= 1;
-    node->fake.disk.durable[offset] ^= 1;
-    store_moment_unload(store, node);
+    uint32_t slot = survey_slot(survey_of(node), moment, 0, page);
+    assert_int_not_equal(slot, survey_slot(survey_of(node), 0, 0, page));
+    fake_disk_flip(&node->fake, store_slot_offset(node->node->store, slot), 0);
 }
 
 static void test_follower_with_a_rotten_moment_takes_the_leaders_checkpoint(void **state)

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/store/store_private.h"
+#include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"
 
 /* -- checkpoints -- */
@@ -42,13 +42,15 @@ static void test_checkpoint_writes_only_what_changed(void **state)
     }
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
-    struct store_page_reference before[PAGES];
-    memcpy(before, bench->store->current.pages, sizeof before);
+    uint32_t before[PAGES];
+    for (uint32_t page = 0; page < PAGES; page++) {
+        before[page] = bench_slot(bench, 0, page);
+    }
     bench_write_page(bench, 77, 2);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
     for (uint32_t page = 0; page < PAGES; page++) {
-        assert_int_equal(bench->store->current.pages[page].slot == before[page].slot, page != 77);
+        assert_int_equal(bench_slot(bench, 0, page) == before[page], page != 77);
     }
 }
 
@@ -130,9 +132,9 @@ static void test_checkpoint_begin_while_one_is_under_way_is_busy(void **state)
     bench_close_epoch(bench);
     assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
     assert_int_equal(bench_begin_checkpoint(bench), STATUS_BUSY);
-    uint64_t hashes[PAGES] = {0};
+    const struct store_outlines outlines = pull_outlines(bench);
     struct checkpoint empty = {0};
-    assert_int_equal(store_install_begin(bench->store, &empty, hashes, NULL), STATUS_BUSY);
+    assert_int_equal(store_install_begin(bench->store, &empty, &outlines), STATUS_BUSY);
     assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
     assert_int_equal(store_checkpoint_step(bench->store), STATUS_EMPTY);
 }
@@ -189,7 +191,7 @@ static void test_checkpoint_error_at_each_request_never_tears(void **state)
         do {
             bench->fake.disk.write_errors = bench->fake.disk.completions >= from + good;
             status = store_checkpoint_step(bench->store);
-            fake_disk_complete(&bench->fake, false);
+            bench_turn(bench);
         } while (status == STATUS_OK);
         assert_true(status == STATUS_IO_ERROR || (good > 3 && status == STATUS_EMPTY));
         bench->fake.disk.write_errors = false;
@@ -396,6 +398,7 @@ static void test_pin_keeps_slots_until_no_space_and_unpin_frees_them(void **stat
     assert_int_equal(bench_begin_checkpoint(tight), STATUS_NO_SPACE);
     assert_false(store_checkpointing(tight->store));
     store_unpin(tight->store);
+    bench_settle(tight);
     assert_int_equal(bench_begin_checkpoint(tight), STATUS_OK);
     assert_int_equal(bench_run_checkpoint(tight), STATUS_EMPTY);
     store_check(tight->store);

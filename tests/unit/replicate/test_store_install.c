@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "replicate/store/store_private.h"
+#include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"
 
 static struct bench *other;
@@ -33,52 +33,11 @@ static int tear_down(void **state)
     return store_tear_down(state);
 }
 
-static enum status install_begin(struct bench *to, struct bench *from)
-{
-    uint64_t *hashes = calloc(from->pages, sizeof *hashes);
-    for (uint32_t page = 0; page < from->pages; page++) {
-        hashes[page] = store_pinned_hash(from->store, page);
-    }
-    enum status status = store_install_begin(to->store, store_pinned(from->store), hashes, NULL);
-    free(hashes);
-    return status;
-}
-
 /* Pull up to `max` pages. Returns how many came. */
-static uint32_t pull(struct bench *to, struct bench *from, uint32_t max)
-{
-    uint32_t cursor = 0, page, pulled = 0;
-    while (pulled < max && store_install_missing(to->store, &cursor, &page, 1) == 1) {
-        struct sealed_page sealed;
-        assert_int_equal(store_pinned_page(from->store, page, &sealed), STATUS_OK);
-        enum status status;
-        while ((status = store_install_page(to->store, &sealed)) == STATUS_FULL) {
-            assert_true(fake_disk_complete(&to->fake, true));
-        }
-        assert_int_equal(status, STATUS_OK);
-        pulled++;
-    }
-    return pulled;
-}
-
-static enum status finish_install(struct bench *to)
-{
-    enum status status;
-    unsigned idle = 0;
-    while ((status = store_install_step(to->store)) == STATUS_OK && idle < 100) {
-        idle = fake_disk_complete(&to->fake, true) ? 0 : idle + 1;
-    }
-    return status;
-}
-
 static void test_install_takes_a_checkpoint_and_it_comes_back(void **state)
 {
     (void)state;
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    assert_int_equal(store_install_left(other->store), PAGES / 2);
-    assert_int_equal(pull(other, bench, UINT32_MAX), PAGES / 2);
-    assert_int_equal(store_install_left(other->store), 0);
-    assert_int_equal(finish_install(other), STATUS_EMPTY);
+    assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), PAGES / 2);
     store_check(other->store);
     bench_reboot(other);
     assert_int_equal(other->disk, STORE_DISK_OK);
@@ -92,18 +51,13 @@ static void test_install_takes_a_checkpoint_and_it_comes_back(void **state)
 static void test_install_pulls_only_what_differs(void **state)
 {
     (void)state;
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    pull(other, bench, UINT32_MAX);
-    assert_int_equal(finish_install(other), STATUS_EMPTY);
+    (void)pull_image(other, bench, 0, UINT32_MAX);
     bench_write_page(bench, 4, 444);
     bench_write_page(bench, 5, 555);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
     store_pin(bench->store);
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    assert_int_equal(store_install_left(other->store), 2);
-    assert_int_equal(pull(other, bench, UINT32_MAX), 2);
-    assert_int_equal(finish_install(other), STATUS_EMPTY);
+    assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), 2);
     bench_reboot(other);
     bench_assert_filled(other);
     assert_int_equal(bench_value_of(other, 5), 555);
@@ -112,17 +66,13 @@ static void test_install_pulls_only_what_differs(void **state)
 static void test_install_newer_manifest_keeps_received_pages(void **state)
 {
     (void)state;
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    assert_int_equal(pull(other, bench, 100), 100);
+    assert_int_equal(pull_image(other, bench, 0, 100), 100);
     bench_write_page(bench, 4, 444); /* received already: obsolete */
     bench_write_page(bench, 298, 9); /* not received yet */
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
     store_pin(bench->store);
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    assert_int_equal(store_install_left(other->store), PAGES / 2 - 100 + 1);
-    pull(other, bench, UINT32_MAX);
-    assert_int_equal(finish_install(other), STATUS_EMPTY);
+    assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), PAGES / 2 - 100 + 1);
     store_check(other->store);
     bench_assert_filled(other);
     assert_int_equal(image_digest(other->image), image_digest(bench->image));
@@ -132,9 +82,10 @@ static void test_install_of_bad_pages_is_refused(void **state)
 {
     (void)state;
     struct sealed_page sealed;
-    assert_int_equal(store_pinned_page(bench->store, 4, &sealed), STATUS_OK);
+    assert_int_equal(bench_pinned_page(bench, 4, &sealed), STATUS_OK);
     assert_int_equal(store_install_page(other->store, &sealed), STATUS_STALE);
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
+    assert_int_equal(pull_begin(other, bench, 0), STATUS_OK);
+    assert_int_equal(pull_run(other, bench, 0), STATUS_OK);
     sealed.cipher[9] ^= 1;
     assert_int_equal(store_install_page(other->store, &sealed), STATUS_CORRUPT);
     sealed.cipher[9] ^= 1;
@@ -143,14 +94,24 @@ static void test_install_of_bad_pages_is_refused(void **state)
     sealed.page = PAGES;
     assert_int_equal(store_install_page(other->store, &sealed), STATUS_STALE);
     sealed.page = 6;
-    sealed.hash = store_pinned_hash(bench->store, 6);
+    sealed.hash = image_page_hash(bench->image, 6);
     assert_int_equal(store_install_page(other->store, &sealed), STATUS_CORRUPT);
     sealed.page = 4;
-    sealed.hash = store_pinned_hash(bench->store, 4);
+    sealed.hash = image_page_hash(bench->image, 4);
     assert_int_equal(store_install_page(other->store, &sealed), STATUS_OK);
     assert_int_equal(store_install_page(other->store, &sealed), STATUS_OK);
-    assert_int_equal(store_install_left(other->store), PAGES / 2 - 1);
+    assert_int_equal(pull_run(other, bench, UINT32_MAX), STATUS_EMPTY);
+    assert_int_equal(bench->pages_given, PAGES / 2 - 1);
     store_check(other->store);
+}
+
+static enum status begin_with(const struct checkpoint *checkpoint, const uint64_t *hashes)
+{
+    static struct store_manifest manifest;
+    struct store_outlines outlines;
+    manifest = (struct store_manifest){.hashes = hashes, .count = PAGES};
+    enum status status = store_manifest_outlines(&manifest, checkpoint, &outlines);
+    return status == STATUS_OK ? store_install_begin(other->store, checkpoint, &outlines) : status;
 }
 
 static void test_install_of_bad_manifest_is_invalid(void **state)
@@ -158,38 +119,42 @@ static void test_install_of_bad_manifest_is_invalid(void **state)
     (void)state;
     uint64_t hashes[PAGES];
     for (uint32_t page = 0; page < PAGES; page++) {
-        hashes[page] = store_pinned_hash(bench->store, page);
+        hashes[page] = image_page_hash(bench->image, page);
     }
     struct checkpoint checkpoint = *store_pinned(bench->store);
     hashes[3] ^= 1;
-    assert_int_equal(store_install_begin(other->store, &checkpoint, hashes, NULL), STATUS_INVALID);
+    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_INVALID);
     hashes[3] ^= 1;
     checkpoint.member_count = DISK_MEMBERS_MAX + 1;
-    assert_int_equal(store_install_begin(other->store, &checkpoint, hashes, NULL), STATUS_INVALID);
+    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_INVALID);
     checkpoint.member_count = 1;
     checkpoint.record.segment_count = 99;
-    assert_int_equal(store_install_begin(other->store, &checkpoint, hashes, NULL), STATUS_INVALID);
+    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_INVALID);
     static const uint64_t none[PAGES];
     checkpoint = (struct checkpoint){.raft_index = 9, .raft_term = 1, .configuration_index = 1, .member_count = 1, .digest = 5};
-    assert_int_equal(store_install_begin(other->store, &checkpoint, none, NULL), STATUS_INVALID); /* epoch 0 is an empty image */
+    assert_int_equal(begin_with(&checkpoint, none), STATUS_INVALID); /* epoch 0 is an empty image */
     checkpoint.digest = 0;
     checkpoint.record.segment_count = UINT32_MAX;
-    assert_int_equal(store_install_begin(other->store, &checkpoint, none, NULL), STATUS_INVALID); /* ... and says nothing of a world */
+    assert_int_equal(begin_with(&checkpoint, none), STATUS_INVALID); /* ... and says nothing of a world */
     checkpoint = *store_pinned(bench->store);
-    assert_int_equal(store_install_begin(other->store, &checkpoint, hashes, NULL), STATUS_OK);
+    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_OK);
+    assert_int_equal(pull_run(other, bench, UINT32_MAX), STATUS_EMPTY);
+    bench_assert_filled(other);
 }
 
-static void test_install_abort_leaves_the_old_checkpoint(void **state)
+static void test_install_cut_short_leaves_the_old_checkpoint_and_resumes_after_a_boot(void **state)
 {
     (void)state;
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    pull(other, bench, 50);
-    store_install_abort(other->store);
-    fake_disk_drain(&other->fake);
-    store_check(other->store);
-    assert_int_equal(store_checkpoint(other->store)->epoch, 0);
-    assert_int_equal(other->store->free_slots, other->store->slot_count);
+    assert_int_equal(pull_image(other, bench, 0, 50), 50);
+    assert_false(store_install_cut_short(other->store));
     assert_int_equal(store_install_step(other->store), STATUS_EMPTY);
+    bench_reboot(other);
+    assert_int_equal(store_checkpoint(other->store)->epoch, 0);
+    assert_int_equal(store_superblock(other->store)->joining, 1);
+    bench_assert_filled(other);
+    assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), PAGES / 2 - 50);
+    bench_assert_filled(other);
+    assert_int_equal(store_owned_slots(other->store), store_owned_slots(bench->store));
 }
 
 static void test_install_power_cut_at_each_request_never_tears(void **state)
@@ -203,10 +168,9 @@ static void test_install_power_cut_at_each_request_never_tears(void **state)
         bench_make_checkpoint(bench);
         store_pin(bench->store);
         uint64_t old = store_checkpoint(other->store)->epoch;
-        assert_int_equal(install_begin(other, bench), STATUS_OK);
-        pull(other, bench, UINT32_MAX);
-        other->fake.disk.dead_after = other->fake.disk.completions + round % 16;
-        enum status status = finish_install(other);
+        assert_int_equal(pull_begin(other, bench, 0), STATUS_OK);
+        other->fake.disk.dead_after = other->fake.disk.completions + round % 24;
+        enum status status = pull_run(other, bench, UINT32_MAX);
         bench_reboot(other);
         assert_int_equal(other->disk, STORE_DISK_OK);
         uint64_t found = store_checkpoint(other->store)->epoch;
@@ -223,21 +187,15 @@ static void test_install_power_cut_at_each_request_never_tears(void **state)
 static void test_adopt_of_a_damaged_disk_is_empty_and_takes_a_checkpoint(void **state)
 {
     (void)state;
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    pull(other, bench, UINT32_MAX);
-    assert_int_equal(finish_install(other), STATUS_EMPTY);
-    uint32_t bad_leaf = 2;
-    fake_disk_flip(&other->fake, store_slot_offset(other->store, other->store->current.nodes[0][bad_leaf].slot) + 5, 0);
+    (void)pull_image(other, bench, 0, UINT32_MAX);
+    bench_flip(other, bench_slot(other, 1, 2));
     bench_reboot(other);
-    assert_int_equal(other->disk, STORE_DISK_CORRUPT);
+    assert_int_equal(bench_fill(other), STATUS_CORRUPT);
     assert_int_equal(store_adopt(other->store, INCARNATION + 2), STATUS_OK);
     store_check(other->store);
     bench_assert_filled(other);
     assert_int_equal(image_present_pages(other->image), 0);
-    assert_int_equal(install_begin(other, bench), STATUS_OK);
-    assert_int_equal(store_install_left(other->store), PAGES / 2);
-    pull(other, bench, UINT32_MAX);
-    assert_int_equal(finish_install(other), STATUS_EMPTY);
+    assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), PAGES / 2);
     store_check(other->store);
     bench_reboot(other);
     assert_int_equal(other->disk, STORE_DISK_OK);
@@ -250,21 +208,21 @@ static void test_pinned_page_of_bad_disk_is_told(void **state)
 {
     (void)state;
     struct sealed_page sealed;
-    uint64_t offset = store_slot_offset(bench->store, bench->store->current.pages[4].slot);
+    uint64_t offset = store_slot_offset(bench->store, bench_slot(bench, 0, 4));
     fake_disk_flip(&bench->fake, offset, 0);
-    assert_int_equal(store_pinned_page(bench->store, 4, &sealed), STATUS_CORRUPT);
+    assert_int_equal(bench_pinned_page(bench, 4, &sealed), STATUS_CORRUPT);
     bench->fake.disk.read_error_at = offset;
-    assert_int_equal(store_pinned_page(bench->store, 4, &sealed), STATUS_IO_ERROR);
-    assert_int_equal(store_pinned_page(bench->store, 5, &sealed), STATUS_NOT_FOUND);
+    assert_int_equal(bench_pinned_page(bench, 4, &sealed), STATUS_IO_ERROR);
+    assert_int_equal(bench_pinned_page(bench, 5, &sealed), STATUS_NOT_FOUND);
     store_unpin(bench->store);
-    assert_int_equal(store_pinned_page(bench->store, 4, &sealed), STATUS_NOT_FOUND);
+    assert_int_equal(bench_pinned_page(bench, 4, &sealed), STATUS_NOT_FOUND);
     assert_null(store_pinned(bench->store));
 }
 
 static void test_pin_holds_the_old_content_across_checkpoints(void **state)
 {
     (void)state;
-    uint64_t hash = store_pinned_hash(bench->store, 4);
+    uint64_t hash = image_page_hash(bench->image, 4);
     for (unsigned round = 0; round < 5; round++) {
         for (uint32_t page = 0; page < PAGES; page++) {
             bench_write_page(bench, page, round * 100 + page);
@@ -273,7 +231,7 @@ static void test_pin_holds_the_old_content_across_checkpoints(void **state)
         bench_make_checkpoint(bench);
     }
     struct sealed_page sealed;
-    assert_int_equal(store_pinned_page(bench->store, 4, &sealed), STATUS_OK);
+    assert_int_equal(bench_pinned_page(bench, 4, &sealed), STATUS_OK);
     assert_int_equal(sealed.hash, hash);
     assert_int_equal(store_pinned(bench->store)->epoch, 1);
 }
@@ -287,7 +245,7 @@ int main(void)
         TEST(test_install_newer_manifest_keeps_received_pages),
         TEST(test_install_of_bad_pages_is_refused),
         TEST(test_install_of_bad_manifest_is_invalid),
-        TEST(test_install_abort_leaves_the_old_checkpoint),
+        TEST(test_install_cut_short_leaves_the_old_checkpoint_and_resumes_after_a_boot),
         TEST(test_install_power_cut_at_each_request_never_tears),
         TEST(test_adopt_of_a_damaged_disk_is_empty_and_takes_a_checkpoint),
         TEST(test_pinned_page_of_bad_disk_is_told),

@@ -7,25 +7,19 @@
 
 #include <cmocka.h>
 
-#include "replicate/store/store_private.h"
+#include "replicate/store/table_format.h"
 #include "tests/unit/support/store_past.h"
+#include "tests/unit/support/store_pull.h"
 
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, DAY_MS = 24 * HOUR_MS };
 
 static struct bench *bench;
 static struct moment_list list;
 
-static struct bench *adopted(uint32_t pages)
-{
-    struct bench *made = bench_create(pages, pages, DISK);
-    assert_int_equal(store_adopt(made->store, INCARNATION), STATUS_OK);
-    return made;
-}
-
 static int set_up(void **state)
 {
     (void)state;
-    bench = adopted(4096);
+    bench = bench_adopted(4096, 4096, DISK);
     moment_list_clear(&list);
     return 0;
 }
@@ -40,12 +34,7 @@ static int tear_down(void **state)
 
 static void write_pages(uint32_t first, uint32_t count, uint32_t value)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        bench_write_page(bench, first + i, value);
-        if (i % 1000 == 999 || i + 1 == count) {
-            bench_close_epoch(bench);
-        }
-    }
+    bench_write_pages(bench, first, count, 1, value);
 }
 
 static uint64_t blocks_written(void)
@@ -86,11 +75,12 @@ static void test_each_moment_takes_what_no_later_one_has_and_gives_it_back(void 
     (void)state;
     write_pages(0, 640, 1);
     bench_make_checkpoint(bench);
-    uint32_t free_slots = bench->store->free_slots, first = past_keep(bench, &list);
+    uint32_t free_slots = store_free_slots(bench->store), first = past_keep(bench, &list);
     write_pages(0, 64, 2);
     uint32_t second = past_keep(bench, &list);
     write_pages(0, 128, 3);
     bench_make_checkpoint(bench);
+    bench_settle(bench);
     for (unsigned boots = 0; boots < 2; boots++) {
         /* Pages, leaves, root, record. */
         assert_int_equal(store_moment_slots(bench->store, first), 64 + 1 + 1 + 1);
@@ -98,14 +88,14 @@ static void test_each_moment_takes_what_no_later_one_has_and_gives_it_back(void 
         assert_int_equal(store_moments_slots(bench->store), 67 + 132);
         bench_reboot(bench);
         assert_int_equal(bench_begin_checkpoint(bench), STATUS_BUSY);
-        past_survey(bench);
+        bench_settle(bench);
         bench_assert_filled(bench);
     }
     moment_list_clear(&list);
     store_tell_moments(bench->store, &list);
     bench_make_checkpoint(bench);
-    past_survey(bench);
-    assert_int_equal(bench->store->free_slots, free_slots);
+    bench_settle(bench);
+    assert_int_equal(store_free_slots(bench->store), free_slots);
     assert_int_equal(store_superblock(bench->store)->version, DISK_VERSION);
 }
 
@@ -113,7 +103,7 @@ static void test_moment_of_less_memory_is_gone_back_to(void **state)
 {
     (void)state;
     struct bench *large = bench;
-    bench = adopted(64); /* a map of one level */
+    bench = bench_adopted(64, 64, DISK); /* a map of one level */
     write_pages(0, 10, 1);
     uint32_t moment = past_keep(bench, &list);
     memcpy(large->fake.disk.current, bench->fake.disk.current, disk_store_offset(DISK) + (1 << 20));
@@ -122,7 +112,7 @@ static void test_moment_of_less_memory_is_gone_back_to(void **state)
     bench_destroy(bench);
     bench = large;
     bench_reboot(bench);
-    past_survey(bench);
+    bench_settle(bench);
     bench_assert_filled(bench);
     for (unsigned turn = 0; turn < 2;
          turn++) { /* from a checkpoint as low, then from a higher one */
@@ -145,14 +135,14 @@ static void test_rotten_map_costs_only_the_moments_that_have_it(void **state)
     uint32_t numbers[3];
     write_pages(0, 128, 1);
     numbers[0] = past_keep(bench, &list);
-    uint32_t leaf = bench->store->current.nodes[0][0].slot;
+    uint32_t leaf = bench_slot(bench, 1, 0);
     write_pages(64, 1, 2);
     numbers[1] = past_keep(bench, &list);
     write_pages(0, 1, 3);
     numbers[2] = past_keep(bench, &list);
     fake_disk_flip(&bench->fake, store_slot_offset(bench->store, leaf), 0);
     bench_reboot(bench);
-    past_survey(bench);
+    bench_settle(bench);
     bench_assert_filled(bench);
     assert_int_equal(past_read(bench, numbers[0]), STATUS_NOT_FOUND);
     assert_int_equal(past_read(bench, numbers[1]), STATUS_NOT_FOUND);
@@ -168,7 +158,7 @@ static void test_checkpoint_that_is_waited_for_outlasts_a_busy_world(void **stat
     for (uint32_t first = 4000; first > 0;) {
         if (store_copies_short(bench->store)) {
             assert_int_equal(store_checkpoint_step(bench->store), STATUS_OK);
-            (void)fake_disk_complete(&bench->fake, true);
+            bench_turn(bench);
         } else {
             first -= 1000;
             write_pages(first, 1000, 2);
@@ -178,35 +168,6 @@ static void test_checkpoint_that_is_waited_for_outlasts_a_busy_world(void **stat
     assert_int_equal(past_read(bench, moment), STATUS_OK);
 }
 
-/* Up to `most` pages of the moment that `bench` has pinned. Returns how many were missing. */
-static uint32_t pull(struct bench *taker, uint32_t number, uint32_t most)
-{
-    static uint64_t hashes[4096];
-    static struct sealed_page sealed;
-    for (uint32_t page = 0; page < bench->pages; page++) {
-        hashes[page] = store_pinned_hash(bench->store, page);
-    }
-    enum status status = STATUS_BUSY;
-    while (status == STATUS_BUSY) {
-        status = store_moment_install(taker->store, taker, number, store_pinned(bench->store),
-                                      hashes, NULL);
-    }
-    assert_int_equal(status, STATUS_OK);
-    uint32_t missing = store_install_left(taker->store), cursor = 0, page;
-    while (most-- > 0 && store_install_missing(taker->store, &cursor, &page, 1) == 1) {
-        assert_int_equal(store_pinned_page(bench->store, page, &sealed), STATUS_OK);
-        assert_int_equal(store_install_page(taker->store, &sealed), STATUS_OK);
-        fake_disk_drain(&taker->fake);
-    }
-    store_moment_install_cut_short(taker->store);
-    while ((status = store_install_step(taker->store)) == STATUS_OK) {
-        fake_disk_drain(&taker->fake);
-    }
-    assert_int_equal(status, STATUS_EMPTY);
-    store_check(taker->store);
-    return missing;
-}
-
 static void test_image_that_was_cut_short_or_rots_is_taken_on(void **state)
 {
     (void)state;
@@ -214,26 +175,26 @@ static void test_image_that_was_cut_short_or_rots_is_taken_on(void **state)
     uint32_t first = past_keep(bench, &list);
     write_pages(0, 10, 2);
     uint32_t second = past_keep(bench, &list);
-    struct bench *taker = adopted(4096);
+    struct bench *taker = bench_adopted(1, 4096, DISK);
     bench_write_page(taker, 0, 3);
     bench_close_epoch(taker);
     store_tell_moments(taker->store, &list);
     bench_make_checkpoint(taker);
     assert_int_equal(past_read(bench, second), STATUS_OK);
-    assert_int_equal(pull(taker, second, 100), 300);
+    assert_int_equal(pull_image(taker, bench, second, 100), 100);
     assert_false(store_moment_held(taker->store, second));
     bench_reboot(taker);
-    past_survey(taker);
+    bench_settle(taker);
     bench_assert_filled(taker);
-    assert_int_equal(pull(taker, second, 300), 200);
+    assert_int_equal(pull_image(taker, bench, second, 300), 200);
     assert_int_equal(past_read(bench, first), STATUS_OK);
-    assert_int_equal(pull(taker, first, 300), 10);
+    assert_int_equal(pull_image(taker, bench, first, 300), 10);
+    bench_flip(taker, survey_slot(bench_survey(taker), first, 0, 20)); /* both have it */
+    enum status status;
     assert_int_equal(past_load(taker, first), STATUS_OK);
-    uint32_t shared = taker->store->next.pages[20].slot;
-    fake_disk_flip(&taker->fake, store_slot_offset(taker->store, shared), 0);
-    while (store_moment_verify(taker->store, taker->image) == STATUS_BUSY) {
-    }
-    assert_int_equal(pull(taker, first, 300), 11);
+    BENCH_AWAIT(taker, status, store_moment_verify(taker->store));
+    assert_int_equal(status, STATUS_CORRUPT);
+    assert_int_equal(pull_image(taker, bench, first, 300), 11);
     assert_int_equal(past_read(taker, first), STATUS_OK);
     bench_destroy(taker);
 }

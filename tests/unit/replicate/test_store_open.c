@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "include/abi.h"
-#include "replicate/store/store_private.h"
+#include "replicate/store/store_repair.h"
 #include "tests/unit/support/store_set_up.h"
 
 /* -- opening -- */
@@ -88,8 +88,8 @@ static void test_store_other_nodes_disk_is_foreign(void **state)
 {
     (void)state;
     fake_machine_power_cut(&bench->fake);
+    bench->node_number = NODE + 1;
     bench_make_store(bench);
-    bench->store->config.node_number = NODE + 1;
     assert_int_equal(store_open(bench->store, &bench->disk, bench->reason), STATUS_OK);
     assert_int_equal(bench->disk, STORE_DISK_FOREIGN);
 }
@@ -254,16 +254,10 @@ static void test_fill_of_flipped_page_is_corrupt_and_names_it(void **state)
     }
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
-    fake_disk_flip(&bench->fake, slot_offset(bench->store->current.pages[33].slot) + 1234, 5);
+    fake_disk_flip(&bench->fake, slot_offset(bench_slot(bench, 0, 33)) + 1234, 5);
     bench_reboot(bench);
-    bool done = false;
-    uint32_t page = 0;
-    enum status status;
-    do {
-        status = store_fill_step(bench->store, bench->image, 7, &done, &page);
-    } while (status == STATUS_OK && !done);
-    assert_int_equal(status, STATUS_CORRUPT);
-    assert_int_equal(page, 33);
+    assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
+    assert_int_equal(bench->failed_page, 33);
 }
 
 static void test_fill_from_a_silent_disk_goes_on_when_it_answers(void **state)
@@ -275,17 +269,14 @@ static void test_fill_from_a_silent_disk_goes_on_when_it_answers(void **state)
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
     bench_reboot(bench);
-    bool done = false;
-    uint32_t page = 0;
-    assert_int_equal(store_fill_step(bench->store, bench->image, 7, &done, &page), STATUS_OK);
+    bench_restart_image(bench);
     bench->fake.disk.silent = true;
-    assert_int_equal(store_fill_step(bench->store, bench->image, 7, &done, &page), STATUS_BUSY);
-    assert_int_equal(store_fill_step(bench->store, bench->image, 7, &done, &page), STATUS_BUSY);
-    assert_false(done);
-    bench->fake.disk.silent = false;
-    while (!done) {
-        assert_int_equal(store_fill_step(bench->store, bench->image, 7, &done, &page), STATUS_OK);
+    for (unsigned turn = 0; turn < 100; turn++) {
+        assert_int_equal(image_fetch(bench->image, 70), STATUS_BUSY);
+        bench_turn(bench);
     }
+    bench->fake.disk.silent = false;
+    assert_int_equal(bench_value_of(bench, 70), 71);
     bench_assert_filled(bench);
 }
 
@@ -298,8 +289,8 @@ static void test_fill_of_swapped_or_stale_page_is_corrupt(void **state)
     bench_make_checkpoint(bench);
     uint8_t saved[PAGE];
     uint8_t *disk = bench->fake.disk.durable;
-    uint64_t a = slot_offset(bench->store->current.pages[10].slot),
-             b = slot_offset(bench->store->current.pages[11].slot);
+    uint64_t a = slot_offset(bench_slot(bench, 0, 10)),
+             b = slot_offset(bench_slot(bench, 0, 11));
     memcpy(saved, disk + a, PAGE);
     memcpy(disk + a, disk + b, PAGE);
     memcpy(disk + b, saved, PAGE);
@@ -316,9 +307,8 @@ static void test_open_with_flipped_map_node_is_corrupt(void **state)
     }
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
-    uint32_t slots[3] = {bench->store->current.nodes[0][2].slot,
-                         bench->store->current.nodes[1][0].slot, bench->store->current.record.slot};
-    for (unsigned i = 0; i < 3; i++) {
+    uint32_t slots[2] = {bench_slot(bench, 2, 0), survey_head(bench->store, STORE_HEAD_RECORD, 0)};
+    for (unsigned i = 0; i < 2; i++) {
         uint64_t offset = slot_offset(slots[i]) + 77;
         fake_disk_flip(&bench->fake, offset, 1);
         bench_reboot(bench);
@@ -329,6 +319,10 @@ static void test_open_with_flipped_map_node_is_corrupt(void **state)
     }
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_OK);
+    bench_flip(bench, bench_slot(bench, 1, 2)); /* a leaf is read on demand */
+    assert_null(store_broken(bench->store));
+    assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
+    assert_non_null(strstr(store_broken(bench->store), "slot"));
 }
 
 static void test_open_with_unreadable_map_node_is_failed_not_corrupt(void **state)
@@ -337,7 +331,7 @@ static void test_open_with_unreadable_map_node_is_failed_not_corrupt(void **stat
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
-    bench->fake.disk.read_error_at = slot_offset(bench->store->current.nodes[0][0].slot);
+    bench->fake.disk.read_error_at = slot_offset(bench_slot(bench, 2, 0));
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_FAILED);
     bench->fake.disk.read_error_at = slot_offset(store_superblock(bench->store)->world_record.slot);

@@ -27,11 +27,14 @@ static void changing(void *context, uint32_t page, const uint8_t *captured)
 void bench_make_store(struct bench *bench)
 {
     struct store_config config = {
-        .machine = &bench->fake.machine, .keys = &bench->keys, .node_number = NODE, .world_pages_max = bench->pages};
+        .machine = &bench->fake.machine, .keys = &bench->keys, .node_number = bench->node_number,
+        .world_pages_max = bench->pages, .synchronous = bench->synchronous,
+        .cached_nodes = STORE_CACHED_NODES_MIN, .round_pages = bench->round_pages};
     memcpy(config.cluster_id, bench->keys.cluster_id, sizeof config.cluster_id);
     assert_int_equal(store_create(&bench->store, &config), STATUS_OK);
     struct image_config image_config = {
-        .machine = &bench->fake.machine, .before_change = changing, .segment_rights = writable, .context = bench};
+        .machine = &bench->fake.machine, .before_change = changing, .segment_rights = writable, .context = bench,
+        .source = store_source(bench->store)};
     assert_int_equal(image_create(&bench->image, &image_config), STATUS_OK);
 }
 
@@ -53,10 +56,20 @@ struct bench *bench_create(uint64_t seed, uint32_t pages, uint64_t disk_bytes)
     static const uint8_t key[32] = {1, 2, 3}, cluster[16] = {9, 8, 7};
     seal_keys_derive(&bench->keys, key, cluster);
     bench->pages = pages;
+    bench->node_number = NODE;
     bench->delta_buffer = malloc(DELTA_BYTES_MAX);
     bench->undo_buffer = malloc(UNDO_BYTES_MAX);
     fake_machine_init(&bench->fake, seed, pages, disk_bytes);
     bench_boot(bench);
+    return bench;
+}
+
+struct bench *bench_adopted(uint64_t seed, uint32_t pages, uint64_t disk_bytes)
+{
+    struct bench *bench = bench_create(seed, pages, disk_bytes);
+    assert_int_equal(bench->disk, STORE_DISK_BLANK);
+    assert_int_equal(store_adopt(bench->store, INCARNATION), STATUS_OK);
+    bench_settle(bench);
     return bench;
 }
 
@@ -68,8 +81,70 @@ void bench_destroy(struct bench *bench)
     free(bench);
 }
 
+void bench_turn(struct bench *b)
+{
+    store_upkeep_step(b->store);
+    (void)fake_disk_complete(&b->fake, true);
+    b->fake.now_ns += 1000000;
+}
+
+void bench_settle(struct bench *b)
+{
+    unsigned turns = 0;
+    while (store_upkeep_deadline_ns(b->store) != UINT64_MAX || b->fake.disk.queued > 0) {
+        assert_true(turns++ < BENCH_TURNS_MAX);
+        bench_turn(b);
+    }
+}
+
+bool bench_disk_dead(const struct bench *b)
+{
+    return b->fake.disk.completions >= b->fake.disk.dead_after && b->fake.disk.queued > 0;
+}
+
+struct survey bench_survey(const struct bench *b)
+{
+    return (struct survey){.store = b->store, .keys = &b->keys, .disk = b->fake.disk.current};
+}
+
+uint32_t bench_slot(const struct bench *b, uint32_t level, uint32_t index)
+{
+    return survey_slot(bench_survey(b), 0, level, index);
+}
+
+void bench_flip(struct bench *b, uint32_t slot)
+{
+    assert_int_not_equal(slot, 0);
+    fake_disk_flip(&b->fake, store_slot_offset(b->store, slot) + 77, 1);
+}
+
+enum status bench_pinned_page(struct bench *b, uint32_t page, struct sealed_page *out)
+{
+    enum status status;
+    BENCH_AWAIT(b, status, store_pinned_page(b->store, page, 0, out));
+    return status;
+}
+
+void bench_content(uint32_t page, uint32_t value, uint8_t content[PAGE])
+{
+    memset(content, 0, PAGE);
+    memcpy(content + page % 1000, &value, sizeof value);
+}
+
+void bench_write_pages(struct bench *b, uint32_t first, uint32_t count, uint32_t stride,
+                       uint32_t value)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        bench_write_page(b, first + i * stride, value);
+        if (i % 1000 == 999 || i + 1 == count) {
+            bench_close_epoch(b);
+        }
+    }
+}
+
 void bench_write_page(struct bench *b, uint32_t page, uint32_t value)
 {
+    assert_int_equal(fill_page(&b->fake, b->image, page), STATUS_OK);
     assert_int_equal(image_write(b->image, (uint64_t)page * PAGE + page % 1000, &value, sizeof value), STATUS_OK);
 }
 
@@ -115,15 +190,15 @@ enum status bench_begin_checkpoint(struct bench *b)
 enum status bench_run_checkpoint(struct bench *b)
 {
     enum status status = STATUS_OK;
-    for (unsigned turn = 0; turn < 100000; turn++) {
+    for (unsigned turn = 0; turn < BENCH_TURNS_MAX; turn++) {
         status = store_checkpoint_step(b->store);
         if (status != STATUS_OK) {
             return status;
         }
-        bool completed = fake_disk_complete(&b->fake, true);
-        if (!completed && store_deadline_ns(b->store) == UINT64_MAX) {
-            return STATUS_TIMED_OUT; /* waits for a disk that is dead */
+        if (bench_disk_dead(b)) {
+            return STATUS_TIMED_OUT;
         }
+        bench_turn(b);
     }
     fail_msg("the checkpoint does not end");
     return status;
@@ -131,28 +206,26 @@ enum status bench_run_checkpoint(struct bench *b)
 
 void bench_make_checkpoint(struct bench *b)
 {
+    bench_settle(b);
     assert_int_equal(bench_begin_checkpoint(b), STATUS_OK);
     assert_int_equal(bench_run_checkpoint(b), STATUS_EMPTY);
-    store_check(b->store);
+    (void)survey_check(bench_survey(b));
+}
+
+void bench_restart_image(struct bench *b)
+{
+    assert_int_equal(fill_restart(&b->fake, b->store, b->image), STATUS_OK);
 }
 
 enum status bench_fill(struct bench *b)
 {
-    bool done = false;
-    uint32_t page = 0;
-    store_fill_restart(b->store);
-    while (!done) {
-        enum status status = store_fill_step(b->store, b->image, 7, &done, &page);
-        if (status != STATUS_OK) {
-            return status;
-        }
-    }
-    return STATUS_OK;
+    return fill_all(&b->fake, b->store, b->image, &b->failed_page);
 }
 
 uint32_t bench_value_of(struct bench *b, uint32_t page)
 {
     uint32_t value;
+    assert_int_equal(fill_page(&b->fake, b->image, page), STATUS_OK);
     assert_int_equal(image_read(b->image, (uint64_t)page * PAGE + page % 1000, &value, sizeof value), STATUS_OK);
     return value;
 }
@@ -163,4 +236,6 @@ void bench_assert_filled(struct bench *b)
     const struct checkpoint *checkpoint = store_checkpoint(b->store);
     assert_int_equal(image_digest(b->image) + (checkpoint->epoch != 0 ? world_record_hash(&checkpoint->record) : 0), checkpoint->digest);
     image_check(b->image);
+    bench_settle(b);
+    (void)survey_check(bench_survey(b));
 }

@@ -21,25 +21,15 @@ uint32_t past_keep(struct bench *bench, struct moment_list *list)
 {
     uint32_t number = past_add(bench, list);
     bench_make_checkpoint(bench);
-    past_survey(bench);
+    bench_settle(bench);
     assert_true(store_moment_held(bench->store, number));
     return number;
 }
 
-void past_survey(struct bench *bench)
-{
-    while (store_upkeep_deadline_ns(bench->store) != UINT64_MAX) {
-        store_upkeep_step(bench->store);
-        bench->fake.now_ns += 1000000;
-    }
-}
-
 enum status past_load(struct bench *bench, uint32_t number)
 {
-    enum status status = STATUS_BUSY;
-    for (unsigned turn = 0; turn < 100000 && status == STATUS_BUSY; turn++) {
-        status = store_moment_load(bench->store, bench, number);
-    }
+    enum status status;
+    BENCH_AWAIT(bench, status, store_moment_load(bench->store, bench, number));
     return status;
 }
 
@@ -54,7 +44,7 @@ enum status past_read(struct bench *bench, uint32_t number)
     uint64_t digest = world_record_hash(&store_pinned(bench->store)->record);
     for (uint32_t page = 0; page < bench->pages; page++) {
         struct seal_context context = seal_context_page(WORLD_NUMBER, page);
-        status = store_pinned_page(bench->store, page, &sealed);
+        status = bench_pinned_page(bench, page, &sealed);
         if (status == STATUS_NOT_FOUND) {
             continue;
         }

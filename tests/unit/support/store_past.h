@@ -7,9 +7,8 @@
 
 /* The image as it is enters `list`, and the store is told: its next checkpoint is that moment. */
 uint32_t past_add(struct bench *bench, struct moment_list *list);
-/* The same, with the checkpoint and the survey behind it. */
+/* The same, with the checkpoint and the upkeep behind it. */
 uint32_t past_keep(struct bench *bench, struct moment_list *list);
-void past_survey(struct bench *bench);
 /* Until it is not BUSY; the bench is who loads. */
 enum status past_load(struct bench *bench, uint32_t number);
 /* Read all of a moment as the command does. OK: each page verifies, and has its share of the digest

@@ -12,9 +12,7 @@ struct bench *bench;
 int store_set_up(void **state)
 {
     (void)state;
-    bench = bench_create(7, PAGES, DISK);
-    assert_int_equal(bench->disk, STORE_DISK_BLANK);
-    assert_int_equal(store_adopt(bench->store, INCARNATION), STATUS_OK);
+    bench = bench_adopted(7, PAGES, DISK);
     return 0;
 }
 
