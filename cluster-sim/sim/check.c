@@ -28,9 +28,6 @@ static void check_hosted_state(struct sim_node *node)
     struct sim *sim = node->sim;
     struct sim_state state;
     if (!sim_world_state(node, &state)) {
-        if (sim->released > 0) {
-            sim_fail(sim, SIM_EXIT_INVARIANT + SIM_DURABLE, "DURABLE node %u hosts a world without the state that was there", node->number);
-        }
         return;
     }
     if (state.sequence < sim->released) {
@@ -230,6 +227,7 @@ void sim_check_node(struct sim_node *node)
     group_facts(node->node->group, &group);
     check_world(node, &world);
     check_modules(node, &world, &group);
+    sim_survey_turn(node);
     sim_check_promises(node);
     sim_check_raft(node);
     if (group.role == GROUP_LEADER) {

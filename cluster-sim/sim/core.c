@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "cluster-sim/sim/sim.h"
 #include "include/check.h"
@@ -76,6 +77,20 @@ void *sim_slot(void *table, size_t *count, uint64_t index, size_t element_bytes)
         *count = wanted;
     }
     return bytes;
+}
+
+void *sim_sparse_create(size_t bytes)
+{
+    const int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
+    void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, flags, -1, 0);
+    CHECK(memory != MAP_FAILED);
+    (void)madvise(memory, bytes, MADV_NOHUGEPAGE);
+    return memory;
+}
+
+void sim_sparse_destroy(void *memory, size_t bytes)
+{
+    munmap(memory, bytes);
 }
 
 static struct sim_event take_event(struct sim *sim)

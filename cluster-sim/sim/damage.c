@@ -126,11 +126,21 @@ void sim_damage_review(struct sim_node *node)
     const struct group *group = node->node->group;
     struct group_facts facts;
     group_facts(group, &facts);
-    /* Under a new id all that it is said to have was written anew; under the old one it was only a tail that was forgotten, if every page has been read. */
+    if (node->disk.rotten_at != 0 && sim_page_rot_is_repaired(node)) {
+        node->disk.rotten_at = 0;
+        node->rotten = false;
+    }
+    /* Under a new id all that it is said to have was written anew; under the old one it was only a tail that was forgotten, if its checkpoint verifies. */
     bool anew = facts.raft_id != node->damaged_id;
     bool tail_again = !node->rotten && !node->node->filling && facts.commit_index >= node->known_last_index && others_have_all(sim, node) &&
                       all_greeted(sim, node);
     if ((anew || tail_again) && all_call_it_voter(sim, node)) {
+        const struct store_holder checkpoint = sim_map_of(store_superblock(node->node->store));
+        if (!anew && node->disk.harmed && !sim_map_verify(node, &checkpoint)) {
+            node->rotten = true;
+            return;
+        }
+        node->disk.rotten_at = 0;
         node->damaged = node->rotten = false;
         node->flipped_life = 0;
         node->known_id = facts.raft_id;
@@ -227,8 +237,47 @@ static bool rot_log(struct sim *sim, struct sim_node *node)
     return true;
 }
 
+bool sim_page_rot(struct sim_node *node, uint32_t page)
+{
+    const struct store *store = node->node->store;
+    const struct store_holder checkpoint = sim_map_of(store_superblock(store));
+    struct store_page_reference found;
+    if (!sim_map_find(node, &checkpoint, page, &found) || found.slot == 0) {
+        return false;
+    }
+    sim_note(node->sim, node->number, "FAULT page %u rots in slot %u", page, found.slot);
+    node->disk.rotten_at = store_slot_offset(store, found.slot) + sim_below(node->sim, SIM_PAGE_BYTES);
+    node->disk.rotten_byte = node->disk.bytes[node->disk.rotten_at];
+    sim_disk_flip(node, node->disk.rotten_at);
+    return true;
+}
+
+bool sim_page_rot_is_repaired(const struct sim_node *node)
+{
+    const struct sim_disk *disk = &node->disk;
+    return disk->rotten_at == 0 ||
+           (disk->bytes[disk->rotten_at] == disk->rotten_byte && disk->unflushed == NULL);
+}
+
+/* It counts as damaged: its peers may be away, or have overwritten the page. */
+static bool rot_worker_page(struct sim *sim, struct sim_node *node)
+{
+    if (!sim_page_rot(node, sim_worker_page(sim, (uint32_t)sim_below(sim, SIM_ROAMED_PAGES)))) {
+        return false;
+    }
+    node->damaged = node->rotten = true;
+    node->damaged_id = node->known_id;
+    if (sim_chance(sim, 50)) {
+        sim_scrub(node);
+    }
+    return true;
+}
+
 static void rot(struct sim *sim, struct sim_node *node)
 {
+    if (sim->paging.roams && sim_chance(sim, 50) && rot_worker_page(sim, node)) {
+        return;
+    }
     if (sim_chance(sim, 40) && rot_log(sim, node)) {
         return;
     }
@@ -264,7 +313,7 @@ static void lie(struct sim *sim, struct sim_node *node)
     sim_note(sim, node->number, "FAULT flushes do nothing for %llu ms, then the power goes", (unsigned long long)(duration / SIM_MS));
     node->damaged = true;
     node->damaged_id = node->known_id;
-    node->disk.lying = true;
+    node->disk.lying = node->disk.harmed = true;
     sim_at(sim, duration, lie_event, node, node->life);
 }
 
@@ -363,7 +412,7 @@ static bool flip(struct sim *sim, struct sim_node *node)
 {
     const struct image *image = world_image(node->node->world);
     struct abi_info info;
-    if (node->node->filling || image_read(image, 0, &info, sizeof info) != STATUS_OK || info.heap_base == 0) {
+    if (node->node->filling || !sim_page_peek(node, 0, &info, sizeof info) || info.heap_base == 0) {
         return false;
     }
     uint32_t page = (uint32_t)((info.heap_base - ABI_WORLD_BASE) / 4096);

@@ -1,5 +1,6 @@
 /* The disk: writes may complete in any order; until a flush that was submitted after a write's completion has completed, a power cut may take
- * any of its 512-byte sectors back. It can be slow, fail requests, lie about flushes, and rot. */
+ * any of its 512-byte sectors back. It can be slow, fail requests, lie about flushes, and rot.
+ * A read takes its content at some time between its submission and its completion. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -8,9 +9,12 @@
 #include "consensus/group_internal.h"
 #include "crypto/seal.h"
 #include "include/check.h"
+#include "include/hash64.h"
 #include "replicate/node/node_internal.h"
 
 enum { REQUESTS_MAX = 64, SLOW_FACTOR = 100, ERROR_PERCENT = 20, HUNG_LOOK_NS = 100000000 };
+/* With small pools, some reads take long enough for checkpoints and rewinds to overtake them. */
+enum { LATE_READ_ONE_OF = 400, LATE_READ_MS = 400 };
 
 struct completion {
     struct sim_node *node;
@@ -37,6 +41,33 @@ static void mark_written(struct sim_disk *disk, uint64_t offset, size_t bytes)
     for (uint64_t block = offset / 4096; block * 4096 < offset + bytes; block++) {
         disk->ever_written[block / 64] |= 1ull << block % 64;
     }
+    disk->extent = offset + bytes > disk->extent ? offset + bytes : disk->extent;
+}
+
+static size_t bitmap_bytes(uint64_t disk_bytes)
+{
+    return (disk_bytes / 4096 + 63) / 64 * sizeof(uint64_t);
+}
+
+static void note_durable(struct sim_disk *disk, uint64_t offset)
+{
+    struct disk_superblock superblock;
+    if (offset >= DISK_VOTE_BLOCK_FIRST * DISK_BLOCK_BYTES) {
+        return;
+    }
+    memcpy(&superblock, disk->bytes + offset, sizeof superblock);
+    const size_t summed = offsetof(struct disk_superblock, checksum);
+    if (superblock.checksum == hash64(DISK_MAGIC, &superblock, summed) &&
+        superblock.sequence >= disk->durable.sequence) {
+        disk->durable = superblock;
+    }
+}
+
+static void find_durable(struct sim_disk *disk)
+{
+    disk->durable = (struct disk_superblock){0};
+    note_durable(disk, 0);
+    note_durable(disk, DISK_BLOCK_BYTES);
 }
 
 static void forget_unflushed(struct sim_disk *disk, uint64_t order)
@@ -45,6 +76,7 @@ static void forget_unflushed(struct sim_disk *disk, uint64_t order)
     while (*at != NULL) {
         struct sim_write *write = *at;
         if (write->order <= order) {
+            note_durable(disk, write->offset);
             *at = write->next;
             free(write);
         } else {
@@ -86,6 +118,44 @@ static void count_written(struct sim_node *node, const struct block_request *req
                       : request->offset < disk_store_offset(node->sim->disk_bytes) ? &disk->log_written
                                                                                    : &disk->store_written;
     *count += request->bytes;
+}
+
+static void copy_out(const struct sim_disk *disk, uint64_t offset, void *buffer, size_t bytes)
+{
+    if (ever_written(disk, offset, bytes, false)) {
+        memcpy(buffer, disk->bytes + offset, bytes);
+    } else {
+        memset(buffer, 0, bytes);
+    }
+}
+
+static void *buffer_of(const struct block_request *request)
+{
+    return (void *)(uintptr_t)request->buffer;
+}
+
+static void take_content(struct sim *sim, void *context, uint64_t argument)
+{
+    const struct completion *completion = context;
+    const struct block_request *request = completion->request;
+    (void)sim;
+    (void)argument;
+    if (completion->node->life == completion->life && !completion->fails) {
+        copy_out(&completion->node->disk, request->offset, buffer_of(request), request->bytes);
+    }
+}
+
+/* Returns how long it takes. */
+static uint64_t begin_read(struct sim *sim, struct completion *completion, uint64_t delay_ns)
+{
+    if (sim->paging.roams && sim->faults != 0 && !sim->healed &&
+        sim_below(sim, LATE_READ_ONE_OF) == 0) {
+        delay_ns += sim_below(sim, LATE_READ_MS * SIM_MS);
+    }
+    sim->paging.reads++;
+    memset(buffer_of(completion->request), 0x5a, completion->request->bytes);
+    sim_at(sim, sim_below(sim, delay_ns), take_content, completion, 0);
+    return delay_ns;
 }
 
 static void complete(struct sim *sim, void *context, uint64_t argument)
@@ -130,7 +200,7 @@ static enum status submit(void *context, struct block_request *request)
     if (node->disk.outstanding == REQUESTS_MAX) {
         return STATUS_FULL;
     }
-    if (request->operation == BLOCK_WRITE) {
+    if (request->operation != BLOCK_FLUSH) {
         CHECK(request->offset % MACHINE_BLOCK_BYTES == 0);
         CHECK(request->bytes % MACHINE_BLOCK_BYTES == 0);
         CHECK(request->bytes > 0);
@@ -149,6 +219,11 @@ static enum status submit(void *context, struct block_request *request)
         delay *= SLOW_FACTOR;
     } else if (sim_chance(sim, 1)) {
         delay *= 50;
+    }
+    if (request->operation == BLOCK_READ) {
+        delay = begin_read(sim, completion, delay);
+    } else if (request->operation == BLOCK_WRITE) {
+        sim_survey_write(node, request);
     }
     sim_at(sim, delay, complete, completion, 0);
     return STATUS_OK;
@@ -184,11 +259,7 @@ static enum status read_now(void *context, uint64_t offset, void *buffer, size_t
         memset(buffer, 0x5a, bytes);
         return STATUS_IO_ERROR;
     }
-    if (ever_written(&node->disk, offset, bytes, false)) {
-        memcpy(buffer, node->disk.bytes + offset, bytes);
-    } else {
-        memset(buffer, 0, bytes);
-    }
+    copy_out(&node->disk, offset, buffer, bytes);
     return STATUS_OK;
 }
 
@@ -213,6 +284,7 @@ static enum status write_now(void *context, uint64_t offset, const void *buffer,
     memcpy(node->disk.bytes + offset, buffer, bytes);
     mark_written(&node->disk, offset, bytes);
     forget_unflushed(&node->disk, node->disk.completed);
+    find_durable(&node->disk);
     return STATUS_OK;
 }
 
@@ -225,12 +297,12 @@ void sim_disk_attach(struct sim_node *node)
     node->machine.block_submit = submit;
     node->disk.outstanding = 0;
     node->disk.error_told = false;
+    find_durable(&node->disk);
 }
 
 static uint8_t *map_bytes(uint64_t size)
 {
-    uint8_t *bytes = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    CHECK(bytes != MAP_FAILED);
+    uint8_t *bytes = sim_sparse_create(size);
     (void)madvise(bytes, size, MADV_HUGEPAGE); /* only for speed */
     return bytes;
 }
@@ -245,14 +317,15 @@ void sim_disk_create(struct sim_node *node, const uint64_t *incarnations)
 {
     uint64_t disk_bytes = node->sim->disk_bytes;
     node->disk.bytes = map_bytes(disk_bytes);
+    node->disk.ever_written = sim_sparse_create(bitmap_bytes(disk_bytes));
     struct seal_keys keys;
     seal_keys_derive(&keys, node->boot.sealing_key, node->boot.cluster_id);
-    struct disk_superblock superblock = disk_superblock_first(disk_bytes, SIM_WORLD_BYTES, node->number, incarnations + 1, node->sim->node_count);
+    struct disk_superblock superblock = disk_superblock_first(disk_bytes, node->sim->world_bytes, node->number, incarnations + 1, node->sim->node_count);
     seal_superblock(&keys, &superblock);
     node->disk.created = superblock;
     node->known_id = raft_id_make(node->number, superblock.incarnation);
     memcpy(node->disk.bytes, &superblock, sizeof superblock);
-    node->disk.ever_written[0] = 1;
+    mark_written(&node->disk, 0, DISK_BLOCK_BYTES);
 }
 
 /* What was not flushed may be there or not, write by write or sector by sector. */
@@ -280,14 +353,15 @@ void sim_disk_lose(struct sim_node *node)
     CHECK(!sim_alive(node));
     forget_unflushed(&node->disk, UINT64_MAX);
     zero_bytes(node->disk.bytes, node->sim->disk_bytes);
-    memset(node->disk.ever_written, 0, sizeof node->disk.ever_written);
+    node->disk.harmed = false;
+    memset(node->disk.ever_written, 0, bitmap_bytes(node->disk.extent));
 }
 
 void sim_disk_recreate(struct sim_node *node)
 {
     sim_disk_lose(node);
     memcpy(node->disk.bytes, &node->disk.created, sizeof node->disk.created);
-    node->disk.ever_written[0] = 1;
+    mark_written(&node->disk, 0, DISK_BLOCK_BYTES);
 }
 
 static void copy_sparsely(uint8_t *to, const uint8_t *from, uint64_t size)
@@ -307,7 +381,7 @@ void sim_disk_keep_copy(struct sim_node *node)
     if (node->disk.older == NULL) {
         node->disk.older = map_bytes(node->sim->disk_bytes);
     }
-    copy_sparsely(node->disk.older, node->disk.bytes, node->sim->disk_bytes);
+    copy_sparsely(node->disk.older, node->disk.bytes, node->disk.extent);
     node->disk.older_boot = node->known_boot;
     node->disk.older_id = node->known_id;
 }
@@ -317,8 +391,8 @@ void sim_disk_put_back(struct sim_node *node)
     CHECK(!sim_alive(node));
     CHECK(node->disk.older != NULL);
     forget_unflushed(&node->disk, UINT64_MAX);
-    copy_sparsely(node->disk.bytes, node->disk.older, node->sim->disk_bytes);
-    memset(node->disk.ever_written, 0xff, sizeof node->disk.ever_written);
+    copy_sparsely(node->disk.bytes, node->disk.older, node->disk.extent);
+    memset(node->disk.ever_written, 0xff, bitmap_bytes(node->disk.extent));
 }
 
 /* A block that holds something, mostly of the log's or the store's beginning, where the bytes in use are. */
@@ -342,6 +416,7 @@ void sim_disk_rot(struct sim_node *node)
     uint8_t *to = node->disk.bytes + place;
     const uint8_t *from = node->disk.bytes + used_block(node) * 4096;
     mark_written(&node->disk, place, 4096);
+    node->disk.harmed = true;
     if (sim_chance(node->sim, 60)) {
         to[sim_below(node->sim, 4096)] ^= (uint8_t)(1u << sim_below(node->sim, 8));
     } else if (from != to) {
@@ -360,6 +435,7 @@ void sim_disk_destroy(struct sim_node *node)
 {
     forget_unflushed(&node->disk, UINT64_MAX);
     munmap(node->disk.bytes, node->sim->disk_bytes);
+    sim_sparse_destroy(node->disk.ever_written, bitmap_bytes(node->sim->disk_bytes));
     if (node->disk.older != NULL) {
         munmap(node->disk.older, node->sim->disk_bytes);
     }

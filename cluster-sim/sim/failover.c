@@ -30,7 +30,7 @@ static bool world_runs(struct sim *sim)
     return leader != NULL && leader->was_host;
 }
 
-static bool all_are_voters(struct sim *sim)
+bool sim_all_are_voters(struct sim *sim)
 {
     for (unsigned i = 1; i <= sim->node_count; i++) {
         const struct sim_node *node = &sim->nodes[i];
@@ -73,10 +73,10 @@ static void measure(struct sim *sim, enum sim_failover_case which)
     if (which == SIM_FAILOVER_JOINED) {
         pass_ms(sim, REBOOT_MS + TIMERS_SETTLE_MS); /* one newcomer at a time */
     }
-    wait_until(sim, all_are_voters);
+    wait_until(sim, sim_all_are_voters);
     if (which == SIM_FAILOVER_JOINED && sim->failed == 0) {
         sim_replace_disk(&sim->nodes[sim_host(sim)->number % sim->node_count + 1]);
-        wait_until(sim, all_are_voters);
+        wait_until(sim, sim_all_are_voters);
     }
     pass_ms(sim, (which == SIM_FAILOVER_CALM ? CALM_MS : 0) + sim_below(sim, SOON_MS));
     wait_until(sim, world_runs);

@@ -169,6 +169,12 @@ static void ignore_line(void *context, const char *line)
     (void)line;
 }
 
+void sim_scrub(struct sim_node *node)
+{
+    node_management_line(node->node, "scrub", strlen("scrub"), ignore_line, NULL);
+    sim_wake(node, 3000);
+}
+
 static void move(struct sim *sim)
 {
     char command[] = "move 0";

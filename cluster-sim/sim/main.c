@@ -24,6 +24,7 @@ static const struct scenario {
     bool heavy, late_rot, programs, moments, defects;
     bool plain; /* what a user's node would write: see struct sim */
     void (*script)(struct sim *sim); /* injects its own faults; NULL: none */
+    void (*prepare)(struct sim *sim); /* see struct sim */
 } scenarios[] = {
     {.name = "mix", .faults = "all"},
     {.name = "lost-disks", .faults = "crash,disk-loss,loss,move,cut", .interval_ms = 2500, .pause_ms = 1500},
@@ -52,12 +53,18 @@ static const struct scenario {
     {.name = "calm", .faults = "none", .interval_ms = 1000, .pause_ms = 2000},
     {.name = "plain", .faults = "none", .interval_ms = 1000, .pause_ms = 2000, .plain = true},
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
+    {.name = "paging", .faults = "all", .interval_ms = 700, .pause_ms = 600, .prepare = sim_roaming_prepare},
+    {.name = "paging-moments", .faults = "all", .interval_ms = 1200, .pause_ms = 600, .moments = true, .prepare = sim_roaming_prepare},
+    {.name = "scattered", .faults = "none", .pause_ms = 2000, .script = sim_scattered_run, .prepare = sim_passes_prepare},
+    {.name = "full", .faults = "none", .pause_ms = 2000, .script = sim_full_run, .prepare = sim_passes_prepare},
+    {.name = "cold-rot", .faults = "none", .pause_ms = 2000, .script = sim_cold_rot_run, .prepare = sim_passes_prepare},
+    {.name = "sizes", .faults = "none", .pause_ms = 2000, .moments = true, .script = sim_sizes_run, .prepare = sim_sizes_prepare},
 };
 
 struct options {
     unsigned nodes, faults, jobs;
-    bool verbose;
-    uint64_t first, last, minutes;
+    bool verbose, small_pools;
+    uint64_t first, last, seconds;
     const struct scenario *scenario;
     const char *trace, *fault_list;  /* NULL: not given */
 };
@@ -67,9 +74,10 @@ static char replay[300];
 
 static void print_usage(FILE *to)
 {
-    fprintf(to, "usage: eidolon-sim [--nodes 1|3|5] [--seed S | --seeds A..B] [--minutes M] [--scenario NAME] [--faults LIST] [--trace FILE] [--jobs J]\n"
+    fprintf(to, "usage: eidolon-sim [--nodes 1|3|5] [--seed S | --seeds A..B] [--minutes M | --seconds T] [--scenario NAME]\n"
+                "                   [--pools small] [--faults LIST] [--trace FILE] [--jobs J]\n"
                 "       eidolon-sim --version\n"
-                "M is 1 to %d, J 1 to %d\n"
+                "M is 1 to %d, J 1 to %d; --pools small: the world exceeds the nodes' memory in any scenario\n"
                 "scenarios:", MINUTES_MAX, JOBS_MAX);
     for (size_t i = 0; i < sizeof scenarios / sizeof scenarios[0]; i++) {
         fprintf(to, " %s", scenarios[i].name);
@@ -77,7 +85,7 @@ static void print_usage(FILE *to)
     fprintf(to, "\nfaults, separated by commas: crash cut one-way flap freeze disk-loss power loss move disk-error full-disk rot lying-flush slow-disk\n"
                     "  old-disk alter clock aimed hung-disk all none flip (not in all)\n--trace -: to standard error\n"
                     "exit codes: 0 held, 1 usage, 2 liveness, 3 the code crashed, 11 GATE, 12 ONE-STORY, 13 NO-TEAR, 14 DURABLE, 15 NO-AMNESIA,\n"
-                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD, 22 TIME\n");
+                    "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD, 22 TIME, 23 SLOTS\n");
 }
 
 static int usage(const char *what)
@@ -89,15 +97,27 @@ static int usage(const char *what)
 
 /* -- a run -- */
 
-void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t minutes)
+static void choose_sizes(struct sim *into)
+{
+    into->world_bytes = SIM_WORLD_BYTES;
+    if (into->prepare != NULL) {
+        into->prepare(into);
+    }
+    const uint64_t usual = into->plain ? SIM_DISK_BYTES_PLAIN : SIM_DISK_BYTES;
+    const uint64_t least = into->world_bytes == ABI_WORLD_BYTES_MAX ? DISK_BYTES_MAX : disk_bytes_min(into->world_bytes);
+    into->disk_bytes = least > usual ? least : usual;
+}
+
+void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t seconds)
 {
     into->seed = seed;
     into->random = seed * 0x2545f4914f6cdd1dull + 1;
     into->node_count = nodes;
-    into->end_ns = minutes * 60 * SIM_SECOND;
+    into->end_ns = seconds * SIM_SECOND;
     static const uint64_t fill_steps_ms[] = {0, 1, 4, 4, 20, 50};
     into->fill_step_ns = fill_steps_ms[hash64_fold(seed, into->random) % (sizeof fill_steps_ms / sizeof fill_steps_ms[0])] * SIM_MS;
-    into->disk_bytes = into->plain ? SIM_DISK_BYTES_MAX : SIM_DISK_BYTES;
+    choose_sizes(into);
+    const bool has_passes = into->paging.pass_pages != 0; /* its script decides what happens */
     into->term_newest = 1; /* of the disks of the day of `create` */
     uint64_t incarnations[SIM_NODES_MAX + 1];
     for (unsigned i = 1; i <= nodes; i++) {
@@ -121,10 +141,10 @@ void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t minute
     }
     static const uint64_t checkpoints_ms[] = {0, 400, 600, 1000, 1000, 1500, 1500, 4000};
     into->checkpoint_interval_ms = checkpoints_ms[sim_below(into, sizeof checkpoints_ms / sizeof checkpoints_ms[0])];
-    if (into->plain) {
+    if (into->plain || has_passes) {
         into->checkpoint_interval_ms = 0;
     }
-    into->heavy = into->heavy || sim_chance(into, RARE_PERCENT);
+    into->heavy = into->heavy || (!has_passes && sim_chance(into, RARE_PERCENT));
     into->pause_ms = into->pause_ms != 0 ? into->pause_ms : pause_ms;
     into->fault_interval_ms = into->fault_interval_ms != 0 ? into->fault_interval_ms : interval_ms;
     sim_clocks_start(into);
@@ -135,7 +155,7 @@ void sim_create(struct sim *into, uint64_t seed, unsigned nodes, uint64_t minute
     sim_faults_start(into);
     sim_half_dead_start(into);
     sim_checkpoints_start(into);
-    if (into->moments) {
+    if (into->moments && !has_passes) {
         sim_moments_start(into);
     }
 }
@@ -248,8 +268,8 @@ static int run_seed(const struct options *options, uint64_t seed)
 {
     double started = cpu_seconds();
     const struct scenario *scenario = options->scenario;
-    int at = snprintf(replay, sizeof replay, "build/eidolon-sim --nodes %u --seed %llu --minutes %llu --scenario %s", options->nodes,
-                      (unsigned long long)seed, (unsigned long long)options->minutes, scenario->name);
+    int at = snprintf(replay, sizeof replay, "build/eidolon-sim --nodes %u --seed %llu --seconds %llu --scenario %s%s", options->nodes,
+                      (unsigned long long)seed, (unsigned long long)options->seconds, scenario->name, options->small_pools ? " --pools small" : "");
     if (options->fault_list != NULL) {
         snprintf(replay + at, sizeof replay - (size_t)at, " --faults %s", options->fault_list);
     }
@@ -263,8 +283,9 @@ static int run_seed(const struct options *options, uint64_t seed)
     sim.defects = scenario->defects;
     sim.plain = scenario->plain;
     sim.moments = scenario->moments;
+    sim.prepare = scenario->prepare == NULL && options->small_pools ? sim_roaming_prepare : scenario->prepare;
     sim.faults = options->faults;
-    sim_create(&sim, seed, options->nodes, options->minutes);
+    sim_create(&sim, seed, options->nodes, options->seconds);
     if (scenario->script != NULL) {
         scenario->script(&sim);
     }
@@ -284,6 +305,8 @@ static int run_seed(const struct options *options, uint64_t seed)
         if (sim.moments) {
             printf(", %llu rewinds", (unsigned long long)sim.past.rewinds);
         }
+        printf(", %llu reads, %llu told misses, %llu surveys, %llu repairs", (unsigned long long)sim.paging.reads,
+               (unsigned long long)sim.paging.told_misses, (unsigned long long)sim.paging.surveys, (unsigned long long)sim.paging.repairs);
         print_bytes(&sim);
         printf("\n");
     }
@@ -353,8 +376,12 @@ static bool parse_numeric(struct options *options, const char *name, const char 
         return true;
     }
     if (strcmp(name, "--minutes") == 0) {
-        options->minutes = number;
+        options->seconds = number * 60;
         return number >= 1 && number <= MINUTES_MAX;
+    }
+    if (strcmp(name, "--seconds") == 0) {
+        options->seconds = number;
+        return number >= 1 && number <= MINUTES_MAX * 60;
     }
     if (strcmp(name, "--jobs") == 0) {
         options->jobs = (unsigned)number;
@@ -369,6 +396,10 @@ static bool parse_option(struct options *options, const char *name, const char *
     if (strcmp(name, "--faults") == 0) {
         options->fault_list = value;
         return sim_parse_faults(value, &options->faults);
+    }
+    if (strcmp(name, "--pools") == 0) {
+        options->small_pools = true;
+        return strcmp(value, "small") == 0;
     }
     if (strcmp(name, "--trace") == 0) {
         options->trace = value;
@@ -400,7 +431,7 @@ static void zero_entropy(void *context, void *buffer, size_t bytes)
 
 int main(int count, char **arguments)
 {
-    struct options options = {.nodes = 3, .jobs = 1, .first = 1, .last = 1, .minutes = 10, .scenario = &scenarios[0]};
+    struct options options = {.nodes = 3, .jobs = 1, .first = 1, .last = 1, .seconds = 600, .scenario = &scenarios[0]};
     for (int i = 1; i < count; i += 2) {
         if (strcmp(arguments[i], "--help") == 0) {
             print_usage(stdout);

@@ -17,7 +17,6 @@
 #include "include/abi.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/store/store_private.h"
 #include "replicate/world/world_internal.h"
 
 enum { ASK_MS = 15, PAUSE_MS = 1500, EVERY_MS = 700, KILL_PERCENT = 35, KILL_MS = 120 };
@@ -56,9 +55,9 @@ static void note_kept(struct sim_node *node)
     struct sim_past *past = &node->sim->past;
     const struct world *world = node->node->world;
     uint64_t epoch, digest;
-    struct abi_info info;
+    struct sim_state state;
     if (!world_last_closed(world, &epoch, &digest) || kept_of(past, digest) != NULL ||
-        image_read(world->image, 0, &info, sizeof info) != STATUS_OK) {
+        !sim_world_state(node, &state)) {
         return;
     }
     const struct world_record *record =
@@ -68,11 +67,7 @@ static void note_kept(struct sim_node *node)
     *kept = (struct sim_kept){
         .digest = digest, .pages_digest = image_digest(world->image), .clock_ns = record->clock_ns};
     memcpy(kept->registers, record->registers, sizeof kept->registers);
-    const uint8_t *state = image_captured(
-        world->image, (uint32_t)((info.heap_base - ABI_WORLD_BASE) / ABI_PAGE_BYTES));
-    if (state != NULL) {
-        memcpy(&kept->state, state, sizeof kept->state);
-    }
+    kept->state = state;
 }
 
 /* The first node has applied a rewind. */
@@ -115,7 +110,9 @@ static void check_history(struct sim_node *node, const struct world *world)
 {
     struct sim_past *past = &node->sim->past;
     struct abi_info info;
-    memcpy(&info, image_captured(world->image, 0), sizeof info);
+    if (!image_knows(world->image, 0) || !sim_page_peek(node, 0, &info, sizeof info)) {
+        return;
+    }
     bool is_new = info.history != 0 && info.history != past->history;
     if (is_new != (past->history_epoch != past->epoch)) {
         fail(node, SIM_GATE,
@@ -192,6 +189,12 @@ static void tell_all(struct sim *sim, const char *line)
             sim_wake(node, 3000);
         }
     }
+}
+
+bool sim_moments_ask(struct sim *sim)
+{
+    tell_all(sim, sim->past.line);
+    return sim->past.line[0] == '\0';
 }
 
 static bool all_hold(struct sim *sim, uint32_t number)
@@ -289,19 +292,12 @@ bool sim_moments_settled(struct sim *sim)
 
 static void read_moment(struct sim_node *node, uint32_t number)
 {
-    struct store *store = node->node->store;
-    enum status status;
-    while ((status = store_moment_load(store, node, number)) == STATUS_BUSY) {
-    }
-    for (uint32_t page = 0; page < store->pages_max && status == STATUS_OK; page++) {
-        const struct store_page_reference *reference = &store->next.pages[page];
-        while (reference->slot != 0 &&
-               (status = store_fetch_page(store, page, reference)) == STATUS_BUSY) {
+    struct store_holder holder;
+    for (uint32_t at = 0; store_holder(node->node->store, at, &holder); at++) {
+        if (holder.role == STORE_ROLE_MOMENT && holder.moment == number &&
+            !sim_map_verify(node, &holder)) {
+            fail(node, SIM_DURABLE, "a page of a moment was overwritten");
         }
-    }
-    store_moment_unload(store, node);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        fail(node, SIM_DURABLE, "a page of a moment was overwritten");
     }
 }
 

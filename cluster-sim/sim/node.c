@@ -12,7 +12,7 @@
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
 
-enum { EVENT_NS = 3000, LOOP_NS = 20000, RESTART_MS = 300, MEMORY_BYTES = 256 << 20 };
+enum { EVENT_NS = 3000, LOOP_NS = 20000, RESTART_MS = 300, MEMORY_BYTES = 512 << 20 };
 
 /* -- the machine's simple parts -- */
 
@@ -291,6 +291,8 @@ void sim_power_off(struct sim_node *node)
     }
     remember_facts(node);
     node->sim->delta_bytes += sim_delta_bytes(node);
+    node->sim->paging.read_blocks += store_read_blocks(node->node->store);
+    node->sim->paging.node_visits += store_node_visits(node->node->store);
     if (node->node->group->library_open) {
         raft_close(&node->node->group->raft, NULL); /* only to give its heap back */
     }
@@ -300,11 +302,7 @@ void sim_power_off(struct sim_node *node)
     sim_net_node_off(node);
     sim_disk_power_cut(node);
     give_memory_back(node);
-    for (uint32_t page = 0; page < SIM_WORLD_BYTES / 4096; page++) {
-        free(node->frames[page]);
-        node->frames[page] = NULL;
-        node->rights[page] = PAGE_NONE;
-    }
+    sim_frames_drop(node);
 }
 
 void sim_node_destroy(struct sim_node *node)
@@ -312,8 +310,8 @@ void sim_node_destroy(struct sim_node *node)
     sim_power_off(node);
     sim_disk_destroy(node);
     munmap(node->memory, MEMORY_BYTES);
-    free(node->frames);
-    free(node->rights);
+    sim_frames_destroy(node);
+    sim_survey_destroy(node);
 }
 
 void sim_node_create(struct sim *sim, unsigned number)
@@ -322,11 +320,9 @@ void sim_node_create(struct sim *sim, unsigned number)
     node->sim = sim;
     node->number = number;
     node->clock_node_ns = sim_below(sim, 1000 * SIM_SECOND);
-    node->frames = calloc(SIM_WORLD_BYTES / 4096, sizeof *node->frames);
-    node->rights = calloc(SIM_WORLD_BYTES / 4096, 1);
+    sim_frames_create(node);
+    sim_survey_create(node);
     node->memory = mmap(NULL, MEMORY_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    CHECK(node->frames != NULL);
-    CHECK(node->rights != NULL);
     CHECK(node->memory != MAP_FAILED);
     struct boot_config *boot = &node->boot;
     *boot = (struct boot_config){
@@ -335,7 +331,8 @@ void sim_node_create(struct sim *sim, unsigned number)
         .bytes = sizeof *boot,
         .node_number = number,
         .node_count = sim->node_count,
-        .world_memory_bytes = SIM_WORLD_BYTES,
+        .world_memory_bytes = sim->world_bytes,
+        .world_program = sim->paging.small_pools ? BOOT_WORLD_LINUX : BOOT_WORLD_PYTHON,
         .heartbeat_ms = 50,
         .election_timeout_ms = 200,
         .sealing_key = {7},

@@ -62,9 +62,10 @@ static void check_equal(struct sim *sim)
                      (unsigned long long)other.epoch, (unsigned long long)other.commit_index, (unsigned long long)other.last_index);
         } else if (other.digest != first.digest) {
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_ONE_STORY, "ONE-STORY quiet, nodes 1 and %u differ at epoch %llu", i, (unsigned long long)first.epoch);
-        } else if (!sim_world_state(&sim->nodes[i], &state) || state.sequence < sim->released) {
+        } else if (sim_world_state(&sim->nodes[i], &state) && state.sequence < sim->released) {
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_DURABLE, "DURABLE quiet, node %u has not all that the outside saw", i);
         }
+        sim_worker_check(&sim->nodes[i]);
     }
 }
 

@@ -5,7 +5,7 @@
  * options and runs; core.c time, events, the trace; node.c a node's life; disk.c, net.c models of the machine; world.c the
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
  * check.c, clock.c, raft.c, promise.c, settle.c the invariants; moments.c the world's past;
- * failover.c, stalls.c the speed and the accuracy of failure detection. */
+ * failover.c, stalls.c the speed and the accuracy of failure detection; paging.h lists the files for paging. */
 #ifndef EIDOLON_CLUSTER_SIM_SIM_H
 #define EIDOLON_CLUSTER_SIM_SIM_H
 
@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/sim/paging.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
 #include "include/machine.h"
@@ -21,8 +22,8 @@
 enum {
     SIM_NODES_MAX = 5,
     SIM_DISK_BYTES = 64 << 20,      /* as small as a disk may be: its log is soon round */
-    SIM_DISK_BYTES_MAX = 512 << 20, /* what `eidolon create` makes unless told */
-    SIM_WORLD_BYTES = 16 << 20,
+    SIM_DISK_BYTES_PLAIN = 512 << 20, /* what `eidolon create` makes unless told */
+    SIM_WORLD_BYTES = 16 << 20,     /* the smallest world; requests use no more of a larger one */
     SIM_LINK_WINDOW = 256 * 1024,
     SIM_CLIENTS = 3,
     SIM_KEYS = 16,
@@ -35,7 +36,7 @@ enum {
 #define SIM_SECOND 1000000000ull
 
 /* Exit codes; 10 + k is invariant k. */
-enum sim_invariant { SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY, SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME };
+enum sim_invariant { SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY, SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS };
 enum { SIM_EXIT_OK = 0, SIM_EXIT_USAGE = 1, SIM_EXIT_LIVENESS = 2, SIM_EXIT_CRASH = 3, SIM_EXIT_INVARIANT = 10 };
 
 /* What can go wrong; a run enables a set of these bits. */
@@ -81,7 +82,12 @@ struct sim_write {
 
 struct sim_disk {
     uint8_t *bytes;
-    uint64_t ever_written[SIM_DISK_BYTES_MAX / 4096 / 64]; /* a bit for each block; the others are zero */
+    uint64_t *ever_written;          /* a bit for each block; the others are zero */
+    uint64_t extent;                 /* no byte from here on was ever written, in `older` either */
+    struct disk_superblock durable;  /* the newest that no power failure takes back */
+    bool harmed;                     /* it has rotted or lied since it was blank */
+    uint64_t rotten_at;              /* a byte of a stored page that has rotted; 0: none */
+    uint8_t rotten_byte;             /* what it should be */
     uint8_t *older;                  /* a copy from a former day; NULL: none */
     uint64_t older_boot;             /* boot number when it was taken */
     uint64_t older_id;
@@ -171,6 +177,8 @@ struct sim_node {
     struct sim_disk disk;
     uint8_t **frames;
     uint8_t *rights;
+    struct sim_pool pool;
+    struct sim_survey survey;
     struct spaces *spaces;           /* of its present life; NULL: the scenario has none */
     bool holds_address;
     uint64_t held_at_ns;
@@ -248,7 +256,10 @@ struct sim_event {
 struct sim {
     uint64_t seed, random, now_ns, end_ns, event_order, trace_hash, events;
     unsigned node_count, faults;
-    uint64_t disk_bytes;             /* of each node; at most SIM_DISK_BYTES_MAX */
+    uint64_t disk_bytes;             /* of each node */
+    uint64_t world_bytes;
+    void (*prepare)(struct sim *sim); /* chooses `world_bytes` and `paging`; NULL: the world fits */
+    struct sim_paging paging;
     uint64_t fault_interval_ms;      /* mean */
     unsigned pause_ms;               /* between bursts of a client, at most */
     bool heavy;                      /* requests change much memory */
@@ -319,10 +330,13 @@ void sim_print_timeline(const struct sim *sim);
 _Noreturn void sim_crashed(const char *what);
 /* The element of a growing table of zeroed elements. */
 void *sim_slot(void *table, size_t *count, uint64_t index, size_t element_bytes);
+/* Zeroed memory that takes room only where it is written. */
+void *sim_sparse_create(size_t bytes);
+void sim_sparse_destroy(void *memory, size_t bytes);
 void sim_run_until(struct sim *sim, uint64_t end_ns);
 
 /* -- main.c: a run -- */
-void sim_create(struct sim *sim, uint64_t seed, unsigned nodes, uint64_t minutes);
+void sim_create(struct sim *sim, uint64_t seed, unsigned nodes, uint64_t seconds);
 void sim_run(struct sim *sim);
 void sim_destroy(struct sim *sim);
 
@@ -359,6 +373,7 @@ void sim_spaces_attach(struct sim_node *node);
 uint8_t *sim_space_touch(struct sim_node *node, uint64_t address, bool write);
 /* As ring 3 does, with the faults that it takes. False: it cannot go on now. */
 bool sim_world_put(struct sim_node *node, uint64_t address, const void *data, size_t bytes);
+bool sim_world_get(struct sim_node *node, uint64_t address, void *data, size_t bytes);
 
 /* -- net.c -- */
 void sim_net_attach(struct sim_node *node);
@@ -399,8 +414,9 @@ void sim_world_attach(struct sim_node *node);
 uint64_t sim_world_run(struct sim_node *node);
 uint64_t sim_frame_sum(const struct sim_frame *frame);
 uint64_t sim_request_key(uint64_t client, uint64_t request);
-/* The program's state in the node's image; false: not born there. */
+/* The program's state in the node's image, as captured; zeros before its birth. False: it is on a damaged disk. */
 bool sim_world_state(struct sim_node *node, struct sim_state *out);
+const struct sim_worker *sim_world_worker(const uint8_t *registers);
 
 /* -- clock.c -- */
 /* Hardware clocks are set to something; counters run apart a little. */
@@ -434,6 +450,7 @@ void sim_want_checkpoint(struct sim_node *node);
 struct sim_node *sim_host(struct sim *sim);                     /* NULL: nobody leads */
 void sim_cut(struct sim *sim, unsigned from, unsigned to, uint64_t duration_ns);
 void sim_crash(struct sim_node *node, uint64_t off_ns);
+void sim_scrub(struct sim_node *node);
 bool sim_parse_faults(const char *list, unsigned *out);
 void sim_print_faults(const struct sim *sim);
 
@@ -445,6 +462,8 @@ void sim_check_silence(struct sim_node *node);
 void sim_half_dead_start(struct sim *sim);
 
 /* -- failover.c -- */
+/* The world runs, and all nodes are undamaged voters that have applied all. */
+bool sim_all_are_voters(struct sim *sim);
 void sim_failover_run(struct sim *sim);
 void sim_failover_print(const struct sim *sim);
 
@@ -459,6 +478,9 @@ void sim_stalls_run(struct sim *sim);
 void sim_damage(struct sim *sim, enum sim_fault kind);
 /* The node restarts with a blank disk. All nodes must be undamaged voters. */
 void sim_replace_disk(struct sim_node *node);
+/* A bit flips in that page of its checkpoint. False: it has no such page. */
+bool sim_page_rot(struct sim_node *node, uint32_t page);
+bool sim_page_rot_is_repaired(const struct sim_node *node);
 void sim_resumed(struct sim_node *node);
 /* It has another image than all others no more. */
 void sim_flip_mended(struct sim_node *node);
@@ -476,6 +498,8 @@ void sim_aim_released(struct sim_node *node);
 
 /* -- moments.c -- */
 void sim_moments_start(struct sim *sim);
+/* Sends `past.line` to all nodes. True: it has been answered. */
+bool sim_moments_ask(struct sim *sim);
 void sim_check_moments(struct sim_node *node);
 /* A line of its log. */
 void sim_moments_line(struct sim_node *node, const char *line);

@@ -10,7 +10,6 @@
 #include "include/abi_defects.h"
 #include "include/check.h"
 #include "include/hash64.h"
-#include "kernel/space.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/image_private.h"
 
@@ -40,7 +39,7 @@ static const uint8_t elf_of_version_2[2 * 4096] = {
 
 const uint8_t *sim_world_elf(const struct sim *sim)
 {
-    return sim->defects ? elf_of_version_2 : elf_of_version_1;
+    return sim->defects || sim->paging.small_pools ? elf_of_version_2 : elf_of_version_1;
 }
 
 size_t sim_world_elf_bytes(void)
@@ -57,7 +56,10 @@ struct program {
     uint64_t writes, kind;
     uint64_t done;           /* requests done: what the memory says, too */
     uint64_t produced;       /* what the frame of step 5 will be */
+    struct sim_worker worker;
 };
+
+static_assert(sizeof(struct program) <= WORLD_REGISTERS_BYTES, "it fits the registers");
 
 struct work_page {
     uint64_t writer;         /* client << 48 | request */
@@ -77,10 +79,10 @@ void machine_registers_init(uint8_t registers[1024], uint64_t entry, uint64_t st
 
 static uint8_t *frame_at(struct sim_node *node, uint64_t address)
 {
-    return node->frames[(address - ABI_WORLD_BASE) / 4096];
+    return sim_frame_use(node, (uint32_t)((address - ABI_WORLD_BASE) / 4096));
 }
 
-static bool world_read(struct sim_node *node, uint64_t address, void *data, size_t bytes)
+bool sim_world_get(struct sim_node *node, uint64_t address, void *data, size_t bytes)
 {
     uint32_t page = (uint32_t)((address - ABI_WORLD_BASE) / 4096);
     if (node->frames[page] == NULL || node->rights[page] == PAGE_NONE) {
@@ -125,7 +127,7 @@ bool sim_world_put(struct sim_node *node, uint64_t address, const void *data, si
 static uint64_t heap_of(struct sim_node *node)
 {
     struct abi_info info;
-    bool read = world_read(node, ABI_INFO_ADDRESS, &info, sizeof info);
+    bool read = sim_world_get(node, ABI_INFO_ADDRESS, &info, sizeof info);
     return read ? info.heap_base : 0;
 }
 
@@ -142,9 +144,15 @@ uint64_t sim_request_key(uint64_t client, uint64_t request)
 bool sim_world_state(struct sim_node *node, struct sim_state *out)
 {
     struct abi_info info;
-    struct image *image = world_image(node->node->world);
-    return image_read(image, 0, &info, sizeof info) == STATUS_OK && info.heap_base != 0 &&
-           image_read(image, info.heap_base - ABI_WORLD_BASE, out, sizeof *out) == STATUS_OK;
+    *out = (struct sim_state){0};
+    return sim_page_peek(node, 0, &info, sizeof info) &&
+           (info.heap_base == 0 ||
+            sim_page_peek(node, (uint32_t)((info.heap_base - ABI_WORLD_BASE) / 4096), out, sizeof *out));
+}
+
+const struct sim_worker *sim_world_worker(const uint8_t *registers)
+{
+    return &((const struct program *)(const void *)registers)->worker;
 }
 
 /* Mostly little, now and then much, rarely so much that an epoch has many parts. */
@@ -205,16 +213,19 @@ static bool step_wait(struct sim_node *node, struct program *program)
 {
     uint64_t result;
     struct abi_info info;
-    if (!world_read(node, ABI_INFO_ADDRESS, &info, sizeof info)) {
+    if (!sim_world_get(node, ABI_INFO_ADDRESS, &info, sizeof info)) {
         return false;
     }
     struct abi_ring_state ring;
     struct abi_receive_info receive;
-    if (!world_read(node, ABI_RING_STATE_ADDRESS, &ring, sizeof ring) || !world_read(node, ABI_RECEIVE_INFO_ADDRESS, &receive, sizeof receive)) {
+    if (!sim_world_get(node, ABI_RING_STATE_ADDRESS, &ring, sizeof ring) || !sim_world_get(node, ABI_RECEIVE_INFO_ADDRESS, &receive, sizeof receive)) {
         return false;
     }
     if (receive.produced != ring.receive_consumed) {
         program->step = STEP_TAKE;
+        return true;
+    }
+    if (sim_worker_step(node, &program->worker, info.resumed)) {
         return true;
     }
     const uint64_t arguments[4] = {UINT64_MAX, info.resumed, 0, 0};
@@ -226,11 +237,11 @@ static bool step_take(struct sim_node *node, struct program *program, uint64_t h
     struct abi_ring_state ring;
     struct sim_frame request;
     struct sim_state state;
-    if (!world_read(node, ABI_RING_STATE_ADDRESS, &ring, sizeof ring) || !world_read(node, heap, &state, sizeof state)) {
+    if (!sim_world_get(node, ABI_RING_STATE_ADDRESS, &ring, sizeof ring) || !sim_world_get(node, heap, &state, sizeof state)) {
         return false;
     }
     uint64_t slot = ABI_RECEIVE_ADDRESS + (uint64_t)(ring.receive_consumed % ABI_FRAME_SLOTS) * ABI_FRAME_SLOT_BYTES;
-    if (!world_read(node, slot + 4, &request, sizeof request)) {
+    if (!sim_world_get(node, slot + 4, &request, sizeof request)) {
         return false;
     }
     if (request.client >= SIM_CLIENTS || request.sum != sim_frame_sum(&request)) {
@@ -260,7 +271,7 @@ static bool torn(struct sim_node *node, uint64_t address)
 static bool work_read(struct sim_node *node, uint64_t address, void *data, size_t bytes)
 {
     if (!node->sim->programs) {
-        return world_read(node, address, data, bytes);
+        return sim_world_get(node, address, data, bytes);
     }
     const uint8_t *page = sim_space_touch(node, address, false);
     if (page != NULL) {
@@ -344,7 +355,7 @@ static bool step_write(struct sim_node *node, struct program *program, uint64_t 
 static bool step_done(struct sim_node *node, struct program *program, uint64_t heap)
 {
     struct sim_state state;
-    if (!world_read(node, heap, &state, sizeof state)) {
+    if (!sim_world_get(node, heap, &state, sizeof state)) {
         return false;
     }
     uint64_t client = program->client, key = sim_request_key(client, program->request);
@@ -363,6 +374,7 @@ static bool step_done(struct sim_node *node, struct program *program, uint64_t h
         return false;
     }
     program->done = state.sequence;
+    sim_worker_request(node->sim, &program->worker, state.sequence);
     program->step = STEP_ANSWER;
     return true;
 }
@@ -372,8 +384,8 @@ static bool step_answer(struct sim_node *node, struct program *program, uint64_t
     struct abi_ring_state ring;
     struct abi_info info;
     struct sim_state state;
-    if (!world_read(node, ABI_RING_STATE_ADDRESS, &ring, sizeof ring) || !world_read(node, ABI_INFO_ADDRESS, &info, sizeof info) ||
-        !world_read(node, heap, &state, sizeof state)) {
+    if (!sim_world_get(node, ABI_RING_STATE_ADDRESS, &ring, sizeof ring) || !sim_world_get(node, ABI_INFO_ADDRESS, &info, sizeof info) ||
+        !sim_world_get(node, heap, &state, sizeof state)) {
         return false;
     }
     if (ring.transmit_produced - info.transmit_released == ABI_FRAME_SLOTS) {
@@ -402,7 +414,7 @@ static bool step_count(struct sim_node *node, struct program *program)
     uint64_t field = offsetof(struct abi_ring_state, transmit_produced);
     if (program->step == STEP_CONSUME) {
         field = offsetof(struct abi_ring_state, receive_consumed);
-        if (!world_read(node, ABI_RING_STATE_ADDRESS + field, &value, 4)) {
+        if (!sim_world_get(node, ABI_RING_STATE_ADDRESS + field, &value, 4)) {
             return false;
         }
         value++;
@@ -450,7 +462,7 @@ static void suffer_defect(struct sim_node *node)
     const uint64_t heap = heap_of(node), arguments[4] = {heap, 8, 0, 0}, garbage = sim_below(node->sim, 1u << 30) | 1ull << 40;
     const uint64_t place = heap + offsetof(struct sim_state, sequence);
     uint64_t sound, result;
-    if (heap == 0 || !world_read(node, place, &sound, sizeof sound) || !sim_world_put(node, place, &garbage, sizeof garbage)) {
+    if (heap == 0 || !sim_world_get(node, place, &sound, sizeof sound) || !sim_world_put(node, place, &garbage, sizeof garbage)) {
         return;
     }
     if (node_world_call(node->node, ABI_CALL_UNDO, arguments, &result)) {
@@ -475,47 +487,7 @@ uint64_t sim_world_run(struct sim_node *node)
     return 1000ull * done;
 }
 
-/* -- pages -- */
-
-static uint8_t *page_frame(void *context, uint32_t page)
-{
-    return ((struct sim_node *)context)->frames[page];
-}
-
-static enum status page_add(void *context, uint32_t page)
-{
-    struct sim_node *node = context;
-    CHECK(node->frames[page] == NULL);
-    node->frames[page] = calloc(1, 4096);
-    CHECK(node->frames[page] != NULL);
-    node->rights[page] = PAGE_NONE;
-    return STATUS_OK;
-}
-
-static void page_remove(void *context, uint32_t page)
-{
-    struct sim_node *node = context;
-    if (node->spaces != NULL) {
-        spaces_remove(node->spaces, page);
-    }
-    free(node->frames[page]);
-    node->frames[page] = NULL;
-    node->rights[page] = PAGE_NONE;
-}
-
-static void page_protect(void *context, uint32_t page, enum page_rights rights)
-{
-    struct sim_node *node = context;
-    if (node->spaces != NULL && node->rights[page] == PAGE_WRITE && rights != PAGE_WRITE) {
-        spaces_protect(node->spaces, page);
-    }
-    node->rights[page] = (uint8_t)rights;
-}
-
-static void pages_flush(void *context)
-{
-    (void)context;
-}
+/* -- the machine -- */
 
 static void frame_send(void *context, const void *frame, size_t bytes)
 {
@@ -538,12 +510,7 @@ static void address_hold(void *context, bool hold)
 
 void sim_world_attach(struct sim_node *node)
 {
-    node->machine.pages_max = SIM_WORLD_BYTES / 4096;
-    node->machine.page_frame = page_frame;
-    node->machine.page_add = page_add;
-    node->machine.page_remove = page_remove;
-    node->machine.page_protect = page_protect;
-    node->machine.pages_flush = pages_flush;
+    sim_frames_attach(node);
     node->machine.world_frame_send = frame_send;
     node->machine.world_console_write = console_write;
     node->machine.world_address_hold = address_hold;

@@ -1,0 +1,184 @@
+/* Reads page stores straight from the simulated disks, by their format. It shares only the cipher
+ * with the store, and takes no simulated time. */
+#include <string.h>
+
+#include "cluster-sim/sim/sim.h"
+#include "include/check.h"
+#include "replicate/node/node_internal.h"
+
+enum { FANOUT_BITS = 6, OPENED_NODES = 4096 };
+
+static_assert(1 << FANOUT_BITS == STORE_FANOUT, "a level is so many bits of a page number");
+
+/* Map nodes that have verified, by slot. Only for speed: a hit needs the same bytes on the disk. */
+static struct opened {
+    uint32_t level, index;
+    struct disk_block_reference reference;
+    uint8_t cipher[SIM_PAGE_BYTES];
+    union store_node plain;
+} opened_nodes[OPENED_NODES];
+
+static const uint8_t *cipher_of(const struct sim_node *node, uint32_t slot)
+{
+    CHECK(slot <= node->disk.created.store_slots);
+    return node->disk.bytes + store_slot_offset(node->node->store, slot);
+}
+
+/* Valid until the next call. NULL: it does not verify. */
+static const union store_node *open_node(const struct sim_node *node, uint32_t level,
+                                         uint32_t index, struct disk_block_reference reference)
+{
+    const uint8_t *cipher = cipher_of(node, reference.slot);
+    struct opened *opened =
+        &opened_nodes[(reference.slot * SIM_NODES_MAX + node->number) % OPENED_NODES];
+    if (opened->level == level && opened->index == index &&
+        memcmp(&opened->reference, &reference, sizeof reference) == 0 &&
+        memcmp(opened->cipher, cipher, SIM_PAGE_BYTES) == 0) {
+        return &opened->plain;
+    }
+    const struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
+    opened->level = 0;
+    if (seal_open_body(&node->node->keys, &context, reference.nonce, cipher, SIM_PAGE_BYTES,
+                       reference.tag, &opened->plain) != STATUS_OK) {
+        return NULL;
+    }
+    opened->level = level;
+    opened->index = index;
+    opened->reference = reference;
+    memcpy(opened->cipher, cipher, SIM_PAGE_BYTES);
+    return &opened->plain;
+}
+
+struct walk {
+    struct sim_node *node;
+    uint32_t cursor;
+    sim_visit_fn *visit;
+    void *user;
+};
+
+static bool enter(const struct walk *walk, struct sim_block block)
+{
+    const uint64_t end_page = ((uint64_t)block.index + 1) << FANOUT_BITS * block.level;
+    return block.slot != 0 && end_page > walk->cursor && walk->visit(walk->user, &block);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): at most STORE_LEVELS_MAX deep */
+static bool walk_node(const struct walk *walk, uint32_t level, uint32_t index,
+                      const struct disk_block_reference *at)
+{
+    if (!enter(walk, (struct sim_block){level, index, at->slot, at->nonce, at->tag})) {
+        return true;
+    }
+    const union store_node *opened = open_node(walk->node, level, index, *at);
+    if (opened == NULL) {
+        return false;
+    }
+    const union store_node plain = *opened;
+    bool verifies = true;
+    for (uint32_t i = 0; i < STORE_FANOUT; i++) {
+        const uint32_t child = index * STORE_FANOUT + i;
+        const struct store_page_reference *page = &plain.pages[i];
+        if (level == 1) {
+            (void)enter(walk, (struct sim_block){0, child, page->slot, page->nonce, page->tag});
+        } else if (plain.nodes[i].slot != 0) {
+            verifies &= walk_node(walk, level - 1, child, &plain.nodes[i]);
+        }
+    }
+    return verifies;
+}
+
+bool sim_map_walk(struct sim_node *node, const struct store_holder *holder, sim_visit_fn *visit,
+                  void *user)
+{
+    const struct walk walk = {node, holder->cursor, visit, user};
+    CHECK(holder->levels <= STORE_LEVELS_MAX);
+    return holder->levels == 0 || walk_node(&walk, holder->levels, 0, &holder->root);
+}
+
+struct verification {
+    const struct sim_node *node;
+    bool failed;
+};
+
+static bool verify_page(void *user, const struct sim_block *block)
+{
+    struct verification *verification = user;
+    const struct sim_node *node = verification->node;
+    const struct seal_context context = seal_context_page(WORLD_NUMBER, block->index);
+    verification->failed |=
+        block->level == 0 &&
+        seal_verify_body(&node->node->keys, &context, block->nonce, cipher_of(node, block->slot),
+                         SIM_PAGE_BYTES, block->tag) != STATUS_OK;
+    return true;
+}
+
+bool sim_map_verify(struct sim_node *node, const struct store_holder *holder)
+{
+    struct verification verification = {.node = node};
+    return sim_map_walk(node, holder, verify_page, &verification) && !verification.failed;
+}
+
+bool sim_map_find(struct sim_node *node, const struct store_holder *holder, uint32_t page,
+                  struct store_page_reference *out)
+{
+    struct disk_block_reference at = holder->root;
+    *out = (struct store_page_reference){0};
+    if (page >> FANOUT_BITS * holder->levels != 0) {
+        return true;
+    }
+    for (uint32_t level = holder->levels; level > 0 && at.slot != 0; level--) {
+        const union store_node *plain = open_node(node, level, page >> FANOUT_BITS * level, at);
+        const uint32_t child = (page >> FANOUT_BITS * (level - 1)) % STORE_FANOUT;
+        if (plain == NULL) {
+            return false;
+        }
+        if (level == 1) {
+            *out = plain->pages[child];
+        } else {
+            at = plain->nodes[child];
+        }
+    }
+    return true;
+}
+
+struct store_holder sim_map_of(const struct disk_superblock *superblock)
+{
+    return (struct store_holder){.role = STORE_ROLE_CHECKPOINT,
+                                 .levels = superblock->map_levels,
+                                 .root = superblock->map_root};
+}
+
+static bool read_base(struct sim_node *node, uint32_t page, uint8_t content[SIM_PAGE_BYTES])
+{
+    struct store_holder base = {0}, holder;
+    for (uint32_t at = 0; store_holder(node->node->store, at, &holder); at++) {
+        base = holder.role == STORE_ROLE_BASE ? holder : base;
+    }
+    struct store_page_reference found;
+    const struct seal_context context = seal_context_page(WORLD_NUMBER, page);
+    memset(content, 0, SIM_PAGE_BYTES);
+    return sim_map_find(node, &base, page, &found) &&
+           (found.slot == 0 ||
+            seal_open_body(&node->node->keys, &context, found.nonce, cipher_of(node, found.slot),
+                           SIM_PAGE_BYTES, found.tag, content) == STATUS_OK);
+}
+
+bool sim_page_peek(struct sim_node *node, uint32_t page, void *data, size_t bytes)
+{
+    static const uint8_t zeros[SIM_PAGE_BYTES];
+    const struct image *image = world_image(node->node->world);
+    uint8_t stored[SIM_PAGE_BYTES];
+    const uint8_t *content = stored;
+    if (image_knows(image, page)) {
+        content = image_captured(image, page);
+    } else if (!read_base(node, page, stored)) {
+        if (!node->damaged) {
+            sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_DURABLE,
+                     "DURABLE node %u has page %u neither in memory nor on its intact disk",
+                     node->number, page);
+        }
+        return false;
+    }
+    memcpy(data, content != NULL ? content : zeros, bytes);
+    return true;
+}
