@@ -42,6 +42,27 @@ enum {
     BUSY_LEASE_PAGES_MAX = 2 * BUSY_PAGES_MAX / 3,
     /* Pages that may differ from the checkpoint, discarded ones included: one checkpoint's most. */
     UNSAVED_PAGES_MAX = 65536,
+    /* Frames that one eviction frees: its sweep and its flush cost the same for few. */
+    EVICTION_PAGES = 512,
+    /* Pages that one instruction or call needs at once, page tables included; but ABI_CALL_RENEW. */
+    ACCESS_PAGES_MAX = 32,
+    /* The ABI's pages and rings, which always stay in memory. */
+    FIXED_PAGES = 264,
+    /* With fewer frames a node takes no part. With so many it follows leaders that have no more. */
+    POOL_FRAMES_MIN = FIXED_PAGES + 3 * ACCESS_PAGES_MAX,
+    /* With so many, any epoch and any call has room. */
+    POOL_FRAMES_ENOUGH = 1536,
+    /* Runs of pages that are being read for a world: for its misses, and ahead of them. */
+    WORLD_MISSES_MAX = 64,
+    WORLD_FETCHES_MAX = 16,
+    /* Pages that are read ahead in one step of the loop: about 1 ms under software emulation. */
+    FETCH_STEP_PAGES = 16,
+    /* Reading that nobody waits for takes one part in so many of the time: beside a world that
+     * computes, and otherwise. */
+    PRELOAD_PACE_BUSY = 8,
+    PRELOAD_PACE = 2,
+    /* A leader whose world does not fit in memory tells its warm pages so often. */
+    WARM_EVERY_MS = 1000,
     /* The list of pages that a start reads ahead: 32 MiB, several times a server's working set. */
     WARM_PAGES_MAX = 8192,
     /* Page store: reads of pages under way, and the pages of one read. */
@@ -182,6 +203,8 @@ static inline uint64_t replicate_step_ns(uint64_t began_ns, uint64_t ended_ns)
 static_assert(SHADOW_PAGES_MAX >= 2 * DIRTY_PAGES_MAX, "open and frozen epoch have shadows at the same time");
 static_assert(BUSY_PAGES_MAX < DIRTY_PAGES_MAX / 2 - DIRTY_PAGES_RESERVE, "room for others");
 static_assert(DIRTY_PAGES_RESERVE < DIRTY_PAGES_MAX / 8, "the reserve is small");
+static_assert(POOL_FRAMES_ENOUGH / 8 * 7 >= FIXED_PAGES + DIRTY_PAGES_MAX + ACCESS_PAGES_MAX,
+              "an eighth of the pool is kept for reads");
 static_assert(DELTA_PARTS_MAX < 256, "part numbers fit a byte");
 
 #endif

@@ -367,6 +367,27 @@ bool delta_append_page(struct page_items *now, struct page_items *before, uint32
     return true;
 }
 
+void delta_replace_page(struct page_items *now, struct undo_record *undo,
+                        const struct undo_stored *old, const uint8_t *new_content)
+{
+    static const struct run_list whole = {
+        .bytes = REPLICATE_PAGE_BYTES, .changed = REPLICATE_PAGE_BYTES, .stretches = 1};
+    append_item(now, old->page, &whole, delta_page_is_zero(new_content) ? NULL : new_content);
+    CHECK(undo->items.capacity - undo->items.bytes >= sizeof *old);
+    undo->items.capacity -= sizeof *old;
+    memcpy(undo->items.buffer + undo->items.capacity, old, sizeof *old);
+    undo->stored_count++;
+}
+
+struct undo_stored undo_record_stored(const struct undo_record *undo, uint32_t index)
+{
+    struct undo_stored stored;
+    CHECK(index < undo->stored_count);
+    const size_t offset = undo->items.capacity + index * sizeof stored;
+    memcpy(&stored, undo->items.buffer + offset, sizeof stored);
+    return stored;
+}
+
 enum status page_item_next(const uint8_t *items, size_t bytes, uint32_t pages_max, size_t *offset, struct page_item *out)
 {
     size_t left = bytes - *offset;

@@ -59,8 +59,15 @@ struct delta_writer {
     struct page_items items;
 };
 
+/* A page that was replaced without being read: the checkpoint has its old content. */
+struct undo_stored {
+    uint64_t hash;
+    uint32_t page, check;
+};
+
 struct undo_record {
     struct page_items items;
+    uint32_t stored_count;      /* of struct undo_stored, behind the capacity of `items` */
 };
 
 /* What delta_decode gives out; `items` is borrowed from the decoded bytes. */
@@ -93,6 +100,10 @@ void undo_record_init(struct undo_record *undo, void *buffer, size_t capacity);
 /* Compare two versions of `page` (4096 bytes each; NULL: absent) and append the change to `now` and its mirror to `before`. Returns whether
  * they differ. Never more than DELTA_ITEM_BYTES + REPLICATE_PAGE_BYTES each. About 2 us for a page that changed little. */
 bool delta_append_page(struct page_items *now, struct page_items *before, uint32_t page, const uint8_t *old_content, const uint8_t *new_content);
+/* The same for a page whose old content is not at hand: it enters `now` whole. */
+void delta_replace_page(struct page_items *now, struct undo_record *undo,
+                        const struct undo_stored *old, const uint8_t *new_content);
+struct undo_stored undo_record_stored(const struct undo_record *undo, uint32_t index);
 /* Has the page nothing but zeros? */
 bool delta_page_is_zero(const uint8_t *content);
 

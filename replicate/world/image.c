@@ -4,10 +4,15 @@
  *  2. The dirty list holds every DIRTY page once. The frozen list holds every FROZEN page once; entries of it that were captured early are skipped.
  *  3. A DIRTY or FROZEN page whose hash is not 0 has a shadow, which is its captured content. The shadow of a CLEAN page equals its frame and
  *     stands in the list of kept shadows; those are given up, oldest first, when a shadow is needed.
+ *     Only a saved page that was discarded without being read has none: the source has that content.
  *  4. A page whose hash is 0 has no shadow. An ABSENT page has no frame and hash 0.
  *  5. Only DIRTY pages are writable by the world.
+ *  6. A page without an entry, or with generation 0, has its captured content in the source.
  *
  *   from           event                    to        function
+ *   none, STORED   fetch                    CLEAN     image_load     (ABSENT if it is zeros)
+ *   CLEAN, saved   eviction                 none      evict_oldest
+ *   none, STORED   discard                  DIRTY     image_make_zero
  *   ABSENT         read                     CLEAN     image_touch_read
  *   ABSENT, CLEAN  write                    DIRTY     image_touch_write
  *   DIRTY          end of the epoch         FROZEN    image_freeze
@@ -26,11 +31,6 @@
 static_assert((int)REPLICATE_PAGE_BYTES == (int)ABI_PAGE_BYTES, "one page size");
 
 enum { SHADOW_STRETCHES_MAX = 24 }; /* with more changes copying a whole page costs less than applying them */
-
-uint8_t *image_frame(const struct image *image, uint32_t page)
-{
-    return image->machine->page_frame(image->machine->context, page);
-}
 
 uint8_t *image_shadow_content(const struct image *image, uint32_t shadow)
 {
@@ -66,8 +66,8 @@ static void kept_remove(struct image *image, uint32_t shadow)
     }
 }
 
-/* A shadow for `page`. Never fails: at most 2 * DIRTY_PAGES_MAX are in use by DIRTY and FROZEN pages. */
-static void shadow_take(struct image *image, uint32_t page)
+/* A shadow for it. Never fails: at most 2 * DIRTY_PAGES_MAX are in use by DIRTY and FROZEN pages. */
+static void shadow_take(struct image *image, struct page *entry)
 {
     uint32_t shadow = image->shadow_free;
     if (shadow != SHADOW_NONE) {
@@ -76,36 +76,35 @@ static void shadow_take(struct image *image, uint32_t page)
         shadow = image->kept_oldest;
         CHECK(shadow != SHADOW_NONE);
         kept_remove(image, shadow);
-        image->pages[image->shadows[shadow].page].shadow = SHADOW_NONE;
+        image->shadows[shadow].entry->shadow = SHADOW_NONE;
     }
-    image->shadows[shadow].page = page;
-    image->pages[page].shadow = shadow;
+    image->shadows[shadow].entry = entry;
+    entry->shadow = shadow;
 }
 
-void image_shadow_release(struct image *image, uint32_t page, bool kept)
+void image_shadow_release(struct image *image, struct page *entry, bool kept)
 {
-    uint32_t shadow = image->pages[page].shadow;
+    uint32_t shadow = entry->shadow;
     if (shadow == SHADOW_NONE) {
         return;
     }
     if (kept) {
         kept_remove(image, shadow);
     }
-    image->pages[page].shadow = SHADOW_NONE;
+    entry->shadow = SHADOW_NONE;
     image->shadows[shadow].next = image->shadow_free;
     image->shadow_free = shadow;
 }
 
 /* -- machine's side of a page -- */
 
-void image_protect_page(struct image *image, uint32_t page)
+void image_protect_page(struct image *image, const struct page *entry)
 {
-    const struct page *entry = &image->pages[page];
     enum page_rights rights = (enum page_rights)entry->rights;
     if (rights == PAGE_WRITE && entry->state != PAGE_DIRTY) {
         rights = PAGE_READ;
     }
-    image->machine->page_protect(image->machine->context, page, rights);
+    image->machine->page_protect(image->machine->context, entry->number, rights);
 }
 
 void image_flush_rights(struct image *image)
@@ -113,59 +112,56 @@ void image_flush_rights(struct image *image)
     image->machine->pages_flush(image->machine->context);
 }
 
-enum status image_add_page(struct image *image, uint32_t page)
-{
-    struct page *entry = &image->pages[page];
-    CHECK(entry->state == PAGE_ABSENT);
-    enum status status = image->machine->page_add(image->machine->context, page);
-    if (status != STATUS_OK) {
-        return STATUS_NO_MEMORY;
-    }
-    entry->state = PAGE_CLEAN;
-    entry->rights = (uint8_t)image->config.segment_rights(image->config.context, page);
-    image->present++;
-    image_protect_page(image, page);
-    return STATUS_OK;
-}
-
-void image_remove_page(struct image *image, uint32_t page)
-{
-    image->machine->page_remove(image->machine->context, page);
-    image->pages[page].state = PAGE_ABSENT;
-    image->present--;
-}
-
 /* -- content -- */
 
-WITHIN_A_PAGE void image_note_content(struct image *image, uint32_t page, const uint8_t *content)
+void image_set_sums(struct image *image, struct page *entry, uint64_t hash, uint32_t check)
 {
-    struct page *entry = &image->pages[page];
-    bool absent = content == NULL || delta_page_is_zero(content);
-    uint64_t hash = absent ? 0 : image_hash_content(page, content);
-    uint32_t check = absent ? 0 : page_check(page, content);
+    if ((hash == 0) != (entry->hash == 0)) {
+        image->used = hash != 0 ? image->used + 1 : image->used - 1;
+        entry->heat = hash != 0 ? HEAT_NEW : HEAT_SPARE;
+    }
     image->digest += hash - entry->hash;
     image->checks += (uint64_t)check - entry->check;
     entry->hash = hash;
     entry->check = check;
 }
 
+WITHIN_A_PAGE void image_note_content(struct image *image, struct page *entry,
+                                      const uint8_t *content)
+{
+    bool absent = content == NULL || delta_page_is_zero(content);
+    image_set_sums(image, entry, absent ? 0 : image_hash_content(entry->number, content),
+                   absent ? 0 : page_check(entry->number, content));
+    if (entry->generation != image->generation) {
+        entry->generation = image->generation;
+        image_requeue(image, entry);
+    }
+}
+
+const uint8_t *image_entry_captured(const struct image *image, const struct page *entry)
+{
+    if (entry->shadow != SHADOW_NONE) {
+        return image_shadow_content(image, entry->shadow);
+    }
+    return entry->hash != 0 && entry->state == PAGE_CLEAN ? entry->frame : NULL;
+}
+
 const uint8_t *image_captured(const struct image *image, uint32_t page)
 {
-    const struct page *entry = &image->pages[page];
-    if (entry->hash == 0) {
-        return NULL;
-    }
-    return entry->shadow != SHADOW_NONE ? image_shadow_content(image, entry->shadow) : image_frame(image, page);
+    const struct page *entry = image_entry(image, page);
+    return entry != NULL ? image_entry_captured(image, entry) : NULL;
 }
 
 uint64_t image_page_hash(const struct image *image, uint32_t page)
 {
-    return image->pages[page].hash;
+    const struct page *entry = image_entry(image, page);
+    return entry != NULL ? entry->hash : 0;
 }
 
 uint32_t image_page_check(const struct image *image, uint32_t page)
 {
-    return image->pages[page].check;
+    const struct page *entry = image_entry(image, page);
+    return entry != NULL ? entry->check : 0;
 }
 
 uint64_t image_digest(const struct image *image)
@@ -180,17 +176,17 @@ uint64_t image_checks(const struct image *image)
 
 uint32_t image_present_pages(const struct image *image)
 {
-    return image->present;
+    return image->frames + image->uncached;
 }
 
 WITHIN_A_PAGE enum status image_scrub_page(const struct image *image, uint32_t page)
 {
-    const struct page *entry = &image->pages[page];
-    if (entry->state == PAGE_ABSENT || (entry->state != PAGE_CLEAN && entry->hash == 0)) {
+    const struct page *entry = image_entry(image, page);
+    if (entry == NULL || (entry->state != PAGE_CLEAN && entry->shadow == SHADOW_NONE)) {
         return STATUS_OK;
     }
     const uint8_t *content = entry->state == PAGE_CLEAN
-                                 ? image_frame(image, page)
+                                 ? entry->frame
                                  : image_shadow_content(image, entry->shadow);
     const bool is_intact =
         entry->check == 0 ? delta_page_is_zero(content) : page_check(page, content) == entry->check;
@@ -206,18 +202,14 @@ enum status image_create(struct image **out, const struct image_config *config)
     if (image == NULL) {
         return STATUS_NO_MEMORY;
     }
-    uint32_t pages_max = machine->pages_max;
-    image->pages = machine->reserve(machine->context, (size_t)pages_max * sizeof *image->pages, 64);
-    image->dirty = machine->reserve(machine->context, DIRTY_PAGES_MAX * sizeof *image->dirty, 64);
-    image->frozen = machine->reserve(machine->context, DIRTY_PAGES_MAX * sizeof *image->frozen, 64);
-    image->shadows = machine->reserve(machine->context, (SHADOW_PAGES_MAX + 1) * sizeof *image->shadows, 64);
+    image->machine = machine;
     image->shadow_pages = machine->reserve(machine->context, (size_t)SHADOW_PAGES_MAX * REPLICATE_PAGE_BYTES, REPLICATE_PAGE_BYTES);
-    if (image->pages == NULL || image->dirty == NULL || image->frozen == NULL || image->shadows == NULL || image->shadow_pages == NULL) {
+    if (image->shadow_pages == NULL || image_cache_create(image) != STATUS_OK) {
         return STATUS_NO_MEMORY;
     }
-    image->machine = machine;
     image->config = *config;
-    image->pages_max = pages_max;
+    image->pages_max = machine->pages_max;
+    image->generation = 1;
     image->shadow_free = 1;
     for (uint32_t shadow = 1; shadow <= SHADOW_PAGES_MAX; shadow++) {
         image->shadows[shadow].next = shadow < SHADOW_PAGES_MAX ? shadow + 1 : SHADOW_NONE;
@@ -227,6 +219,14 @@ enum status image_create(struct image **out, const struct image_config *config)
 }
 
 /* -- host: the open epoch -- */
+
+static void set_state(struct image *image, struct page *entry, enum page_state state)
+{
+    entry->state = (uint8_t)state;
+    if (entry->generation == 0) { /* an unsaved page stays in its queue */
+        image_requeue(image, entry);
+    }
+}
 
 /* Bring the shadow of a page up to date: by the item at `offset` of the delta, its last, which says `stretches` changes. Most pages change little. */
 static void update_shadow(const struct image *image, const uint8_t *frame, size_t offset, uint32_t stretches, uint8_t *shadow)
@@ -242,74 +242,99 @@ static void update_shadow(const struct image *image, const uint8_t *frame, size_
     page_item_apply(&item, shadow);
 }
 
-/* What has changed in `page` goes into the delta and the undo record. */
-static void capture_changes(struct image *image, uint32_t page)
+/* What has changed in the page goes into the delta and the undo record. */
+static void capture_changes(struct image *image, struct page *entry)
 {
-    struct page *entry = &image->pages[page];
-    const uint8_t *frame = image_frame(image, page);
-    const uint8_t *captured = image_captured(image, page);
+    const uint8_t *frame = entry->frame;
+    const uint32_t page = entry->number;
+    if (image_entry_is_unread(entry)) {
+        const struct undo_stored old = {.hash = entry->hash, .page = page, .check = entry->check};
+        delta_replace_page(&image->delta->items, image->undo, &old, frame);
+        image->config.before_change(image->config.context, page, NULL);
+        image_note_content(image, entry, frame);
+        return;
+    }
+    const uint8_t *captured = image_entry_captured(image, entry);
     size_t item_at = image->delta->items.bytes;
     uint32_t runs_before = image->delta->items.runs;
     if (delta_append_page(&image->delta->items, &image->undo->items, page, captured, frame)) {
         image->config.before_change(image->config.context, page, captured);
-        image_note_content(image, page, frame);
+        image_note_content(image, entry, frame);
         entry->changed = (uint8_t)image->freezes;
         if (entry->hash == 0) {
-            image_shadow_release(image, page, false);
+            image_shadow_release(image, entry, false);
         } else if (entry->shadow != SHADOW_NONE) {
             update_shadow(image, frame, item_at, image->delta->items.runs - runs_before, image_shadow_content(image, entry->shadow));
         }
     }
 }
 
-/* The frozen `page` becomes CLEAN. */
-static void capture_page(struct image *image, uint32_t page)
+/* The frozen page becomes CLEAN. */
+static void capture_page(struct image *image, struct page *entry)
 {
-    struct page *entry = &image->pages[page];
     CHECK(entry->state == PAGE_FROZEN);
-    capture_changes(image, page);
+    capture_changes(image, entry);
     if (entry->shadow != SHADOW_NONE) {
         kept_append(image, entry->shadow);
     }
-    entry->state = PAGE_CLEAN;
+    set_state(image, entry, PAGE_CLEAN);
     image->frozen_left--;
+}
+
+static void make_dirty(struct image *image, struct page *entry)
+{
+    set_state(image, entry, PAGE_DIRTY);
+    image->dirty[image->dirty_count++] = entry;
+    image_protect_page(image, entry);
+}
+
+/* May one more page become DIRTY? `entry` may be NULL. */
+static enum status check_room(struct image *image, const struct page *entry)
+{
+    if (image->dirty_count == DIRTY_PAGES_MAX) {
+        return STATUS_FULL;
+    }
+    return !image_entry_needs_room(entry) || image_admits(image, 1) ? STATUS_OK : STATUS_NO_MEMORY;
+}
+
+static enum status give_frame(struct image *image, uint32_t page, struct page **out)
+{
+    const enum status status = image_load(image, page, 0, out);
+    return status == STATUS_OK && (*out)->frame == NULL ? image_add_frame(image, *out) : status;
 }
 
 enum status image_touch_write(struct image *image, uint32_t page)
 {
-    CHECK(page < image->pages_max);
-    struct page *entry = &image->pages[page];
-    if (entry->state == PAGE_DIRTY) {
+    struct page *entry = image_entry(image, page);
+    if (entry != NULL && entry->state == PAGE_DIRTY) {
         return STATUS_OK;
     }
-    if (image->dirty_count == DIRTY_PAGES_MAX) {
-        return STATUS_FULL;
+    enum status status = check_room(image, entry);
+    if (status == STATUS_OK && (entry == NULL || entry->frame == NULL)) {
+        status = give_frame(image, page, &entry);
     }
-    if (entry->state == PAGE_ABSENT) {
-        enum status status = image_add_page(image, page);
-        if (status != STATUS_OK) {
-            return status;
-        }
-    } else if (entry->state == PAGE_FROZEN) {
-        capture_page(image, page);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (entry->state == PAGE_FROZEN) {
+        capture_page(image, entry);
     }
     if (entry->shadow != SHADOW_NONE) {
         kept_remove(image, entry->shadow);
         entry->lease = entry->frozen == (uint8_t)image->freezes ? BUSY_LEASE_EPOCHS + 1 : 0;
     } else if (entry->hash != 0) {
-        shadow_take(image, page);
-        memcpy(image_shadow_content(image, entry->shadow), image_frame(image, page), REPLICATE_PAGE_BYTES);
+        shadow_take(image, entry);
+        memcpy(image_shadow_content(image, entry->shadow), entry->frame, REPLICATE_PAGE_BYTES);
     }
-    entry->state = PAGE_DIRTY;
-    image->dirty[image->dirty_count++] = page;
-    image_protect_page(image, page);
+    entry->was_written = true;
+    make_dirty(image, entry);
     return STATUS_OK;
 }
 
 enum status image_touch_read(struct image *image, uint32_t page)
 {
-    CHECK(page < image->pages_max);
-    return image->pages[page].state == PAGE_ABSENT ? image_add_page(image, page) : STATUS_OK;
+    struct page *entry;
+    return give_frame(image, page, &entry);
 }
 
 static bool in_range(const struct image *image, uint64_t offset, size_t bytes)
@@ -329,24 +354,23 @@ enum status image_write(struct image *image, uint64_t offset, const void *data, 
     uint32_t first = (uint32_t)(offset / REPLICATE_PAGE_BYTES), last = (uint32_t)((offset + bytes - 1) / REPLICATE_PAGE_BYTES);
     uint32_t fresh = 0;
     for (uint32_t page = first; page <= last; page++) {
-        fresh += image->pages[page].state != PAGE_DIRTY;
+        const struct page *entry = image_entry(image, page);
+        fresh += entry == NULL || entry->state != PAGE_DIRTY;
     }
     if (fresh > DIRTY_PAGES_MAX - image->dirty_count) {
         return STATUS_FULL;
     }
-    for (uint32_t page = first; page <= last; page++) {
-        enum status status = image_touch_read(image, page);
+    for (uint32_t page = first; fresh > 0 && page <= last; page++) {
+        enum status status = image_touch_write(image, page);
         if (status != STATUS_OK) {
             return status;
         }
     }
     const uint8_t *at = data;
     for (uint32_t page = first; page <= last; page++) {
-        enum status status = image_touch_write(image, page);
-        CHECK(status == STATUS_OK);
         size_t in_page = offset % REPLICATE_PAGE_BYTES;
         size_t part = REPLICATE_PAGE_BYTES - in_page < bytes ? REPLICATE_PAGE_BYTES - in_page : bytes;
-        memcpy(image_frame(image, page) + in_page, at, part);
+        memcpy(image_entry(image, page)->frame + in_page, at, part);
         at += part;
         offset += part;
         bytes -= part;
@@ -364,10 +388,13 @@ enum status image_read(const struct image *image, uint64_t offset, void *data, s
         uint32_t page = (uint32_t)(offset / REPLICATE_PAGE_BYTES);
         size_t in_page = offset % REPLICATE_PAGE_BYTES;
         size_t part = REPLICATE_PAGE_BYTES - in_page < bytes ? REPLICATE_PAGE_BYTES - in_page : bytes;
-        if (image->pages[page].state == PAGE_ABSENT) {
+        const struct page *entry = image_entry(image, page);
+        if (entry != NULL && entry->frame != NULL) {
+            memcpy(at, entry->frame + in_page, part);
+        } else if (image_knows(image, page)) {
             memset(at, 0, part);
         } else {
-            memcpy(at, image_frame(image, page) + in_page, part);
+            return STATUS_BUSY;
         }
         at += part;
         offset += part;
@@ -376,28 +403,56 @@ enum status image_read(const struct image *image, uint64_t offset, void *data, s
     return STATUS_OK;
 }
 
-bool image_is_zero(const struct image *image, uint32_t page)
+enum status image_is_zero(struct image *image, uint32_t page, bool *is_zero)
 {
-    const struct page *entry = &image->pages[page];
-    return entry->state == PAGE_ABSENT || (entry->state == PAGE_CLEAN && entry->hash == 0) ||
-           delta_page_is_zero(image_frame(image, page));
+    const struct page *entry = image_entry(image, page);
+    if (entry != NULL) {
+        *is_zero = entry->state <= PAGE_CLEAN ? entry->hash == 0 : delta_page_is_zero(entry->frame);
+        return STATUS_OK;
+    }
+    struct page_sums sums;
+    const enum status status = image_find(image, page, &sums);
+    if (status == STATUS_OK) {
+        *is_zero = sums.hash == 0;
+    }
+    return status;
+}
+
+static enum status discard_unread(struct image *image, struct page *entry)
+{
+    enum status status = check_room(image, entry);
+    if (status == STATUS_OK) {
+        status = image_add_frame(image, entry);
+    }
+    if (status == STATUS_OK) {
+        make_dirty(image, entry);
+    }
+    return status;
 }
 
 enum status image_make_zero(struct image *image, uint32_t page)
 {
-    enum status status = image_touch_write(image, page);
+    struct page *entry;
+    enum status status = image_load_sums(image, page, &entry);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (entry->state == PAGE_STORED) {
+        return discard_unread(image, entry);
+    }
+    status = image_touch_write(image, page);
     if (status == STATUS_OK) {
-        memset(image_frame(image, page), 0, REPLICATE_PAGE_BYTES);
+        memset(entry->frame, 0, REPLICATE_PAGE_BYTES);
+        entry->was_written = false;
     }
     return status;
 }
 
 void *image_dirty_bytes(struct image *image, uint64_t offset)
 {
-    const uint32_t page = (uint32_t)(offset / REPLICATE_PAGE_BYTES);
-    CHECK(page < image->pages_max);
-    return image->pages[page].state == PAGE_DIRTY
-               ? image_frame(image, page) + offset % REPLICATE_PAGE_BYTES
+    const struct page *entry = image_entry(image, (uint32_t)(offset / REPLICATE_PAGE_BYTES));
+    return entry != NULL && entry->state == PAGE_DIRTY
+               ? entry->frame + offset % REPLICATE_PAGE_BYTES
                : NULL;
 }
 
@@ -426,20 +481,19 @@ enum status image_freeze(struct image *image, struct delta_writer *delta, struct
     image->undo = undo;
     image->freezes++;
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t page = image->dirty[i];
-        struct page *entry = &image->pages[page];
+        struct page *entry = image->dirty[i];
         entry->lease = entry->lease > 0 && count <= BUSY_LEASE_PAGES_MAX ? entry->lease - 1 : 0;
         if (image->dirty_count < busy_pages_max && is_busy(image, entry)) {
-            capture_changes(image, page);
-            image->dirty[image->dirty_count++] = page;
+            capture_changes(image, entry);
+            image->dirty[image->dirty_count++] = entry;
             continue;
         }
         entry->state = PAGE_FROZEN;
         entry->frozen = (uint8_t)image->freezes;
         entry->lease = 0;
-        image->frozen[image->frozen_count++] = page;
+        image->frozen[image->frozen_count++] = entry;
         if (entry->rights == PAGE_WRITE) {
-            image->machine->page_protect(image->machine->context, page, PAGE_READ);
+            image->machine->page_protect(image->machine->context, entry->number, PAGE_READ);
         }
     }
     image->frozen_left = image->frozen_count;
@@ -451,9 +505,9 @@ bool image_capture_step(struct image *image, uint32_t pages_max)
 {
     while (pages_max > 0 && image->frozen_left > 0) {
         CHECK(image->frozen_next < image->frozen_count);
-        uint32_t page = image->frozen[image->frozen_next++];
-        if (image->pages[page].state == PAGE_FROZEN) {
-            capture_page(image, page);
+        struct page *entry = image->frozen[image->frozen_next++];
+        if (entry->state == PAGE_FROZEN) {
+            capture_page(image, entry);
             pages_max--;
         }
     }
@@ -462,27 +516,27 @@ bool image_capture_step(struct image *image, uint32_t pages_max)
 
 /* -- host: step-down -- */
 
-static void restore_page(struct image *image, uint32_t page)
+static void restore_page(struct image *image, struct page *entry)
 {
-    struct page *entry = &image->pages[page];
-    entry->state = PAGE_CLEAN;
-    if (entry->hash == 0) {
-        image_remove_page(image, page);
+    set_state(image, entry, PAGE_CLEAN);
+    if (entry->shadow == SHADOW_NONE) {
+        image_remove_frame(image, entry);
         return;
     }
-    memcpy(image_frame(image, page), image_shadow_content(image, entry->shadow), REPLICATE_PAGE_BYTES);
+    memcpy(entry->frame, image_shadow_content(image, entry->shadow), REPLICATE_PAGE_BYTES);
     kept_append(image, entry->shadow);
-    image_protect_page(image, page);
+    image_protect_page(image, entry);
 }
 
 void image_undo_open(struct image *image)
 {
+    image_release(image);
     for (uint32_t i = 0; i < image->dirty_count; i++) {
         restore_page(image, image->dirty[i]);
     }
     image->dirty_count = 0;
     for (uint32_t i = image->frozen_next; i < image->frozen_count; i++) {
-        if (image->pages[image->frozen[i]].state == PAGE_FROZEN) {
+        if (image->frozen[i]->state == PAGE_FROZEN) {
             restore_page(image, image->frozen[i]);
         }
     }

@@ -8,6 +8,10 @@
  * the epoch just closed, not captured yet) -> CLEAN. A write to a FROZEN page captures that one page first.
  * A busy page may stay DIRTY from epoch to epoch (image_freeze).
  *
+ * The image is a cache of its source (docs/paging.md). Any call that can give a page a frame can
+ * evict others, except those that are unsaved, DIRTY, FROZEN, held or reserved. Such calls fail as
+ * image_fetch does. No cost depends on the world's size.
+ *
  * Promises: no allocation after init; freeze is O(dirty); silent stores never enter a delta; all-zero pages count as absent in delta
  * and digest (ONE-STORY does not see who touched a page). Applying a delta twice is harmless.
  * Called by replicate/world (host side) and replicate/node (standby side), from the event loop only. */
@@ -37,7 +41,8 @@ struct delta_writer; /* replicate/world/delta.h */
 struct undo_record;
 
 /* Called just before the captured content of `page` changes, with that content (4096 bytes; NULL: absent or all zero). The
- * checkpoint copies the page out if it still needs it. */
+ * checkpoint copies the page out if it still needs it. Also NULL for a saved page that was never
+ * read, which no checkpoint needs. */
 typedef void image_before_change_fn(void *context, uint32_t page, const uint8_t *captured);
 
 /* Rights of a page while clean/read-only and while dirty come from the world's segments. Returns PAGE_NONE outside every
@@ -72,6 +77,47 @@ uint32_t image_list_unsaved(const struct image *image, uint32_t *pages);
 void image_checkpoint_begun(struct image *image);
 void image_checkpoint_ended(struct image *image, bool saved);
 
+/* As image_fetch, with `ahead` for the source. A page of zeros takes no room, and may stay unknown. */
+MUST_CHECK enum status image_prefetch(struct image *image, uint32_t page, uint32_t ahead);
+/* The page at which the last call failed with a status of the source. */
+uint32_t image_missed(const struct image *image);
+/* Do the cached pages add up to the source's count and digest? Then all others are zeros. */
+bool image_is_complete(const struct image *image);
+/* As the source's `next`; EMPTY also if the image is complete. */
+MUST_CHECK enum status image_next_stored(struct image *image, uint32_t from, uint32_t *page);
+/* Fetch it and keep it until image_restart. Writing to it needs no room. */
+MUST_CHECK enum status image_hold(struct image *image, uint32_t page, uint32_t ahead);
+/* The same until image_release, an undo or the next delta; at most DIRTY_PAGES_MAX pages. */
+MUST_CHECK enum status image_reserve(struct image *image, uint32_t page);
+void image_release(struct image *image);
+
+/* Could all pages in use be resident, with some frames to spare? */
+bool image_fits(const struct image *image);
+/* Pages that can be fetched without an eviction. */
+uint32_t image_free_frames(const struct image *image);
+/* Saved pages that may still change or be reserved: now, and if none had. */
+uint32_t image_room(const struct image *image);
+uint32_t image_room_max(const struct image *image);
+/* How much the unsaved pages call for a checkpoint; each level includes the lower ones. */
+enum image_pressure { IMAGE_CALM, IMAGE_WANTS_CHECKPOINT, IMAGE_URGENT, IMAGE_THROTTLED };
+enum image_pressure image_pressure(const struct image *image);
+/* Is the page saved, and not written since it was read? Only such writes are throttled. */
+bool image_is_first_write(const struct image *image, uint32_t page);
+
+/* Learn from the machine which pages were used. Each eviction does so, too. */
+void image_sweep(struct image *image);
+/* Treat a cached page as one that is used again and again; `is_own`: by the world's own code. */
+void image_favour(struct image *image, uint32_t page, bool is_own);
+/* Such pages, the most recently used first. Returns their count. O(count_max). */
+uint32_t image_list_warm(const struct image *image, uint32_t *pages, uint32_t count_max);
+
+struct image_facts {
+    uint32_t used;                      /* pages that are not zeros */
+    uint32_t frames, resident, unsaved;
+    uint64_t reads, evictions;          /* pages, since image_create */
+};
+void image_facts(const struct image *image, struct image_facts *out);
+
 /* -- content -- */
 
 /* Captured content of `page`, or NULL if absent. Borrowed until the next call that changes the image. */
@@ -87,22 +133,27 @@ uint64_t image_checks(const struct image *image);
 /* Recompute the check of `page` from its captured content and compare. CORRUPT: a bit flipped in
  * memory. */
 MUST_CHECK enum status image_scrub_page(const struct image *image, uint32_t page);
+/* The same for the next frame in turn. STALE: it was damaged and is dropped, as the source has the
+ * page. */
+MUST_CHECK enum status image_scrub_step(struct image *image);
 
 /* -- host: the open epoch -- */
 
 /* The world (or the kernel on its behalf) is about to write to `page`; its segment allows it. Makes it present, shadowed, DIRTY, writable.
  * FULL: DIRTY_PAGES_MAX pages are dirty, or no shadow is free: close the epoch, capture, try again. NO_MEMORY: no frame left. */
 MUST_CHECK enum status image_touch_write(struct image *image, uint32_t page);
-/* The world reads an absent page: make it present and zero. NO_MEMORY: no frame left. */
+/* The world reads a page: give it a frame. NO_MEMORY: no frame left. */
 MUST_CHECK enum status image_touch_read(struct image *image, uint32_t page);
 /* Copy bytes into the image with dirty marking; offset counts from ABI_WORLD_BASE; may cross pages. All or nothing.
- * INVALID: out of range. FULL, NO_MEMORY: as above, nothing written. */
+ * INVALID: out of range. FULL, NO_MEMORY: as above, nothing written; but some of the pages may be
+ * DIRTY. */
 MUST_CHECK enum status image_write(struct image *image, uint64_t offset, const void *data, size_t bytes);
-/* Copy the current content out; absent pages read as zero. INVALID: out of range. */
+/* Copy the current content out; absent pages read as zero. INVALID: out of range.
+ * BUSY: a page has to be fetched first. */
 MUST_CHECK enum status image_read(const struct image *image, uint64_t offset, void *data, size_t bytes);
-/* Does the page hold nothing but zeros now? */
-bool image_is_zero(const struct image *image, uint32_t page);
-/* Zeros in place of what it holds, with dirty marking. FULL: as image_touch_write. */
+/* Does the page hold nothing but zeros now? Reads only the map. */
+MUST_CHECK enum status image_is_zero(struct image *image, uint32_t page, bool *is_zero);
+/* Zeros in place of what it holds, with dirty marking. Reads only the map. As image_touch_write. */
 MUST_CHECK enum status image_make_zero(struct image *image, uint32_t page);
 uint32_t image_dirty_pages(const struct image *image);
 
@@ -123,7 +174,8 @@ bool image_capture_step(struct image *image, uint32_t pages_max);
 /* Take back the open epoch and what is FROZEN but not captured, from the shadows; pages first touched in it vanish. If a capture is
  * under way, what it captured so far is taken back by image_undo_epoch with its undo record afterwards. */
 void image_undo_open(struct image *image);
-/* Take back one captured epoch; newest first. No DIRTY or FROZEN page may exist. */
+/* Take back one captured epoch; newest first. No DIRTY or FROZEN page may exist, and no checkpoint
+ * may have begun since its freeze. Reads nothing. */
 void image_undo_epoch(struct image *image, const struct undo_record *undo);
 
 /* -- standby -- */
@@ -131,20 +183,22 @@ void image_undo_epoch(struct image *image, const struct undo_record *undo);
 /* Apply the page items of a delta (struct delta: items, item_bytes), checked entirely before anything changes. No DIRTY or FROZEN page may exist.
  * TRUNCATED/INVALID: malformed, nothing changed. NO_MEMORY: no frame left, nothing changed. */
 MUST_CHECK enum status image_apply(struct image *image, const uint8_t *items, size_t bytes);
-/* Does what stands in the pages that the items will change have the check that it was captured
- * or applied with? Malformed items are image_apply's to tell. CORRUPT: a bit flipped in memory.
- * One check a page. */
-MUST_CHECK enum status image_scrub_items(const struct image *image, const uint8_t *items, size_t bytes);
+/* The same in steps, with no other call between them. This one checks the items, and fetches and
+ * reserves their pages. BUSY: reads are under way; call again, or image_release. */
+MUST_CHECK enum status image_prepare(struct image *image, const uint8_t *items, size_t bytes);
+/* As image_scrub_step for those pages. After STALE, prepare again. */
+MUST_CHECK enum status image_scrub_prepared(struct image *image);
+MUST_CHECK enum status image_apply_prepared(struct image *image);
 /* Put a whole page (content verified by the caller). NULL: it becomes absent. */
 MUST_CHECK enum status image_put_page(struct image *image, uint32_t page, const uint8_t *content);
-/* Every page becomes absent, whatever its state; digest 0. */
+/* Every page becomes absent, whatever its state, also in the source; digest 0. */
 void image_clear(struct image *image);
 /* Set the machine's rights of every present page from its segment (after the segments changed). No DIRTY or FROZEN page may exist. */
 void image_refresh_rights(struct image *image);
 /* Number of present (non-zero or touched) pages. */
 uint32_t image_present_pages(const struct image *image);
 
-/* All invariants: lists, states, hashes against contents (O(image)). For tests and the simulator. */
+/* All invariants: lists, states, hashes against contents (O(frames)). For tests and the simulator. */
 void image_check(const struct image *image);
 
 #endif

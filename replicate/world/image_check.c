@@ -1,57 +1,89 @@
-#include "replicate/world/image_private.h"
-
+/* The invariants that image.c lists. */
 #include <string.h>
 
 #include "include/check.h"
+#include "replicate/world/image_private.h"
 
-static void check_page(const struct image *image, uint32_t page)
+struct tally {
+    uint64_t digest, checks;
+    uint32_t used, kept, reserved;
+    uint32_t states[PAGE_FROZEN + 1];
+};
+
+static void check_entry(const struct image *image, const struct page *entry, struct tally *tally)
 {
-    const struct page *entry = &image->pages[page];
-    const uint8_t *frame = image_frame(image, page);
-    CHECK((entry->state == PAGE_ABSENT) == (frame == NULL));
-    CHECK(entry->hash != 0 || entry->shadow == SHADOW_NONE);
-    CHECK(entry->state != PAGE_ABSENT || entry->hash == 0);
+    CHECK(image_entry(image, entry->number) == entry);
+    CHECK(entry->queue == image_queue_for(entry));
+    CHECK(entry->frame == image->machine->page_frame(image->machine->context, entry->number));
+    CHECK((entry->state < PAGE_CLEAN) == (entry->frame == NULL));
+    CHECK(entry->shadow == SHADOW_NONE || (entry->hash != 0 && entry->frame != NULL));
+    CHECK(entry->frame != NULL || (entry->state == PAGE_ABSENT) == (entry->hash == 0));
     CHECK((entry->check == 0) == (entry->hash == 0));
-    CHECK(entry->shadow == SHADOW_NONE || image->shadows[entry->shadow].page == page);
-    CHECK(image_scrub_page(image, page) == STATUS_OK);
+    CHECK(entry->shadow == SHADOW_NONE || image->shadows[entry->shadow].entry == entry);
+    CHECK(image_scrub_page(image, entry->number) == STATUS_OK);
+    if (image_entry_is_unread(entry)) {
+        CHECK(image_has_source(image));
+        CHECK(entry->generation == 0);
+        CHECK(!entry->is_held);
+    }
     if (entry->state == PAGE_CLEAN && entry->shadow != SHADOW_NONE) {
-        CHECK(memcmp(frame, image_shadow_content(image, entry->shadow), REPLICATE_PAGE_BYTES) == 0);
+        const uint8_t *shadow = image_shadow_content(image, entry->shadow);
+        CHECK(memcmp(entry->frame, shadow, REPLICATE_PAGE_BYTES) == 0);
+        tally->kept++;
     }
-    if (entry->state == PAGE_DIRTY || entry->state == PAGE_FROZEN) {
-        CHECK(entry->hash == 0 || entry->shadow != SHADOW_NONE);
+    tally->digest += entry->hash;
+    tally->checks += entry->check;
+    tally->used += entry->hash != 0;
+    tally->reserved += entry->is_reserved;
+    tally->states[entry->state]++;
+}
+
+static void check_queues(const struct image *image, struct tally *tally)
+{
+    uint32_t entries = 0;
+    for (unsigned which = 0; which < QUEUES; which++) {
+        const struct queue *queue = &image->queues[which];
+        uint32_t previous = ENTRY_NONE, count = 0;
+        for (uint32_t at = queue->oldest; at != ENTRY_NONE; at = image->entries[at].next) {
+            CHECK(image->entries[at].queue == which);
+            CHECK(image->entries[at].previous == previous);
+            if (which != QUEUE_FREE) {
+                check_entry(image, &image->entries[at], tally);
+            }
+            previous = at;
+            count++;
+        }
+        CHECK(previous == queue->newest);
+        CHECK(count == queue->count);
+        entries += count;
     }
+    CHECK(entries == image->entries_made);
 }
 
 void image_check(const struct image *image)
 {
-    uint64_t digest = 0, checks = 0;
-    uint32_t counts[PAGE_FROZEN + 1] = {0};
-    uint32_t kept = 0;
-    for (uint32_t page = 0; page < image->pages_max; page++) {
-        check_page(image, page);
-        digest += image->pages[page].hash;
-        checks += image->pages[page].check;
-        counts[image->pages[page].state]++;
-        kept += image->pages[page].state == PAGE_CLEAN && image->pages[page].shadow != SHADOW_NONE;
-    }
-    CHECK(digest == image->digest);
-    CHECK(checks == image->checks);
-    CHECK(counts[PAGE_DIRTY] == image->dirty_count);
-    CHECK(counts[PAGE_FROZEN] == image->frozen_left);
-    CHECK(image->pages_max - counts[PAGE_ABSENT] == image->present);
+    struct tally tally = {0};
+    check_queues(image, &tally);
+    CHECK(tally.digest + image->uncached_digest == image->digest);
+    CHECK(tally.used + image->uncached == image->used);
+    CHECK(!image_is_complete(image) || tally.checks == image->checks);
+    CHECK(tally.reserved == image->reserved_count);
+    CHECK(tally.states[PAGE_DIRTY] == image->dirty_count);
+    CHECK(tally.states[PAGE_FROZEN] == image->frozen_left);
+    CHECK(tally.states[PAGE_CLEAN] + image->dirty_count + image->frozen_left == image->frames);
     for (uint32_t i = 0; i < image->dirty_count; i++) {
-        CHECK(image->pages[image->dirty[i]].state == PAGE_DIRTY);
+        CHECK(image->dirty[i]->state == PAGE_DIRTY);
     }
     uint32_t frozen = 0;
     for (uint32_t i = image->frozen_next; i < image->frozen_count; i++) {
-        frozen += image->pages[image->frozen[i]].state == PAGE_FROZEN;
+        frozen += image->frozen[i]->state == PAGE_FROZEN;
     }
     CHECK(frozen == image->frozen_left);
     uint32_t listed = 0;
-    for (uint32_t shadow = image->kept_oldest; shadow != SHADOW_NONE; shadow = image->shadows[shadow].next) {
-        CHECK(image->pages[image->shadows[shadow].page].state == PAGE_CLEAN);
+    for (uint32_t at = image->kept_oldest; at != SHADOW_NONE; at = image->shadows[at].next) {
+        CHECK(image->shadows[at].entry->state == PAGE_CLEAN);
         listed++;
         CHECK(listed <= SHADOW_PAGES_MAX);
     }
-    CHECK(listed == kept);
+    CHECK(listed == tally.kept);
 }

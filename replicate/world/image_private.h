@@ -1,68 +1,202 @@
-/* Inside of replicate/world/image: shared by image.c (content, host), image_standby.c and image_check.c alone. */
+/* What the files of the image share: image.c (content, leader), image_standby.c (deltas),
+ * image_cache.c (entries, eviction), image_paging.c (source, checkpoints) and image_check.c. */
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 
+#include "replicate/world/delta.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
 
-enum page_state { PAGE_ABSENT, PAGE_CLEAN, PAGE_DIRTY, PAGE_FROZEN };
+/* ABSENT (zeros) and STORED (only the sums are here) have no frame. */
+enum page_state { PAGE_ABSENT, PAGE_STORED, PAGE_CLEAN, PAGE_DIRTY, PAGE_FROZEN };
 
-#define SHADOW_NONE 0u               /* so that pages that were never used are zeros */
+enum page_heat {
+    HEAT_SPARE, /* has no content that is worth keeping */
+    HEAT_NEW,
+    HEAT_SEEN,  /* used in one period between sweeps */
+    HEAT_AGAIN, /* ... in several */
+    HEAT_OWN,   /* ... by the world's own code */
+};
+
+/* Each entry is in one queue, oldest first. Eviction takes from the first four. */
+enum page_queue {
+    QUEUE_SPARE,
+    QUEUE_ONCE,
+    QUEUE_AGAIN,
+    QUEUE_OWN,
+    QUEUE_PINNED, /* saved, but DIRTY, FROZEN or reserved */
+    QUEUE_UNSAVED,
+    QUEUE_HELD,
+    QUEUE_HELD_UNSAVED,
+    QUEUE_FREE,
+    QUEUES,
+};
+
+/* Shadows and entries are numbered from 1, so that memory that was never used stays zeros. */
+#define SHADOW_NONE 0u
+#define ENTRY_NONE 0u
 
 struct page {
     uint64_t hash;
-    uint32_t shadow;            /* in the pool, or SHADOW_NONE */
-    uint32_t stamp;             /* of the last check pass that met this page */
-    uint32_t check;             /* page_check; 0 as `hash` */
-    uint8_t state;
-    uint8_t rights;             /* of its segment */
-    uint8_t changed;            /* the low bits of `freezes` when a capture last found a change */
-    uint8_t frozen;             /* the same, when it last became FROZEN */
-    uint8_t lease;              /* freezes for which it is still busy without a change */
+    uint8_t *frame;
+    uint32_t number;
+    uint32_t chain;          /* the next entry of its bucket */
+    uint32_t previous, next; /* in its queue */
+    uint32_t check;          /* page_check; 0 as `hash` */
+    uint32_t generation;     /* of its last change; 0: the source has it */
+    uint32_t shadow;         /* in the pool, or SHADOW_NONE */
+    uint8_t state, queue, heat;
+    uint8_t swept;   /* the low bits of `sweeps` at its last use */
+    uint8_t rights;  /* of its segment */
+    uint8_t changed; /* the low bits of `freezes` when a capture last found a change */
+    uint8_t frozen;  /* the same, when it last became FROZEN */
+    uint8_t lease;   /* freezes for which it is still busy without a change */
+    bool is_held, is_reserved;
+    bool was_written; /* since it was read or discarded */
 };
 
-/* A shadow is free, in use by a DIRTY or FROZEN page, or kept for a CLEAN one (then it is in the kept list). */
+struct queue {
+    uint32_t oldest, newest, count;
+};
+
+/* A shadow is free, in use by a DIRTY or FROZEN page, or kept for a CLEAN one. */
 struct shadow {
-    uint32_t page;
-    uint32_t previous, next;    /* in the kept list, or `next` in the free list */
+    struct page *entry;
+    uint32_t previous, next; /* in the kept list, or `next` in the free list */
+};
+
+/* An item of the delta that is being applied. */
+struct change {
+    struct page_item item;
+    struct page *entry;
+    bool gets_frame;
 };
 
 struct image {
     const struct machine *machine;
     struct image_config config;
-    struct page *pages;
     uint32_t pages_max;
-    uint32_t present;
-    uint32_t stamp;
-    uint32_t freezes;           /* wraps */
-    uint64_t digest, checks;    /* sums of hashes and of checks */
+    uint32_t freezes;        /* wraps */
+    uint64_t digest, checks; /* sums of hashes and of checks */
+    uint32_t used;           /* pages that are not zeros */
+    uint32_t uncached;       /* those of them without an entry, */
+    uint64_t uncached_digest; /* ... and their share of the digest */
 
-    uint32_t *dirty;
+    struct page *entries;
+    uint32_t entries_max, entries_made;
+    uint32_t *buckets;
+    uint32_t bucket_bits;
+    struct queue queues[QUEUES];
+    uint32_t frames;
+    uint32_t sweeps, added_since_sweep;
+    uint32_t scrubbed; /* the last entry */
+    uint32_t missed;
+    uint64_t reads, evictions;
+
+    uint32_t generation; /* of changes now; the checkpoint under way has all others */
+    bool is_starved;     /* a change was refused, and no checkpoint has ended since */
+
+    struct page *reserved[DIRTY_PAGES_MAX];
+    uint32_t reserved_count;
+    struct change changes[DIRTY_PAGES_MAX];
+    uint32_t change_count;
+
+    struct page *dirty[DIRTY_PAGES_MAX];
     uint32_t dirty_count;
-    uint32_t *frozen;
+    struct page *frozen[DIRTY_PAGES_MAX];
     uint32_t frozen_count, frozen_next, frozen_left;
     struct delta_writer *delta; /* of the frozen epoch */
     struct undo_record *undo;
 
-    struct shadow *shadows;
+    struct shadow shadows[SHADOW_PAGES_MAX + 1];
     uint8_t *shadow_pages;
     uint32_t shadow_free;
     uint32_t kept_oldest, kept_newest;
+
+    _Alignas(64) uint8_t scratch[REPLICATE_PAGE_BYTES];
 };
 
-/* The frame of a present page; NULL: absent. */
-uint8_t *image_frame(const struct image *image, uint32_t page);
+/* Neighbouring pages have neighbouring buckets, which saves TLB misses. */
+static inline uint32_t *image_bucket(const struct image *image, uint32_t page)
+{
+    const uint32_t mixed = page + (page >> image->bucket_bits) * 0x9e3779b1u;
+    return &image->buckets[mixed & ((1u << image->bucket_bits) - 1)];
+}
+
+/* NULL: it has none. */
+static inline struct page *image_entry(const struct image *image, uint32_t page)
+{
+    for (uint32_t at = *image_bucket(image, page); at != ENTRY_NONE; at = image->entries[at].chain) {
+        if (image->entries[at].number == page) {
+            return &image->entries[at];
+        }
+    }
+    return NULL;
+}
+
+static inline bool image_has_source(const struct image *image)
+{
+    return image->config.source.read != NULL;
+}
+
+/* Is its captured content only in the source? Also true after a discard that did not read it. */
+static inline bool image_entry_is_unread(const struct page *entry)
+{
+    return entry->hash != 0 && entry->state != PAGE_CLEAN && entry->shadow == SHADOW_NONE;
+}
+
+/* Does changing it take one of image_room? `entry` may be NULL. */
+static inline bool image_entry_needs_room(const struct page *entry)
+{
+    return entry == NULL || entry->queue < QUEUE_PINNED;
+}
+
+/* -- image.c -- */
+
 uint8_t *image_shadow_content(const struct image *image, uint32_t shadow);
-/* Give the shadow of `page`, if any, back; `kept`: it stands in the kept list. */
-void image_shadow_release(struct image *image, uint32_t page, bool kept);
+/* Give its shadow, if any, back; `kept`: that is in the kept list. */
+void image_shadow_release(struct image *image, struct page *entry, bool kept);
 /* Set the machine's rights from segment and state: the world may write only to DIRTY pages. */
-void image_protect_page(struct image *image, uint32_t page);
+void image_protect_page(struct image *image, const struct page *entry);
 void image_flush_rights(struct image *image);
-/* ABSENT -> CLEAN, zero. NO_MEMORY. */
-MUST_CHECK enum status image_add_page(struct image *image, uint32_t page);
-/* CLEAN -> ABSENT; its hash and shadow are gone already. */
-void image_remove_page(struct image *image, uint32_t page);
-/* The captured content has changed to `content`; NULL: the page is absent. */
-void image_note_content(struct image *image, uint32_t page, const uint8_t *content);
+/* As image_captured. */
+const uint8_t *image_entry_captured(const struct image *image, const struct page *entry);
+void image_set_sums(struct image *image, struct page *entry, uint64_t hash, uint32_t check);
+/* The captured content has changed to `content`; NULL: zeros. The page is unsaved. */
+void image_note_content(struct image *image, struct page *entry, const uint8_t *content);
+
+/* -- image_cache.c -- */
+
+MUST_CHECK enum status image_cache_create(struct image *image);
+/* The most entries. Each counts as a frame, so an entry can always get one. */
+uint32_t image_capacity(const struct image *image);
+/* An ABSENT or STORED entry for a page that has none. It may evict others. NULL: none can go. */
+struct page *image_add_entry(struct image *image, uint32_t page, const struct page_sums *sums);
+/* Forget an entry that is neither DIRTY, FROZEN nor reserved. The caller flushes the rights. */
+void image_remove_entry(struct image *image, struct page *entry);
+/* ABSENT, STORED -> CLEAN, with a frame of zeros. NO_MEMORY. */
+MUST_CHECK enum status image_add_frame(struct image *image, struct page *entry);
+/* CLEAN -> ABSENT or STORED, by its hash; nothing if it has no frame. */
+void image_remove_frame(struct image *image, struct page *entry);
+enum page_queue image_queue_for(const struct page *entry);
+/* Call after each change of what image_queue_for depends on. */
+void image_requeue(struct image *image, struct page *entry);
+/* It was used. If also in an earlier period, it gets `heat`. */
+void image_note_use(struct image *image, struct page *entry, enum page_heat heat);
+
+/* -- image_paging.c. Statuses as image_fetch. -- */
+
+/* The sums of a page that has no entry. */
+MUST_CHECK enum status image_find(struct image *image, uint32_t page, struct page_sums *out);
+/* Its entry, which may be STORED. */
+MUST_CHECK enum status image_load_sums(struct image *image, uint32_t page, struct page **out);
+/* Its entry, which is not STORED. */
+MUST_CHECK enum status image_load(struct image *image, uint32_t page, uint32_t ahead,
+                                  struct page **out);
+/* May so many more pages be pinned? If not, a checkpoint is wanted. */
+bool image_admits(struct image *image, uint32_t pages);
+void image_reserve_entry(struct image *image, struct page *entry);
+/* Its frame is damaged: drop that, if the source has the page. */
+bool image_drop_damaged(struct image *image, struct page *entry);
 
 #endif

@@ -181,10 +181,9 @@ enum status world_apply_delta(struct world *world, size_t bytes)
         return STATUS_STALE;
     }
     bool exact = world->committed == 0 || image_digest(world->image) + world_record_hash(&world->committed_record) == world->committed_digest;
-    if (!exact || image_scrub_items(world->image, delta.items, delta.item_bytes) != STATUS_OK) {
-        return STATUS_CORRUPT;
-    }
-    status = image_apply(world->image, delta.items, delta.item_bytes);
+    status = exact ? image_prepare(world->image, delta.items, delta.item_bytes) : STATUS_CORRUPT;
+    status = status == STATUS_OK ? image_scrub_prepared(world->image) : status;
+    status = status == STATUS_OK ? image_apply_prepared(world->image) : status;
     if (status != STATUS_OK) {
         return status;
     }

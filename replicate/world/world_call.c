@@ -169,7 +169,8 @@ static bool call_discard(struct world *world, const uint64_t arguments[4], uint6
     uint32_t done = 0;
     uint32_t first = (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES), count = (uint32_t)(bytes / ABI_PAGE_BYTES);
     for (; done < count && done < DISCARD_STEP_PAGES; done++) {
-        if (image_is_zero(world->image, first + done)) {
+        bool is_zero = false;
+        if (image_is_zero(world->image, first + done, &is_zero) == STATUS_OK && is_zero) {
             continue;
         }
         if (!world_has_room(world) || image_make_zero(world->image, first + done) != STATUS_OK) {

@@ -1,0 +1,287 @@
+/* The image's entries: their hash table, their queues, and eviction. Every operation on one entry is
+ * O(1), and so is the choice of a victim. */
+#include "include/check.h"
+#include "replicate/world/image_private.h"
+
+enum status image_cache_create(struct image *image)
+{
+    const struct machine *machine = image->machine;
+    image->entries_max = machine->pages_max;
+    image->entries_max = image_capacity(image);
+    while ((1ull << image->bucket_bits) < image->entries_max) {
+        image->bucket_bits++;
+    }
+    const size_t entry_bytes = ((size_t)image->entries_max + 1) * sizeof *image->entries;
+    image->entries = machine->reserve(machine->context, entry_bytes, 64);
+    image->buckets =
+        machine->reserve(machine->context, sizeof *image->buckets << image->bucket_bits, 64);
+    return image->entries != NULL && image->buckets != NULL ? STATUS_OK : STATUS_NO_MEMORY;
+}
+
+uint32_t image_capacity(const struct image *image)
+{
+    const uint32_t frames = image->machine->frames_max;
+    return frames != 0 && frames < image->entries_max ? frames : image->entries_max;
+}
+
+uint32_t image_free_frames(const struct image *image)
+{
+    const uint32_t taken = image->entries_made - image->queues[QUEUE_FREE].count;
+    return image_capacity(image) > taken ? image_capacity(image) - taken : 0;
+}
+
+/* -- queues -- */
+
+static void enqueue(struct image *image, struct page *entry, enum page_queue which)
+{
+    struct queue *queue = &image->queues[which];
+    const uint32_t at = (uint32_t)(entry - image->entries);
+    entry->queue = (uint8_t)which;
+    entry->previous = queue->newest;
+    entry->next = ENTRY_NONE;
+    *(queue->count == 0 ? &queue->oldest : &image->entries[queue->newest].next) = at;
+    queue->newest = at;
+    queue->count++;
+}
+
+static void dequeue(struct image *image, const struct page *entry)
+{
+    struct queue *queue = &image->queues[entry->queue];
+    const uint32_t previous = entry->previous, next = entry->next;
+    *(previous == ENTRY_NONE ? &queue->oldest : &image->entries[previous].next) = next;
+    *(next == ENTRY_NONE ? &queue->newest : &image->entries[next].previous) = previous;
+    queue->count--;
+}
+
+enum page_queue image_queue_for(const struct page *entry)
+{
+    static const enum page_queue by_heat[] = {
+        [HEAT_SPARE] = QUEUE_SPARE, [HEAT_NEW] = QUEUE_ONCE, [HEAT_SEEN] = QUEUE_ONCE,
+        [HEAT_AGAIN] = QUEUE_AGAIN, [HEAT_OWN] = QUEUE_OWN,
+    };
+    if (entry->generation != 0) {
+        return entry->is_held ? QUEUE_HELD_UNSAVED : QUEUE_UNSAVED;
+    }
+    if (entry->is_held) {
+        return QUEUE_HELD;
+    }
+    return entry->state > PAGE_CLEAN || entry->is_reserved ? QUEUE_PINNED : by_heat[entry->heat];
+}
+
+void image_requeue(struct image *image, struct page *entry)
+{
+    const enum page_queue queue = image_queue_for(entry);
+    if (queue != entry->queue) {
+        dequeue(image, entry);
+        enqueue(image, entry, queue);
+    }
+}
+
+/* -- use -- */
+
+static void promote(struct image *image, struct page *entry, enum page_heat heat)
+{
+    entry->heat = (uint8_t)heat;
+    dequeue(image, entry);
+    enqueue(image, entry, image_queue_for(entry));
+}
+
+void image_note_use(struct image *image, struct page *entry, enum page_heat heat)
+{
+    if (entry->heat < HEAT_SEEN) {
+        entry->heat = HEAT_SEEN;
+        image_requeue(image, entry);
+    } else if (entry->swept != (uint8_t)image->sweeps) {
+        promote(image, entry, entry->heat == HEAT_OWN ? HEAT_OWN : heat);
+    }
+    entry->swept = (uint8_t)image->sweeps;
+}
+
+static void note_swept(void *user, uint32_t page, bool by_program)
+{
+    struct page *entry = image_entry(user, page);
+    if (entry != NULL) {
+        image_note_use(user, entry, by_program ? HEAT_AGAIN : HEAT_OWN);
+    }
+}
+
+void image_sweep(struct image *image)
+{
+    image->sweeps++;
+    image->added_since_sweep = 0;
+    if (image->machine->pages_sweep != NULL) {
+        image->machine->pages_sweep(image->machine->context, note_swept, image);
+        image_flush_rights(image);
+    }
+}
+
+void image_favour(struct image *image, uint32_t page, bool is_own)
+{
+    struct page *entry = image_entry(image, page);
+    if (entry != NULL) {
+        promote(image, entry, is_own || entry->heat == HEAT_OWN ? HEAT_OWN : HEAT_AGAIN);
+    }
+}
+
+uint32_t image_list_warm(const struct image *image, uint32_t *pages, uint32_t count_max)
+{
+    static const enum page_queue queues[] = {QUEUE_OWN, QUEUE_AGAIN, QUEUE_PINNED, QUEUE_UNSAVED};
+    enum { COUNT = sizeof queues / sizeof *queues };
+    uint32_t cursors[COUNT], count = 0;
+    for (unsigned i = 0; i < COUNT; i++) {
+        cursors[i] = image->queues[queues[i]].newest;
+    }
+    bool has_more = true;
+    for (uint32_t depth = 0; has_more && depth < count_max; depth++) {
+        has_more = false;
+        for (unsigned i = 0; i < COUNT && count < count_max; i++) {
+            if (cursors[i] == ENTRY_NONE) {
+                continue;
+            }
+            const struct page *entry = &image->entries[cursors[i]];
+            if (entry->heat >= HEAT_AGAIN && entry->hash != 0) {
+                pages[count++] = entry->number;
+            }
+            cursors[i] = entry->previous;
+            has_more = true;
+        }
+    }
+    return count;
+}
+
+/* -- eviction -- */
+
+static uint32_t evictable(const struct image *image)
+{
+    const struct queue *queues = image->queues;
+    return image_has_source(image)
+               ? queues[QUEUE_ONCE].count + queues[QUEUE_AGAIN].count + queues[QUEUE_OWN].count
+               : 0;
+}
+
+/* The queue has at least a third of the candidates. So the pages that came last stay, and an
+ * instruction that needs several gets them all. */
+static enum page_queue victims_queue(const struct image *image)
+{
+    const uint32_t third = (evictable(image) + 2) / 3;
+    if (image->queues[QUEUE_ONCE].count >= third) {
+        return QUEUE_ONCE;
+    }
+    return image->queues[QUEUE_AGAIN].count >= third ? QUEUE_AGAIN : QUEUE_OWN;
+}
+
+static void evict_oldest(struct image *image, enum page_queue queue)
+{
+    struct page *entry = &image->entries[image->queues[queue].oldest];
+    CHECK(entry->generation == 0);
+    image->evictions += entry->hash != 0 && entry->frame != NULL;
+    image_remove_entry(image, entry);
+}
+
+static void evict_batch(struct image *image)
+{
+    const uint32_t eighth = (evictable(image) + 7) / 8;
+    const uint32_t batch = eighth < EVICTION_PAGES ? eighth : EVICTION_PAGES;
+    const bool spares_suffice = image->queues[QUEUE_SPARE].count > batch / 8;
+    uint32_t count = 0;
+    for (; count < EVICTION_PAGES && image->queues[QUEUE_SPARE].count > 0; count++) {
+        evict_oldest(image, QUEUE_SPARE);
+    }
+    if (!spares_suffice) {
+        image_sweep(image);
+        for (; count < batch; count++) {
+            evict_oldest(image, victims_queue(image));
+        }
+    }
+    image_flush_rights(image);
+}
+
+/* Sweeps begin before the pool is full, so that the first eviction knows what is in use. */
+static bool make_room(struct image *image)
+{
+    const uint32_t free = image_free_frames(image);
+    if (free == 0) {
+        evict_batch(image);
+    } else if (++image->added_since_sweep > EVICTION_PAGES && free < 4 * EVICTION_PAGES &&
+               !image_fits(image)) {
+        image_sweep(image);
+    }
+    return image_free_frames(image) > 0;
+}
+
+/* -- entries and frames -- */
+
+struct page *image_add_entry(struct image *image, uint32_t page, const struct page_sums *sums)
+{
+    if (!make_room(image)) {
+        return NULL;
+    }
+    uint32_t at = image->queues[QUEUE_FREE].newest;
+    if (at != ENTRY_NONE) {
+        dequeue(image, &image->entries[at]);
+    } else {
+        at = ++image->entries_made;
+    }
+    uint32_t *bucket = image_bucket(image, page);
+    struct page *entry = &image->entries[at];
+    *entry = (struct page){
+        .hash = sums->hash,
+        .check = sums->check,
+        .number = page,
+        .chain = *bucket,
+        .state = sums->hash != 0 ? PAGE_STORED : PAGE_ABSENT,
+        .heat = HEAT_NEW,
+    };
+    *bucket = at;
+    enqueue(image, entry, QUEUE_ONCE);
+    image->uncached -= entry->hash != 0;
+    image->uncached_digest -= entry->hash;
+    return entry;
+}
+
+void image_remove_entry(struct image *image, struct page *entry)
+{
+    image_remove_frame(image, entry);
+    uint32_t *link = image_bucket(image, entry->number);
+    while (&image->entries[*link] != entry) {
+        link = &image->entries[*link].chain;
+    }
+    *link = entry->chain;
+    dequeue(image, entry);
+    enqueue(image, entry, QUEUE_FREE);
+    image->uncached += entry->hash != 0;
+    image->uncached_digest += entry->hash;
+}
+
+enum status image_add_frame(struct image *image, struct page *entry)
+{
+    const struct machine *machine = image->machine;
+    CHECK(entry->frame == NULL);
+    if (machine->page_add(machine->context, entry->number) != STATUS_OK) {
+        return STATUS_NO_MEMORY;
+    }
+    entry->frame = machine->page_frame(machine->context, entry->number);
+    entry->state = PAGE_CLEAN;
+    entry->rights = (uint8_t)image->config.segment_rights(image->config.context, entry->number);
+    image->frames++;
+    image_protect_page(image, entry);
+    if (entry->heat == HEAT_SPARE) {
+        promote(image, entry, HEAT_NEW);
+    }
+    return STATUS_OK;
+}
+
+void image_remove_frame(struct image *image, struct page *entry)
+{
+    if (entry->frame == NULL) {
+        return;
+    }
+    CHECK(entry->state == PAGE_CLEAN);
+    image_shadow_release(image, entry, true);
+    image->machine->page_remove(image->machine->context, entry->number);
+    entry->frame = NULL;
+    entry->state = entry->hash != 0 ? PAGE_STORED : PAGE_ABSENT;
+    entry->heat = HEAT_SPARE;
+    image->frames--;
+    image_requeue(image, entry);
+}
