@@ -137,6 +137,8 @@ bool group_log_nearly_full(const struct group *group);
 /* To apply what lies behind the last checkpoint would take so long that the next one is due; false:
  * it would not. */
 void group_checkpoint_due(struct group *group, bool due);
+/* An entry that was answered with BUSY is offered again at the next group_tick, however soon. */
+void group_offer_again(struct group *group);
 /* A checkpoint up to `index` is durable: take the library's snapshot and cut the log behind it, keeping what a transfer under way (hold) needs. */
 void group_checkpoint_done(struct group *group, uint64_t index, uint64_t term);
 /* A checkpoint up to `index` travels (pinned): keep what who takes it will need, the entry itself, for its term, and all that follow, as far as the log

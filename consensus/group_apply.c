@@ -191,6 +191,11 @@ void group_apply_committed(struct group *group)
     }
 }
 
+void group_offer_again(struct group *group)
+{
+    group->apply_retry_ns = 0;
+}
+
 uint64_t group_appended_ns(const struct group *group, uint64_t index)
 {
     return log_appended_ns(group->log, index);

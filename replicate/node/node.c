@@ -14,9 +14,6 @@
 #include "replicate/node/node_internal.h"
 #include "replicate/world/dry_run.h"
 
-/* How often a disk that has not given the image's pages is asked again. */
-enum { FILL_RETRY_NS = 1000000 };
-
 void node_log(const struct node *node, enum log_level level, const char *format, ...)
 {
     va_list arguments;
@@ -100,6 +97,7 @@ static void peer_down(void *context, unsigned peer, unsigned lane)
         group_peer_down(node->group, peer);
     } else {
         catchup_down(node->catchup, peer);
+        node_paging_peer_down(node, peer);
     }
 }
 
@@ -144,6 +142,9 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane, con
     }
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_MOMENTS) {
         return keeper_message(node, peer, message);
+    }
+    if (lane == PEERS_LANE_BULK && message->type == NODE_MESSAGE_WARM) {
+        return node_paging_message(node, peer, message);
     }
     return STATUS_INVALID;
 }
@@ -329,6 +330,7 @@ static enum status create_parts(struct node *node)
         .keys = &node->keys,
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
                 .moments = moments, .report = report},
+        .source = store_source(node->store),
     };
     status = world_create(&node->world, &world_config);
     if (status == STATUS_OK) {
@@ -397,6 +399,11 @@ void node_start(struct node *node)
 {
     node_events_start(node);
     node_open_disk(node);
+    struct image_facts cache;
+    image_facts(world_image(node->world), &cache);
+    if (cache.frames < POOL_FRAMES_MIN) {
+        node_paging_lacks_frames(node);
+    }
     if (node->disk == STORE_DISK_OK) {
         node_begin_filling(node);
         start_group(node);
@@ -450,21 +457,6 @@ static void resume_world(struct node *node)
     }
 }
 
-/* One page now and then, while the node is awake anyway. */
-static void scrub_tick(struct node *node)
-{
-    uint64_t now = node_now_ns(node);
-    if (node->filling || now - node->scrub_ns < (uint64_t)NODE_SCRUB_INTERVAL_MS * 1000000u) {
-        return;
-    }
-    node->scrub_ns = now;
-    if (image_scrub_page(world_image(node->world), node->scrub_page) != STATUS_OK) {
-        node_restart(node, "a page in memory no longer has the hash it was captured with");
-        return;
-    }
-    node->scrub_page = (node->scrub_page + 1) % node->machine->pages_max;
-}
-
 void node_tick(struct node *node)
 {
     if (node_awaits_repair(node)) {
@@ -474,6 +466,10 @@ void node_tick(struct node *node)
     if (!takes_part(node)) {
         return;
     }
+    if (node->assembly_reads) { /* a read may have ended */
+        node->assembly_reads = false;
+        group_offer_again(node->group);
+    }
     group_tick(node->group);
     if (takes_part(node)) {
         peers_tick(node->peers, node_now_ns(node));
@@ -481,6 +477,9 @@ void node_tick(struct node *node)
     }
     if (takes_part(node) && node->filling) {
         node_fill_step(node);
+    }
+    if (takes_part(node) && !node->filling) {
+        node_paging_tick(node);
     }
     if (takes_part(node) && node->leading && !node->filling && !world_hosting(node->world)) {
         resume_world(node);
@@ -497,7 +496,6 @@ void node_tick(struct node *node)
         keeper_peers_tick(node);
     }
     if (takes_part(node)) {
-        scrub_tick(node);
         node_clock_tick(node);
         node_agreement_tick(node);
         node_events_tick(node);
@@ -526,7 +524,9 @@ uint64_t node_deadline_ns(const struct node *node)
     }
     uint64_t deadline = earlier(group_deadline_ns(node->group), peers_deadline_ns(node->peers));
     if (node->filling) {
-        deadline = earlier(deadline, node_now_ns(node) + FILL_RETRY_NS);
+        deadline = earlier(deadline, node_now_ns(node) + PAGE_SOURCE_RETRY_NS);
+    } else {
+        deadline = earlier(deadline, node_paging_deadline_ns(node));
     }
     deadline = earlier(deadline, catchup_deadline_ns(node->catchup));
     deadline = earlier(deadline, world_deadline_ns(node->world));
@@ -576,6 +576,22 @@ uint8_t *node_world_registers(struct node *node)
 void node_world_page_fault(struct node *node, uint64_t address, bool write, bool execute)
 {
     world_page_fault(node->world, address, write, execute);
+}
+
+enum node_touch node_world_touch(struct node *node, uint32_t page, bool write, bool may_tell)
+{
+    static const enum node_touch results[] = {
+        [WORLD_TOUCH_READY] = NODE_TOUCH_READY,
+        [WORLD_TOUCH_WAITS] = NODE_TOUCH_WAITS,
+        [WORLD_TOUCH_MISS] = NODE_TOUCH_MISS,
+        [WORLD_TOUCH_LOST] = NODE_TOUCH_LOST,
+    };
+    return results[world_touch(node->world, page, write, may_tell)];
+}
+
+bool node_world_takes_miss(const struct node *node, bool of_program, uint64_t rip)
+{
+    return world_takes_miss(node->world, of_program, rip);
 }
 
 void node_world_faulted(struct node *node, const char *reason)

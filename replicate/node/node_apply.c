@@ -13,6 +13,9 @@ static void discard_parts(void *context)
     node->assembly_next = node->assembly_parts = 0;
     node->assembly_bytes = 0;
     node->assembly_open_ns = 0;
+    if (!world_hosting(node->world)) {
+        image_release(world_image(node->world));
+    }
 }
 
 /* Does the entry continue the epoch under assembly, or start one? */
@@ -49,9 +52,14 @@ static void give_up_on(struct node *node, const struct group_entry *entry, enum 
     }
 }
 
-static void apply_epoch(struct node *node, const struct group_entry *entry)
+/* BUSY: the epoch stays assembled, and its last part is to be offered again. */
+static enum status apply_epoch(struct node *node, const struct group_entry *entry)
 {
     enum status status = world_apply_delta(node->world, node->assembly_bytes);
+    if (status == STATUS_BUSY || status == STATUS_FULL) {
+        node->assembly_reads = status == STATUS_BUSY;
+        return STATUS_BUSY;
+    }
     histogram_add(&node->open_times, node->assembly_open_ns);
     discard_parts(node);
     switch (status) {
@@ -69,12 +77,17 @@ static void apply_epoch(struct node *node, const struct group_entry *entry)
         node_lacks_memory(node);
         break;
     case STATUS_NO_MEMORY:
-        node_restart(node, "no frame was left for a page of the world");
+        if (image_room_max(world_image(node->world)) < DIRTY_PAGES_MAX) {
+            node_paging_lacks_frames(node);
+        } else {
+            node_restart(node, "no frame was left for a page of the world");
+        }
         break;
     default:
         give_up_on(node, entry, status);
         break;
     }
+    return STATUS_OK;
 }
 
 static void does_not_open(struct node *node)
@@ -97,26 +110,28 @@ static enum status apply_list(struct node *node, uint64_t index, uint64_t term, 
     return status;
 }
 
-static void apply_part(struct node *node, const struct group_entry *entry, const uint8_t *body)
+static enum status apply_part(struct node *node, const struct group_entry *entry, const uint8_t *body)
 {
+    if (node->assembly_next == node->assembly_parts && entry->part + 1 == node->assembly_next &&
+        entry->epoch == node->assembly_epoch && node->assembly_next != 0) {
+        return apply_epoch(node, entry);
+    }
     if (!part_fits(node, entry)) {
         discard_parts(node);
         give_up_on(node, entry, STATUS_INVALID);
-        return;
+        return STATUS_OK;
     }
     struct seal_context context = seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);
     uint8_t *plain = world_delta_buffer(node->world) + node->assembly_bytes;
     uint64_t began_ns = node_now_ns(node);
     if (seal_open_body(&node->keys, &context, entry->nonce, body, entry->bytes, entry->tag, plain) != STATUS_OK) {
         does_not_open(node);
-        return;
+        return STATUS_OK;
     }
     node->assembly_open_ns += node_now_ns(node) - began_ns;
     node->assembly_bytes += entry->bytes;
     node->assembly_next++;
-    if (node->assembly_next == node->assembly_parts) {
-        apply_epoch(node, entry);
-    }
+    return node->assembly_next == node->assembly_parts ? apply_epoch(node, entry) : STATUS_OK;
 }
 
 /* The last entry before an epoch's first part: a checkpoint that falls between its parts stands there. */
@@ -138,7 +153,9 @@ static enum status apply(void *context, uint64_t index, uint64_t term, bool own,
     if (entry->type == GROUP_ENTRY_EPOCH && entry->world == MOMENT_LIST_WORLD) {
         return apply_list(node, index, term, entry, body);
     }
-    if (keeper_delays(node, entry)) {
+    /* A reset would take more pages from a checkpoint than that can copy. */
+    if (keeper_delays(node, entry) ||
+        (entry->type == GROUP_ENTRY_RESET && store_checkpointing(node->store))) {
         return STATUS_BUSY;
     }
     if (entry->type == GROUP_ENTRY_EPOCH && entry->part == 0) {
@@ -154,7 +171,9 @@ static enum status apply(void *context, uint64_t index, uint64_t term, bool own,
     } else if (entry->type != GROUP_ENTRY_EPOCH) {
         node_log(node, LOG_WARNING, "an entry of an unknown type is ignored");
     } else if (!own) {
-        apply_part(node, entry, body);
+        if (apply_part(node, entry, body) == STATUS_BUSY) {
+            return STATUS_BUSY;
+        }
         world_epoch_came(node->world, entry->epoch, group_appended_ns(node->group, index));
     } else if (entry->part + 1 == entry->parts) {
         world_epoch_committed(node->world, entry->epoch);

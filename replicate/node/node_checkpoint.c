@@ -71,7 +71,7 @@ static void begin_checkpoint(struct node *node)
     if (status != STATUS_OK && status != STATUS_BUSY) {
         node->checkpoint_retry_ns = node_now_ns(node) + (uint64_t)NODE_CHECKPOINT_RETRY_MS * 1000000u;
     }
-    node->checkpoint_wanted = false;
+    node->checkpoint_wanted = status == STATUS_BUSY;
 }
 
 static void step_checkpoint(struct node *node)
@@ -96,7 +96,10 @@ void node_checkpoint_tick(struct node *node)
 {
     uint64_t work_ns = epochs_work_ns(node) - node->checkpoint_work_ns;
     group_checkpoint_due(node->group, work_ns >= NODE_REPLAY_MS * 1000000ull);
-    bool urgent = group_log_nearly_full(node->group);
+    const enum image_pressure pressure =
+        node->filling ? IMAGE_CALM : image_pressure(world_image(node->world));
+    node->checkpoint_wanted |= pressure >= IMAGE_WANTS_CHECKPOINT;
+    bool urgent = group_log_nearly_full(node->group) || pressure >= IMAGE_URGENT;
     store_hurry(node->store, urgent || store_copies_short(node->store) || keeper_hurries(node));
     if (node->checkpoint_wanted && (urgent || node->keep_until_ns != 0)) {
         catchup_yield_moment(node->catchup);

@@ -145,9 +145,24 @@ void node_begin_filling(struct node *node)
 {
     node->filling = true;
     node->filling_since_ns = node_now_ns(node);
-    store_fill_restart(node->store);
+    node->rebased = node->fill_waits = false;
     keeper_restart(node);
     group_image_missing(node->group, true);
+}
+
+static enum status read_image(struct node *node)
+{
+    if (!node->rebased) {
+        struct image_sums sums;
+        const enum status status = store_rebase(node->store, &sums);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        world_paging_restart(node->world, &sums);
+        node->rebased = true;
+        node->loading = *store_checkpoint(node->store);
+    }
+    return world_paging_hold_fixed(node->world);
 }
 
 void node_fill_step(struct node *node)
@@ -157,32 +172,24 @@ void node_fill_step(struct node *node)
     if (group.disk_failed) {
         return; /* this life comes to nothing, and a checkpoint that was pulled meanwhile may have taken the place of the one that is read */
     }
-    bool done = false;
-    uint32_t page = 0;
-    enum status status = store_fill_step(node->store, world_image(node->world), STORE_FILL_PAGES, &done, &page);
+    enum status status = read_image(node);
     node->fill_waits = status == STATUS_BUSY;
     if (node->fill_waits) {
         return;
     }
-    if (status == STATUS_IO_ERROR) {
-        node_stand_aside(node, STORE_DISK_FAILED, "the checkpoint cannot be read: %s", status_sentence(status));
+    if (status == STATUS_CORRUPT && !node->rebased) {
+        node_await_repair(node, "page store: the checkpoint does not verify");
         return;
     }
-    if (status == STATUS_CORRUPT) {
-        char why[120];
-        snprintf(why, sizeof why, "page store: page %u in slot %u does not verify", (unsigned)page,
-                 (unsigned)store_page_slot(node->store, page));
-        node_await_repair(node, why);
+    if (status == STATUS_CORRUPT || status == STATUS_IO_ERROR) {
+        node_paging_fail(node, image_missed(world_image(node->world)), status);
         return;
     }
     if (status != STATUS_OK) {
         node_restart(node, status_sentence(status));
         return;
     }
-    if (!done) {
-        return;
-    }
-    const struct checkpoint *checkpoint = store_checkpoint(node->store);
+    const struct checkpoint *checkpoint = &node->loading;
     status = world_load(node->world, &checkpoint->record, checkpoint->epoch, checkpoint->digest);
     if (status == STATUS_UNKNOWN_VERSION) {
         node_stand_aside(node, STORE_DISK_FOREIGN, "the world runs programs that this machine's processor cannot run: it lacks %s",
@@ -194,5 +201,6 @@ void node_fill_step(struct node *node)
         return;
     }
     node->filling = false;
+    node_paging_start(node);
     group_image_missing(node->group, false);
 }

@@ -13,9 +13,10 @@
 #include "replicate/node/disk_watch.h"
 #include "replicate/node/keeper.h"
 #include "replicate/node/node.h"
+#include "replicate/node/node_paging.h"
 #include "replicate/store/store.h"
 #include "replicate/world/clocks.h"
-#include "replicate/world/world.h"
+#include "replicate/world/world_paging.h"
 
 /* A planned move, as the node that hosted sees it (table in node_move.c). */
 enum move_state { MOVE_IDLE, MOVE_APPROACHING, MOVE_DRAINING, MOVE_TRANSFERRING, MOVE_AWAY, MOVE_DONE, MOVE_FAILED };
@@ -144,6 +145,8 @@ struct node {
     uint64_t leave_asked_ns;          /* when somebody wanted it last */
 
     bool filling;                     /* the image is not yet the checkpoint's */
+    bool rebased;                     /* ... only its fixed pages are lacking */
+    struct checkpoint loading;        /* ... of this one; an install may end meanwhile */
     bool fill_waits;                  /* for the disk */
     uint64_t filling_since_ns;
     bool leading;                     /* the group says: lead; the world resumes when the image is filled */
@@ -153,6 +156,7 @@ struct node {
     uint64_t assembly_epoch;
     uint32_t assembly_parts, assembly_next;
     size_t assembly_bytes;
+    bool assembly_reads;              /* it is complete, and its pages are being read */
     uint64_t assembly_open_ns;        /* spent opening its parts' seals */
     struct histogram open_times;      /* the same, of epochs that were applied */
     struct checkpoint assembly_start; /* only what the group says of it: the last entry before its first part */
@@ -162,9 +166,7 @@ struct node {
     uint64_t checkpoint_work_ns;      /* epochs_work_ns when the last one began */
     uint64_t checkpoint_retry_ns;
 
-    uint32_t scrub_page;
-    uint64_t scrub_ns;
-
+    struct node_paging paging;
     struct keeper keeper;
     struct move move;
     struct probe probe;
@@ -205,7 +207,7 @@ void node_become_stranger(struct node *node, const char *why);
 /* Take no part any more until this node is started again, and leave the disk as it is: `format` says why. */
 void node_lacks_memory(struct node *node);
 void node_stand_aside(struct node *node, enum store_disk disk, const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* The image is what the checkpoint says: from now on it is read, some pages a step. */
+/* The image is what the checkpoint says: its frames are dropped, and its fixed pages read. */
 void node_begin_filling(struct node *node);
 void node_fill_step(struct node *node);
 /* node_checkpoint.c */

@@ -79,6 +79,38 @@ static const char *move_word(enum move_state state)
     return "failed";
 }
 
+static void say_paging(const struct node *node, const struct node_answer *answer)
+{
+    struct image_facts cache;
+    struct world_paging_facts paging;
+    image_facts(world_image(node->world), &cache);
+    world_paging_facts(node->world, &paging);
+    node_say(answer,
+             "paging cache %llu resident %llu unsaved %llu misses %llu misses_per_s %u "
+             "waited_ms %llu waiting_percent %u",
+             cache.frames * ABI_PAGE_BYTES, cache.resident * ABI_PAGE_BYTES,
+             cache.unsaved * ABI_PAGE_BYTES, (ull)paging.misses, (unsigned)paging.misses_per_s,
+             (ull)paging.waited_ns / 1000000u, (unsigned)paging.waiting_percent);
+}
+
+static void say_paging_metrics(const struct node *node, const struct node_answer *answer)
+{
+    struct image_facts cache;
+    struct world_paging_facts paging;
+    image_facts(world_image(node->world), &cache);
+    world_paging_facts(node->world, &paging);
+    node_say(answer, "metric paging_frames %u", (unsigned)cache.frames);
+    node_say(answer, "metric paging_resident_pages %u", (unsigned)cache.resident);
+    node_say(answer, "metric paging_unsaved_pages %u", (unsigned)cache.unsaved);
+    node_say(answer, "metric paging_misses %llu", (ull)paging.misses);
+    node_say(answer, "metric paging_stalls %llu", (ull)paging.stalls);
+    node_say(answer, "metric paging_reads %llu", (ull)cache.reads);
+    node_say(answer, "metric paging_evictions %llu", (ull)cache.evictions);
+    node_say(answer, "metric paging_throttles %llu", (ull)paging.throttles);
+    node_say(answer, "metric paging_waited_ns %llu", (ull)paging.waited_ns);
+    node_say(answer, "metric store_read_blocks %llu", (ull)store_read_blocks(node->store));
+}
+
 static const char *world_word(const struct node *node, const struct world_facts *world, bool majority)
 {
     if (node->filling) {
@@ -150,7 +182,8 @@ static void say_behind(const struct node *node, const struct node_answer *answer
         uint64_t filling_ns = node_now_ns(node) - node->filling_since_ns;
         behind_ns = behind_ns > filling_ns ? behind_ns : filling_ns;
         start = "filling";
-        done = store_fill_progress(node->store, &all);
+        done = 0;
+        all = FIXED_PAGES;
     }
     node_say(answer, "behind ms %llu disk_ms %llu start %s done %llu of %llu", (ull)behind_ns / 1000000u,
         (ull)group->unwritten_ns / 1000000u, start, (ull)done, (ull)all);
@@ -280,6 +313,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
         world.host ? 1 : 0, (ull)world.epoch, (ull)world.committed, (ull)world.digest, (ull)world.resumed, world.reason);
     node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
+    say_paging(node, answer);
     node_say(answer, "past started_ms %llu takeovers %lu last_ms %llu waited_ms %llu from %u", (ull)node->events.started_ms,
         (unsigned long)node->events.takeovers, (ull)node->events.takeover_ms, (ull)node->events.takeover_waited_ms, node->events.takeover_from);
     say_health(node, answer, &world);
@@ -434,6 +468,7 @@ static void command_metrics(struct node *node, const struct node_answer *answer)
     node_say(answer, "metric world_frames_dropped %llu", (ull)world.frames_dropped);
     node_say(answer, "metric world_frames_out %llu", (ull)world.frames_out);
     node_say(answer, "metric world_present_pages %u", (unsigned)world.present_pages);
+    say_paging_metrics(node, answer);
     if (node->disk == STORE_DISK_OK) {
         struct group_facts group;
         struct peers_counters peers;
@@ -541,6 +576,8 @@ static void command_grow(struct node *node, const struct node_answer *answer)
         node_say(answer, "ok");
     } else if (status == STATUS_NOT_LEADER) {
         node_fail_not_host(node, answer);
+    } else if (status == STATUS_UNSUPPORTED) {
+        node_fail(answer, status, "the world's code cannot use that much memory: upgrade it first");
     } else {
         node_fail(answer, status,
              status == STATUS_BUSY ? "it is not committed yet: ask again" : "the world does not run");

@@ -39,6 +39,8 @@ bool dry_run_allows(uint64_t number)
     case ABI_CALL_DELTA_KIB:
     case ABI_CALL_STATUS:
     case ABI_CALL_DISCARD:
+    case ABI_CALL_FETCH:
+    case ABI_CALL_PAGING:
         return true;
     default:
         return false;
@@ -62,7 +64,7 @@ void dry_run_end(struct world *world)
 {
     CHECK(world->is_dry_run);
     CHECK(world->flight_count == 0);
-    const bool was_cut_short = world_runnable(world);
+    const bool was_cut_short = world_runnable(world) || world->awaits == WORLD_AWAITS_PAGE;
     image_undo_open(world->image);
     *world = *world->before_dry_run;
     schedule_next(world, was_cut_short);

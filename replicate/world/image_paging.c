@@ -56,7 +56,8 @@ enum status image_load(struct image *image, uint32_t page, uint32_t ahead, struc
     struct page_sums sums = {0};
     image->missed = page;
     if (entry != NULL || !image_is_complete(image)) {
-        const enum status status = source->read(source->context, page, ahead, image->scratch, &sums);
+        const enum status status =
+            source->read(source->context, page, ahead, image->scratch, &sums);
         if (status == STATUS_NOT_FOUND) {
             sums = (struct page_sums){0};
         } else if (status != STATUS_OK) {
@@ -101,7 +102,8 @@ enum status image_prefetch(struct image *image, uint32_t page, uint32_t ahead)
     }
     uint32_t lacking = 0;
     while (lacking < ahead && lacking + 1 < STORE_READ_BLOCKS &&
-           page + 1 + lacking < image->pages_max && image_entry(image, page + 1 + lacking) == NULL) {
+           page + 1 + lacking < image->pages_max &&
+           image_entry(image, page + 1 + lacking) == NULL) {
         lacking++;
     }
     return image_load(image, page, lacking, &entry);
@@ -304,7 +306,8 @@ void image_clear(struct image *image)
             continue;
         }
         if (entry->frame != NULL) {
-            config->before_change(config->context, entry->number, image_entry_captured(image, entry));
+            config->before_change(config->context, entry->number,
+                                  image_entry_captured(image, entry));
         }
         if (entry->is_held) {
             entry->hash = entry->check = entry->generation = 0;

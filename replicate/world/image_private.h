@@ -76,10 +76,10 @@ struct image {
     const struct machine *machine;
     struct image_config config;
     uint32_t pages_max;
-    uint32_t freezes;        /* wraps */
-    uint64_t digest, checks; /* sums of hashes and of checks */
-    uint32_t used;           /* pages that are not zeros */
-    uint32_t uncached;       /* those of them without an entry, */
+    uint32_t freezes;         /* wraps */
+    uint64_t digest, checks;  /* sums of hashes and of checks */
+    uint32_t used;            /* pages that are not zeros */
+    uint32_t uncached;        /* those of them without an entry, */
     uint64_t uncached_digest; /* ... and their share of the digest */
 
     struct page *entries;
@@ -126,7 +126,8 @@ static inline uint32_t *image_bucket(const struct image *image, uint32_t page)
 /* NULL: it has none. */
 static inline struct page *image_entry(const struct image *image, uint32_t page)
 {
-    for (uint32_t at = *image_bucket(image, page); at != ENTRY_NONE; at = image->entries[at].chain) {
+    for (uint32_t at = *image_bucket(image, page); at != ENTRY_NONE;
+         at = image->entries[at].chain) {
         if (image->entries[at].number == page) {
             return &image->entries[at];
         }

@@ -52,7 +52,7 @@ static enum status create_buffers(struct world *world)
             return STATUS_NO_MEMORY;
         }
     }
-    return STATUS_OK;
+    return world_paging_create(world);
 }
 
 enum status world_create(struct world **out, const struct world_config *config)
@@ -71,6 +71,7 @@ enum status world_create(struct world **out, const struct world_config *config)
         .before_change = before_change,
         .segment_rights = segment_rights,
         .context = world,
+        .source = config->source,
     };
     enum status status = image_create(&world->image, &image_config);
     if (status == STATUS_OK) {
@@ -162,6 +163,26 @@ uint8_t *world_delta_buffer(struct world *world)
     return world->delta_buffer;
 }
 
+static enum status apply_items(struct world *world, const struct delta *delta)
+{
+    enum status status = image_prepare(world->image, delta->items, delta->item_bytes);
+    if (status == STATUS_CORRUPT || status == STATUS_IO_ERROR) {
+        world_paging_fail(world, status);
+        return STATUS_BUSY;
+    }
+    if (status == STATUS_NO_MEMORY && image_pressure(world->image) != IMAGE_CALM) {
+        return STATUS_FULL;
+    }
+    if (status == STATUS_OK) {
+        status = image_scrub_prepared(world->image);
+    }
+    if (status == STATUS_STALE) {
+        machine_log(world->machine, LOG_WARNING, "a page in memory was damaged; it is read again");
+        return STATUS_BUSY;
+    }
+    return status == STATUS_OK ? image_apply_prepared(world->image) : status;
+}
+
 enum status world_apply_delta(struct world *world, size_t bytes)
 {
     CHECK(!world->hosting);
@@ -181,9 +202,7 @@ enum status world_apply_delta(struct world *world, size_t bytes)
         return STATUS_STALE;
     }
     bool exact = world->committed == 0 || image_digest(world->image) + world_record_hash(&world->committed_record) == world->committed_digest;
-    status = exact ? image_prepare(world->image, delta.items, delta.item_bytes) : STATUS_CORRUPT;
-    status = status == STATUS_OK ? image_scrub_prepared(world->image) : status;
-    status = status == STATUS_OK ? image_apply_prepared(world->image) : status;
+    status = exact ? apply_items(world, &delta) : STATUS_CORRUPT;
     if (status != STATUS_OK) {
         return status;
     }
@@ -218,6 +237,7 @@ enum status world_reset(struct world *world, uint64_t epoch)
     world->dirty_since_ns = 0;
     world->queue_count = 0;
     world->blocked = world->freeze_asked = false;
+    world->awaits = WORLD_AWAITS_NOTHING;
     if (world->hosting) {
         world_try_birth(world);
     }
@@ -353,6 +373,7 @@ void world_host(struct world *world)
     world->stalled_ns = world->undo_repeats = 0;
     memcpy(world->registers, world->record.registers, sizeof world->registers);
     world->paused = world->freezes_held = world->blocked = world->freeze_asked = false;
+    world->awaits = WORLD_AWAITS_NOTHING;
     world->wake = true;
     world->queue_count = 0;
     world->dirty_since_ns = 0;
@@ -385,6 +406,7 @@ void world_step_down(struct world *world)
     gate_discard(world->gate);
     world->hosting = false;
     world->paused = world->freezes_held = world->blocked = world->freeze_asked = false;
+    world->awaits = WORLD_AWAITS_NOTHING;
     world->part_sealed = false;
     world->queue_count = 0;
     world->dirty_since_ns = 0;
@@ -408,6 +430,10 @@ enum status world_grow(struct world *world)
     CHECK(world->hosting);
     if (record->life != WORLD_LIFE_RUNNING) {
         return STATUS_REFUSED;
+    }
+    if (bytes > record->memory_bytes && bytes > ABI_WORLD_BYTES_MAX_UNPAGED &&
+        bytes > world_paging_wishes(world).bytes_max) {
+        return STATUS_UNSUPPORTED;
     }
     if (record->memory_bytes == bytes || world->paused || !world_has_room(world)) {
         return world->committed_record.memory_bytes == bytes ? STATUS_OK : STATUS_BUSY;
@@ -531,6 +557,8 @@ void world_real_time(struct world *world, uint64_t real_ns)
 
 void world_facts(struct world *world, struct world_facts *out)
 {
+    struct image_facts image;
+    image_facts(world->image, &image);
     *out = (struct world_facts){
         .life = world->record.life,
         .host = world->hosting,
@@ -558,7 +586,7 @@ void world_facts(struct world *world, struct world_facts *out)
         .frames_out = gate_frames_released(world->gate),
         .in_flight = world->flight_count,
         .dirty_pages = image_dirty_pages(world->image),
-        .present_pages = image_present_pages(world->image),
+        .present_pages = image.used,
     };
     memcpy(out->reason, world->record.stop_reason, sizeof out->reason);
     if (world->hosting && world->record.life == WORLD_LIFE_NONE && world->unborn_reason != NULL) {

@@ -52,6 +52,7 @@ struct world_config {
     const struct boot_config *boot;     /* borrowed for the world's life */
     const struct seal_keys *keys;       /* borrowed for the world's life */
     struct world_ops ops;
+    struct page_source source;          /* as the image's; with one, see world_paging.h */
 };
 
 /* Reserve everything; the image is empty at epoch 0. NO_MEMORY. */
@@ -65,7 +66,7 @@ struct image *world_image(struct world *world);
 const struct world_record *world_committed_record(const struct world *world);
 
 /* -- standby -- */
-/* The image now has the content of `epoch` (filled from the page store); take its record. CORRUPT: image and record do not have `digest`. UNKNOWN_VERSION: this
+/* The image now has the content of `epoch` (that of the page store); take its record. CORRUPT: image and record do not have `digest`. UNKNOWN_VERSION: this
  * machine cannot run the world's programs. */
 MUST_CHECK enum status world_load(struct world *world, const struct world_record *record, uint64_t epoch, uint64_t digest);
 /* A buffer of DELTA_BYTES_MAX to assemble a delta in; free while this node does not host. Borrowed. */
@@ -73,7 +74,8 @@ uint8_t *world_delta_buffer(struct world *world);
 /* Apply a complete plain delta that stands in the delta buffer. REFUSED: it was applied to an image that was exact, and the digest after it is not what
  * its host says: the host's image was not what the log tells (replicate/node/agreement.h). The digest here is this image's. CORRUPT: memory of this node has
  * flipped, nothing changed. INVALID, TRUNCATED, UNKNOWN_VERSION: malformed, nothing changed. UNSUPPORTED: the world has more memory than this node has for
- * it. STALE: not the next epoch. NO_MEMORY. */
+ * it. STALE: not the next epoch. BUSY: pages are being read, or world_paging_failure; FULL: a
+ * checkpoint has to make room: call again. NO_MEMORY: none would be enough. */
 MUST_CHECK enum status world_apply_delta(struct world *world, size_t bytes);
 /* The world is gone as of `epoch`: an empty image. If this node hosts, a fresh one is born. STALE: not the next epoch; nothing changed. */
 MUST_CHECK enum status world_reset(struct world *world, uint64_t epoch);
@@ -128,7 +130,8 @@ void world_real_time(struct world *world, uint64_t real_ns);
 
 /* -- the running world: as node_world_* (replicate/node/node.h) -- */
 /* Host: the world's heap reaches to the end of what this node has for it, from the open epoch on.
- * OK: that is committed. BUSY: not yet; call again. REFUSED: the world does not run. */
+ * OK: that is committed. BUSY: not yet; call again. REFUSED: the world does not run.
+ * UNSUPPORTED: its code cannot use that much. */
 MUST_CHECK enum status world_grow(struct world *world);
 bool world_runnable(const struct world *world);
 uint8_t *world_registers(struct world *world);

@@ -25,7 +25,8 @@ bool world_wait_over(const struct world *world)
 
 bool world_runnable(const struct world *world)
 {
-    if (!world->hosting || world->record.life != WORLD_LIFE_RUNNING || world->paused || world->blocked) {
+    if (!world->hosting || world->record.life != WORLD_LIFE_RUNNING || world->paused || world->blocked ||
+        world->awaits != WORLD_AWAITS_NOTHING) {
         return false;
     }
     return world->record.waiting == 0 || world_wait_over(world);
@@ -59,11 +60,13 @@ void world_wait_for_room(struct world *world)
     world->blocked_ns = world->machine->now_ns(world->machine->context);
 }
 
-/* Give `bytes` bytes to the world. False: there is no room in the epoch, the world waits and repeats the call. */
+/* Give `bytes` bytes to the world. False: a page or room is lacking; the world waits and repeats the call. */
 static bool give(struct world *world, uint64_t address, const void *data, size_t bytes, uint64_t *result)
 {
-    if (!world_has_room(world) || world_write(world, address, data, bytes) != STATUS_OK) {
-        world_wait_for_room(world);
+    const enum status status =
+        world_has_room(world) ? world_write(world, address, data, bytes) : STATUS_FULL;
+    if (status != STATUS_OK) {
+        world_wait_for(world, status, WORLD_NEEDS_OWN);
         return false;
     }
     *result = 0;
@@ -131,9 +134,10 @@ static void call_exit(struct world *world, const uint64_t arguments[4])
     bool readable = arguments[1] >= ABI_WORLD_BASE && bytes > 0 && bytes <= 200 && arguments[1] - ABI_WORLD_BASE <= world->record.memory_bytes - bytes;
     if (readable) {
         char text[201] = {0};
-        if (image_read(world->image, arguments[1] - ABI_WORLD_BASE, text, (size_t)bytes) == STATUS_OK) {
-            memcpy(message, text, sizeof text);
+        if (!world_read(world, arguments[1], text, (size_t)bytes)) {
+            return;
         }
+        memcpy(message, text, sizeof text);
     }
     world_stop(world, (uint32_t)arguments[0], message);
 }
@@ -167,20 +171,23 @@ static bool call_discard(struct world *world, const uint64_t arguments[4], uint6
 {
     uint64_t address = arguments[0], bytes = arguments[1];
     uint32_t done = 0;
-    uint32_t first = (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES), count = (uint32_t)(bytes / ABI_PAGE_BYTES);
-    for (; done < count && done < DISCARD_STEP_PAGES; done++) {
-        bool is_zero = false;
-        if (image_is_zero(world->image, first + done, &is_zero) == STATUS_OK && is_zero) {
-            continue;
+    const uint32_t first = (uint32_t)(abi_place_of(address) / ABI_PAGE_BYTES);
+    for (; done < bytes / ABI_PAGE_BYTES && done < DISCARD_STEP_PAGES; done++) {
+        bool is_zero = true;
+        enum status status = image_is_zero(world->image, first + done, &is_zero);
+        if (!is_zero) {
+            status = world_has_room(world) ? image_make_zero(world->image, first + done) : STATUS_FULL;
         }
-        if (!world_has_room(world) || image_make_zero(world->image, first + done) != STATUS_OK) {
+        if (status != STATUS_OK && done == 0) {
+            world_wait_for(world, status, is_zero ? WORLD_NEEDS_SUMS : WORLD_NEEDS_CONTENT);
+            return false;
+        }
+        if (status != STATUS_OK) {
             break;
         }
-        world_mark_dirty(world);
-    }
-    if (done == 0) {
-        world_wait_for_room(world);
-        return false;
+        if (!is_zero) {
+            world_mark_dirty(world);
+        }
     }
     *result = done * ABI_PAGE_BYTES;
     return true;
@@ -236,7 +243,12 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
     case ABI_CALL_UNDO:
         return world_undo(world, arguments, result);
     case ABI_CALL_REPORT:
-        *result = world_report(world, arguments);
+        return world_report(world, arguments, result);
+    case ABI_CALL_FETCH:
+        *result = world_paging_call_fetch(world, arguments);
+        return true;
+    case ABI_CALL_PAGING:
+        *result = world_paging_call_ask(world, arguments[0]);
         return true;
     default:
         *result = failure(ABI_ENOSYS);
@@ -260,10 +272,11 @@ static void stop_at(struct world *world, const char *what, uint64_t address)
 
 bool world_allows(const struct world *world, uint64_t address, bool write, bool execute)
 {
-    if (address < ABI_WORLD_BASE || address - ABI_WORLD_BASE >= world->record.memory_bytes) {
+    const uint64_t place = abi_place_of(address);
+    if (place >= world->record.memory_bytes) {
         return false;
     }
-    enum page_rights rights = world_rules_page_rights(&world->record, (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES));
+    enum page_rights rights = world_rules_page_rights(&world->record, (uint32_t)(place / ABI_PAGE_BYTES));
     return execute ? rights == PAGE_EXECUTE : write ? rights == PAGE_WRITE : rights != PAGE_NONE;
 }
 
@@ -273,20 +286,7 @@ void world_page_fault(struct world *world, uint64_t address, bool write, bool ex
         stop_at(world, execute ? "jumped" : write ? "wrote" : "read", address);
         return;
     }
-    uint32_t page = (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
-    if (write && !world_has_room(world)) {
-        world_wait_for_room(world);
-        return;
-    }
-    world->write_faults += write;
-    enum status status = write ? image_touch_write(world->image, page) : image_touch_read(world->image, page);
-    if (status == STATUS_FULL) {
-        world_wait_for_room(world);
-    } else if (status != STATUS_OK) {
-        world_stop(world, WORLD_STOP_NO_MEMORY, "the node has no memory left for the world");
-    } else if (write) {
-        world_mark_dirty(world);
-    }
+    (void)world_touch(world, (uint32_t)(abi_place_of(address) / ABI_PAGE_BYTES), write, false);
 }
 
 /* -- frames -- */

@@ -23,10 +23,8 @@ bool world_code_read(struct world *world, const uint64_t arguments[4], uint64_t 
     uint64_t offset = arguments[0], address = arguments[1], bytes = arguments[2];
     uint64_t left = offset < machine->world_elf_bytes ? machine->world_elf_bytes - offset : 0;
     bytes = bytes < left ? bytes : left;
-    if (bytes > 0 && (!world_has_room(world) ||
-                      world_write(world, address, (const uint8_t *)machine->world_elf + offset,
-                                  (size_t)bytes) != STATUS_OK)) {
-        world_wait_for_room(world);
+    if (bytes > 0 &&
+        !world_give(world, address, (const uint8_t *)machine->world_elf + offset, (size_t)bytes)) {
         return false;
     }
     *result = bytes;
@@ -40,7 +38,7 @@ static bool read_pair(const struct world *world, uint32_t one, uint32_t other)
     for (unsigned i = 0; i < 2; i++) {
         enum status status =
             image_read(world->image, pages[i] * ABI_PAGE_BYTES, contents[i], sizeof contents[i]);
-        CHECK(status == STATUS_OK); /* both are within the world's memory */
+        CHECK(status == STATUS_OK); /* both are reserved */
     }
     return memcmp(contents[0], contents[1], sizeof contents[0]) != 0;
 }
@@ -58,9 +56,9 @@ static bool prepare(struct world *world, uint32_t code, uint32_t heap)
     return true;
 }
 
-bool world_code_exchange(struct world *world, const uint64_t arguments[4], uint64_t *result)
+static bool exchange(struct world *world, uint32_t code, uint32_t heap, uint64_t *result)
 {
-    uint32_t code = page_of(ABI_IMAGE_BASE), heap = page_of(arguments[0]), differing = 0;
+    uint32_t differing = 0;
     for (uint32_t i = 0; i < CODE_PAGES; i++) {
         differing += read_pair(world, code + i, heap + i);
     }
@@ -87,4 +85,27 @@ bool world_code_exchange(struct world *world, const uint64_t arguments[4], uint6
     }
     *result = 0;
     return true;
+}
+
+/* The pages that have come stay reserved while the world waits for the others. */
+bool world_code_exchange(struct world *world, const uint64_t arguments[4], uint64_t *result)
+{
+    const uint32_t code = page_of(ABI_IMAGE_BASE), heap = page_of(arguments[0]);
+    static_assert(2 * CODE_PAGES <= DIRTY_PAGES_MAX, "all can be reserved");
+    image_release(world->image);
+    if (image_room_max(world->image) < 2 * CODE_PAGES + ACCESS_PAGES_MAX) {
+        *result = (uint64_t)-ABI_E2BIG;
+        return true;
+    }
+    for (uint32_t i = 0; i < 2 * CODE_PAGES; i++) {
+        const uint32_t page = (i < CODE_PAGES ? code : heap) + i % CODE_PAGES;
+        const enum status status = image_reserve(world->image, page);
+        if (status != STATUS_OK) {
+            world_wait_for(world, status, WORLD_NEEDS_CONTENT);
+            return false;
+        }
+    }
+    const bool is_done = exchange(world, code, heap, result);
+    image_release(world->image);
+    return is_done;
 }

@@ -14,7 +14,7 @@ enum { UNDO_OFFSET = ABI_UNDO_ADDRESS - ABI_INFO_ADDRESS };
 
 static_assert(sizeof(struct abi_info) <= UNDO_OFFSET, "the note follows the facts");
 
-/* The caller has checked the range. */
+/* Of a fixed page. */
 static void read_world(const struct world *world, uint64_t address, void *data, size_t bytes)
 {
     enum status status = image_read(world->image, address - ABI_WORLD_BASE, data, bytes);
@@ -58,7 +58,9 @@ bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *resu
     }
     read_world(world, ABI_INFO_ADDRESS, page, sizeof page);
     read_world(world, ABI_UNDO_ADDRESS, &undo.count, sizeof undo.count);
-    read_world(world, arguments[0], undo.note, (size_t)arguments[1]);
+    if (!world_read(world, arguments[0], undo.note, (size_t)arguments[1])) {
+        return false;
+    }
     undo.count++;
     world->resumed++;
     const uint32_t kind = ABI_RESUME_TAKEOVER;
@@ -82,9 +84,8 @@ static void log_report(const struct world *world, const char *text)
     }
 }
 
-uint64_t world_report(struct world *world, const uint64_t arguments[4])
+static uint64_t report(struct world *world, char *text, size_t bytes)
 {
-    char text[ABI_REPORT_BYTES_MAX + 1] = {0};
     const uint64_t now_ns = world->machine->now_ns(world->machine->context);
     if (world->reports == 0 || now_ns - world->reports_since_ns >= MINUTE_NS) {
         world->reports_since_ns = now_ns;
@@ -97,14 +98,23 @@ uint64_t world_report(struct world *world, const uint64_t arguments[4])
         log_report(world, "more defects occur; they are not logged for the rest of this minute");
         return (uint64_t)-ABI_EAGAIN;
     }
-    read_world(world, arguments[0], text, (size_t)arguments[1]);
-    for (size_t at = 0; at < arguments[1]; at++) {
+    for (size_t at = 0; at < bytes; at++) {
         if (text[at] < ' ' || text[at] > '~') {
             text[at] = '?';
         }
     }
     log_report(world, text);
     return 0;
+}
+
+bool world_report(struct world *world, const uint64_t arguments[4], uint64_t *result)
+{
+    char text[ABI_REPORT_BYTES_MAX + 1] = {0};
+    if (!world_read(world, arguments[0], text, (size_t)arguments[1])) {
+        return false;
+    }
+    *result = report(world, text, (size_t)arguments[1]);
+    return true;
 }
 
 static void log_stall(struct world *world)

@@ -43,7 +43,7 @@ void world_mark_dirty(struct world *world)
 enum status world_write(struct world *world, uint64_t address, const void *data, size_t bytes)
 {
     enum status status = image_write(world->image, address - ABI_WORLD_BASE, data, bytes);
-    if (status == STATUS_OK) {
+    if (status == STATUS_OK || image_dirty_pages(world->image) > 0) {
         world_mark_dirty(world);
     }
     return status;
@@ -393,7 +393,7 @@ uint64_t world_deadline_ns(const struct world *world)
         deadline = look < deadline ? look : deadline;
     }
     if (!runnable && world->record.life == WORLD_LIFE_RUNNING && world->record.waiting != 0 && !world->paused &&
-        world->record.wait_deadline_ns != UINT64_MAX) {
+        world->awaits == WORLD_AWAITS_NOTHING && world->record.wait_deadline_ns != UINT64_MAX) {
         uint64_t clock = world_clock_ns(world);
         uint64_t left = world->record.wait_deadline_ns > clock ? world->record.wait_deadline_ns - clock : 0;
         const uint64_t hour = ms(3600u * 1000u); /* the world's deadline may be any number */

@@ -8,6 +8,7 @@
 #include "replicate/world/gate.h"
 #include "replicate/world/world.h"
 #include "replicate/world/world_clock.h"
+#include "replicate/world/world_paging.h"
 #include "replicate/world/world_rules.h"
 
 /* A closed epoch on its way: CAPTURING -> SUBMITTING -> COMMITTING -> (committed: gone). Only the newest is not COMMITTING. */
@@ -36,6 +37,10 @@ struct dry_runs {
     uint32_t in_series;
 };
 
+enum world_awaits { WORLD_AWAITS_NOTHING, WORLD_AWAITS_PAGE, WORLD_AWAITS_FRAMES };
+/* Of a page. OWN: its content, for the world's own code where that cannot take a miss. */
+enum world_need { WORLD_NEEDS_SUMS, WORLD_NEEDS_CONTENT, WORLD_NEEDS_OWN };
+
 struct world {
     const struct machine *machine;
     const struct boot_config *boot;
@@ -45,6 +50,7 @@ struct world {
     struct world_ops ops;
     struct image *image;
     struct gate *gate;
+    struct world_paging *paging;     /* apart, so that the reads of a dry run outlast it */
 
     _Alignas(64) uint8_t registers[WORLD_REGISTERS_BYTES]; /* the live ones of a host; `record` has those of the last freeze */
     struct world_record record;      /* of the running world or, on a standby, of the last applied epoch */
@@ -71,6 +77,7 @@ struct world {
     bool held_for_moment;            /* the same for the entry of a moment, or its checkpoint */
     bool blocked;                    /* a write fault found no room: the world waits for a freeze */
     uint64_t blocked_ns;             /* since then */
+    enum world_awaits awaits;        /* the world stands still for that, too */
     bool freeze_asked;               /* commit, stop or no room: close the epoch as soon as the pipeline allows */
     bool wake;                       /* something happened that ends a wait */
     uint64_t dirty_since_ns;         /* first write of the open epoch; 0: nothing dirty */
@@ -144,7 +151,7 @@ void world_log_stop(const struct world *world);
 void world_finish_capture(struct world *world);
 /* world_defects.c: ABI_CALL_UNDO and ABI_CALL_REPORT with valid arguments, as world_call. */
 bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *result);
-uint64_t world_report(struct world *world, const uint64_t arguments[4]);
+bool world_report(struct world *world, const uint64_t arguments[4], uint64_t *result);
 /* Move queued frames into the receive ring as far as there is room. */
 void world_deliver_frames(struct world *world);
 /* world_rings.c: frames in the receive ring, by the world's own count, which may be any number. */
@@ -162,5 +169,18 @@ void world_try_birth(struct world *world);
 /* world.c: fill in what the world is told for ssh and of its network; what it was told before stays
  * if this node knows nothing. */
 void world_tell_surroundings(const struct world *world, struct abi_info *info);
+
+/* world_paging.c */
+MUST_CHECK enum status world_paging_create(struct world *world);
+/* The image has refused an access with `status`: the world stands still, and then repeats it. */
+void world_wait_for(struct world *world, enum status status, enum world_need need);
+/* The image's last read has failed for good: for world_paging_failure. */
+void world_paging_fail(struct world *world, enum status status);
+/* At most a page of bytes, from a valid range. False: the world waits, and repeats its call. */
+bool world_read(struct world *world, uint64_t address, void *data, size_t bytes);
+struct abi_paging world_paging_wishes(const struct world *world);
+/* ABI_CALL_FETCH and ABI_CALL_PAGING with valid arguments. */
+uint64_t world_paging_call_fetch(struct world *world, const uint64_t arguments[4]);
+uint64_t world_paging_call_ask(struct world *world, uint64_t what);
 
 #endif

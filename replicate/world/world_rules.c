@@ -75,10 +75,15 @@ struct heap_pages world_rules_heap(const struct world_record *record)
     return heap;
 }
 
+static bool is_near(uint64_t address, uint64_t bytes)
+{
+    return bytes <= ABI_NEAR_BYTES && address - ABI_WORLD_BASE <= ABI_NEAR_BYTES - bytes;
+}
+
 bool world_rules_may_write(const struct world_record *record, uint64_t address, uint64_t bytes)
 {
     uint64_t place = address - ABI_WORLD_BASE;
-    if (address < ABI_WORLD_BASE || bytes > record->memory_bytes ||
+    if (!is_near(address, bytes) || bytes > record->memory_bytes ||
         place > record->memory_bytes - bytes) {
         return false;
     }
@@ -91,11 +96,12 @@ bool world_rules_may_write(const struct world_record *record, uint64_t address, 
     return true;
 }
 
+/* The range may be in either window, but not in both. */
 static bool heap_has(const struct heap_pages *heap, uint64_t address, uint64_t bytes)
 {
-    uint64_t base = ABI_WORLD_BASE + heap->first * ABI_PAGE_BYTES;
-    uint64_t heap_bytes = (uint64_t)(heap->end - heap->first) * ABI_PAGE_BYTES;
-    return address >= base && bytes <= heap_bytes && address - base <= heap_bytes - bytes;
+    const uint64_t place = abi_place_of(address), end = heap->end * ABI_PAGE_BYTES;
+    return place >= heap->first * ABI_PAGE_BYTES && place <= end && bytes <= end - place &&
+           (place >= ABI_NEAR_BYTES || is_near(address, bytes));
 }
 
 static bool heap_has_pages(const struct heap_pages *heap, uint64_t address, uint64_t bytes)
@@ -130,14 +136,23 @@ static int64_t check_heap_call(const struct world_record *record, uint64_t numbe
     if (number == ABI_CALL_DISCARD) {
         return invalid_unless(heap_has_pages(&heap, arguments[0], arguments[1]));
     }
+    if (number == ABI_CALL_FETCH) {
+        return invalid_unless(arguments[1] <= ABI_FETCH_BYTES_MAX &&
+                              heap_has_pages(&heap, arguments[0], arguments[1]));
+    }
+    if (number == ABI_CALL_PAGING) {
+        return invalid_unless(arguments[0] <= ABI_PAGING_MISSES);
+    }
     if (number == ABI_CALL_RENEW) { /* a small world's heap begins within the range for code */
         return invalid_unless(arguments[0] >= ABI_IMAGE_BASE + ABI_CODE_BYTES &&
+                              is_near(arguments[0], ABI_CODE_BYTES) &&
                               heap_has_pages(&heap, arguments[0], ABI_CODE_BYTES));
     }
     if (arguments[2] == 0 || arguments[2] > ABI_CODE_PIECE_BYTES) {
         return -ABI_EINVAL;
     }
-    return heap_has(&heap, arguments[1], arguments[2]) ? 0 : -ABI_EFAULT;
+    const uint64_t address = arguments[1], bytes = arguments[2];
+    return is_near(address, bytes) && heap_has(&heap, address, bytes) ? 0 : -ABI_EFAULT;
 }
 
 int64_t world_rules_check_call(const struct world_record *record, uint64_t number,
@@ -160,6 +175,8 @@ int64_t world_rules_check_call(const struct world_record *record, uint64_t numbe
                                   number == ABI_CALL_UNDO ? ABI_UNDO_NOTE_BYTES
                                                           : ABI_REPORT_BYTES_MAX);
     case ABI_CALL_DISCARD:
+    case ABI_CALL_FETCH:
+    case ABI_CALL_PAGING:
     case ABI_CALL_CODE:
     case ABI_CALL_RENEW:
         return check_heap_call(record, number, arguments);
@@ -186,7 +203,7 @@ int64_t world_rules_check_programs_call(const struct heap_pages *heap, uint64_t 
     case ABI_CALL_FAULT:
         return invalid_unless(is_handler(a, b));
     case ABI_CALL_WATCH:
-        return invalid_unless(a == 0 || (a >= ABI_WORLD_BASE && a % sizeof(struct abi_watch) == 0 &&
+        return invalid_unless(a == 0 || (is_near(a, 1) && a % sizeof(struct abi_watch) == 0 &&
                                          (a - ABI_WORLD_BASE) / ABI_PAGE_BYTES < heap->end &&
                                          b >= ABI_WATCH_NS_MIN));
     case ABI_CALL_ISOLATE:

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi_paging.h"
 #include "include/machine.h"
 #include "include/status.h"
 #include "replicate/world/world_record.h"
@@ -37,13 +37,22 @@ MUST_CHECK bool world_rules_add_stack_and_heap(struct world_record *record, uint
 /* What the segments allow the world to do with `page`; PAGE_NONE outside of all. */
 enum page_rights world_rules_page_rights(const struct world_record *record, uint32_t page);
 struct heap_pages world_rules_heap(const struct world_record *record);
-/* May the world write to all of this range of its own memory? Never true of a program's address. */
+/* May the world write to all of this range of its own memory? Never true of a program's address,
+ * nor of a far one. */
 bool world_rules_may_write(const struct world_record *record, uint64_t address, uint64_t bytes);
 
-/* May a program's page be mapped at `address`? */
+/* May a program's page be mapped at `address`, in a world without far pages? */
 static inline bool world_rules_is_program_address(uint64_t address)
 {
     return address < ABI_WORLD_BASE || (address >= ABI_OWN_END && address < ABI_PROGRAMS_END);
+}
+
+/* The same for any world. */
+static inline bool world_rules_may_map(const struct heap_pages *heap, uint64_t address)
+{
+    const bool is_far = address >= ABI_FAR_BASE && address < ABI_FAR_END;
+    return world_rules_is_program_address(address) &&
+           !(is_far && heap->end > ABI_NEAR_BYTES / ABI_PAGE_BYTES);
 }
 
 /* Does this entry of a world's page table map anything? */
@@ -58,7 +67,7 @@ static inline bool world_rules_entry_maps(const struct heap_pages *heap, uint64_
 
 /* --- Calls. Both return -ABI_E*, or 0 if the call is valid or is not one of theirs. --- */
 
-/* ENTROPY, STATUS, MOMENT, DISCARD, CODE, RENEW, UNDO and REPORT: calls on the world's memory. */
+/* ENTROPY, STATUS, MOMENT, DISCARD, FETCH, PAGING, CODE, RENEW, UNDO and REPORT. */
 MUST_CHECK int64_t world_rules_check_call(const struct world_record *record, uint64_t number,
                                           const uint64_t arguments[4]);
 /* FOREIGN, TICK, FAULT, WATCH, ISOLATE, SPACE and FORGET. `space`: the current root, or 0. */

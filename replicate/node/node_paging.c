@@ -1,0 +1,254 @@
+#include <stdio.h>
+#include <string.h>
+
+#include "consensus/message_types.h"
+#include "replicate/node/node_internal.h"
+
+#define NS_PER_MS 1000000ull
+
+enum {
+    WARM_POOL_SHARE = 2,    /* warm pages fill no more of the pool */
+    STEP_LOOKUPS_MAX = 256, /* of pages that need no read, in one background step */
+};
+
+static struct image_facts cache_facts(const struct node *node)
+{
+    struct image_facts facts;
+    image_facts(world_image(node->world), &facts);
+    return facts;
+}
+
+/* -- failures -- */
+
+void node_paging_fail(struct node *node, uint32_t page, enum status status)
+{
+    if (status != STATUS_CORRUPT) {
+        node_stand_aside(node, STORE_DISK_FAILED, "the checkpoint cannot be read: %s",
+                         status_sentence(status));
+        return;
+    }
+    char why[REASON_BYTES_MAX];
+    (void)snprintf(why, sizeof why, "page store: page %u does not verify", (unsigned)page);
+    node_await_repair(node, why);
+}
+
+void node_paging_lacks_frames(struct node *node)
+{
+    node_stand_aside(node, STORE_DISK_FOREIGN,
+                     "this node has RAM for only %u pages of the world, and needs %u: give the "
+                     "node more memory",
+                     (unsigned)cache_facts(node).frames, (unsigned)POOL_FRAMES_ENOUGH);
+}
+
+/* -- warm lists -- */
+
+/* Pages beyond this node's world are left out: the leader may have room for a larger one. */
+static void take_list(struct node *node, const void *pages, uint32_t count)
+{
+    struct node_paging *paging = &node->paging;
+    const uint32_t most = (cache_facts(node).frames - FIXED_PAGES) / WARM_POOL_SHARE;
+    paging->warm_count = paging->warm_next = 0;
+    paging->wants_stored_list = false;
+    for (uint32_t i = 0; i < count && paging->warm_count < most; i++) {
+        uint32_t page;
+        memcpy(&page, (const uint8_t *)pages + i * sizeof page, sizeof page);
+        if (page < node->machine->pages_max) {
+            paging->warm[paging->warm_count++] = page;
+        }
+    }
+}
+
+enum status node_paging_message(struct node *node, unsigned peer,
+                                const struct peers_message *message)
+{
+    struct node_paging *paging = &node->paging;
+    if (message->header_bytes != 0 || message->body_bytes % sizeof(uint32_t) != 0 ||
+        message->body_bytes > sizeof paging->warm) {
+        return STATUS_INVALID;
+    }
+    if (peer == node_leader(node)) {
+        take_list(node, message->body, (uint32_t)(message->body_bytes / sizeof(uint32_t)));
+        store_set_warm(node->store, paging->warm, paging->warm_count);
+        memset(paging->told_sums, 0, sizeof paging->told_sums);
+    }
+    return STATUS_OK;
+}
+
+void node_paging_peer_down(struct node *node, unsigned peer)
+{
+    node->paging.told_sums[peer] = 0;
+}
+
+/* The same for any order. */
+static uint64_t list_sum(const struct node_paging *paging)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < paging->warm_count; i++) {
+        const uint64_t spread = (paging->warm[i] + 1ull) * 0x9e3779b97f4a7c15ull;
+        sum += spread ^ spread >> 29;
+    }
+    return sum;
+}
+
+static void tell_warm(struct node *node)
+{
+    struct node_paging *paging = &node->paging;
+    struct image *image = world_image(node->world);
+    image_sweep(image);
+    paging->warm_next = paging->warm_count = image_list_warm(image, paging->warm, WARM_PAGES_MAX);
+    const struct peers_span body = {(const uint8_t *)paging->warm,
+                                    paging->warm_count * sizeof *paging->warm};
+    const uint64_t sum = list_sum(paging);
+    if (paging->told_sums[0] != sum) {
+        paging->told_sums[0] = sum;
+        store_set_warm(node->store, paging->warm, paging->warm_count);
+    }
+    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+        if (peer != node->boot->node_number && paging->told_sums[peer] != sum &&
+            (node_peer_capabilities(node, peer) & CAPABILITY_PAGING) != 0 &&
+            peers_send(node->peers, peer, PEERS_LANE_BULK, NODE_MESSAGE_WARM, NULL, 0, &body, 1) ==
+                STATUS_OK) {
+            paging->told_sums[peer] = sum;
+        }
+    }
+}
+
+/* -- reading in the background. A page that cannot be read is left to a miss. -- */
+
+static bool warms(const struct node *node)
+{
+    return node->paging.warm_next < node->paging.warm_count;
+}
+
+/* It never evicts, and leaves some frames for what the world needs next. */
+static bool preloads(const struct node *node)
+{
+    const struct image *image = world_image(node->world);
+    return node->paging.preload_next != UINT32_MAX && !image_is_complete(image) &&
+           image_fits(image) && image_free_frames(image) > FETCH_STEP_PAGES;
+}
+
+/* Has a step that began at `reads` done enough? */
+static bool step_is_full(const struct node *node, uint64_t reads, uint32_t busy)
+{
+    return busy >= FETCH_STEP_PAGES || cache_facts(node).reads - reads >= FETCH_STEP_PAGES;
+}
+
+/* Both steps return whether they wait for the disk. */
+static bool warm_step(struct node *node)
+{
+    struct node_paging *paging = &node->paging;
+    struct image *image = world_image(node->world);
+    const uint64_t reads = cache_facts(node).reads;
+    const uint32_t end = paging->warm_next + STEP_LOOKUPS_MAX;
+    uint32_t busy = 0;
+    for (uint32_t at = paging->warm_next;
+         at < paging->warm_count && at < end && !step_is_full(node, reads, busy); at++) {
+        busy += image_prefetch(image, paging->warm[at], 0) == STATUS_BUSY;
+        image_favour(image, paging->warm[at], false);
+        paging->warm_next += busy == 0;
+    }
+    return busy > 0;
+}
+
+static bool preload_step(struct node *node)
+{
+    struct node_paging *paging = &node->paging;
+    struct image *image = world_image(node->world);
+    const uint64_t reads = cache_facts(node).reads;
+    uint32_t busy = 0, page = paging->preload_next;
+    for (uint32_t i = 0; i < STEP_LOOKUPS_MAX && !step_is_full(node, reads, busy); i++, page++) {
+        const enum status status = image_next_stored(image, page, &page);
+        if (status != STATUS_OK) {
+            const bool waits = busy > 0 || status == STATUS_BUSY;
+            paging->preload_next = waits ? paging->preload_next : UINT32_MAX;
+            return waits;
+        }
+        busy += image_prefetch(image, page, STORE_READ_BLOCKS - 1) == STATUS_BUSY;
+        paging->preload_next = busy == 0 ? page + 1 : paging->preload_next;
+    }
+    return busy > 0;
+}
+
+static void read_step(struct node *node)
+{
+    struct node_paging *paging = &node->paging;
+    const uint64_t began_ns = node_now_ns(node);
+    paging->step_waits = warms(node) ? warm_step(node) : preload_step(node);
+    struct group_facts group;
+    group_facts(node->group, &group);
+    const bool is_busy = world_runnable(node->world) || group.recovered_max != 0;
+    const uint64_t pace = is_busy ? PRELOAD_PACE_BUSY : PRELOAD_PACE;
+    paging->step_ns = began_ns + pace * replicate_step_ns(began_ns, node_now_ns(node));
+}
+
+/* -- the loop -- */
+
+void node_paging_start(struct node *node)
+{
+    struct node_paging *paging = &node->paging;
+    paging->wants_stored_list = paging->warm_count == 0;
+    paging->warm_next = paging->preload_next = 0;
+}
+
+static void take_stored_list(struct node *node)
+{
+    const uint32_t *pages = NULL;
+    uint32_t count = 0;
+    if (store_warm(node->store, &pages, &count) != STATUS_BUSY) {
+        take_list(node, pages, count);
+    }
+}
+
+static void scrub_frame(struct node *node)
+{
+    const enum status status = image_scrub_step(world_image(node->world));
+    if (status == STATUS_STALE) {
+        node_log(node, LOG_WARNING, "a page in memory was damaged; the disk has it intact");
+    } else if (status != STATUS_OK) {
+        node_restart(node, "a page in memory no longer has the hash it was captured with");
+    }
+}
+
+/* Lists and the scrub have no deadline: they are looked at while the node is awake anyway. */
+void node_paging_tick(struct node *node)
+{
+    struct node_paging *paging = &node->paging;
+    const uint64_t now_ns = node_now_ns(node);
+    uint32_t page;
+    world_paging_tick(node->world, now_ns);
+    const enum status failure = world_paging_failure(node->world, &page);
+    if (failure != STATUS_OK) {
+        node_paging_fail(node, page, failure);
+        return;
+    }
+    if (paging->wants_stored_list) {
+        take_stored_list(node);
+    }
+    if (now_ns >= paging->step_ns && (warms(node) || preloads(node))) {
+        read_step(node);
+    }
+    if (now_ns - paging->told_ns >= WARM_EVERY_MS * NS_PER_MS) {
+        const bool fits = image_fits(world_image(node->world));
+        paging->told_ns = now_ns;
+        paging->preload_next = fits ? paging->preload_next : 0; /* for when it shrinks */
+        if (!fits && world_hosting(node->world) && !warms(node) && !paging->wants_stored_list) {
+            tell_warm(node);
+        }
+    }
+    if (now_ns - paging->scrub_ns >= NODE_SCRUB_INTERVAL_MS * NS_PER_MS) {
+        paging->scrub_ns = now_ns;
+        scrub_frame(node);
+    }
+}
+
+uint64_t node_paging_deadline_ns(const struct node *node)
+{
+    const struct node_paging *paging = &node->paging;
+    const uint64_t world_ns = world_paging_deadline_ns(node->world);
+    if (!warms(node) && !preloads(node)) {
+        return world_ns;
+    }
+    const uint64_t due_ns = paging->step_ns + (paging->step_waits ? PAGE_SOURCE_RETRY_NS : 0);
+    return due_ns < world_ns ? due_ns : world_ns;
+}

@@ -1,0 +1,39 @@
+/* The node's part of paging: what it reads that nobody waits for, the lists of warm pages, and what
+ * follows from a page that cannot be read. Used by the files of replicate/node alone. */
+#ifndef EIDOLON_REPLICATE_NODE_PAGING_H
+#define EIDOLON_REPLICATE_NODE_PAGING_H
+
+#include "consensus/peers.h"
+#include "replicate/limits.h"
+
+struct node;
+
+struct node_paging {
+    /* The warm pages: on a leader those that it told last, else those to be read from `warm_next`. */
+    uint32_t warm[WARM_PAGES_MAX];
+    uint32_t warm_count, warm_next;
+    bool wants_stored_list;
+    uint64_t told_ns;
+    uint64_t told_sums[MACHINE_PEERS_MAX + 1]; /* of the list that a peer has; [0]: the store */
+
+    uint32_t preload_next; /* page; UINT32_MAX: all were tried */
+    uint64_t step_ns;      /* no background step before this */
+    bool step_waits;       /* for the disk */
+    uint64_t scrub_ns;
+};
+
+/* The image has been loaded: read the warm pages, and then all others if they fit. */
+void node_paging_start(struct node *node);
+/* Not while the node is filling. */
+void node_paging_tick(struct node *node);
+uint64_t node_paging_deadline_ns(const struct node *node);
+/* NODE_MESSAGE_WARM: no header; the body is page numbers of 32 bits. INVALID. */
+MUST_CHECK enum status node_paging_message(struct node *node, unsigned peer,
+                                           const struct peers_message *message);
+void node_paging_peer_down(struct node *node, unsigned peer);
+/* This node cannot go on without `page`, whose read ended with CORRUPT or IO_ERROR. */
+void node_paging_fail(struct node *node, uint32_t page, enum status status);
+/* This node's pool is too small to go on: it stands aside. */
+void node_paging_lacks_frames(struct node *node);
+
+#endif

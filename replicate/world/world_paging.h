@@ -1,0 +1,35 @@
+/* A world whose pages are not all in memory (include/abi_paging.h, docs/paging.md).
+ *
+ * Owns the reads that are under way for the world. A miss never blocks the node, and nothing here
+ * writes into the world. Called by replicate/node, from the event loop only. */
+#ifndef EIDOLON_REPLICATE_WORLD_PAGING_H
+#define EIDOLON_REPLICATE_WORLD_PAGING_H
+
+#include "replicate/world/world.h"
+
+/* The image is what its source has from now on; all reads are forgotten. Not while hosting. */
+void world_paging_restart(struct world *world, const struct image_sums *sums);
+/* Read the ABI's fixed pages and keep them: between the restart and world_load. As image_fetch. */
+MUST_CHECK enum status world_paging_hold_fixed(struct world *world);
+
+/* As enum node_touch, node_world_touch and node_world_takes_miss (replicate/node/node.h). */
+enum world_touch { WORLD_TOUCH_READY, WORLD_TOUCH_WAITS, WORLD_TOUCH_MISS, WORLD_TOUCH_LOST };
+enum world_touch world_touch(struct world *world, uint32_t page, bool write, bool may_tell);
+bool world_takes_miss(const struct world *world, bool of_program, uint64_t rip);
+
+/* Take the pages that have come, and end the waits for them. Bounded; also on a follower.
+ * `at_ns`: the machine's time. */
+void world_paging_tick(struct world *world, uint64_t at_ns);
+uint64_t world_paging_deadline_ns(const struct world *world);
+/* CORRUPT, IO_ERROR: the world cannot go on here without *page, which cannot be read. */
+MUST_CHECK enum status world_paging_failure(const struct world *world, uint32_t *page);
+
+/* As the line `paging` of include/management.h. */
+struct world_paging_facts {
+    uint64_t misses, throttles, waited_ns;
+    uint64_t stalls; /* how often the whole world stood still for a page */
+    uint32_t misses_per_s, waiting_percent;
+};
+void world_paging_facts(const struct world *world, struct world_paging_facts *out);
+
+#endif
