@@ -416,7 +416,8 @@ static bool flip(struct sim *sim, struct sim_node *node)
         return false;
     }
     uint32_t page = (uint32_t)((info.heap_base - ABI_WORLD_BASE) / 4096);
-    if (image->pages[page].state != PAGE_CLEAN || image->pages[page].hash == 0) {
+    const struct page *entry = image_entry(image, page);
+    if (entry == NULL || entry->state != PAGE_CLEAN || entry->hash == 0) {
         return false;
     }
     sim_note(sim, node->number, "FAULT a bit of memory flips, page %u", page);

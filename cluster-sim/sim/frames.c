@@ -6,7 +6,7 @@
 #include "include/check.h"
 #include "kernel/space.h"
 
-enum { SMALLEST_PERCENT = 60, WHOLE_PERCENT = 10, WHOLE_FRAMES = 8192, NO_SWEEP_PERCENT = 15 };
+enum { WHOLE_PERCENT = 10, WHOLE_FRAMES = 8192, NO_SWEEP_PERCENT = 15 };
 
 struct frame {
     uint8_t bytes[SIM_PAGE_BYTES];
@@ -110,8 +110,7 @@ static uint32_t choose_frames(struct sim *sim)
     if (sim_chance(sim, WHOLE_PERCENT)) {
         return WHOLE_FRAMES;
     }
-    const bool is_smallest = sim_chance(sim, SMALLEST_PERCENT);
-    return SIM_FRAMES_MIN + (is_smallest ? 0 : (uint32_t)sim_below(sim, SIM_FRAMES_MIN));
+    return SIM_UNEQUAL_FRAMES_MIN + (uint32_t)sim_below(sim, SIM_ROAMED_PAGES / 2);
 }
 
 void sim_frames_create(struct sim_node *node)

@@ -15,9 +15,11 @@ struct sim_node;
 
 enum {
     SIM_PAGE_BYTES = 4096,
-    SIM_FRAMES_MIN = 512,
-    SIM_ROAMED_PAGES = 1024, /* that the worker uses at random */
-    SIM_RUN_PAGES = 16,      /* consecutive pages; the worker's runs are spread over the world */
+    /* Unequal pools have at least so many frames, which hold an epoch of so many pages. */
+    SIM_UNEQUAL_FRAMES_MIN = 448,
+    SIM_UNEQUAL_EPOCH_PAGES = 100,
+    SIM_ROAMED_PAGES = 512, /* that the worker uses at random */
+    SIM_RUN_PAGES = 8,      /* consecutive pages; the worker's runs are spread over the world */
     SIM_PASS_PAGE_FIRST = 2048,
     SIM_PASSES_MAX = 8,
 };

@@ -14,7 +14,7 @@ enum {
     WAIT_MS_MAX = 120000,
     PASS_PAGES_PER_MINUTE = 100000,
     PASS_PAGES_MAX = 400000, /* the disks are in this process's memory */
-    PASS_FRAMES = 2048,
+    PASS_FRAMES = 4000,
     ROTTEN_PAGES = 5,
     SMALL_PAGES = 2048,
     LARGE_PAGES = 16384,
@@ -29,6 +29,7 @@ void sim_roaming_prepare(struct sim *sim)
                                       : 2ull * SIM_WORLD_BYTES;
     sim->paging.small_pools = sim->paging.roams = true;
     sim->paging.takes_misses = sim_chance(sim, 60);
+    sim->paging.frames = sim_chance(sim, 50) ? POOL_FRAMES_MIN : 0;
 }
 
 static void prepare_passes(struct sim *sim, uint32_t pages)
@@ -132,7 +133,7 @@ void sim_scattered_run(struct sim *sim)
         sim_replace_disk(&sim->nodes[1 + sim_below(sim, sim->node_count)]);
     }
     wait_until(sim, is_amid_pass, "a third of a pass");
-    sim->paging.frames = SIM_FRAMES_MIN; /* the logs now change more pages than a pool holds */
+    sim->paging.frames = POOL_FRAMES_ENOUGH; /* less than the logs may have changed */
     cut_power(sim);
     wait_until(sim, is_at_rest, "the recovery");
 }

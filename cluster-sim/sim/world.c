@@ -107,7 +107,8 @@ bool sim_world_put(struct sim_node *node, uint64_t address, const void *data, si
     uint32_t page = (uint32_t)((address - ABI_WORLD_BASE) / 4096);
     if (node->rights[page] != PAGE_WRITE) {
         const struct image *image = world_image(node->node->world);
-        bool frozen = image->pages[page].state == PAGE_FROZEN;
+        const struct page *entry = image_entry(image, page);
+        bool frozen = entry != NULL && entry->state == PAGE_FROZEN;
         uint64_t hash = frozen ? hash_of_frame(page, node->frames[page]) : 0;
         node_world_page_fault(node->node, address, true, false);
         if (frozen && image_page_hash(image, page) != hash) {
@@ -471,6 +472,16 @@ static void suffer_defect(struct sim_node *node)
     }
 }
 
+/* Real pools hold any epoch. Smaller ones do not if the leader's is larger, so it closes them early. */
+static void bound_epoch(struct sim_node *node)
+{
+    const struct sim_paging *paging = &node->sim->paging;
+    if (paging->small_pools && paging->frames == 0 && node_world_runnable(node->node) &&
+        image_dirty_pages(world_image(node->node->world)) >= SIM_UNEQUAL_EPOCH_PAGES) {
+        node_world_wait_for_room(node->node);
+    }
+}
+
 uint64_t sim_world_run(struct sim_node *node)
 {
     unsigned done = 0;
@@ -483,6 +494,7 @@ uint64_t sim_world_run(struct sim_node *node)
         } else if (!step(node, program)) {
             break;
         }
+        bound_epoch(node);
     }
     return 1000ull * done;
 }
