@@ -291,7 +291,8 @@ static enum outcome version(const struct arguments *arguments)
 
 const struct command commands[] = {
     {"create",
-     "DIR [--nodes N] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat MS] "
+     "DIR [--nodes N] [--size SIZE] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat "
+     "MS] "
      "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--env NAME=VALUE] "
      "[--package NAME] [--cpu LEVEL] [--protection-keys] " PLACE_FORM,
      "create a cluster", .alone = create_command},

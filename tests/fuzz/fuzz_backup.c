@@ -20,6 +20,7 @@ static void mend_facts(struct backup_facts *facts)
     facts->bytes = sizeof *facts;
     facts->name[sizeof facts->name - 1] = facts->release[sizeof facts->release - 1] = 0;
     facts->world_memory_mib = WORLD_MIB;
+    facts->program_mib &= 1;
     facts->page_count %= 16;
     facts->timers_fixed &= 1;
     facts->time_server_port &= UINT16_MAX;
@@ -65,21 +66,23 @@ static enum status read_input(void *context, void *data, size_t bytes)
     return STATUS_OK;
 }
 
-static void check_accepted(const struct backup_content *content)
+static void check_accepted(struct backup_content *content)
 {
     const struct backup_facts *facts = &content->facts;
     uint64_t pages_most = (uint64_t)facts->world_memory_mib * 256;
-    CHECK(facts->world_memory_mib <= COMMAND_WORLD_MEMORY_MIB_MAX);
+    CHECK(facts->world_memory_mib <= COMMAND_SIZE_MIB_MAX);
     CHECK(facts->page_count >= 1);
     CHECK(memchr(facts->name, 0, sizeof facts->name) != NULL);
     CHECK(memchr(content->owner, 0, sizeof content->owner) != NULL);
     CHECK(memchr(content->public, 0, sizeof content->public) != NULL);
     CHECK(content->lines == NULL || strlen(content->lines) < sizeof content->owner);
-    for (uint32_t at = 0; at < facts->page_count; at++) {
-        CHECK(content->pages[at].page < pages_most);
-        CHECK(content->pages[at].hash != 0);
-        CHECK(at == 0 || content->pages[at].page > content->pages[at - 1].page);
+    uint32_t count = 0;
+    for (uint32_t page, least = 0; backup_content_next_page(content, &page); least = page + 1) {
+        CHECK(page >= least);
+        CHECK(page < pages_most);
+        count++;
     }
+    CHECK(count == facts->page_count);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)

@@ -3,6 +3,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/file.h"
 #include "include/check.h"
 
@@ -186,6 +187,12 @@ static enum outcome check_value(const char *what, size_t what_bytes, const char 
                             "`%s` is not " ARGUMENT_MAPPING ", as in 80, 8080:80 or 5353:53/udp; "
                             "a port is 1 to 65535, and the local address is always 127.0.0.1",
                             text);
+    }
+    unsigned mib;
+    if (kind_bytes == 4 && memcmp(kind, "SIZE", 4) == 0 && !amount_parse_mib(text, &mib)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "%.*s takes a whole number with a unit, as in 512M or 200G, not `%s`",
+                            (int)what_bytes, what, text);
     }
     if (is_choice(kind, kind_bytes)) {
         if (what == kind) { /* a word, which has no name but its choices */
@@ -386,4 +393,11 @@ unsigned arguments_number(const struct arguments *arguments, const char *name, u
     uint64_t value;
     const char *text = arguments_option(arguments, name);
     return text != NULL && parse_number(text, 0, NUMBER_MOST, &value) ? (unsigned)value : otherwise;
+}
+
+unsigned arguments_mib(const struct arguments *arguments, const char *name, unsigned otherwise)
+{
+    unsigned mib;
+    const char *text = arguments_option(arguments, name);
+    return text != NULL && amount_parse_mib(text, &mib) ? mib : otherwise;
 }

@@ -11,6 +11,7 @@
  *
  * What a word or a value is called says what it must be: N, MIB, MS, S and PORT are whole numbers,
  * `table|json` is one of these, and anything else (`ADDRESS|none`, too) is any text.
+ * A SIZE may have a unit (amount.h).
  * ARGUMENT_MAPPING is one word that must be given; its brackets mark optional parts.
  *
  * Words and options come in any order; `--` ends the options. `-` is a word, and where a form has no
@@ -81,5 +82,7 @@ bool arguments_has(const struct arguments *arguments, const char *name);
 
 /* The value of an option that is a whole number; `otherwise` if it was not given. */
 unsigned arguments_number(const struct arguments *arguments, const char *name, unsigned otherwise);
+/* The same for a SIZE, in MiB. */
+unsigned arguments_mib(const struct arguments *arguments, const char *name, unsigned otherwise);
 
 #endif

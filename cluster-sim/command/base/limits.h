@@ -6,6 +6,7 @@
 
 #include "include/abi.h"
 #include "include/boot_config.h"
+#include "include/disk_format.h"
 #include "include/management.h"
 #include "include/q35.h"
 
@@ -14,27 +15,33 @@ enum {
 
     /* Options of `create`. */
     COMMAND_WORLD_MEMORY_MIB_MIN = 32,      /* the least in which the world of objects is born */
-    COMMAND_WORLD_MEMORY_MIB_MAX = ABI_WORLD_BYTES_MAX >> 20, /* of any world; for each program: boot_config_world_bytes_max */
+    COMMAND_WORLD_MEMORY_MIB_MAX = ABI_WORLD_BYTES_MAX_UNPAGED >> 20, /* without --size */
+    COMMAND_SIZE_MIB_MAX = ABI_WORLD_BYTES_MAX >> 20,
+    COMMAND_PROGRAM_MIB_USUAL_MAX = 4096,   /* a leak reaches it within minutes */
     COMMAND_WORLD_MIB_BESIDE_SYSTEM = 176,  /* of a world of Linux programs: 104 for stacks of the personality's threads, which cost
                                              * nothing until they are used, its own memory, and some for programs */
     COMMAND_WORLD_MIB_FOR_PROGRAMS = 384,   /* the same, unless users say otherwise */
     COMMAND_WORLD_MIB_STEP = 256,           /* to which that is rounded up */
-    /* What a node needs beside its world's frames: kernel, buffers of the network, log ring, shadows and undo records; something for each page of the world;
-     * something for each block of the disk. */
+    /* A node needs memory for its kernel and buffers, for the bitmaps of its disk, and a cache. */
     COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD = 120,
+    COMMAND_NODE_MEMORY_BITMAP_SHARE = 16384,
+    COMMAND_NODE_CACHE_MIB_MIN = 32,
+    COMMAND_NODE_MEMORY_MIB_SYSTEM = 512,   /* the default with --size, except for a small system */
+    /* Up to release 0.6 it holds the whole world, and tables for all pages and blocks. */
     COMMAND_NODE_MEMORY_WORLD_SHARE = 16,
     COMMAND_NODE_MEMORY_DISK_SHARE = 4096,
     COMMAND_NODE_MEMORY_MIB_MAX = 16384,
     /* A world's frames are one piece of a node's memory (include/q35.h); of the lower one the kernel takes its image, its heap and page tables. */
     COMMAND_NODE_MEMORY_MIB_LOWER_TAKEN = 64,
-    COMMAND_DISK_MIB_MAX = 65536,           /* slot numbers of the page store are 32 bits; this is far below */
+    COMMAND_DISK_MIB_MAX_UNPAGED = 65536,
+    COMMAND_DISK_MIB_MAX = DISK_BYTES_MAX >> 20,
 
     /* A cluster whose nodes stand on machines of their own. */
     COMMAND_HOST_NAME_BYTES_MAX = 128,      /* [USER@]HOST */
     COMMAND_HOSTS_LINES_BYTES_MAX = 1024,   /* of DIR/cluster: five such names and 200 bytes */
     COMMAND_HOSTS_MTU_MIN = 576,            /* what IPv4 lets every machine expect of another */
     COMMAND_AGENT_PORT = 7010,
-    COMMAND_FIRST_WORLD_MIB_MAX = COMMAND_WORLD_MEMORY_MIB_MAX / 16 * 17, /* that goes with a bundle: all pages, and a little for each */
+    COMMAND_FIRST_WORLD_MIB_MAX = COMMAND_SIZE_MIB_MAX / 16 * 17, /* that goes with a bundle: all pages, and a little for each */
     COMMAND_ACCEL_PROOF_MS = 10000,         /* to the kernel's first words under KVM, on a very busy machine */
     COMMAND_NODE_PAUSE_MS_MAX = 30000,      /* between starts of a node that ends at once; the first is 100 ms, each twice the last */
 

@@ -25,10 +25,11 @@ static enum status check_facts(const struct backup_facts *facts)
     bool good = facts->version == BACKUP_VERSION && facts->bytes == sizeof *facts &&
                 is_text(facts->name, sizeof facts->name) &&
                 is_text(facts->release, sizeof facts->release) && facts->world_memory_mib >= 1 &&
-                facts->world_memory_mib <= COMMAND_WORLD_MEMORY_MIB_MAX && facts->page_count >= 1 &&
+                facts->world_memory_mib <= COMMAND_SIZE_MIB_MAX && facts->page_count >= 1 &&
                 facts->page_count <= pages_max(facts) && facts->timers_fixed <= 1 &&
                 facts->time_server_port <= UINT16_MAX && facts->world_program <= UINT8_MAX &&
                 facts->protection_keys <= 1 && facts->profile <= 1 && facts->cpu_level <= 1 &&
+                facts->program_mib <= facts->world_memory_mib &&
                 facts->owner_bytes <= BACKUP_KEY_BYTES_MAX &&
                 facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
                 (facts->folder_bytes == 0 || (facts->folder_bytes > sizeof(struct backup_folder) &&
@@ -37,13 +38,26 @@ static enum status check_facts(const struct backup_facts *facts)
     return good ? STATUS_OK : STATUS_CORRUPT;
 }
 
-static enum status check_pages(const struct backup_facts *facts, const struct backup_page *pages)
+static enum status read_pages(struct backup_content *content, backup_read_fn *read, void *context)
 {
-    for (uint32_t at = 0; at < facts->page_count; at++) {
-        bool ascends = at == 0 || pages[at].page > pages[at - 1].page;
-        if (!ascends || pages[at].page >= pages_max(facts) || pages[at].hash == 0) {
-            return STATUS_CORRUPT;
+    enum { BATCH = 256 };
+    struct backup_page pages[BATCH];
+    for (uint32_t left = content->facts.page_count; left > 0;) {
+        const uint32_t count = left < BATCH ? left : BATCH;
+        enum status status = read(context, pages, count * sizeof *pages);
+        if (status != STATUS_OK) {
+            return status;
         }
+        for (uint32_t at = 0; at < count; at++) {
+            const uint32_t page = pages[at].page;
+            if (page < content->end_page || page >= pages_max(&content->facts) ||
+                pages[at].hash == 0) {
+                return STATUS_CORRUPT;
+            }
+            content->pages[page / 64] |= 1ull << page % 64;
+            content->end_page = page + 1;
+        }
+        left -= count;
     }
     return STATUS_OK;
 }
@@ -92,12 +106,21 @@ enum status backup_content_read(struct backup_content *content, backup_read_fn *
     if (status != STATUS_OK) {
         return status;
     }
-    content->pages = calloc(facts->page_count, sizeof *content->pages);
-    if (content->pages == NULL) {
-        return STATUS_NO_MEMORY;
+    content->pages = calloc(pages_max(facts) / 64, sizeof *content->pages);
+    return content->pages == NULL ? STATUS_NO_MEMORY : read_pages(content, read, context);
+}
+
+bool backup_content_next_page(struct backup_content *content, uint32_t *page)
+{
+    for (uint32_t at = content->next_page; at < content->end_page; at = (at | 63) + 1) {
+        const uint64_t bits = content->pages[at / 64] >> at % 64;
+        if (bits != 0) {
+            *page = at + (uint32_t)__builtin_ctzll(bits);
+            content->next_page = *page + 1;
+            return true;
+        }
     }
-    status = read(context, content->pages, facts->page_count * sizeof *content->pages);
-    return status == STATUS_OK ? check_pages(facts, content->pages) : status;
+    return false;
 }
 
 void backup_content_free(struct backup_content *content)

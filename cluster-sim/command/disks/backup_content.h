@@ -16,6 +16,7 @@
 #define EIDOLON_COMMAND_BACKUP_CONTENT_H
 
 #include <assert.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "include/boot_config.h"
@@ -48,7 +49,9 @@ struct backup_facts {
     uint32_t protection_keys; /* 0 or 1 */
     uint32_t profile;         /* likewise (state/defaults.h) */
     uint32_t cpu_level;       /* enum boot_cpu_level */
-    uint8_t reserved[44];     /* zero */
+    uint32_t program_mib;     /* as in struct cluster */
+    uint32_t lost_pages;      /* that no disk could give: they are zeros here */
+    uint8_t reserved[36];     /* zero */
 };
 
 /* What the boot configurations of the nodes were made of, besides the lines of DIR/cluster. */
@@ -75,8 +78,9 @@ struct backup_content {
     struct world_record record;
     char owner[BACKUP_KEY_BYTES_MAX + 1], public[BACKUP_KEY_BYTES_MAX + 1]; /* ended by zero */
     struct backup_folder folder;
-    const char *lines;         /* of DIR/cluster, ended by zero; NULL: it has no folder */
-    struct backup_page *pages; /* calloc */
+    const char *lines; /* of DIR/cluster, ended by zero; NULL: it has no folder */
+    uint64_t *pages;   /* a bit for each page that follows; 32 KiB for a GiB, if touched */
+    uint32_t next_page, end_page;
 };
 
 /* Exactly `bytes` more bytes of a backup. */
@@ -86,6 +90,8 @@ typedef enum status backup_read_fn(void *context, void *data, size_t bytes);
  * backup_content_free, also after a failure. UNKNOWN_VERSION, CORRUPT, NO_MEMORY, and what `read` says. */
 MUST_CHECK enum status backup_content_read(struct backup_content *content, backup_read_fn *read,
                                            void *context);
+/* The page whose content comes next in the file. False: there are no more. */
+MUST_CHECK bool backup_content_next_page(struct backup_content *content, uint32_t *page);
 void backup_content_free(struct backup_content *content);
 
 #endif

@@ -7,16 +7,7 @@
 #include "replicate/limits.h"
 #include "replicate/node/node.h"
 #include "replicate/store/store_moments.h"
-#include "replicate/world/world.h"
-
-/* Who gives birth to a world needs it. Here none is born, as none is hosted. */
-void machine_registers_init(uint8_t registers[WORLD_REGISTERS_BYTES], uint64_t entry,
-                            uint64_t stack)
-{
-    (void)entry;
-    (void)stack;
-    memset(registers, 0, WORLD_REGISTERS_BYTES);
-}
+#include "replicate/world/delta.h"
 
 enum status disk_knowledge_open(struct disk_knowledge *out, struct store_file *file,
                                 char reason[REASON_BYTES_MAX])
@@ -61,26 +52,43 @@ enum status disk_knowledge_members(const struct disk_knowledge *knowledge, struc
                                : status;
 }
 
-static void ignore_change(void *context, uint32_t page, const uint8_t *captured)
+/* The world while the log is replayed. */
+struct replay {
+    struct world_record record;
+    struct store_file *file;
+    struct page_view *pages;
+    uint64_t digest;
+    bool has_checks; /* the sum of the stored pages' checks is known */
+};
+
+/* Begin again with the pinned image; with zeros if there is none. */
+static void rebase(struct replay *replay)
 {
-    (void)context;
-    (void)page;
-    (void)captured;
+    const struct checkpoint *pinned = store_pinned(store_file_store(replay->file));
+    page_view_drop_changes(replay->pages);
+    replay->pages->sums = store_file_pinned_sums(replay->file);
+    replay->record = (struct world_record){.life = WORLD_LIFE_NONE};
+    if (pinned != NULL) {
+        replay->record = pinned->record;
+        replay->digest = pinned->digest;
+    }
+    replay->has_checks = replay->record.checks_epoch == replay->record.epoch;
 }
 
-static enum status load_checkpoint(struct store_file *file, struct world *world)
+static enum status take_delta(struct replay *replay, const uint8_t *bytes, size_t count)
 {
-    struct store *store = store_file_store(file);
-    const struct checkpoint *checkpoint = store_checkpoint(store);
-    enum status status = STATUS_OK;
-    bool done = false;
-    uint32_t page;
-    while (status == STATUS_OK && !done) {
-        status = store_fill_step(store, world_image(world), STORE_FILL_PAGES, &done, &page);
+    struct delta delta;
+    enum status status =
+        delta_decode(bytes, count, (uint64_t)replay->pages->pages_max * STORE_BLOCK_BYTES, &delta);
+    if (status != STATUS_OK) {
+        return status;
     }
-    return status == STATUS_OK
-               ? world_load(world, &checkpoint->record, checkpoint->epoch, checkpoint->digest)
-               : status;
+    if (delta.world != WORLD_NUMBER || delta.epoch != replay->record.epoch + 1) {
+        return delta.world != WORLD_NUMBER ? STATUS_INVALID : STATUS_STALE;
+    }
+    replay->record = delta.record;
+    replay->digest = delta.digest;
+    return page_view_change(replay->pages, delta.items, delta.item_bytes);
 }
 
 /* Parts of an epoch, as they are put together. */
@@ -92,9 +100,10 @@ struct assembly {
 
 /* One more part; with the last one the epoch is applied. One that a former host began and nobody ended
  * is forgotten when the next begins. */
-static enum status take_part(struct store_file *file, struct world *world,
-                             struct assembly *assembly, const struct log_view *view)
+static enum status take_part(struct replay *replay, struct assembly *assembly,
+                             const struct log_view *view)
 {
+    static uint8_t delta[DELTA_BYTES_MAX];
     const struct group_entry *entry = &view->entry;
     if (entry->part == 0) {
         *assembly = (struct assembly){.epoch = entry->epoch, .parts = entry->parts};
@@ -107,57 +116,38 @@ static enum status take_part(struct store_file *file, struct world *world,
     const struct seal_context context =
         seal_context_delta(entry->world, entry->epoch, entry->part, entry->parts);
     enum status status =
-        seal_open_body(store_file_keys(file), &context, entry->nonce, view->body, entry->bytes,
-                       entry->tag, world_delta_buffer(world) + assembly->bytes);
+        seal_open_body(store_file_keys(replay->file), &context, entry->nonce, view->body,
+                       entry->bytes, entry->tag, delta + assembly->bytes);
     assembly->bytes += entry->bytes;
     assembly->next++;
     if (status == STATUS_OK && assembly->next == assembly->parts) {
-        status = world_apply_delta(world, assembly->bytes);
+        status = take_delta(replay, delta, assembly->bytes);
     }
     return status;
 }
 
-static enum status put_pinned_page(struct store_file *file, struct image *image, uint32_t page)
-{
-    static struct sealed_page sealed;
-    const struct seal_context context = seal_context_page(WORLD_NUMBER, page);
-    enum status status = store_pinned_page(store_file_store(file), page, &sealed);
-    if (status == STATUS_NOT_FOUND) {
-        return image_put_page(image, page, NULL);
-    }
-    if (status == STATUS_OK) {
-        status = seal_open_body(store_file_keys(file), &context, sealed.nonce, sealed.cipher,
-                                sizeof sealed.cipher, sealed.tag, sealed.cipher);
-    }
-    return status == STATUS_OK ? image_put_page(image, page, sealed.cipher) : status;
-}
-
 /* The cluster was stopped while its world went back to a moment. */
-static enum status go_back(struct store_file *file, struct world *world,
-                           const struct moment_rewind *rewind)
+static enum status go_back(struct replay *replay, const struct moment_rewind *rewind)
 {
-    struct store *store = store_file_store(file);
-    enum status status = STATUS_BUSY;
-    while (status == STATUS_BUSY) {
-        status = store_moment_load(store, world, rewind->number);
-    }
-    if (status != STATUS_OK) {
+    if (store_file_pin_moment(replay->file, rewind->number) != STATUS_OK) {
         return STATUS_CORRUPT;
     }
-    store_moment_pin(store);
-    struct checkpoint moment = *store_pinned(store);
-    uint32_t pages_max = store_file_machine(file)->pages_max;
-    for (uint32_t page = 0; page < pages_max && status == STATUS_OK; page++) {
-        status = put_pinned_page(file, world_image(world), page);
-    }
-    store_pin(store);
-    moment_rewind_record(rewind, &moment.record, &moment.digest);
-    return status == STATUS_OK ? world_load(world, &moment.record, rewind->epoch, moment.digest)
-                               : status;
+    rebase(replay);
+    moment_rewind_record(rewind, &replay->record, &replay->digest);
+    return STATUS_OK;
 }
 
-static enum status take_list(struct store_file *file, struct world *world,
-                             const struct log_view *view)
+/* A repeated reset changes nothing. */
+static void reset(struct replay *replay, uint64_t epoch)
+{
+    if (epoch == replay->record.epoch + 1) {
+        store_unpin(store_file_store(replay->file));
+        rebase(replay);
+        replay->record.epoch = epoch;
+    }
+}
+
+static enum status take_list(struct replay *replay, const struct log_view *view)
 {
     static struct moment_list list;
     const struct group_entry *entry = &view->entry;
@@ -165,15 +155,14 @@ static enum status take_list(struct store_file *file, struct world *world,
     if (view->body_bytes != sizeof list) {
         return STATUS_UNKNOWN_VERSION;
     }
-    enum status status = seal_open_body(store_file_keys(file), &context, entry->nonce, view->body,
-                                        sizeof list, entry->tag, &list);
+    enum status status = seal_open_body(store_file_keys(replay->file), &context, entry->nonce,
+                                        view->body, sizeof list, entry->tag, &list);
     status = status == STATUS_OK ? moment_list_check(&list) : status;
-    return status == STATUS_OK && list.rewind.epoch > entry->epoch
-               ? go_back(file, world, &list.rewind)
-               : status;
+    return status == STATUS_OK && list.rewind.epoch > entry->epoch ? go_back(replay, &list.rewind)
+                                                                   : status;
 }
 
-static enum status apply_log(struct store_file *file, struct log *log, struct world *world)
+static enum status apply_log(struct replay *replay, struct log *log)
 {
     static uint8_t scratch[ENTRY_BODY_BYTES_MAX];
     struct assembly assembly = {.epoch = 0};
@@ -186,42 +175,33 @@ static enum status apply_log(struct store_file *file, struct log *log, struct wo
             continue;
         }
         if (view.entry.type == GROUP_ENTRY_RESET) {
-            status = world_reset(world, view.entry.epoch);
-            status = status == STATUS_STALE ? STATUS_OK : status; /* it was reset already */
+            reset(replay, view.entry.epoch);
         } else if (view.entry.world == MOMENT_LIST_WORLD) {
-            status = take_list(file, world, &view);
+            status = take_list(replay, &view);
         } else if (view.entry.type == GROUP_ENTRY_EPOCH) {
-            status = take_part(file, world, &assembly, &view);
+            status = take_part(replay, &assembly, &view);
         }
     }
     return status;
 }
 
 enum status disk_knowledge_apply(const struct disk_knowledge *knowledge, struct store_file *file,
-                                 const struct boot_config *boot, struct image **image,
-                                 struct world_record *record, uint64_t *digest)
+                                 struct page_view *pages, struct world_record *record,
+                                 uint64_t *digest)
 {
-    struct world *world;
-    const struct world_config config = {
-        .machine = store_file_machine(file),
-        .boot = boot,
-        .keys = store_file_keys(file),
-        .ops = {.before_change = ignore_change},
-    };
-    enum status status = world_create(&world, &config);
-    if (status == STATUS_OK) {
-        status = load_checkpoint(file, world);
+    struct replay replay = {.file = file, .pages = pages};
+    rebase(&replay);
+    enum status status = apply_log(&replay, knowledge->log);
+    status = status == STATUS_OK ? page_view_settle(pages) : status;
+    if (status != STATUS_OK || replay.record.life == WORLD_LIFE_NONE) {
+        return status != STATUS_OK ? status : STATUS_EMPTY;
     }
-    if (status == STATUS_OK) {
-        status = apply_log(file, knowledge->log, world);
+    const bool has_checks = replay.has_checks && replay.record.checks_epoch == replay.record.epoch;
+    if (pages->sums.digest + world_record_hash(&replay.record) != replay.digest ||
+        (has_checks && pages->sums.checks != replay.record.checks)) {
+        return STATUS_CORRUPT;
     }
-    if (status == STATUS_OK) {
-        struct world_facts facts;
-        world_facts(world, &facts);
-        *image = world_image(world);
-        *record = *world_committed_record(world);
-        *digest = facts.digest;
-        status = facts.life == WORLD_LIFE_NONE ? STATUS_EMPTY : STATUS_OK;
-    }
-    return status;
+    *record = replay.record;
+    *digest = replay.digest;
+    return STATUS_OK;
 }

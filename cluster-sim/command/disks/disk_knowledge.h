@@ -4,10 +4,9 @@
 
 #include <stdint.h>
 
+#include "cluster-sim/command/disks/page_view.h"
 #include "cluster-sim/command/disks/store_file.h"
-#include "include/boot_config.h"
 #include "include/disk_format.h"
-#include "replicate/world/image.h"
 #include "replicate/world/world_record.h"
 
 /* Who has the higher last term, then the higher last index, knows more. The one that knows most of a
@@ -29,11 +28,10 @@ MUST_CHECK enum status disk_knowledge_members(const struct disk_knowledge *knowl
                                               struct disk_member members[DISK_MEMBERS_MAX],
                                               uint32_t *count);
 
-/* The image at the end of the log, made as a standby makes it; it lives as long as the store file.
+/* Add the log's changes to `pages`, a view of the file's pinned image, and verify the result.
  * EMPTY: there is no world. Otherwise what does not apply. */
 MUST_CHECK enum status disk_knowledge_apply(const struct disk_knowledge *knowledge,
-                                            struct store_file *file, const struct boot_config *boot,
-                                            struct image **image, struct world_record *record,
-                                            uint64_t *digest);
+                                            struct store_file *file, struct page_view *pages,
+                                            struct world_record *record, uint64_t *digest);
 
 #endif

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/placement.h"
 
@@ -16,37 +17,22 @@ static_assert(STORE_BLOCK_BYTES == DISK_BLOCK_BYTES, "a page is a block");
 
 /* --- Into the disk of one node --- */
 
-static enum status install_page(struct store_file *file, struct sealed_page *page,
-                                const uint8_t content[STORE_BLOCK_BYTES])
+static enum status import_pages(const struct first_world *world, struct store_file *file)
 {
-    const struct seal_context context = seal_context_page(WORLD_NUMBER, page->page);
-    if (secrets_draw_bytes(page->nonce, sizeof page->nonce) != 0) {
-        return STATUS_IO_ERROR;
-    }
-    seal_body(store_file_keys(file), &context, page->nonce, content, STORE_BLOCK_BYTES,
-              page->cipher, page->tag);
-    enum status status;
-    while ((status = store_install_page(store_file_store(file), page)) == STATUS_FULL) {
-        store_file_work(file);
-    }
-    return status;
-}
-
-static enum status install_pages(const struct first_world *world, struct store_file *file)
-{
-    static struct sealed_page page;
-    static uint8_t content[STORE_BLOCK_BYTES];
-    enum status status = STATUS_OK;
-    for (uint32_t at = 0; at < world->page_count && status == STATUS_OK; at++) {
-        page.page = world->pages[at].page;
-        page.hash = world->pages[at].hash;
-        status = world->read(world->context, at, content);
-        if (status == STATUS_OK) {
-            status = install_page(file, &page, content);
+    _Alignas(64) uint8_t content[STORE_BLOCK_BYTES];
+    struct progress_meter meter =
+        progress_begin("writing the disks", (uint64_t)world->page_count * sizeof content);
+    enum status status = store_file_prepare(file);
+    uint32_t page;
+    while (status == STATUS_OK &&
+           (status = world->next(world->context, &page, content)) == STATUS_OK) {
+        while ((status = store_import_page(store_file_store(file), page, content)) == STATUS_BUSY) {
+            store_file_work(file);
         }
+        progress_add(&meter, sizeof content);
     }
     explicit_bzero(content, sizeof content);
-    return status;
+    return status == STATUS_EMPTY ? STATUS_OK : status;
 }
 
 static void keep_only(struct checkpoint *checkpoint, unsigned node)
@@ -60,39 +46,25 @@ static void keep_only(struct checkpoint *checkpoint, unsigned node)
     checkpoint->member_count = 1;
 }
 
-/* The manifest is held against the digest, each page against the manifest. */
-static enum status install(const struct first_world *world, uint32_t pages_max,
-                           struct store_file *file)
+static enum status import(const struct first_world *world, struct store_file *file)
 {
     struct store *store = store_file_store(file);
     struct checkpoint checkpoint = *store_checkpoint(store); /* of a cluster that begins */
+    enum status status = import_pages(world, file);
+    if (status != STATUS_OK) {
+        return status;
+    }
     checkpoint.raft_term = world->term;
     checkpoint.epoch = world->record->epoch;
-    checkpoint.digest = world->digest;
+    checkpoint.digest = *world->digest;
     checkpoint.record = *world->record;
     if (world->alone != 0) {
         keep_only(&checkpoint, world->alone);
     }
-    uint64_t *hashes = calloc(pages_max, sizeof *hashes);
-    if (hashes == NULL) {
-        return STATUS_NO_MEMORY;
-    }
-    for (uint32_t at = 0; at < world->page_count; at++) {
-        hashes[world->pages[at].page] = world->pages[at].hash;
-    }
-    enum status status = store_install_begin(store, &checkpoint, hashes, NULL);
-    free(hashes);
-    if (status == STATUS_INVALID) {
-        return STATUS_CORRUPT;
-    }
-    if (status == STATUS_OK) {
-        status = install_pages(world, file);
-    }
-    while (status == STATUS_OK) {
-        status = store_install_step(store);
+    while ((status = store_import_end(store, &checkpoint)) == STATUS_BUSY) {
         store_file_work(file);
     }
-    return status == STATUS_EMPTY ? STATUS_OK : status;
+    return status == STATUS_INVALID ? STATUS_CORRUPT : status;
 }
 
 /* --- For hosts --- */
@@ -249,8 +221,7 @@ enum status first_world_put(const struct cluster *cluster, const struct cluster_
     if (status == STATUS_OK) {
         *error = take_step(steps->before_pages, &writing);
         if (*error == 0) {
-            status = install(world, (uint32_t)(boot.world_memory_bytes / STORE_BLOCK_BYTES),
-                             writing.file);
+            status = import(world, writing.file);
             *error =
                 status == STATUS_OK ? give_to_all(steps, &writing) : store_file_error(writing.file);
         }

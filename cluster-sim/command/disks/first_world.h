@@ -1,7 +1,7 @@
 /* A world on the first disks of a cluster, which goes on with it instead of giving birth to one.
  *
- * Each page is sealed with that cluster's key and goes to the nodes' own code, which holds it against
- * the manifest: what does not give the world's image, to the bit, gives no disk.
+ * The pages stream through the nodes' own store code, which seals them with that cluster's key. If
+ * they do not add up to the world's digest, no disk results.
  *
  * All nodes have the same blocks, and each its own superblocks. Nodes on hosts get both with their
  * bundles (bundle.h): nodeN/first-disk has the superblocks, and the file `first-world` all other
@@ -33,16 +33,15 @@ struct first_world_block {
 static_assert(sizeof(struct first_world_block) == 4104, "layout of the file");
 
 struct first_world {
-    const struct world_record *record;
-    uint64_t digest;
-    const struct backup_page *pages; /* ascending */
-    uint32_t page_count;
+    const struct world_record *record; /* both are read after the last page */
+    const uint64_t *digest;
+    uint32_t page_count; /* for progress */
     uint64_t
         term; /* the cluster begins with it: 1, or above all that its nodes' disks had before */
     unsigned alone; /* 0: all nodes begin with the world; otherwise only this one does, as the first
                      * member, and the others join */
-    /* The content of pages[at], asked for in order. */
-    enum status (*read)(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES]);
+    /* The next page, in ascending order. EMPTY: there are no more. */
+    enum status (*next)(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES]);
     void *context;
 };
 
@@ -51,7 +50,7 @@ bool first_world_is_zero(const uint8_t content[DISK_BLOCK_BYTES]);
 
 /* Fill the first disks of the cluster, in whose folder we work, and which has its boot
  * configurations and, if its nodes stand on this machine, the disks that disk_write_first made.
- * *error 0: the status is OK, CORRUPT (the image is not what the digest says) or what `read` said.
+ * *error 0: the status is OK, CORRUPT (the image is not what the digest says) or what `next` said.
  * Otherwise IO_ERROR, for that errno value. */
 MUST_CHECK enum status first_world_put(const struct cluster *cluster,
                                        const struct cluster_secrets *secrets,

@@ -31,7 +31,6 @@ struct store_file {
     struct store *store;
     struct reserved *reserved;
     struct block_request *submitted;
-    uint8_t **frames; /* of the world's pages; NULL: absent */
 };
 
 /* --- The machine --- */
@@ -121,6 +120,9 @@ void store_file_work(struct store_file *file)
         enum status status = STATUS_OK;
         if (request->operation == BLOCK_WRITE) {
             status = write_blocks(file, request->offset, request->buffer, request->bytes);
+        } else if (request->operation == BLOCK_READ) {
+            status = read_blocks(file, request->offset, (void *)(uintptr_t)request->buffer,
+                                 request->bytes);
         }
         request->done(request, status);
     }
@@ -140,41 +142,6 @@ static void *reserve(void *context, size_t bytes, size_t alignment)
     file->reserved = entry;
     uintptr_t place = ((uintptr_t)memory + alignment - 1) / alignment * alignment;
     return (uint8_t *)memory + (place - (uintptr_t)memory);
-}
-
-/* --- The world's pages, for who has an image made of the store --- */
-
-static uint8_t *page_frame(void *context, uint32_t page)
-{
-    const struct store_file *file = context;
-    return file->frames[page];
-}
-
-static enum status page_add(void *context, uint32_t page)
-{
-    struct store_file *file = context;
-    file->frames[page] = calloc(1, ABI_PAGE_BYTES);
-    return file->frames[page] == NULL ? STATUS_NO_MEMORY : STATUS_OK;
-}
-
-static void page_remove(void *context, uint32_t page)
-{
-    struct store_file *file = context;
-    free(file->frames[page]);
-    file->frames[page] = NULL;
-}
-
-/* No world runs here. */
-static void page_protect(void *context, uint32_t page, enum page_rights rights)
-{
-    (void)context;
-    (void)page;
-    (void)rights;
-}
-
-static void pages_flush(void *context)
-{
-    (void)context;
 }
 
 /* --- Opening --- */
@@ -200,23 +167,14 @@ static enum status create(struct store_file **out, const struct store_source *so
         .block_submit = submit,
         .reserve = reserve,
         .pages_max = pages_max,
-        .page_frame = page_frame,
-        .page_add = page_add,
-        .page_remove = page_remove,
-        .page_protect = page_protect,
-        .pages_flush = pages_flush,
     };
-    file->frames = calloc(pages_max, sizeof *file->frames);
-    if (file->frames == NULL) {
-        free(file);
-        return STATUS_NO_MEMORY;
-    }
     seal_keys_derive(&file->keys, boot->sealing_key, boot->cluster_id);
     struct store_config config = {
         .machine = &file->machine,
         .keys = &file->keys,
         .node_number = boot->node_number,
         .world_pages_max = pages_max,
+        .synchronous = true,
     };
     memcpy(config.cluster_id, boot->cluster_id, sizeof config.cluster_id);
     enum status status = store_create(&file->store, &config);
@@ -295,6 +253,42 @@ enum status store_file_write(struct store_file **out, const char *path,
     return STATUS_OK;
 }
 
+enum status store_file_prepare(struct store_file *file)
+{
+    while (!store_idle(file->store)) {
+        if (store_failed(file->store) || store_upkeep_deadline_ns(file->store) == UINT64_MAX) {
+            return STATUS_IO_ERROR;
+        }
+        store_upkeep_step(file->store);
+        store_file_work(file);
+    }
+    return STATUS_OK;
+}
+
+enum status store_file_pin_moment(struct store_file *file, uint32_t number)
+{
+    enum status status;
+    while ((status = store_moment_load(file->store, file, number)) == STATUS_BUSY) {
+        store_upkeep_step(file->store);
+        store_file_work(file);
+    }
+    if (status == STATUS_OK) {
+        store_moment_pin(file->store);
+    }
+    return status;
+}
+
+struct image_sums store_file_pinned_sums(const struct store_file *file)
+{
+    const struct checkpoint *pinned = store_pinned(file->store);
+    if (pinned == NULL || pinned->epoch == 0) {
+        return (struct image_sums){.pages = 0};
+    }
+    return (struct image_sums){.digest = pinned->digest - world_record_hash(&pinned->record),
+                               .checks = pinned->record.checks,
+                               .pages = store_pinned_pages(file->store)};
+}
+
 int store_file_add_image(struct store_file *file, const char *path)
 {
     CHECK(file->image_count < COMMAND_NODES_MAX);
@@ -360,10 +354,6 @@ void store_file_free(struct store_file *file)
         free(entry->memory);
         free(entry);
     }
-    for (uint32_t page = 0; page < file->machine.pages_max; page++) {
-        free(file->frames[page]);
-    }
-    free(file->frames);
     for (unsigned at = 0; at < file->image_count; at++) {
         close(file->images[at]);
     }

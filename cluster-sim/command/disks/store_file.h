@@ -13,7 +13,7 @@
 #include "crypto/seal.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
-#include "replicate/store/store.h"
+#include "replicate/store/store_moments.h"
 
 struct store_file;
 
@@ -35,6 +35,15 @@ MUST_CHECK enum status store_file_read(struct store_file **out, const struct sto
  * CORRUPT. */
 MUST_CHECK enum status store_file_write(struct store_file **out, const char *path,
                                         const struct boot_config *boot);
+
+/* Make the store ready for an import. IO_ERROR. */
+MUST_CHECK enum status store_file_prepare(struct store_file *file);
+
+/* Pin a restore point in place of the checkpoint. NOT_FOUND, CORRUPT: as store_moment_load. */
+MUST_CHECK enum status store_file_pin_moment(struct store_file *file, uint32_t number);
+
+/* Of the pinned image. `checks` counts only if its record's `checks_epoch` says so. */
+struct image_sums store_file_pinned_sums(const struct store_file *file);
 
 /* What is written from now on goes to the first disk of one more node, too. Images count from 0, in
  * the order in which they came. Returns 0 or an errno value. */

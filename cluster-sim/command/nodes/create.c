@@ -28,6 +28,7 @@ static enum outcome check_options(const struct create_options *options)
     }
     const struct cluster sizes = {.memory_mib = options->memory_mib,
                                   .world_memory_mib = options->world_memory_mib,
+                                  .program_mib = options->program_mib,
                                   .disk_mib = options->disk_mib,
                                   .world_program = options->world_program};
     enum outcome outcome = sizes_check(&sizes);
@@ -188,6 +189,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
                               .world_memory_mib = options->world_memory_mib, .disk_mib = options->disk_mib, .lock = -1,
                               .accel = options->accel, .world_program = options->world_program,
                               .protection_keys = options->protection_keys,
+                              .program_mib = options->program_mib,
                               .cpu_level = options->cpu_level,
                               .profile = options->profile, .hosts = options->hosts};
     if (getcwd(cluster.caller, sizeof cluster.caller) == NULL) {

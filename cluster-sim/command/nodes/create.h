@@ -25,6 +25,7 @@ struct create_options {
     unsigned nodes;                 /* 1, 3 or 5 */
     unsigned memory_mib;
     unsigned world_memory_mib;
+    unsigned program_mib;           /* as in struct cluster */
     unsigned disk_mib;
     unsigned heartbeat_ms;
     unsigned election_timeout_ms;

@@ -14,7 +14,6 @@
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/disk.h"
-#include "include/check.h"
 #include "replicate/store/store_moments.h"
 
 /* --- One disk --- */
@@ -24,19 +23,28 @@ static enum status open_disk(struct world_source *source, const struct cluster *
 {
     char path[NODE_PATH_BYTES];
     struct store_source disk;
-    *source = (struct world_source){.disk = -1};
+    *source = (struct world_source){.disk = -1, .keep_ms = UINT64_MAX};
     int error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &source->boot);
     if (error != 0) {
         snprintf(reason, REASON_BYTES_MAX, "%s cannot be read: %s", path, strerror(error));
         return STATUS_IO_ERROR;
     }
     enum status status = node_ops(cluster)->open_disk(source, node, &disk, reason);
-    return status == STATUS_OK ? store_file_read(&source->file, &disk, &source->boot, reason)
-                               : status;
+    if (status == STATUS_OK) {
+        status = store_file_read(&source->file, &disk, &source->boot, reason);
+    }
+    if (status == STATUS_OK) {
+        source->pages =
+            (struct page_view){.base = store_pinned_source(store_file_store(source->file)),
+                               .pages_max = store_file_machine(source->file)->pages_max,
+                               .sums = store_file_pinned_sums(source->file)};
+    }
+    return status;
 }
 
 void world_source_close(struct world_source *source)
 {
+    page_view_drop_changes(&source->pages);
     store_file_free(source->file);
     host_disk_free(source->host_disk);
     if (source->disk >= 0) {
@@ -66,16 +74,12 @@ enum status world_source_open(struct world_source *out, const struct cluster *cl
 static enum status pin_moment(struct world_source *source, uint32_t number)
 {
     struct store *store = store_file_store(source->file);
-    enum status status;
-    while ((status = store_moment_load(store, source, number)) == STATUS_BUSY) {
-        store_file_work(source->file);
-    }
+    enum status status = store_file_pin_moment(source->file, number);
     if (status == STATUS_OK) {
-        store_moment_pin(store);
+        source->pages.sums = store_file_pinned_sums(source->file);
         source->record = store_pinned(store)->record;
         source->digest = store_pinned(store)->digest;
         source->moment_ms = moment_list_find(store_moments(store), number)->time_ms;
-        source->keep_ms = UINT64_MAX;
     }
     return status;
 }
@@ -163,8 +167,8 @@ static enum status apply(struct world_source *out, struct found *best,
 {
     *out = best->source;
     out->term = best->knowledge.term;
-    enum status status = disk_knowledge_apply(&best->knowledge, out->file, &out->boot, &out->image,
-                                              &out->record, &out->digest);
+    enum status status =
+        disk_knowledge_apply(&best->knowledge, out->file, &out->pages, &out->record, &out->digest);
     if (status != STATUS_OK) {
         snprintf(reason, REASON_BYTES_MAX, "the log does not apply: %s", status_sentence(status));
         world_source_close(out);
@@ -228,7 +232,6 @@ static enum status take_checkpoint(struct world_source *out, const struct cluste
         source.record = checkpoint->record;
         source.digest = checkpoint->digest;
         source.term = checkpoint->raft_term;
-        source.keep_ms = UINT64_MAX; /* nobody overwrites it */
         if (checkpoint->epoch > out->record.epoch) {
             struct world_source former = *out;
             *out = source;
@@ -280,27 +283,6 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
 
 /* --- Pages --- */
 
-/* 0: the page is absent. */
-static uint64_t hash_of(const struct world_source *source, uint32_t page)
-{
-    return source->image != NULL ? image_page_hash(source->image, page)
-                                 : store_pinned_hash(store_file_store(source->file), page);
-}
-
-struct backup_page *world_source_pages(const struct world_source *source, uint32_t *count)
-{
-    uint32_t pages_max = (uint32_t)(source->boot.world_memory_bytes / STORE_BLOCK_BYTES);
-    struct backup_page *pages = calloc(pages_max, sizeof *pages);
-    *count = 0;
-    for (uint32_t page = 0; page < pages_max && pages != NULL; page++) {
-        uint64_t hash = hash_of(source, page);
-        if (hash != 0) {
-            pages[(*count)++] = (struct backup_page){.hash = hash, .page = page};
-        }
-    }
-    return pages;
-}
-
 /* A node keeps the checkpoint for a minute, and for another one each time that it is asked. One that has
  * died meanwhile leaves its disk as it is. */
 static void keep_on(struct world_source *source)
@@ -318,56 +300,37 @@ static void keep_on(struct world_source *source)
     (void)status; /* what is overwritten does not verify */
 }
 
-enum status world_source_page(struct world_source *source, uint32_t page,
-                              uint8_t content[STORE_BLOCK_BYTES])
+enum status world_source_next(struct world_source *source, uint32_t *page, struct page_sums *sums,
+                              uint8_t *content)
 {
-    static struct sealed_page sealed;
-    if (source->image != NULL) {
-        const uint8_t *captured = image_captured(source->image, page);
-        CHECK(captured != NULL);
-        memcpy(content, captured, STORE_BLOCK_BYTES);
-        return STATUS_OK;
-    }
+    struct page_sums unused;
     keep_on(source);
-    const struct seal_context context = seal_context_page(WORLD_NUMBER, page);
-    enum status status = store_pinned_page(store_file_store(source->file), page, &sealed);
-    return status == STATUS_OK
-               ? seal_open_body(store_file_keys(source->file), &context, sealed.nonce,
-                                sealed.cipher, sizeof sealed.cipher, sealed.tag, content)
-               : status;
+    enum status status =
+        page_view_next(&source->pages, source->next_page, page, sums != NULL ? sums : &unused);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    source->next_page = *page + 1;
+    return content == NULL ? STATUS_OK : page_view_read(&source->pages, *page, content);
 }
 
-struct copying {
-    struct world_source *source;
-    const struct backup_page *pages;
-};
-
-static enum status read_source(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
+static enum status next_page(void *source, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
-    const struct copying *copying = context;
-    return world_source_page(copying->source, copying->pages[at].page, content);
+    return world_source_next(source, page, NULL, content);
 }
 
 int world_source_copy(const struct cluster *cluster, const struct cluster_secrets *secrets,
                       struct world_source *source, uint64_t term, unsigned alone)
 {
-    uint32_t count;
-    struct backup_page *pages = world_source_pages(source, &count);
-    struct copying copying = {.source = source, .pages = pages};
     const struct first_world world = {
         .record = &source->record,
-        .digest = source->digest,
-        .pages = pages,
-        .page_count = count,
+        .digest = &source->digest,
+        .page_count = source->pages.sums.pages,
         .term = term,
         .alone = alone,
-        .read = read_source,
-        .context = &copying,
+        .next = next_page,
+        .context = source,
     };
-    if (pages == NULL) {
-        return ENOMEM;
-    }
-    int error = first_world_write(cluster, secrets, &world);
-    free(pages);
-    return error;
+    source->next_page = 0;
+    return first_world_write(cluster, secrets, &world);
 }

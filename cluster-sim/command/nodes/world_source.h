@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/disks/backup_content.h"
+#include "cluster-sim/command/disks/page_view.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -25,7 +26,8 @@ struct world_source {
     uint64_t moment_ms; /* of a moment: when it was kept, since 1970; else 0 */
     uint64_t keep_ms;   /* when the node is to be asked again to keep the checkpoint */
     struct store_file *file;
-    struct image *image;         /* NULL: the pages are read from the store */
+    struct page_view pages;
+    uint32_t next_page;          /* of world_source_next */
     int disk;                    /* descriptor; -1: the node is on another host, */
     struct host_disk *host_disk; /* ... and this is its disk */
 };
@@ -71,11 +73,10 @@ MUST_CHECK enum status world_source_of_survivor(struct world_source *out,
                                                 struct world_survivors *survivors,
                                                 char reason[REASON_BYTES_MAX]);
 
-/* All pages that are there, *count of them; calloc. NULL: no memory. */
-struct backup_page *world_source_pages(const struct world_source *source, uint32_t *count);
-/* The content of a page that is there. CORRUPT: it was overwritten meanwhile. IO_ERROR. */
-MUST_CHECK enum status world_source_page(struct world_source *source, uint32_t page,
-                                         uint8_t content[STORE_BLOCK_BYTES]);
+/* The next page that is not zeros, from `next_page` on. `sums` and `content` may be NULL.
+ * EMPTY: there are no more. CORRUPT: it is damaged, or was overwritten meanwhile. IO_ERROR. */
+MUST_CHECK enum status world_source_next(struct world_source *source, uint32_t *page,
+                                         struct page_sums *sums, uint8_t *content);
 
 struct cluster_secrets;
 

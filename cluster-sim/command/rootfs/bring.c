@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/rootfs/container.h"
 #include "cluster-sim/command/rootfs/debian.h"
@@ -152,11 +153,43 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
     } else {
         options->disk_mib = needed.disk_mib;
     }
-    if (has_memory) {
-        raise_to("--memory", &options->memory_mib, least.memory_mib, needed.memory_mib);
-    } else {
+    if (!has_memory) {
         options->memory_mib = needed.memory_mib;
     }
+    return OUTCOME_OK;
+}
+
+/* The nodes page, so their memory does not follow from the world. */
+static enum outcome fit_size(const struct arguments *arguments, enum source source, unsigned needed,
+                             struct create_options *options)
+{
+    struct cluster sizes = {.disk_mib = options->disk_mib};
+    const unsigned size_mib = arguments_mib(arguments, "--size", 0);
+    enum outcome outcome =
+        size_mib >= needed
+            ? sizes_fit_size(&sizes, size_mib)
+            : outcome_fail(
+                  OUTCOME_USAGE,
+                  "a world of %u MiB is too small for this system: --size takes %uM to %dG here",
+                  size_mib, needed, COMMAND_SIZE_MIB_MAX >> 10);
+    if (outcome == OUTCOME_OK && arguments_has(arguments, "--world-memory")) {
+        outcome = sizes_bound_programs(&sizes, options->world_memory_mib);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    options->world_memory_mib = size_mib;
+    options->program_mib = sizes.program_mib;
+    options->disk_mib = arguments_number(arguments, "--disk", sizes.disk_mib);
+    if (source != SOURCE_SMALL && !arguments_has(arguments, "--memory")) {
+        options->memory_mib = COMMAND_NODE_MEMORY_MIB_SYSTEM;
+    }
+    char size[AMOUNT_BYTES], programs[AMOUNT_BYTES], disk[AMOUNT_BYTES];
+    progress("the world has %s, of which programs may use %s; each node has %u MiB of memory and a "
+             "sparse disk of %s",
+             amount_of_bytes((uint64_t)size_mib << 20, size),
+             amount_of_bytes((uint64_t)options->program_mib << 20, programs), options->memory_mib,
+             amount_of_bytes((uint64_t)options->disk_mib << 20, disk));
     return OUTCOME_OK;
 }
 
@@ -165,21 +198,25 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
                         struct create_options *options)
 {
     const unsigned beside = COMMAND_WORLD_MIB_BESIDE_SYSTEM + BRING_PYTHON_WORLD_MIB;
-    if (bytes >> 20 > COMMAND_WORLD_MEMORY_MIB_MAX - beside) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a system of %llu MiB is too large: a world keeps it in its memory, "
-                            "which is %d MiB at most; leave something out",
-                            (unsigned long long)(bytes >> 20), COMMAND_WORLD_MEMORY_MIB_MAX);
-    }
     unsigned mib = (unsigned)(bytes >> 20), *world_mib = &options->world_memory_mib;
     unsigned needed =
         source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB + BRING_PYTHON_WORLD_MIB : mib + beside;
+    if (arguments_has(arguments, "--size")) {
+        return fit_size(arguments, source, needed, options);
+    }
+    if (needed > COMMAND_WORLD_MEMORY_MIB_MAX) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "a system of %u MiB is too large for a world of %d MiB; choose a "
+                            "larger one with --size",
+                            mib, COMMAND_WORLD_MEMORY_MIB_MAX);
+    }
     if (!arguments_has(arguments, "--world-memory")) {
         *world_mib = source == SOURCE_SMALL ? needed : usual_world_mib(source, mib);
     } else if (*world_mib < COMMAND_WORLD_MEMORY_MIB_MIN ||
                *world_mib > COMMAND_WORLD_MEMORY_MIB_MAX) {
         return outcome_fail(OUTCOME_USAGE,
-                            "a world of %u MiB is not possible: --world-memory takes %u to %d",
+                            "a world of %u MiB is not possible: --world-memory takes %u to %d; for "
+                            "more, use --size",
                             *world_mib, needed, COMMAND_WORLD_MEMORY_MIB_MAX);
     }
     raise_to("--world-memory", world_mib, 0, needed);

@@ -46,6 +46,10 @@ int cluster_write(const struct cluster *cluster, const char *path)
     if (cluster->profile != 0) {
         length += snprintf(text + length, 512 - (size_t)length, "python_first 1\n");
     }
+    if (cluster->program_mib != 0) {
+        length += snprintf(text + length, 512 - (size_t)length, "program_mib %u\n",
+                           cluster->program_mib);
+    }
     size_t bytes = (size_t)length + hosts_write_lines(&cluster->hosts, text + length);
     return file_write(path, text, bytes);
 }
@@ -59,12 +63,13 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
     } numbers[] = {
         {"nodes", offsetof(struct cluster, nodes), COMMAND_NODES_MAX},
         {"memory_mib", offsetof(struct cluster, memory_mib), COMMAND_NODE_MEMORY_MIB_MAX},
-        {"world_memory_mib", offsetof(struct cluster, world_memory_mib), COMMAND_WORLD_MEMORY_MIB_MAX},
+        {"world_memory_mib", offsetof(struct cluster, world_memory_mib), COMMAND_SIZE_MIB_MAX},
         {"disk_mib", offsetof(struct cluster, disk_mib), COMMAND_DISK_MIB_MAX},
         {"world_program", offsetof(struct cluster, world_program), UINT8_MAX}, /* only if it is not the first */
         {"protection_keys", offsetof(struct cluster, protection_keys), 1}, /* likewise */
         {"python_first", offsetof(struct cluster, profile), 1},
         {"cpu_v3", offsetof(struct cluster, cpu_level), BOOT_CPU_V3},
+        {"program_mib", offsetof(struct cluster, program_mib), COMMAND_SIZE_MIB_MAX},
     };
     if (strcmp(key, "id") == 0) {
         *seen |= 1u << 31;
@@ -110,7 +115,7 @@ bool cluster_parse(struct cluster *cluster, char *text)
             return false;
         }
     }
-    return (seen & ~(15u << 4)) == (1u << 31 | 0xfu) && (cluster->nodes == 1 || cluster->nodes == 3 || cluster->nodes == 5) &&
+    return (seen & ~(31u << 4)) == (1u << 31 | 0xfu) && (cluster->nodes == 1 || cluster->nodes == 3 || cluster->nodes == 5) &&
            hosts_complete(&cluster->hosts, cluster->nodes);
 }
 

@@ -47,7 +47,8 @@ struct cluster {
     uint8_t id[CLUSTER_ID_BYTES];
     unsigned nodes;
     unsigned memory_mib;
-    unsigned world_memory_mib;
+    unsigned world_memory_mib;   /* the world's size: files and programs */
+    unsigned program_mib;        /* bounds the programs alone; 0: it was never given a --size */
     unsigned disk_mib;
     unsigned accel;              /* enum accel */
     unsigned world_program;      /* enum boot_world_program: what its worlds are born of */

@@ -138,6 +138,14 @@ static int read_boot_module(const char *path, struct boot_module *module)
     return error;
 }
 
+static void put_sizes(struct boot_config *config, const struct cluster *cluster)
+{
+    config->world_memory_bytes = (uint64_t)cluster->world_memory_mib << 20;
+    for (unsigned at = 0; at < sizeof config->program_mib; at++) {
+        config->program_mib[at] = (uint8_t)(cluster->program_mib >> 8 * at);
+    }
+}
+
 int disk_write_boot_configuration(const struct cluster *cluster, const struct cluster_secrets *secrets, unsigned node, const char *path)
 {
     struct boot_config config = {
@@ -146,13 +154,13 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
         .bytes = sizeof config,
         .node_number = node,
         .node_count = cluster->nodes,
-        .world_memory_bytes = (uint64_t)cluster->world_memory_mib << 20,
         .heartbeat_ms = secrets->heartbeat_ms,
         .election_timeout_ms = secrets->election_timeout_ms,
         .timers_fixed = secrets->timers_fixed,
         .world_program = (uint8_t)cluster->world_program,
         .cpu_level = (uint8_t)cluster->cpu_level,
     };
+    put_sizes(&config, cluster);
     time_server_put(&config, &secrets->time_server);
     memcpy(config.cluster_id, cluster->id, sizeof config.cluster_id);
     memcpy(config.sealing_key, secrets->sealing_key, sizeof config.sealing_key);
@@ -180,7 +188,7 @@ int disk_copy_boot_configuration(const struct cluster *cluster, const char *from
     int error = read_boot_module(from, &module);
     if (error == 0) {
         memcpy(sealing_key, config->sealing_key, sizeof config->sealing_key);
-        config->world_memory_bytes = (uint64_t)cluster->world_memory_mib << 20;
+        put_sizes(config, cluster);
         config->world_program = (uint8_t)cluster->world_program;
         config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
         module.network.history = history != 0 ? history : module.network.history;

@@ -1,13 +1,27 @@
 #include "cluster-sim/command/state/sizes.h"
 
+#include <stdio.h>
+
 #include "include/disk_format.h"
 
-static unsigned disk_mib_least(unsigned world_mib)
+static unsigned larger(unsigned one, unsigned two)
 {
-    return (unsigned)((disk_bytes_min((uint64_t)world_mib << 20) + (1u << 20) - 1) >> 20);
+    return one > two ? one : two;
 }
 
-static unsigned memory_mib_least(unsigned world_mib, unsigned disk_mib)
+static unsigned mib_of(uint64_t bytes)
+{
+    return (unsigned)((bytes + (1u << 20) - 1) >> 20);
+}
+
+/* --- Nodes that hold their whole world in memory --- */
+
+static unsigned unpaged_disk_mib(unsigned world_mib)
+{
+    return mib_of(disk_bytes_min_unpaged((uint64_t)world_mib << 20));
+}
+
+static unsigned unpaged_memory_mib(unsigned world_mib, unsigned disk_mib)
 {
     return world_mib + world_mib / COMMAND_NODE_MEMORY_WORLD_SHARE +
            disk_mib / COMMAND_NODE_MEMORY_DISK_SHARE + COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD;
@@ -26,30 +40,101 @@ static unsigned whole_memory_mib(unsigned memory_mib, unsigned world_mib)
     return splits_world(memory_mib, world_mib) ? Q35_MEMORY_MIB_LOWER + world_mib : memory_mib;
 }
 
-static unsigned world_mib_most(unsigned world_program)
+static unsigned world_mib_most(const struct cluster *cluster)
 {
-    return (unsigned)(boot_config_world_bytes_max(world_program) >> 20);
+    const unsigned most = mib_of(boot_config_world_bytes_max(cluster->world_program));
+    return cluster->program_mib != 0 || most < COMMAND_WORLD_MEMORY_MIB_MAX
+               ? most
+               : COMMAND_WORLD_MEMORY_MIB_MAX;
 }
 
 enum outcome sizes_fit_world(struct cluster *cluster, unsigned world_mib)
 {
-    unsigned most = world_mib_most(cluster->world_program);
+    unsigned most = world_mib_most(cluster);
     if (world_mib < COMMAND_WORLD_MEMORY_MIB_MIN || world_mib > most) {
-        return outcome_fail(OUTCOME_USAGE, "a world of %u MiB is not possible: it has %d to %u",
-                            world_mib, COMMAND_WORLD_MEMORY_MIB_MIN, most);
+        return outcome_fail(OUTCOME_USAGE, "a world of %u MiB is not possible: it has %d to %u%s",
+                            world_mib, COMMAND_WORLD_MEMORY_MIB_MIN, most,
+                            most == COMMAND_WORLD_MEMORY_MIB_MAX ? "; for more, use --size" : "");
     }
-    unsigned disk = disk_mib_least(world_mib);
     cluster->world_memory_mib = world_mib;
-    cluster->disk_mib = cluster->disk_mib > disk ? cluster->disk_mib : disk;
-    unsigned memory = memory_mib_least(world_mib, cluster->disk_mib);
-    cluster->memory_mib =
-        whole_memory_mib(cluster->memory_mib > memory ? cluster->memory_mib : memory, world_mib);
+    cluster->disk_mib = larger(cluster->disk_mib, unpaged_disk_mib(world_mib));
+    cluster->memory_mib = whole_memory_mib(
+        larger(cluster->memory_mib, unpaged_memory_mib(world_mib, cluster->disk_mib)), world_mib);
+    return OUTCOME_OK;
+}
+
+bool sizes_fit_unpaged(const struct cluster *cluster, char reason[REASON_BYTES_MAX])
+{
+    const unsigned world = cluster->world_memory_mib, disk = cluster->disk_mib;
+    const unsigned memory =
+        whole_memory_mib(larger(cluster->memory_mib, unpaged_memory_mib(world, disk)), world);
+    if (world > COMMAND_WORLD_MEMORY_MIB_MAX) {
+        (void)snprintf(reason, REASON_BYTES_MAX, "it runs a world of at most %d MiB, not %u",
+                       COMMAND_WORLD_MEMORY_MIB_MAX, world);
+    } else if (disk < unpaged_disk_mib(world) || disk > COMMAND_DISK_MIB_MAX_UNPAGED) {
+        (void)snprintf(reason, REASON_BYTES_MAX, "it needs disks of %u to %d MiB, not %u",
+                       unpaged_disk_mib(world), COMMAND_DISK_MIB_MAX_UNPAGED, disk);
+    } else if (cluster->memory_mib < memory) {
+        (void)snprintf(reason, REASON_BYTES_MAX, "it needs nodes with --memory %u, not %u", memory,
+                       cluster->memory_mib);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/* --- Nodes that page --- */
+
+static unsigned disk_mib_least(unsigned world_mib)
+{
+    return mib_of(disk_bytes_min((uint64_t)world_mib << 20));
+}
+
+unsigned sizes_memory_mib_least(unsigned disk_mib)
+{
+    return COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD + COMMAND_NODE_CACHE_MIB_MIN +
+           disk_mib / COMMAND_NODE_MEMORY_BITMAP_SHARE;
+}
+
+static unsigned usual_program_mib(unsigned size_mib)
+{
+    return size_mib < COMMAND_PROGRAM_MIB_USUAL_MAX ? size_mib : COMMAND_PROGRAM_MIB_USUAL_MAX;
+}
+
+enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mib)
+{
+    if (size_mib < COMMAND_WORLD_MEMORY_MIB_MIN || size_mib > COMMAND_SIZE_MIB_MAX) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "a world of %u MiB is not possible: --size takes %dM to %dG", size_mib,
+                            COMMAND_WORLD_MEMORY_MIB_MIN, COMMAND_SIZE_MIB_MAX >> 10);
+    }
+    if (cluster->program_mib == 0 ||
+        cluster->program_mib == usual_program_mib(cluster->world_memory_mib)) {
+        cluster->program_mib = usual_program_mib(size_mib);
+    }
+    cluster->world_memory_mib = size_mib;
+    /* Restore points may take a quarter of a disk. */
+    cluster->disk_mib =
+        larger(cluster->disk_mib, larger(size_mib + size_mib / 3, disk_mib_least(size_mib)));
+    cluster->memory_mib = larger(cluster->memory_mib, sizes_memory_mib_least(cluster->disk_mib));
+    return OUTCOME_OK;
+}
+
+enum outcome sizes_bound_programs(struct cluster *cluster, unsigned program_mib)
+{
+    if (program_mib < COMMAND_WORLD_MEMORY_MIB_MIN || program_mib > cluster->world_memory_mib) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "programs cannot have %u MiB: --world-memory takes %d to %u here, "
+                            "which is the world's --size",
+                            program_mib, COMMAND_WORLD_MEMORY_MIB_MIN, cluster->world_memory_mib);
+    }
+    cluster->program_mib = program_mib;
     return OUTCOME_OK;
 }
 
 enum outcome sizes_check(const struct cluster *cluster)
 {
-    unsigned world_most = world_mib_most(cluster->world_program);
+    unsigned world_most = world_mib_most(cluster);
     if (cluster->world_memory_mib < COMMAND_WORLD_MEMORY_MIB_MIN ||
         cluster->world_memory_mib > world_most) {
         return outcome_fail(OUTCOME_USAGE,
@@ -64,26 +149,12 @@ enum outcome sizes_check(const struct cluster *cluster)
                             cluster->disk_mib, cluster->world_memory_mib, disk_least,
                             COMMAND_DISK_MIB_MAX);
     }
-    unsigned memory_least = whole_memory_mib(
-        memory_mib_least(cluster->world_memory_mib, cluster->disk_mib), cluster->world_memory_mib);
+    unsigned memory_least = sizes_memory_mib_least(cluster->disk_mib);
     if (cluster->memory_mib < memory_least || cluster->memory_mib > COMMAND_NODE_MEMORY_MIB_MAX) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "a node of %u MiB is too small or too large for a world of %u MiB and "
-                            "a disk of %u MiB: --memory takes %u "
-                            "to %d here",
-                            cluster->memory_mib, cluster->world_memory_mib, cluster->disk_mib,
-                            memory_least, COMMAND_NODE_MEMORY_MIB_MAX);
-    }
-    unsigned split_memory_least = Q35_MEMORY_MIB_LOWER + cluster->world_memory_mib;
-    if (splits_world(cluster->memory_mib, cluster->world_memory_mib)) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "a node of %u MiB has its memory in two parts, %d MiB and %u MiB, and "
-                            "neither holds a world of %u MiB, which is "
-                            "one piece: --memory takes %u to %d here, or %u to %d",
-                            cluster->memory_mib, Q35_MEMORY_MIB_LOWER,
-                            cluster->memory_mib - Q35_MEMORY_MIB_LOWER, cluster->world_memory_mib,
-                            memory_least, Q35_MEMORY_MIB_SPLIT - 1, split_memory_least,
-                            COMMAND_NODE_MEMORY_MIB_MAX);
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "a node of %u MiB is too small or too large: --memory takes %u to %d here",
+            cluster->memory_mib, memory_least, COMMAND_NODE_MEMORY_MIB_MAX);
     }
     return OUTCOME_OK;
 }

@@ -4,9 +4,22 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Let the world of `cluster` have `world_mib`. Its nodes and disks grow by what they need for that.
- * USAGE: no world can have it; said. */
+/* Let the world of `cluster` have `world_mib`. Its nodes and disks grow until they hold all of it, as
+ * releases up to 0.6 need. USAGE: no world can have it; said. */
 MUST_CHECK enum outcome sizes_fit_world(struct cluster *cluster, unsigned world_mib);
+
+/* The same for `--size`: the disks grow, and the nodes only to their minimum. The bound for programs
+ * follows the size, unless it was chosen. */
+MUST_CHECK enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mib);
+
+/* `--world-memory` of a world that has a `--size`. USAGE: out of range; reported. */
+MUST_CHECK enum outcome sizes_bound_programs(struct cluster *cluster, unsigned program_mib);
+
+/* The least memory of a node that has this disk. */
+unsigned sizes_memory_mib_least(unsigned disk_mib);
+
+/* Can a kernel without paging run this cluster? If not, `reason` says why. */
+bool sizes_fit_unpaged(const struct cluster *cluster, char reason[REASON_BYTES_MAX]);
 
 /* USAGE: the sizes of the world, the nodes and the disks do not fit each other; reported. */
 MUST_CHECK enum outcome sizes_check(const struct cluster *cluster);

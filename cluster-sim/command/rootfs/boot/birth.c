@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/world_source.h"
@@ -25,10 +24,10 @@
 struct birth {
     struct world_record record; /* with the checks of these pages */
     struct world_source source;
-    struct backup_page *pages;
-    uint64_t digest;
+    uint64_t hashes, digest;
     struct system_marks marks;
-    uint32_t page_count;
+    uint64_t filled; /* pages that had a mark */
+    int error;       /* errno of reading the archive */
 };
 
 static int draw_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
@@ -38,61 +37,25 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
     return error == 0 ? ssh_keys_draw(cluster, &secrets->ssh) : error;
 }
 
-static void tell_pages(const char *work, uint32_t done, uint32_t all)
-{
-    if (progress_is_due()) {
-        progress("  %s: %u %%", work, (unsigned)((uint64_t)done * 100 / all));
-    }
-}
-
-/* Each page as it is with the system's bytes: who it is then, and whether it is there at all. */
-static int fill_pages(struct birth *birth)
-{
-    uint8_t content[DISK_BLOCK_BYTES];
-    uint32_t kept = 0;
-    uint64_t filled = 0, hashes = 0;
-    birth->record = birth->source.record;
-    int error = 0;
-    for (uint32_t at = 0; at < birth->page_count && error == 0; at++) {
-        struct backup_page page = birth->pages[at];
-        tell_pages("building the world's image", at, birth->page_count);
-        if (world_source_page(&birth->source, page.page, content) != STATUS_OK) {
-            return EIO;
-        }
-        if (system_marks_fill(&birth->marks, content, &error)) {
-            bool is_zero = first_world_is_zero(content);
-            page.hash = is_zero ? 0 : image_hash_content(page.page, content);
-            birth->record.checks -= image_page_check(birth->source.image, page.page);
-            birth->record.checks += is_zero ? 0 : page_check(page.page, content);
-            filled++;
-        }
-        hashes += page.hash;
-        if (page.hash != 0) {
-            birth->pages[kept++] = page;
-        }
-    }
-    birth->digest = hashes + world_record_hash(&birth->record);
-    birth->page_count = kept;
-    /* Fewer are right: a later member of the archive may have taken a file's place. */
-    if (error == 0 && (filled > birth->marks.count || (filled == 0 && birth->marks.count > 0))) {
-        (void)outcome_fail(OUTCOME_FAILED,
-                           "the world took %llu pages of its system's files, not %llu",
-                           (unsigned long long)filled, (unsigned long long)birth->marks.count);
-        return ECANCELED;
-    }
-    return error;
-}
-
-static enum status read_page(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
+/* The next page, with the system's bytes in place of a mark. */
+static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
     struct birth *birth = context;
-    int error = 0;
-    tell_pages("writing the disks", at, birth->page_count);
-    enum status status = world_source_page(&birth->source, birth->pages[at].page, content);
-    if (status == STATUS_OK) {
-        (void)system_marks_fill(&birth->marks, content, &error);
+    struct page_sums sums;
+    enum status status = world_source_next(&birth->source, page, &sums, content);
+    if (status != STATUS_OK) {
+        birth->digest = birth->hashes + world_record_hash(&birth->record);
+        return status;
     }
-    return error == 0 ? status : STATUS_IO_ERROR;
+    if (system_marks_fill(&birth->marks, content, &birth->error)) {
+        const bool is_zero = first_world_is_zero(content);
+        sums.hash = is_zero ? 0 : image_hash_content(*page, content);
+        birth->record.checks -= sums.check;
+        birth->record.checks += is_zero ? 0 : page_check(*page, content);
+        birth->filled++;
+    }
+    birth->hashes += sums.hash;
+    return birth->error == 0 ? STATUS_OK : STATUS_IO_ERROR;
 }
 
 static int put_world(struct birth *birth, const struct cluster *cluster,
@@ -100,14 +63,23 @@ static int put_world(struct birth *birth, const struct cluster *cluster,
 {
     const struct first_world world = {
         .record = &birth->record,
-        .digest = birth->digest,
-        .pages = birth->pages,
-        .page_count = birth->page_count,
+        .digest = &birth->digest,
+        .page_count = birth->source.pages.sums.pages,
         .term = 1,
-        .read = read_page,
+        .next = next_page,
         .context = birth,
     };
-    return first_world_write(cluster, secrets, &world);
+    birth->record = birth->source.record;
+    const int error = first_world_write(cluster, secrets, &world);
+    const uint64_t filled = birth->filled;
+    /* Fewer are right: a later member of the archive may have taken a file's place. */
+    if (error == 0 && (filled > birth->marks.count || (filled == 0 && birth->marks.count > 0))) {
+        (void)outcome_fail(OUTCOME_FAILED,
+                           "the world took %llu pages of its system's files, not %llu",
+                           (unsigned long long)filled, (unsigned long long)birth->marks.count);
+        return ECANCELED;
+    }
+    return birth->error != 0 ? birth->error : error;
 }
 
 static int bear_with_marks(const struct cluster *cluster, const struct cluster_secrets *secrets,
@@ -118,13 +90,8 @@ static int bear_with_marks(const struct cluster *cluster, const struct cluster_s
     int error = tar < 0 ? errno : system_marks_write(&birth.marks, tar, BIRTH_SYSTEM);
     options.system = BIRTH_SYSTEM;
     error = error == 0 ? cradle_bear(cluster, &options, CRADLE_MARKED, &birth.source) : error;
-    if (error == 0) {
-        birth.pages = world_source_pages(&birth.source, &birth.page_count);
-        error = birth.pages == NULL ? ENOMEM : fill_pages(&birth);
-    }
     error = error == 0 ? put_world(&birth, cluster, secrets) : error;
     world_source_close(&birth.source);
-    free(birth.pages);
     if (tar >= 0) {
         close(tar);
     }

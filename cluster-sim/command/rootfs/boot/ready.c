@@ -58,19 +58,18 @@ static uint64_t key_of(const struct cluster *cluster, const char *kernel)
 
 static int copy_world(struct ready_world *world, struct world_source *source, uint64_t key)
 {
-    uint32_t count;
-    struct backup_page *pages = world_source_pages(source, &count);
-    int error = pages != NULL && ready_world_new(world, count) ? 0 : ENOMEM;
+    const uint32_t count = source->pages.sums.pages;
+    int error = ready_world_new(world, count) ? 0 : ENOMEM;
     if (error == 0) {
         world->head->record = source->record;
         world->head->key = key;
         world->head->digest = source->digest;
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        world->numbers[i] = pages[i].page;
-        error = world_source_page(source, pages[i].page, world->contents[i]) == STATUS_OK ? 0 : EIO;
+        uint32_t page = 0;
+        error = world_source_next(source, &page, NULL, world->contents[i]) == STATUS_OK ? 0 : EIO;
+        world->numbers[i] = page;
     }
-    free(pages);
     return error;
 }
 
@@ -117,18 +116,17 @@ struct own_world {
     struct world_record record;
     uint8_t facts[DISK_BLOCK_BYTES]; /* its first page: struct abi_info */
     uint8_t settings[SETTINGS_PAGES][DISK_BLOCK_BYTES];
-    struct backup_page *pages;
+    uint32_t *pages;
     const uint8_t **contents;
     uint64_t hashes;
-    uint32_t count;
+    uint32_t count, given;
 };
 
 static void add_page(struct own_world *own, uint64_t number, const uint8_t *content)
 {
     uint32_t page = (uint32_t)number;
-    own->pages[own->count] =
-        (struct backup_page){.hash = image_hash_content(page, content), .page = page};
-    own->hashes += own->pages[own->count].hash;
+    own->pages[own->count] = page;
+    own->hashes += image_hash_content(page, content);
     own->contents[own->count++] = content;
 }
 
@@ -170,10 +168,14 @@ static unsigned add_pages(struct own_world *own, const struct ready_world *world
     return rooms;
 }
 
-static enum status read_page(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
+static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
-    const struct own_world *own = context;
-    memcpy(content, own->contents[at], DISK_BLOCK_BYTES);
+    struct own_world *own = context;
+    if (own->given == own->count) {
+        return STATUS_EMPTY;
+    }
+    *page = own->pages[own->given];
+    memcpy(content, own->contents[own->given++], DISK_BLOCK_BYTES);
     return STATUS_OK;
 }
 
@@ -189,13 +191,13 @@ static int put(const struct cluster *cluster, const struct cluster_secrets *secr
         (void)outcome_fail(OUTCOME_FAILED, "the world that was made has no place for its settings");
         return ECANCELED;
     }
+    const uint64_t digest = own->hashes + world_record_hash(&own->record);
     const struct first_world world = {
         .record = &own->record,
-        .digest = own->hashes + world_record_hash(&own->record),
-        .pages = own->pages,
+        .digest = &digest,
         .page_count = own->count,
         .term = 1,
-        .read = read_page,
+        .next = next_page,
         .context = own,
     };
     return first_world_write(cluster, secrets, &world);

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
@@ -29,6 +30,8 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .election_timeout_ms = boot->election_timeout_ms,
         .timers_fixed = boot->timers_fixed,
         .time_server_port = boot->time_server_port[0] | (uint32_t)boot->time_server_port[1] << 8,
+        .page_count = source->pages.sums.pages,
+        .program_mib = cluster->program_mib,
         .digest = source->digest,
         .world_program = boot->world_program,
         .protection_keys = cluster->protection_keys,
@@ -84,20 +87,30 @@ static int add_folder(const struct cluster *cluster, const struct world_source *
     return error;
 }
 
-static enum status copy_pages(struct world_source *source, const struct backup_page *pages,
-                              uint32_t count, struct sealed_writer *writer, int *error)
+/* One pass over the pages: their list, or their contents. */
+static enum status write_pages(struct world_source *source, bool as_list,
+                               struct sealed_writer *writer, int *error)
 {
-    static uint8_t content[STORE_BLOCK_BYTES];
+    _Alignas(64) uint8_t content[STORE_BLOCK_BYTES];
+    struct progress_meter meter =
+        progress_begin(as_list ? "listing the pages" : "writing the backup",
+                       (uint64_t)source->pages.sums.pages * sizeof content);
     enum status status = STATUS_OK;
-    for (uint32_t at = 0; at < count && status == STATUS_OK; at++) {
-        status = world_source_page(source, pages[at].page, content);
-        if (status == STATUS_OK) {
-            *error = sealed_write(writer, content, sizeof content);
-            status = *error == 0 ? STATUS_OK : STATUS_IO_ERROR;
-        }
+    struct page_sums sums;
+    uint32_t page;
+    source->next_page = 0;
+    while (*error == 0 && (status = world_source_next(source, &page, &sums,
+                                                      as_list ? NULL : content)) == STATUS_OK) {
+        const struct backup_page entry = {.hash = sums.hash, .page = page};
+        *error = as_list ? sealed_write(writer, &entry, sizeof entry)
+                         : sealed_write(writer, content, sizeof content);
+        progress_add(&meter, sizeof content);
     }
     explicit_bzero(content, sizeof content);
-    return status;
+    if (status == STATUS_EMPTY) {
+        return meter.bytes_done == meter.bytes ? STATUS_OK : STATUS_CORRUPT;
+    }
+    return *error != 0 ? STATUS_IO_ERROR : status;
 }
 
 enum status backup_content_write(const struct cluster *cluster, struct world_source *source,
@@ -108,7 +121,6 @@ enum status backup_content_write(const struct cluster *cluster, struct world_sou
     describe(cluster, source, &facts);
     read_owner(&facts, &owner);
     *error = add_folder(cluster, source, &facts, &owner);
-    struct backup_page *pages = world_source_pages(source, &facts.page_count);
     const struct {
         const void *data;
         size_t bytes;
@@ -117,15 +129,12 @@ enum status backup_content_write(const struct cluster *cluster, struct world_sou
         {&source->record, sizeof source->record},
         {owner.owner, facts.owner_bytes},
         {owner.public, facts.public_bytes},
-        {pages, facts.page_count * sizeof *pages},
     };
-    *error = pages == NULL ? ENOMEM : *error;
     for (unsigned at = 0; at < sizeof parts / sizeof parts[0] && *error == 0; at++) {
         *error = sealed_write(writer, parts[at].data, parts[at].bytes);
     }
-    enum status status =
-        *error != 0 ? STATUS_IO_ERROR : copy_pages(source, pages, facts.page_count, writer, error);
-    free(pages);
+    enum status status = write_pages(source, true, writer, error);
+    status = status == STATUS_OK ? write_pages(source, false, writer, error) : status;
     explicit_bzero(&facts, sizeof facts);
     explicit_bzero(&owner, sizeof owner);
     return status;

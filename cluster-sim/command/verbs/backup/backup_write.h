@@ -6,7 +6,7 @@
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* *error 0: the status is what world_source_page says. Otherwise IO_ERROR: the file cannot be written,
+/* *error 0: the status is what world_source_next says. Otherwise IO_ERROR: the file cannot be written,
  * for that errno value. */
 MUST_CHECK enum status backup_content_write(const struct cluster *cluster,
                                             struct world_source *source,

@@ -1,5 +1,5 @@
 /* From the file into the first disks of a new cluster. Each page is sealed anew with that cluster's key
- * and goes to the nodes' own code, which holds it against the manifest of the backup: what does not
+ * and goes to the nodes' own code, which holds it against the digest of the backup: what does not
  * give the image that was backed up, to the bit, gives no cluster. */
 #include <errno.h>
 #include <fcntl.h>
@@ -97,13 +97,14 @@ static int take_keys(void *context, struct cluster *cluster, struct cluster_secr
 }
 
 /* CORRUPT, TRUNCATED: the backup. CLOSED: interrupted. */
-static enum status read_page(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
+static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
-    const struct heir *heir = context;
-    enum status status =
-        interrupt_waits() ? STATUS_CLOSED : sealed_read(heir->reader, content, DISK_BLOCK_BYTES);
-    bool last = at + 1 == heir->content.facts.page_count;
-    return status == STATUS_OK && last ? sealed_reader_end(heir->reader) : status;
+    struct heir *heir = context;
+    if (!backup_content_next_page(&heir->content, page)) {
+        enum status status = sealed_reader_end(heir->reader);
+        return status == STATUS_OK ? STATUS_EMPTY : status;
+    }
+    return interrupt_waits() ? STATUS_CLOSED : sealed_read(heir->reader, content, DISK_BLOCK_BYTES);
 }
 
 static int take_world(void *context, const struct cluster *cluster,
@@ -112,11 +113,10 @@ static int take_world(void *context, const struct cluster *cluster,
     struct heir *heir = context;
     const struct first_world world = {
         .record = &heir->content.record,
-        .digest = heir->content.facts.digest,
-        .pages = heir->content.pages,
+        .digest = &heir->content.facts.digest,
         .page_count = heir->content.facts.page_count,
         .term = 1,
-        .read = read_page,
+        .next = next_page,
         .context = heir,
     };
     int error;
@@ -168,6 +168,7 @@ static enum outcome create_heir(struct heir *heir)
         .nodes = hosts->count != 0 ? hosts->count : facts->nodes,
         .memory_mib = facts->memory_mib,
         .world_memory_mib = facts->world_memory_mib,
+        .program_mib = facts->program_mib,
         .disk_mib = facts->disk_mib,
         .heartbeat_ms = facts->heartbeat_ms,
         .election_timeout_ms = facts->election_timeout_ms,

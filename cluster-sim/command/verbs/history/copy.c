@@ -27,7 +27,6 @@ struct making {
     const char *home;              /* the folder from which options.directory is meant */
     bool is_still;
     struct world_source *source;
-    struct backup_page *pages;
     enum status read; /* what the source said last */
     int folder;       /* that is being filled */
 };
@@ -55,16 +54,17 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
 }
 
 /* The source's node is asked from its cluster's folder, the new one is filled from within. */
-static enum status read_page(void *context, uint32_t at, uint8_t content[DISK_BLOCK_BYTES])
+static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
     struct making *making = context;
     if (interrupt_waits()) {
         return STATUS_CLOSED;
     }
-    making->read = chdir(making->from->directory) == 0
-                       ? world_source_page(making->source, making->pages[at].page, content)
-                       : STATUS_IO_ERROR;
-    return fchdir(making->folder) == 0 ? making->read : STATUS_IO_ERROR;
+    const enum status status = chdir(making->from->directory) == 0
+                                   ? world_source_next(making->source, page, NULL, content)
+                                   : STATUS_IO_ERROR;
+    making->read = status == STATUS_EMPTY ? STATUS_OK : status;
+    return fchdir(making->folder) == 0 ? status : STATUS_IO_ERROR;
 }
 
 static int fill_disks(void *context, const struct cluster *cluster,
@@ -72,19 +72,17 @@ static int fill_disks(void *context, const struct cluster *cluster,
 {
     struct making *making = context;
     struct first_world world = {.record = &making->source->record,
-                                .digest = making->source->digest,
+                                .digest = &making->source->digest,
+                                .page_count = making->source->pages.sums.pages,
                                 .term = 1,
-                                .read = read_page,
+                                .next = next_page,
                                 .context = making};
     making->folder = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (making->folder < 0) {
         return errno;
     }
-    world.pages = making->pages = world_source_pages(making->source, &world.page_count);
     int error = 0;
-    enum status status =
-        world.pages == NULL ? STATUS_NO_MEMORY : first_world_put(cluster, secrets, &world, &error);
-    free(making->pages);
+    enum status status = first_world_put(cluster, secrets, &world, &error);
     close(making->folder);
     if (status == STATUS_CLOSED) {
         (void)outcome_fail(OUTCOME_FAILED, "interrupted; nothing was left behind");
@@ -109,6 +107,7 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     struct create_options options = making->options;
     options.memory_mib = making->from->memory_mib;
     options.world_memory_mib = making->from->world_memory_mib;
+    options.program_mib = making->from->program_mib;
     options.disk_mib = making->from->disk_mib;
     options.protection_keys = making->from->protection_keys;
     options.cpu_level = making->from->cpu_level;
