@@ -21,7 +21,7 @@ enum {
     /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/node/keeper.h). */
     NODE_MESSAGE_MOMENTS = 71,
     /* lane 1, with CAPABILITY_PAGING: the request for a damaged page, and its answer
-     * (replicate/node/node_repair.c); the pages that the leader's world keeps reading. */
+     * (replicate/node/repair.h); the pages that the leader's world keeps reading. */
     NODE_MESSAGE_REPAIR = 72,
     NODE_MESSAGE_REPAIR_ANSWER = 73,
     NODE_MESSAGE_WARM = 74,

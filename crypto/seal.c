@@ -43,6 +43,7 @@ void seal_keys_derive(struct seal_keys *out, const uint8_t sealing_key[SEAL_KEY_
     derive_subkey(out->block, sealing_key, "eidolon seal block", cluster_id);
     derive_subkey(out->superblock, sealing_key, "eidolon seal superblock", cluster_id);
     derive_subkey(out->members, sealing_key, "eidolon seal members", cluster_id);
+    derive_subkey(out->summary, sealing_key, "eidolon seal summary", cluster_id);
     memcpy(out->cluster_id, cluster_id, SEAL_CLUSTER_ID_BYTES);
 }
 
@@ -116,6 +117,14 @@ enum status seal_check_members(const struct seal_keys *keys, const void *body, s
     uint8_t expected[SEAL_TAG_BYTES];
     seal_members(keys, body, bytes, expected);
     return sodium_memcmp(expected, tag, sizeof expected) == 0 ? STATUS_OK : STATUS_CORRUPT;
+}
+
+void seal_summary(const struct seal_keys *keys, const void *body, size_t bytes,
+                  uint8_t summary[SEAL_TAG_BYTES])
+{
+    const int failed =
+        crypto_generichash(summary, SEAL_TAG_BYTES, body, bytes, keys->summary, SEAL_KEY_BYTES);
+    CHECK(failed == 0);
 }
 
 static void superblock_seal_of(const struct seal_keys *keys, const struct disk_superblock *superblock, uint8_t out[32])

@@ -1,6 +1,6 @@
 /* Sealing: what leaves a node's memory for a disk or a wire is encrypted and authenticated with keys that all nodes of the cluster share.
  *
- * Owns the four subkeys that are derived from the cluster's sealing key, and the canonical encoding of what a sealed body stands for.
+ * Owns the subkeys that are derived from the cluster's sealing key, and the canonical encoding of what a sealed body stands for.
  * Promises: a body opens only under the cluster, kind, world, epoch, part and position it was sealed for; a body that was altered,
  * cut, swapped with another or taken from another cluster does not. Nothing of the node enters, so a sealed block may be copied to
  * another node of the cluster as it is. The cipher is XChaCha20-Poly1305: nonces are random, 24 bytes, and never reused.
@@ -29,6 +29,7 @@ enum seal_kind {
     SEAL_MAP_NODE = 3,       /* page store: node of the map */
     SEAL_WORLD_RECORD = 4,   /* page store: registers and the rest of the world record */
     SEAL_TABLE = 5,          /* page store: a block of the table of images */
+    SEAL_LEDGER = 6,         /* page store: a block of the ledger */
 };
 
 /* What a sealed body stands for; it is authenticated, not stored with the body. Make it with one of the functions below. */
@@ -38,7 +39,7 @@ struct seal_context {
     uint64_t epoch;          /* SEAL_DELTA: from 1; otherwise 0 */
     uint32_t part;           /* SEAL_DELTA: 0..parts-1; otherwise 0 */
     uint32_t parts;          /* SEAL_DELTA: from 1; otherwise 0 */
-    uint64_t position;       /* SEAL_PAGE: page number; SEAL_MAP_NODE: level << 56 | index in the level; SEAL_TABLE: block; otherwise 0 */
+    uint64_t position;       /* SEAL_PAGE: page number; SEAL_MAP_NODE: level << 56 | index in the level; SEAL_TABLE, SEAL_LEDGER: block; otherwise 0 */
 };
 
 static inline struct seal_context seal_context_delta(uint32_t world, uint64_t epoch, uint32_t part, uint32_t parts)
@@ -61,6 +62,10 @@ static inline struct seal_context seal_context_table(uint32_t block)
 {
     return (struct seal_context){.kind = SEAL_TABLE, .position = block};
 }
+static inline struct seal_context seal_context_ledger(uint32_t block)
+{
+    return (struct seal_context){.kind = SEAL_LEDGER, .position = block};
+}
 
 /* The subkeys of one cluster. Secret: lives in node memory only and is wiped when it is no longer needed. */
 struct seal_keys {
@@ -68,6 +73,7 @@ struct seal_keys {
     uint8_t block[SEAL_KEY_BYTES];
     uint8_t superblock[SEAL_KEY_BYTES];
     uint8_t members[SEAL_KEY_BYTES];
+    uint8_t summary[SEAL_KEY_BYTES];
     uint8_t cluster_id[SEAL_CLUSTER_ID_BYTES];
 };
 
@@ -97,6 +103,10 @@ void seal_members(const struct seal_keys *keys, const void *body, size_t bytes, 
 
 /* CORRUPT: altered, or another cluster's. */
 MUST_CHECK enum status seal_check_members(const struct seal_keys *keys, const void *body, size_t bytes, const uint8_t tag[SEAL_TAG_BYTES]);
+
+/* A keyed hash of a map node's outline. A world cannot make changes that cancel in it. */
+void seal_summary(const struct seal_keys *keys, const void *body, size_t bytes,
+                  uint8_t summary[SEAL_TAG_BYTES]);
 
 /* Complete `superblock`: magic, version (unless it is DISK_VERSION_TABLE), size, cluster id, seal and checksum. All other fields are the caller's and set before. */
 void seal_superblock(const struct seal_keys *keys, struct disk_superblock *superblock);

@@ -71,9 +71,15 @@ enum {
     /* Page store: writes under way, and blocks of one write. Few, so that the log's own requests find room in the device's queue. */
     STORE_REQUESTS_MAX = 8,
     STORE_BATCH_BLOCKS = 16,
-    /* Pages read, opened and put into the image in one step when a node starts: about 3 ms under software emulation. One request of the disk, if they stand in
-     * consecutive slots. */
-    STORE_FILL_PAGES = 64,
+    /* Map nodes that are read ahead of a walk, and that are cached: the leaves of 256 MiB. */
+    STORE_HINTS_MAX = 8,
+    STORE_CACHED_NODES_MAX = 1024,
+    /* Pages of one round of an install: what a restart loses at most. */
+    STORE_ROUND_PAGES = 32768,
+    /* Damaged pages that a store remembers. Others are found again. */
+    STORE_DAMAGED_MAX = 64,
+    /* A step that waits is tried again after a completion, or after so long. */
+    STORE_RETRY_MS = 10,
     /* Blocks sealed in one step: sealing one takes 0.04 ms under software emulation. Then as many times as long for others: a fifth of the time. */
     STORE_STEP_BLOCKS = 4,
     STORE_PACE = 5,
@@ -177,10 +183,9 @@ enum {
     MOMENTS_STORE_SHARE = 4,
     /* Reads of a moment's blocks in one step: about 3 ms under software emulation. */
     MOMENTS_STEP_BLOCKS = 16,
-    /* Damaged pages of restore points that a node remembers. Each attempt to rewind finds one. */
-    MOMENTS_ROTTEN_MAX = 64,
-    /* Slots whose flags one step of a survey looks at: as long. */
-    MOMENTS_STEP_SLOTS = 65536,
+    /* Blocks that a rewind verifies first, of those that differ: 64 MiB, a second or two. The scrub
+     * covers the rest, and a damaged page is repaired when it is read. */
+    MOMENTS_VERIFIED_MAX = 16384,
     /* How often a disk that takes its time, or a store that does something else, is asked again. */
     MOMENTS_RETRY_US = 1000,
     /* A node that lacks an image asks the next peer after so long: one that gives it has begun by then. */

@@ -44,9 +44,11 @@ enum status catchup_create(struct catchup **out, const struct catchup_config *co
     catchup->answer_body = machine->reserve(machine->context, (size_t)CATCHUP_PAGES_MAX * STORE_BLOCK_BYTES, 64);
     catchup->page = machine->reserve(machine->context, sizeof *catchup->page, 64);
     catchup->hashes_message = machine->reserve(machine->context, sizeof *catchup->hashes_message, 64);
-    catchup->hashes = machine->reserve(machine->context, config->world_pages_max * sizeof *catchup->hashes, 64);
-    catchup->checks =
-        machine->reserve(machine->context, config->world_pages_max * sizeof *catchup->checks, 64);
+    const bool is_small = config->world_pages_max <= ABI_WORLD_BYTES_MAX_UNPAGED / ABI_PAGE_BYTES;
+    const uint32_t count = is_small ? config->world_pages_max : 0;
+    catchup->hashes = machine->reserve(machine->context, (count + 1) * sizeof *catchup->hashes, 64);
+    catchup->checks = machine->reserve(machine->context, (count + 1) * sizeof *catchup->checks, 64);
+    catchup->manifest = (struct store_manifest){catchup->hashes, catchup->checks, count};
     if (catchup->answer_body == NULL || catchup->page == NULL || catchup->hashes_message == NULL ||
         catchup->hashes == NULL || catchup->checks == NULL) {
         return STATUS_NO_MEMORY;
@@ -63,7 +65,12 @@ enum status catchup_message(struct catchup *catchup, unsigned peer, const struct
     case CATCHUP_HASHES:
     case CATCHUP_CHECKS:
         return client_hashes(catchup, peer, message);
+    case CATCHUP_WANT_OUTLINE:
+        return outlines_want(catchup, peer, message);
+    case CATCHUP_OUTLINE:
+        return outlines_answer(catchup, peer, message);
     case CATCHUP_END:
+    case CATCHUP_OFFER:
         return client_end(catchup, peer, message);
     case CATCHUP_WANT:
         return server_want(catchup, peer, message);
@@ -133,6 +140,11 @@ void catchup_facts(const struct catchup *catchup, struct catchup_facts *out)
     out->receiving = catchup_receiving(catchup);
     out->from = catchup->pull.phase != PULL_NONE ? catchup->pull.from : catchup->incoming.active ? catchup->incoming.from : 0;
     out->epoch = catchup->pull.phase != PULL_NONE ? catchup->pull.epoch : 0;
+    if (catchup->pull.phase != PULL_NONE && catchup->pull.moment == 0) {
+        out->pages_done = catchup->pull.received;
+        out->pages_left = store_install_left(catchup->config.store);
+        out->elapsed_ns = catchup_now_ns(catchup) - catchup->pull.begun_ns;
+    }
     out->serving = 0;
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         out->serving += catchup->transfers[peer].phase != TRANSFER_NONE;

@@ -1,10 +1,10 @@
 /* Catch-up: moves a checkpoint to a node that is too far behind for the log, or blank.
  *
  * Owns the messages of types CATCHUP_MESSAGE_* on lane 1, the transfer in each direction, and the store's pin and the group's hold of the log that
- * a transfer needs. A *manifest* names a checkpoint: raft facts, world record, hash of every page; the receiver pulls the pages it lacks.
+ * a transfer needs. A *manifest* names a checkpoint: raft facts, world record, digest; the receiver compares maps, and pulls the pages it lacks.
  *
  * Promises: bytes moved are about the bytes that differ from the receiver's own checkpoint; a page is used only after its seal opened and its
- * hash is the manifest's, the manifest only after its hashes add up to its digest, the whole only if the group has held the giver for the leader.
+ * hash is the giver's, the whole only if its hashes add up to its digest and the group has held the giver for the leader.
  * Until all of it is durable the receiver's group knows nothing of it (it keeps voting). A newer manifest restarts the pull and keeps the pages
  * that match. Bounded: CATCHUP_REQUESTS_MAX requests of CATCHUP_PAGES_MAX pages outstanding; a manifest or a pull that stands still is dropped
  * after CATCHUP_IDLE_MS; serving takes at most CATCHUP_SERVE_PAGES pages a millisecond, and at most a third of the time.
@@ -45,10 +45,12 @@ struct catchup_config {
     unsigned self;                 /* node number */
     void *context;
     /* Receiver: everything of `snapshot` is durable (store_checkpoint is it) and the group has taken it: what the image holds is obsolete. Discard parts of
-     * epochs and fill the image: store_fill_restart, store_fill_step. Called from catchup_tick. */
+     * epochs and begin anew with store_rebase. Called from catchup_tick. */
     void (*installed)(void *context, const struct group_snapshot *snapshot);
     /* Receiver: the world has more memory than this node has for it. Called from catchup_tick. */
     void (*lacks_memory)(void *context);
+    /* Receiver: the disk cannot hold the leader's checkpoint beside its own. May be NULL. */
+    void (*lacks_room)(void *context);
     /* Giver: a page of the checkpoint can be given neither from the disk nor from memory; the next checkpoint has it anew. */
     void (*want_checkpoint)(void *context);
 };
@@ -90,7 +92,9 @@ struct catchup_facts {
     unsigned from;                 /* node */
     uint64_t epoch;                /* of the manifest */
     uint32_t serving;              /* transfers under way from here */
-    uint64_t manifests_sent, pages_sent, pages_received, installs;
+    uint64_t manifests_sent, pages_sent, pages_received, outlines_received, installs;
+    uint32_t pages_done, pages_left; /* of the checkpoint that is coming; the latter is an estimate */
+    uint64_t elapsed_ns;
     uint64_t moments;              /* whose whole images were taken */
 };
 void catchup_facts(const struct catchup *catchup, struct catchup_facts *out);

@@ -3,7 +3,7 @@
 
 #include "consensus/message.h"
 #include "replicate/catchup/catchup_private.h"
-#include "replicate/store/sparse.h"
+#include "replicate/catchup/sparse.h"
 
 static void tell_ended(struct catchup *catchup, unsigned peer, uint64_t id, enum catchup_outcome outcome)
 {
@@ -66,15 +66,40 @@ static bool manifest_stale(const struct catchup *catchup, unsigned peer, const s
 
 static void forget_incoming(struct catchup *catchup)
 {
-    store_moment_unload(catchup->config.store, &catchup->incoming);
     catchup->incoming.active = false;
+}
+
+/* The pull ends with what has come, unless it is being committed whole. */
+static void cut_short(struct catchup *catchup)
+{
+    struct pull *pull = &catchup->pull;
+    struct store *store = catchup->config.store;
+    if (pull->phase == PULL_PAGES && (!pull->commits || store_install_left(store) > 0)) {
+        pull->is_cut_short |= store_install_cut_short(store);
+    }
+}
+
+static void lose_giver(struct catchup *catchup)
+{
+    catchup->pull.from = 0;
+    if (store_install_left(catchup->config.store) > 0) {
+        cut_short(catchup);
+    }
 }
 
 static void take_manifest(struct catchup *catchup, unsigned peer, const struct catchup_manifest *manifest)
 {
+    cut_short(catchup);
     catchup->incoming = (struct incoming){.active = true, .from = peer, .heard_ns = catchup_now_ns(catchup), .manifest = *manifest};
-    sparse_clear(catchup->hashes, catchup->config.world_pages_max * sizeof *catchup->hashes);
-    sparse_clear(catchup->checks, catchup->config.world_pages_max * sizeof *catchup->checks);
+}
+
+static void begin_hashes(struct catchup *catchup)
+{
+    if (!catchup->incoming.has_hashes) {
+        catchup->incoming.has_hashes = true;
+        sparse_clear(catchup->hashes, catchup->manifest.count * sizeof *catchup->hashes);
+        sparse_clear(catchup->checks, catchup->manifest.count * sizeof *catchup->checks);
+    }
 }
 
 enum status client_list(struct catchup *catchup, const struct peers_message *message)
@@ -116,7 +141,9 @@ void client_yield_moment(struct catchup *catchup)
         tell_ended(catchup, catchup->incoming.from, catchup->incoming.manifest.id, CATCHUP_STALE);
         forget_incoming(catchup);
     }
-    store_moment_install_cut_short(catchup->config.store);
+    if (catchup->pull.moment != 0) {
+        cut_short(catchup);
+    }
 }
 
 enum status client_manifest(struct catchup *catchup, unsigned peer, const struct peers_message *message)
@@ -158,12 +185,13 @@ enum status client_hashes(struct catchup *catchup, unsigned peer, const struct p
         return STATUS_INVALID;
     }
     memcpy(&head, message->header, fixed);
-    uint32_t pages_max = catchup->config.world_pages_max;
+    uint32_t pages_max = catchup->manifest.count;
     if (head.count > CATCHUP_HASHES_MAX || message->header_bytes != fixed + head.count * each ||
         head.first_page > pages_max || head.count > pages_max - head.first_page) {
         return STATUS_INVALID;
     }
     if (incoming_is(catchup, peer, head.id)) {
+        begin_hashes(catchup);
         void *to = checks ? (void *)(catchup->checks + head.first_page)
                           : (void *)(catchup->hashes + head.first_page);
         memcpy(to, message->header + fixed, head.count * each);
@@ -174,12 +202,16 @@ enum status client_hashes(struct catchup *catchup, unsigned peer, const struct p
 
 enum status client_end(struct catchup *catchup, unsigned peer, const struct peers_message *message)
 {
-    struct catchup_note note;
-    if (!note_of(message, &note)) {
+    struct catchup_offer offer;
+    static_assert(sizeof offer == sizeof(struct catchup_note), "END is as long");
+    if (message->header_bytes != sizeof offer || message->body_bytes != 0) {
         return STATUS_INVALID;
     }
-    if (incoming_is(catchup, peer, note.id)) {
+    memcpy(&offer, message->header, sizeof offer);
+    if (incoming_is(catchup, peer, offer.id)) {
         catchup->incoming.complete = true;
+        catchup->incoming.is_offer = message->type == CATCHUP_OFFER;
+        catchup->incoming.pages = offer.pages;
     }
     return STATUS_OK;
 }
@@ -201,9 +233,7 @@ enum status client_gone(struct catchup *catchup, unsigned peer, const struct pee
         forget_incoming(catchup);
     }
     if (catchup->pull.phase == PULL_PAGES && catchup->pull.from == peer && catchup->pull.id == note.id && store_install_left(catchup->config.store) > 0) {
-        /* What was received stays for the next manifest. */
-        catchup->pull.from = 0;
-        store_moment_install_cut_short(catchup->config.store);
+        lose_giver(catchup);
     }
     return STATUS_OK;
 }
@@ -236,6 +266,7 @@ enum status client_pages(struct catchup *catchup, unsigned peer, const struct pe
         }
         /* FULL: the disk is behind. The page stays missing and is asked for again. */
         catchup->facts.pages_received += status == STATUS_OK;
+        pull->received += status == STATUS_OK;
     }
     pull->requests[pages.request].outstanding = false;
     pull->progress_ns = catchup_now_ns(catchup);
@@ -304,12 +335,32 @@ static void keep_alive(struct catchup *catchup, uint64_t now)
 
 /* -- from manifest to durable -- */
 
+/* Of the incoming manifest. As store_install_begin and store_moment_install. */
+static enum status begin_install(struct catchup *catchup, const struct checkpoint *checkpoint)
+{
+    const struct incoming *incoming = &catchup->incoming;
+    struct store *store = catchup->config.store;
+    if (!store_idle(store)) {
+        return STATUS_BUSY;
+    }
+    struct store_outlines outlines = outlines_of_peer(catchup, incoming->pages);
+    if (!incoming->is_offer) {
+        begin_hashes(catchup);
+        if (store_manifest_outlines(&catchup->manifest, checkpoint, &outlines) != STATUS_OK) {
+            return STATUS_INVALID;
+        }
+    }
+    return incoming->manifest.reserved != 0
+               ? store_moment_install(store, incoming->manifest.reserved, checkpoint, &outlines)
+               : store_install_begin(store, checkpoint, &outlines);
+}
+
 static void begin_moment_pull(struct catchup *catchup, uint64_t now)
 {
     struct incoming *incoming = &catchup->incoming;
     const struct catchup_manifest *manifest = &incoming->manifest;
     const struct checkpoint moment = {.epoch = manifest->epoch, .digest = manifest->digest, .record = manifest->record};
-    enum status status = store_moment_install(catchup->config.store, incoming, manifest->reserved, &moment, catchup->hashes, catchup->checks);
+    enum status status = begin_install(catchup, &moment);
     if (status == STATUS_BUSY) {
         return;
     }
@@ -351,8 +402,7 @@ static void begin_pull(struct catchup *catchup, uint64_t now)
     };
     memcpy(checkpoint.members, manifest->snapshot.members, sizeof checkpoint.members);
     store_tell_moments(catchup->config.store, &incoming->list);
-    enum status status =
-        store_install_begin(catchup->config.store, &checkpoint, catchup->hashes, catchup->checks);
+    enum status status = begin_install(catchup, &checkpoint);
     if (status == STATUS_BUSY) {
         return;
     }
@@ -366,12 +416,6 @@ static void begin_pull(struct catchup *catchup, uint64_t now)
         catchup_log(catchup, LOG_ERROR, "catch-up: the checkpoint of epoch %llu that node %u offers cannot be taken: %s",
                     (unsigned long long)manifest->epoch, incoming->from, status_sentence(status));
         tell_ended(catchup, incoming->from, manifest->id, CATCHUP_FAILED);
-        if (status == STATUS_NO_SPACE) {
-            (void)store_moment_sacrifice(catchup->config.store); /* it is offered again */
-        }
-        if (catchup->pull.phase == PULL_PAGES && status == STATUS_NO_SPACE) {
-            catchup->pull.phase = PULL_NONE; /* the store has given up what was under way */
-        }
         return;
     }
     catchup->pull = (struct pull){
@@ -380,10 +424,11 @@ static void begin_pull(struct catchup *catchup, uint64_t now)
         .id = manifest->id,
         .snapshot = manifest->snapshot,
         .epoch = manifest->epoch,
+        .begun_ns = now,
         .progress_ns = now,
     };
-    catchup_log(catchup, LOG_INFO, "catch-up: the checkpoint of epoch %llu comes from node %u; %u pages are missing here",
-                (unsigned long long)manifest->epoch, incoming->from, (unsigned)store_install_left(catchup->config.store));
+    catchup_log(catchup, LOG_INFO, "catch-up: the checkpoint of epoch %llu comes from node %u",
+                (unsigned long long)manifest->epoch, incoming->from);
 }
 
 /* The checkpoint is durable: the group begins behind it, unless its log got past it meanwhile. */
@@ -411,7 +456,8 @@ static void finish_pull(struct catchup *catchup)
         end_pull(catchup, CATCHUP_FAILED);
         return;
     }
-    catchup_log(catchup, LOG_INFO, "catch-up: the checkpoint of epoch %llu is durable here", (unsigned long long)pull->epoch);
+    catchup_log(catchup, LOG_INFO, "catch-up: the checkpoint of epoch %llu is durable here; %u pages were missing",
+                (unsigned long long)pull->epoch, (unsigned)pull->received);
     catchup->facts.installs++;
     struct group_snapshot snapshot = pull->snapshot;
     end_pull(catchup, CATCHUP_DONE);
@@ -420,8 +466,19 @@ static void finish_pull(struct catchup *catchup)
 
 static void give_up(struct catchup *catchup, enum catchup_outcome outcome)
 {
-    store_install_abort(catchup->config.store);
-    end_pull(catchup, outcome);
+    tell_ended(catchup, catchup->pull.from, catchup->pull.id, outcome);
+    catchup->pull.from = 0;
+    cut_short(catchup);
+}
+
+/* The checkpoint is offered again. */
+static void make_room(struct catchup *catchup)
+{
+    if (store_pinned(catchup->config.store) != NULL) {
+        catchup_yield_pin(catchup);
+    } else if (!store_moment_sacrifice(catchup->config.store) && catchup->config.lacks_room != NULL) {
+        catchup->config.lacks_room(catchup->config.context);
+    }
 }
 
 /* May what was pulled replace this node's checkpoint? False: not yet, or it was given up. Asked before the superblock is written, as afterwards the group
@@ -450,8 +507,8 @@ static void pull_step(struct catchup *catchup, uint64_t now)
 {
     struct pull *pull = &catchup->pull;
     struct store *store = catchup->config.store;
-    bool standing = store_install_left(store) > 0 && now - pull->progress_ns >= CATCHUP_IDLE_MS * 1000000ull;
-    if (standing) {
+    pull->progress_ns = store_install_waits(store) ? pull->progress_ns : now;
+    if (now - pull->progress_ns >= CATCHUP_IDLE_MS * 1000000ull) {
         catchup_log(catchup, LOG_WARNING, "catch-up: no page has come for %d ms; %u are missing", CATCHUP_IDLE_MS,
                     (unsigned)store_install_left(store));
         give_up(catchup, CATCHUP_FAILED);
@@ -461,12 +518,20 @@ static void pull_step(struct catchup *catchup, uint64_t now)
         return;
     }
     enum status status = store_install_step(store);
-    if (status == STATUS_EMPTY) {
+    if (status == STATUS_EMPTY && pull->is_cut_short && pull->moment == 0) {
+        end_pull(catchup, CATCHUP_FAILED);
+    } else if (status == STATUS_EMPTY) {
         pull->phase = PULL_DURABLE;
     } else if (status != STATUS_OK) {
-        catchup_log(catchup, LOG_ERROR, "catch-up: the checkpoint cannot be written: %s", status_sentence(status));
+        catchup_log(catchup, pull->moment == 0 ? LOG_ERROR : LOG_INFO,
+                    "catch-up: the %s of epoch %llu cannot be taken: %s",
+                    pull->moment == 0 ? "checkpoint" : "moment", (unsigned long long)pull->epoch,
+                    status_sentence(status));
         end_pull(catchup, CATCHUP_FAILED);
-    } else if (pull->from != 0) {
+        if (status == STATUS_NO_SPACE && pull->moment == 0) {
+            make_room(catchup);
+        }
+    } else if (pull->from != 0 && !pull->is_cut_short) {
         ask(catchup, now);
     }
 }
@@ -516,11 +581,11 @@ uint64_t client_deadline_ns(const struct catchup *catchup)
     if (pull->from != 0) {
         deadline = pull->keepalive_ns < deadline ? pull->keepalive_ns : deadline;
     }
-    if (store_install_left(catchup->config.store) > 0) {
+    if (store_install_waits(catchup->config.store)) {
         uint64_t idle = pull->progress_ns + CATCHUP_IDLE_MS * 1000000ull;
         deadline = idle < deadline ? idle : deadline;
     }
-    for (uint32_t i = 0; i < CATCHUP_REQUESTS_MAX && pull->from != 0; i++) { /* without a giver nothing is asked for */
+    for (uint32_t i = 0; i < CATCHUP_REQUESTS_MAX && pull->from != 0 && !pull->is_cut_short; i++) {
         if (pull->requests[i].outstanding && pull->requests[i].deadline_ns < deadline) {
             deadline = pull->requests[i].deadline_ns;
         }
@@ -534,7 +599,6 @@ void client_down(struct catchup *catchup, unsigned peer)
         forget_incoming(catchup);
     }
     if (catchup->pull.phase != PULL_NONE && catchup->pull.from == peer) {
-        catchup->pull.from = 0;
-        store_moment_install_cut_short(catchup->config.store);
+        lose_giver(catchup);
     }
 }

@@ -1,11 +1,16 @@
 /* Inside of replicate/catchup: the messages, and what its files share.
  *
  *   server                           client
- *   MANIFEST, HASHES..., END   ->       (CHECKS... before END, to a peer with CAPABILITY_PAGE_CHECKS)
+ *   MANIFEST, OFFER            ->
+ *                              <-    WANT_OUTLINE (up to CATCHUP_OUTLINES_MAX unanswered)
+ *   OUTLINE                    ->
  *                              <-    WANT (up to CATCHUP_REQUESTS_MAX unanswered; with no pages: still here)
  *   PAGES                      ->
  *                              <-    ENDED
  *   GONE                       ->    (this manifest is not served any more)
+ *
+ * A peer without CAPABILITY_PAGING gets the hashes of all pages instead of OFFER and outlines:
+ * HASHES..., then CHECKS... if it has CAPABILITY_PAGE_CHECKS, then END.
  *
  * Between nodes with CAPABILITY_MOMENTS, LIST comes before the MANIFEST of a checkpoint that has moments. ASK goes to the server, which answers with MOMENT in
  * the place of MANIFEST.
@@ -32,12 +37,15 @@ enum catchup_type {
     CATCHUP_LIST,
     CATCHUP_ASK,
     CATCHUP_MOMENT,
+    CATCHUP_OFFER,
+    CATCHUP_WANT_OUTLINE,
+    CATCHUP_OUTLINE,
 };
-static_assert(CATCHUP_MOMENT <= (int)CATCHUP_MESSAGE_LAST, "types stay in their range");
+static_assert(CATCHUP_OUTLINE <= (int)CATCHUP_MESSAGE_LAST, "types stay in their range");
 
 enum {
     CATCHUP_HASHES_MAX = 960,       /* of one message: a header of 7.7 KiB */
-    CATCHUP_SERVE_READS = 4,        /* of the disk in one step */
+    CATCHUP_OUTLINES_MAX = 24,      /* asked for and not used yet: more than the store hints at */
     CATCHUP_PACE = 3,               /* a step is followed by the next one after so many times as long: a third of the time */
     CATCHUP_MANIFEST_STEP = 4,      /* messages of a manifest at once */
     CATCHUP_KEEPALIVE_MS = 1000,
@@ -80,6 +88,22 @@ struct catchup_hashes {
         uint64_t hashes[CATCHUP_HASHES_MAX];
         uint32_t checks[CATCHUP_HASHES_MAX];
     };
+};
+
+struct catchup_offer {
+    uint64_t id;
+    uint32_t pages;                 /* that are not zeros */
+    uint32_t reserved;
+};
+
+struct catchup_want_outline {
+    uint64_t id;
+    uint32_t level, index;
+};
+
+struct catchup_outline {
+    uint64_t id;
+    struct store_outline outline;
 };
 
 struct catchup_want {
@@ -139,14 +163,19 @@ struct transfer {
     struct group_snapshot snapshot;
     uint32_t next_page;             /* HASHES, CHECKS */
     bool tells_checks;              /* the peer understands them */
+    bool tells_outlines;
     uint64_t heard_ns;
     struct catchup_want wants[CATCHUP_REQUESTS_MAX]; /* oldest first */
     uint32_t want_count;
+    struct catchup_want_outline outlines[CATCHUP_OUTLINES_MAX];
+    uint32_t outline_count;
 };
 
 /* A manifest on its way in. */
 struct incoming {
     bool active, complete;
+    bool has_hashes, is_offer;
+    uint32_t pages;                 /* of the offer */
     unsigned from;
     uint64_t heard_ns;
     struct catchup_manifest manifest;
@@ -160,17 +189,27 @@ struct request {
     uint32_t pages[CATCHUP_PAGES_MAX];
 };
 
+struct asked_outline {
+    struct catchup_want_outline want; /* level 0: none */
+    bool has_come;
+    uint64_t again_ns;
+    struct store_outline outline;
+};
+
 /* What this node takes. */
 enum pull_phase { PULL_NONE, PULL_PAGES, PULL_DURABLE };
 struct pull {
     enum pull_phase phase;
-    unsigned from;                  /* 0: the link ended; a new manifest may continue it */
+    unsigned from;                  /* 0: the link or the transfer has ended */
     uint64_t id;
     struct group_snapshot snapshot;
     uint64_t epoch;
     uint32_t moment;                /* 0: it is a checkpoint */
     bool giver_led;                 /* the group has held the giver for the leader of the snapshot's term */
     bool commits;                   /* the store may write the superblock */
+    bool is_cut_short;              /* what has come is made durable, for the next manifest */
+    uint64_t begun_ns;
+    uint32_t received;
     uint32_t cursor;
     struct request requests[CATCHUP_REQUESTS_MAX];
     uint64_t progress_ns;
@@ -196,8 +235,10 @@ struct catchup {
 
     struct catchup_list list;       /* the last one that came */
     struct incoming incoming;
-    uint64_t *hashes;               /* of `incoming` */
+    uint64_t *hashes;               /* of an older peer's manifest */
     uint32_t *checks;
+    struct store_manifest manifest; /* both; no entries for a world that older releases cannot have */
+    struct asked_outline asked[CATCHUP_OUTLINES_MAX];
     struct pull pull;
     struct catchup_facts facts;
 };
@@ -217,6 +258,18 @@ MUST_CHECK enum status server_want(struct catchup *catchup, unsigned peer, const
 MUST_CHECK enum status server_ended(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 MUST_CHECK enum status server_ask(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 void server_yield_moment(struct catchup *catchup);
+/* `peer` asks for something of the transfer `id`. False: that is over, and the peer is told. */
+bool server_hears(struct catchup *catchup, unsigned peer, uint64_t id);
+
+/* -- catchup_outlines.c -- */
+/* For the pull that begins next. */
+struct store_outlines outlines_of_peer(struct catchup *catchup, uint32_t pages);
+MUST_CHECK enum status outlines_want(struct catchup *catchup, unsigned peer,
+                                     const struct peers_message *message);
+MUST_CHECK enum status outlines_answer(struct catchup *catchup, unsigned peer,
+                                       const struct peers_message *message);
+/* Send some of those that `peer` wants. INVALID: there is no such node. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status outlines_serve(struct catchup *catchup, unsigned peer);
 
 /* -- catchup_client.c -- */
 void client_tick(struct catchup *catchup);
@@ -228,6 +281,7 @@ MUST_CHECK enum status client_moment(struct catchup *catchup, unsigned peer, con
 void client_yield_moment(struct catchup *catchup);
 /* HASHES and CHECKS. */
 MUST_CHECK enum status client_hashes(struct catchup *catchup, unsigned peer, const struct peers_message *message);
+/* END and OFFER. */
 MUST_CHECK enum status client_end(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 MUST_CHECK enum status client_pages(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 MUST_CHECK enum status client_gone(struct catchup *catchup, unsigned peer, const struct peers_message *message);

@@ -3,6 +3,7 @@
 
 #include "consensus/release_hello.h"
 #include "replicate/catchup/catchup_private.h"
+#include "replicate/store/store_repair.h"
 
 static bool any_transfer(const struct catchup *catchup)
 {
@@ -35,6 +36,23 @@ static void tell_gone(struct catchup *catchup, unsigned peer, uint64_t id)
     if (!catchup_send_note(catchup, peer, CATCHUP_GONE, id, 0)) {
         /* The client's own deadline ends what it waits for. */
         catchup_log(catchup, LOG_DEBUG, "catch-up: node %u could not be told that its transfer has ended", peer);
+    }
+}
+
+/* A part of the pinned image cannot be read, or the peer has asked for one that does not exist. */
+static void fail_transfer(struct catchup *catchup, unsigned peer, enum status status)
+{
+    const bool is_ours = status == STATUS_CORRUPT || status == STATUS_IO_ERROR;
+    catchup_log(catchup, LOG_ERROR, "catch-up: a block cannot be given to node %u: %s", peer,
+                status_sentence(status));
+    if (is_ours && catchup->given_moment != 0) {
+        store_moment_forget(catchup->config.store, catchup->given_moment);
+    }
+    tell_gone(catchup, peer, catchup->transfers[peer].id);
+    end_transfer(catchup, peer);
+    catchup->transfers[peer].ended_ns = catchup_now_ns(catchup);
+    if (is_ours) {
+        catchup->config.want_checkpoint(catchup->config.context);
     }
 }
 
@@ -84,6 +102,8 @@ static void begin_transfer(struct catchup *catchup, struct transfer *transfer, c
     *transfer = (struct transfer){.phase = TRANSFER_MANIFEST, .raft_id = hello->raft_id, .heard_ns = catchup_now_ns(catchup)};
     transfer->tells_checks =
         (release_hello_of(hello->flags).capabilities & CAPABILITY_PAGE_CHECKS) != 0;
+    transfer->tells_outlines =
+        (release_hello_of(hello->flags).capabilities & CAPABILITY_PAGING) != 0;
     catchup->config.machine->entropy(catchup->config.machine->context, &transfer->id, sizeof transfer->id);
 }
 
@@ -208,34 +228,44 @@ static bool send_manifest(struct catchup *catchup, unsigned peer)
     return catchup_send(catchup, peer, catchup->given_moment != 0 ? CATCHUP_MOMENT : CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
 }
 
+/* Fill the message from the first page at or behind `from`. EMPTY: there is none. */
+static enum status gather_hashes(struct catchup *catchup, enum catchup_type type, uint32_t from)
+{
+    const struct page_source pin = store_pinned_source(catchup->config.store);
+    struct catchup_hashes *message = catchup->hashes_message;
+    enum status status = pin.next(pin.context, from, &message->first_page);
+    for (message->count = 0; status == STATUS_OK && message->count < CATCHUP_HASHES_MAX;) {
+        struct page_sums sums = {0};
+        status = pin.find(pin.context, message->first_page + message->count, &sums);
+        if (type == CATCHUP_HASHES) {
+            message->hashes[message->count] = sums.hash;
+        } else {
+            message->checks[message->count] = sums.check;
+        }
+        message->count += status == STATUS_OK;
+    }
+    return status == STATUS_BUSY && message->count > 0 ? STATUS_OK : status;
+}
+
 /* One message of hashes, or of checks, from next_page on; runs of absent pages are not sent.
- * False: no room. */
+ * False: not now. */
 static bool send_hashes(struct catchup *catchup, unsigned peer, enum catchup_type type)
 {
     struct transfer *transfer = &catchup->transfers[peer];
-    const struct store *store = catchup->config.store;
-    uint32_t pages_max = catchup->config.world_pages_max, page = transfer->next_page;
-    while (page < pages_max && store_pinned_hash(store, page) == 0) {
-        page++;
-    }
-    transfer->next_page = page;
-    if (page == pages_max) {
+    struct catchup_hashes *message = catchup->hashes_message;
+    const enum status status = gather_hashes(catchup, type, transfer->next_page);
+    if (status == STATUS_EMPTY) {
         transfer->phase =
             type == CATCHUP_HASHES && transfer->tells_checks ? TRANSFER_CHECKS : TRANSFER_END;
         transfer->next_page = 0;
-        return true;
+    } else if (status != STATUS_OK && status != STATUS_BUSY) {
+        fail_transfer(catchup, peer, status);
     }
-    struct catchup_hashes *message = catchup->hashes_message;
+    if (status != STATUS_OK) {
+        return status == STATUS_EMPTY;
+    }
+    const uint32_t page = message->first_page + message->count;
     message->id = transfer->id;
-    message->first_page = page;
-    message->count = 0;
-    for (; page < pages_max && message->count < CATCHUP_HASHES_MAX; page++, message->count++) {
-        if (type == CATCHUP_HASHES) {
-            message->hashes[message->count] = store_pinned_hash(store, page);
-        } else {
-            message->checks[message->count] = store_pinned_check(store, page);
-        }
-    }
     /* None of pages that a smaller node does not know. */
     while (type == CATCHUP_HASHES ? message->hashes[message->count - 1] == 0 : message->count > 1 && message->checks[message->count - 1] == 0) {
         message->count--;
@@ -248,6 +278,15 @@ static bool send_hashes(struct catchup *catchup, unsigned peer, enum catchup_typ
     transfer->next_page = page;
     transfer->heard_ns = catchup_now_ns(catchup); /* the receiver is silent until the end; whether it lives is the link's business */
     return true;
+}
+
+static bool send_end(struct catchup *catchup, unsigned peer)
+{
+    const struct transfer *transfer = &catchup->transfers[peer];
+    const struct catchup_offer offer = {transfer->id, store_pinned_pages(catchup->config.store), 0};
+    return transfer->tells_outlines
+               ? catchup_send(catchup, peer, CATCHUP_OFFER, &offer, sizeof offer, NULL, 0)
+               : catchup_send_note(catchup, peer, CATCHUP_END, transfer->id, 0);
 }
 
 /* False: no room, go on later. */
@@ -266,7 +305,7 @@ static bool manifest_step(struct catchup *catchup, unsigned peer)
             return false;
         }
         catchup->facts.manifests_sent++;
-        transfer->phase = TRANSFER_HASHES;
+        transfer->phase = transfer->tells_outlines ? TRANSFER_END : TRANSFER_HASHES;
         transfer->next_page = 0;
         return true;
     case TRANSFER_HASHES:
@@ -274,7 +313,7 @@ static bool manifest_step(struct catchup *catchup, unsigned peer)
     case TRANSFER_CHECKS:
         return send_hashes(catchup, peer, CATCHUP_CHECKS);
     case TRANSFER_END:
-        if (!catchup_send_note(catchup, peer, CATCHUP_END, transfer->id, 0)) {
+        if (!send_end(catchup, peer)) {
             return false;
         }
         transfer->phase = TRANSFER_SERVING;
@@ -289,6 +328,17 @@ static bool manifest_step(struct catchup *catchup, unsigned peer)
 
 /* -- pages -- */
 
+bool server_hears(struct catchup *catchup, unsigned peer, uint64_t id)
+{
+    struct transfer *transfer = &catchup->transfers[peer];
+    if (transfer->phase != TRANSFER_SERVING || transfer->id != id) {
+        tell_gone(catchup, peer, id);
+        return false;
+    }
+    transfer->heard_ns = catchup_now_ns(catchup);
+    return true;
+}
+
 enum status server_want(struct catchup *catchup, unsigned peer, const struct peers_message *message)
 {
     struct catchup_want want;
@@ -300,12 +350,7 @@ enum status server_want(struct catchup *catchup, unsigned peer, const struct pee
         return STATUS_INVALID;
     }
     struct transfer *transfer = &catchup->transfers[peer];
-    if (transfer->phase != TRANSFER_SERVING || transfer->id != want.id) {
-        tell_gone(catchup, peer, want.id);
-        return STATUS_OK;
-    }
-    transfer->heard_ns = catchup_now_ns(catchup);
-    if (want.count == 0) {
+    if (!server_hears(catchup, peer, want.id) || want.count == 0) {
         return STATUS_OK;
     }
     /* A request that is made again while its first answer is still due is answered once. */
@@ -342,19 +387,28 @@ enum status server_ended(struct catchup *catchup, unsigned peer, const struct pe
     return STATUS_OK;
 }
 
-/* The page into scratch, sealed anew. False: it has changed since the checkpoint. The disk has it
- * sealed, but to wait for a read takes ten times as long. */
+/* The content of `page`, if the image has it as the pin does; else NULL. */
+static const uint8_t *find_in_memory(const struct catchup *catchup, uint32_t page)
+{
+    const struct image *image = catchup->config.image;
+    const struct page_source pin = store_pinned_source(catchup->config.store);
+    struct page_sums sums;
+    const bool same = page < catchup->config.world_pages_max && image_knows(image, page) &&
+                      pin.find(pin.context, page, &sums) == STATUS_OK &&
+                      image_page_hash(image, page) == sums.hash &&
+                      image_page_check(image, page) == sums.check;
+    return same ? image_captured(image, page) : NULL;
+}
+
+/* The page into scratch, sealed anew. False: memory does not have it. */
 static bool seal_from_memory(struct catchup *catchup, uint32_t page)
 {
     const struct image *image = catchup->config.image;
-    uint64_t hash = store_pinned_hash(catchup->config.store, page);
-    bool same = hash != 0 && image_page_hash(image, page) == hash &&
-                image_page_check(image, page) == store_pinned_check(catchup->config.store, page);
-    const uint8_t *content = same ? image_captured(image, page) : NULL;
+    const uint8_t *content = find_in_memory(catchup, page);
     if (content == NULL || image_scrub_page(image, page) != STATUS_OK) {
         return false;
     }
-    *catchup->page = (struct sealed_page){.page = page, .hash = hash};
+    *catchup->page = (struct sealed_page){.page = page, .hash = image_page_hash(image, page)};
     catchup->config.machine->entropy(catchup->config.machine->context, catchup->page->nonce, sizeof catchup->page->nonce);
     struct seal_context context = seal_context_page(catchup->config.world_number, page);
     seal_body(catchup->config.keys, &context, catchup->page->nonce, content, STORE_BLOCK_BYTES, catchup->page->cipher, catchup->page->tag);
@@ -371,40 +425,50 @@ static void add_to_answer(struct catchup *catchup)
     memcpy(catchup->answer_body + (size_t)at * STORE_BLOCK_BYTES, catchup->page->cipher, STORE_BLOCK_BYTES);
 }
 
-/* Gather the pages of the request under assembly, few of them from the disk; send the answer when it is whole. False: the
- * queue has no room, or the disk takes its time. */
+/* How many of the wanted pages follow the one at `at` directly, and have to be read too. */
+static uint32_t pages_ahead(const struct catchup *catchup, const struct catchup_want *want, uint32_t at)
+{
+    uint32_t next = at + 1;
+    while (next < want->count && want->pages[next] == want->pages[next - 1] + 1 &&
+           find_in_memory(catchup, want->pages[next]) == NULL) {
+        next++;
+    }
+    return next - at - 1;
+}
+
+static void read_ahead(struct catchup *catchup, const struct catchup_want *want, uint32_t from)
+{
+    const struct page_source pin = store_pinned_source(catchup->config.store);
+    for (uint32_t at = from; at < want->count; at++) {
+        if (find_in_memory(catchup, want->pages[at]) == NULL) {
+            (void)pin.read(pin.context, want->pages[at], pages_ahead(catchup, want, at), NULL, NULL);
+        }
+    }
+}
+
+/* Gather the pages of the request under assembly; send the answer when it is whole. False: the queue
+ * has no room, or the disk takes its time. */
 static bool assemble_step(struct catchup *catchup)
 {
     unsigned peer = catchup->assembling;
+    struct store *store = catchup->config.store;
     struct transfer *transfer = &catchup->transfers[peer];
     const struct catchup_want *want = &transfer->wants[0];
-    for (uint32_t reads = 0; reads < CATCHUP_SERVE_READS && catchup->answer.count < want->count;) {
-        uint32_t page = want->pages[catchup->answer.count];
+    for (uint32_t at = catchup->answer.count; at < want->count; at++) {
+        uint32_t page = want->pages[at];
         enum status status = STATUS_OK;
         if (!seal_from_memory(catchup, page)) {
-            status = store_pinned_page(catchup->config.store, page, catchup->page);
-            reads++;
+            status = store_pinned_page(store, page, pages_ahead(catchup, want, at), catchup->page);
         }
-        if (status == STATUS_BUSY) {
+        if (status == STATUS_BUSY || (status == STATUS_CORRUPT && store_repairs(store, page))) {
+            read_ahead(catchup, want, at + 1);
             return false;
         }
         if (status != STATUS_OK) {
-            catchup_log(catchup, LOG_ERROR, "catch-up: page %u cannot be given to node %u: %s", (unsigned)page, peer, status_sentence(status));
-            if (catchup->given_moment != 0 && status != STATUS_NOT_FOUND) {
-                store_moment_forget(catchup->config.store, catchup->given_moment);
-            }
-            tell_gone(catchup, peer, transfer->id);
-            end_transfer(catchup, peer);
-            transfer->ended_ns = catchup_now_ns(catchup);
-            if (status != STATUS_NOT_FOUND) { /* nobody honest asks for a page that is not there */
-                catchup->config.want_checkpoint(catchup->config.context);
-            }
+            fail_transfer(catchup, peer, status);
             return true;
         }
         add_to_answer(catchup);
-    }
-    if (catchup->answer.count < want->count) {
-        return true;
     }
     if (!catchup_send(catchup, peer, CATCHUP_PAGES, &catchup->answer, sizeof catchup->answer, catchup->answer_body,
                       (size_t)catchup->answer.count * STORE_BLOCK_BYTES)) {
@@ -415,6 +479,9 @@ static bool assemble_step(struct catchup *catchup)
     catchup->served = peer;
     transfer->want_count--;
     memmove(&transfer->wants[0], &transfer->wants[1], transfer->want_count * sizeof transfer->wants[0]);
+    if (transfer->want_count > 0) {
+        read_ahead(catchup, want, 0);
+    }
     return true;
 }
 
@@ -466,6 +533,11 @@ void server_tick(struct catchup *catchup)
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         for (unsigned i = 0; i < CATCHUP_MANIFEST_STEP && manifest_step(catchup, peer); i++) {
         }
+        const bool serves = catchup->transfers[peer].phase == TRANSFER_SERVING;
+        const enum status status = serves ? outlines_serve(catchup, peer) : STATUS_OK;
+        if (status != STATUS_OK) {
+            fail_transfer(catchup, peer, status);
+        }
     }
     choose_request(catchup);
     if (catchup->assembling != 0 && !assemble_step(catchup)) {
@@ -489,7 +561,7 @@ uint64_t server_deadline_ns(const struct catchup *catchup)
         if (transfer->phase == TRANSFER_NONE) {
             continue;
         }
-        bool waits = transfer->phase == TRANSFER_SERVING && transfer->want_count == 0;
+        bool waits = transfer->phase == TRANSFER_SERVING && transfer->want_count + transfer->outline_count == 0;
         uint64_t due = waits ? transfer->heard_ns + CATCHUP_IDLE_MS * 1000000ull : catchup->serve_ns;
         deadline = due < deadline ? due : deadline;
     }

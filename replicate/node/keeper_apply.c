@@ -119,7 +119,7 @@ static void read_step(struct node *node, const struct checkpoint *place)
     keeper->back = BACK_READING;
     enum status status = store_moment_load(node->store, &keeper->back, rewind->number);
     if (status == STATUS_OK && keeper->verified != rewind->number) {
-        status = store_moment_verify(node->store, world_image(node->world));
+        status = store_moment_verify(node->store);
     }
     if (status == STATUS_OK) {
         store_tell_moments(node->store, &keeper->draft);
@@ -217,7 +217,7 @@ bool keeper_counts(const struct node *node)
 bool keeper_sacrifice(struct node *node)
 {
     uint64_t changes = store_moments_changes(node->store);
-    bool makes_room = store_moment_sacrifice(node->store);
+    bool makes_room = store_moment_sacrifice(node->store) || store_drop_part(node->store);
     if (store_moments_changes(node->store) != changes) {
         node->keeper.short_ms = node_clock_own_ns(node) / MS;
     }

@@ -184,7 +184,7 @@ static void check_step(struct node *node)
     catchup_yield_moment(node->catchup);
     enum status status = store_moment_load(node->store, &keeper->request, number);
     if (status == STATUS_OK) {
-        status = store_moment_verify(node->store, world_image(node->world));
+        status = store_moment_verify(node->store);
     }
     if (status == STATUS_OK) {
         store_moment_unload(node->store, &keeper->request);

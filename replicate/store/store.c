@@ -1,4 +1,4 @@
-/* Creation, opening, a new life of the disk, and filling an image. */
+/* Creation, opening, and a new life of the disk. */
 #include "replicate/store/store.h"
 
 #include <stdio.h>
@@ -9,7 +9,6 @@
 #include "replicate/store/store_private.h"
 
 enum {
-    FILL_SCAN_PAGES = 4096,
     SEQUENCE_STEP = 2, /* one more than a superblock that may still be on its way to the disk */
 };
 
@@ -20,51 +19,69 @@ uint64_t store_now_ns(const struct store *store)
 
 /* -- creation -- */
 
-static bool reserve(struct store *store, void *out, size_t count, size_t bytes, size_t alignment)
+bool store_reserve(struct store *store, void *out, size_t count, size_t bytes)
 {
+    const size_t alignment = bytes == STORE_BLOCK_BYTES ? STORE_BLOCK_BYTES : 64;
     void *memory = store->machine->reserve(store->machine->context, count * bytes, alignment);
     memcpy(out, &memory, sizeof memory);
     return memory != NULL;
 }
 
-static bool reserve_map(struct store *store, struct store_map *map)
+static uint32_t smaller(uint32_t a, uint32_t b)
 {
-    bool good = reserve(store, &map->pages, store->pages_max, sizeof *map->pages, 64);
-    for (uint32_t level = 0; level < store->levels; level++) {
-        good = good && reserve(store, &map->nodes[level], store->node_count[level], sizeof *map->nodes[level], 64);
+    return a < b ? a : b;
+}
+
+/* The most slots that one commit takes. */
+static uint32_t commit_slots_max(const struct store *store)
+{
+    uint32_t slots = commit_head_slots(store);
+    for (uint32_t level = 0; level <= store->levels; level++) {
+        slots += smaller(store->changes.count_max, map_index(store->pages_max, level)) + 1;
     }
-    return good;
+    return slots;
 }
 
 static bool reserve_all(struct store *store)
 {
-    bool good = reserve_map(store, &store->current) && reserve_map(store, &store->next) &&
-                reserve(store, &store->pinned, store->pages_max, sizeof *store->pinned, 64) &&
-                reserve(store, &store->wanted, store->pages_max, sizeof *store->wanted, 64) &&
-                reserve(store, &store->wanted_checks, store->pages_max, sizeof(uint32_t), 64) &&
-                reserve(store, &store->unwritten, bit_words(store->pages_max), sizeof *store->unwritten, 64) &&
-                reserve(store, &store->slot_flags, store->slots_reserved + 1u, 1, 64) &&
-                reserve(store, &store->copies, STORE_COPIES_MAX, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES) &&
-                reserve(store, &store->copied_page, STORE_COPIES_MAX, sizeof *store->copied_page, 64) &&
-                reserve(store, &store->read_buffer, STORE_FILL_PAGES, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES) &&
-                reserve(store, &store->control_buffer, 2, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES) &&
-                reserve(store, &store->past.survey.nodes, store->levels, STORE_BLOCK_BYTES, 64) &&
-                reserve(store, &store->scratch, 1, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES);
-    for (uint32_t level = 0; level < store->levels; level++) {
-        good = good && reserve(store, &store->changed_nodes[level], bit_words(store->node_count[level]), sizeof(uint64_t), 64);
-    }
-    for (uint32_t i = 0; i < STORE_REQUESTS_MAX; i++) {
-        store->batches[i].store = store;
-        good = good && reserve(store, &store->batches[i].buffer, STORE_BATCH_BLOCKS, STORE_BLOCK_BYTES, STORE_BLOCK_BYTES);
-    }
-    return good;
+    struct changes *changes = &store->changes;
+    struct saving *saving = &store->saving;
+    return slots_create(&store->slots, store->machine, store->slots_max) && ledger_create(store) &&
+           reads_create(store) && writes_create(store, commit_slots_max(store)) &&
+           map_cache_create(store) &&
+           store_reserve(store, &changes->pages, changes->count_max, sizeof *changes->pages) &&
+           store_reserve(store, &changes->references, changes->count_max,
+                         sizeof *changes->references) &&
+           store_reserve(store, &saving->spare, changes->count_max, sizeof *saving->spare) &&
+           store_reserve(store, &saving->copies, STORE_COPIES_MAX, STORE_BLOCK_BYTES) &&
+           store_reserve(store, &saving->copied, STORE_COPIES_MAX, sizeof *saving->copied) &&
+           store_reserve(store, &store->repairs.buffer, 1, STORE_BLOCK_BYTES) &&
+           store_reserve(store, &store->control_buffer, 4, STORE_BLOCK_BYTES) &&
+           store_reserve(store, &store->scratch, 1, STORE_BLOCK_BYTES);
 }
 
-static void set_geometry(struct store *store, uint64_t disk_bytes)
+static uint64_t usable_bytes(const struct store *store)
 {
-    store->superblock.disk_bytes = disk_bytes;
-    store->superblock.store_offset = disk_store_offset(disk_bytes);
-    store->slot_count = (uint32_t)disk_store_slots(disk_bytes);
+    const uint64_t bytes = store->machine->disk_bytes / STORE_BLOCK_BYTES * STORE_BLOCK_BYTES;
+    return bytes < DISK_BYTES_MAX ? bytes : DISK_BYTES_MAX;
+}
+
+/* Forget what the disk had; the geometry is that of the whole disk. */
+static void forget(struct store *store)
+{
+    checkpoint_end(store, false);
+    store->superblock.disk_bytes = usable_bytes(store);
+    store->superblock.store_offset = disk_store_offset(usable_bytes(store));
+    store->current = store->base = store->pin = store->part = (struct stored_image){0};
+    store->has_pin = store->pin_lost = false;
+    store->part_index = 0;
+    store->broken[0] = '\0';
+    store->checks = (struct tally){0};
+    store->scrub = (struct scrub_position){0};
+    store->upkeep = (struct upkeep){0};
+    store->ledger.warm_count = 0;
+    table_clear(store);
+    ledger_clear(store);
 }
 
 enum status store_create(struct store **out, const struct store_config *config)
@@ -77,18 +94,13 @@ enum status store_create(struct store **out, const struct store_config *config)
     store->config = *config;
     store->machine = machine;
     store->pages_max = config->world_pages_max;
-    uint32_t count = store->pages_max;
-    do {
-        CHECK(store->levels < STORE_LEVELS_MAX);
-        count = (count + STORE_FANOUT - 1) / STORE_FANOUT;
-        store->node_count[store->levels++] = count;
-    } while (count > 1);
-    uint64_t small = disk_bytes_min((uint64_t)store->pages_max * STORE_BLOCK_BYTES);
-    uint64_t slots = disk_store_slots(machine->disk_bytes > small ? machine->disk_bytes : small);
-    if (slots >= UINT32_MAX) {
-        return STATUS_UNSUPPORTED;
-    }
-    store->slots_reserved = (uint32_t)slots;
+    store->levels = map_levels_for(store->pages_max);
+    CHECK(store->levels <= STORE_LEVELS_MAX);
+    const uint64_t bytes = usable_bytes(store);
+    store->slots_max = (uint32_t)disk_store_slots(bytes > DISK_BYTES_MIN ? bytes : DISK_BYTES_MIN);
+    store->changes.count_max = smaller(store->pages_max + STORE_FANOUT, UNSAVED_PAGES_MAX);
+    store->round_pages = smaller(config->round_pages != 0 ? config->round_pages : STORE_ROUND_PAGES,
+                                 store->changes.count_max);
     if (!reserve_all(store)) {
         return STATUS_NO_MEMORY;
     }
@@ -99,24 +111,13 @@ enum status store_create(struct store **out, const struct store_config *config)
 
 /* -- opening -- */
 
-/* The height of the map for a world of so many pages. */
-static uint32_t levels_for(uint32_t pages)
-{
-    uint32_t levels = 0;
-    do {
-        pages = (pages + STORE_FANOUT - 1) / STORE_FANOUT;
-        levels++;
-    } while (pages > 1);
-    return levels;
-}
-
 static bool geometry_valid(const struct store *store, const struct disk_superblock *superblock)
 {
     uint64_t bytes = superblock->disk_bytes;
     return bytes >= DISK_BYTES_MIN && bytes % STORE_BLOCK_BYTES == 0 && superblock->log_offset == DISK_LOG_OFFSET &&
            superblock->log_bytes == disk_log_bytes(bytes) && superblock->store_offset == disk_store_offset(bytes) &&
-           superblock->store_slots == disk_store_slots(bytes) && superblock->store_slots <= store->slots_reserved &&
-           superblock->member_count <= DISK_MEMBERS_MAX && (superblock->map_levels == 0 || superblock->map_levels == levels_for(superblock->world_pages_max)) &&
+           superblock->store_slots == disk_store_slots(bytes) && superblock->store_slots <= store->slots_max &&
+           superblock->member_count <= DISK_MEMBERS_MAX && (superblock->map_levels == 0 || superblock->map_levels == map_levels_for(superblock->world_pages_max)) &&
            (superblock->version == DISK_VERSION || superblock->epoch != 0) && superblock->incarnation >= 1 && superblock->incarnation < 1ull << 56;
 }
 
@@ -176,7 +177,7 @@ static enum store_disk choose_superblock(struct store *store, const uint8_t bloc
  * store begins where it did. The next checkpoint says so on the disk. */
 static void take_growth(const struct store *store, struct disk_superblock *superblock)
 {
-    uint64_t bytes = store->machine->disk_bytes / STORE_BLOCK_BYTES * STORE_BLOCK_BYTES;
+    uint64_t bytes = usable_bytes(store);
     if (superblock->world_pages_max < store->pages_max && superblock->disk_bytes < bytes &&
         superblock->store_offset == disk_store_offset(bytes) && geometry_valid(store, superblock)) {
         superblock->disk_bytes = bytes;
@@ -215,7 +216,7 @@ static void take_superblock(struct store *store, const struct disk_superblock *s
 {
     store->superblock = *superblock;
     store->sequence_seen = superblock->sequence;
-    store->slot_count = (uint32_t)superblock->store_slots;
+    slots_clear(&store->slots, (uint32_t)superblock->store_slots);
     store->checkpoint = (struct checkpoint){
         .raft_index = superblock->raft_index,
         .raft_term = superblock->raft_term,
@@ -250,9 +251,8 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
         *disk = STORE_DISK_SMALL;
         return STATUS_OK;
     }
-    set_geometry(store, store->machine->disk_bytes);
-    slots_clear(store);
-    uint8_t *blocks = store->read_buffer;
+    forget(store);
+    uint8_t *blocks = store->control_buffer;
     if (store->machine->block_read(store->machine->context, 0, blocks, 4 * STORE_BLOCK_BYTES) != STATUS_OK) {
         snprintf(reason, REASON_BYTES_MAX, "the first blocks of the disk cannot be read");
         *disk = STORE_DISK_FAILED;
@@ -275,7 +275,7 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
             *disk = STORE_DISK_FAILED;
             return STATUS_OK;
         }
-        switch (map_load(store, &superblock, reason)) {
+        switch (record_load(store, reason)) {
         case STATUS_OK:
             break;
         case STATUS_UNKNOWN_VERSION:
@@ -293,16 +293,6 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
     }
     *disk = found;
     return STATUS_OK;
-}
-
-/* Forget what the disk had; the geometry is that of the whole disk. */
-static void forget(struct store *store)
-{
-    if (store->phase != PHASE_IDLE) {
-        commit_abort(store);
-    }
-    set_geometry(store, store->machine->disk_bytes);
-    map_clear_current(store);
 }
 
 /* `superblock`, not sealed yet, becomes the disk's only one. */
@@ -331,7 +321,6 @@ static enum status begin_anew(struct store *store, struct disk_superblock *super
         }
     }
     take_superblock(store, superblock);
-    store_fill_restart(store);
     return STATUS_OK;
 }
 
@@ -373,152 +362,21 @@ const struct checkpoint *store_checkpoint(const struct store *store)
     return &store->checkpoint;
 }
 
-/* -- filling -- */
-
-void store_fill_restart(struct store *store)
+uint64_t store_read_blocks(const struct store *store)
 {
-    store->fill_cursor = 0;
+    return store->read_blocks;
 }
 
-uint64_t store_fill_progress(const struct store *store, uint64_t *all)
+uint64_t store_node_visits(const struct store *store)
 {
-    *all = store->pages_max;
-    return store->fill_cursor;
-}
-
-uint32_t store_page_slot(const struct store *store, uint32_t page)
-{
-    return store->current.pages[page].slot;
-}
-
-/* Has the image what the checkpoint says? Not known of a page that release 0.1 wrote: it is
- * read. */
-static bool is_filled(const struct store *store, const struct image *image, uint32_t page)
-{
-    const struct store_page_reference *reference = &store->current.pages[page];
-    return image_page_hash(image, page) == reference->hash &&
-           image_page_check(image, page) == reference->check;
-}
-
-/* How many pages from `page` on, all to be filled, stand in consecutive slots? The same again
- * while a read of them is BUSY. */
-static uint32_t fill_run(const struct store *store, const struct image *image, uint32_t page)
-{
-    uint32_t slot = store->current.pages[page].slot, run = 1;
-    while (run < STORE_FILL_PAGES && page + run < store->pages_max &&
-           store->current.pages[page + run].slot == slot + run &&
-           !is_filled(store, image, page + run)) {
-        run++;
-    }
-    return run;
-}
-
-static enum status fill_page(struct store *store, struct image *image, uint32_t page, const uint8_t *cipher)
-{
-    struct store_page_reference *reference = &store->current.pages[page],
-                                *next = &store->next.pages[page];
-    struct seal_context context = seal_context_page(WORLD_NUMBER, page);
-    if (seal_open_body(store->config.keys, &context, reference->nonce, cipher, STORE_BLOCK_BYTES,
-                       reference->tag, store->scratch) != STATUS_OK) {
-        return STATUS_CORRUPT;
-    }
-    enum status status = image_put_page(image, page, store->scratch);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    uint32_t check = image_page_check(image, page);
-    if (image_page_hash(image, page) != reference->hash || !checks_fit(check, reference->check)) {
-        return STATUS_CORRUPT;
-    }
-    reference->check = check;
-    next->check = next->slot == reference->slot ? check : next->check;
-    return STATUS_OK;
-}
-
-enum status store_fill_step(struct store *store, struct image *image, uint32_t pages_max, bool *done, uint32_t *page)
-{
-    uint32_t scanned = 0;
-    while (store->fill_cursor < store->pages_max && pages_max > 0 && scanned < FILL_SCAN_PAGES) {
-        uint32_t at = store->fill_cursor;
-        const struct store_page_reference *reference = &store->current.pages[at];
-        if (is_filled(store, image, at)) {
-            store->fill_cursor++;
-            scanned++;
-            continue;
-        }
-        if (reference->slot == 0) {
-            enum status absent = image_put_page(image, at, NULL);
-            CHECK(absent == STATUS_OK);
-            store->fill_cursor++;
-            pages_max--;
-            continue;
-        }
-        uint32_t run = fill_run(store, image, at);
-        enum status status = store->machine->block_fetch(
-            store->machine->context, store_slot_offset(store, reference->slot), store->read_buffer,
-            (size_t)run * STORE_BLOCK_BYTES);
-        for (uint32_t i = 0; i < run && status == STATUS_OK; i++) {
-            *page = at + i;
-            status = fill_page(store, image, at + i, store->read_buffer + (size_t)i * STORE_BLOCK_BYTES);
-        }
-        if (status != STATUS_OK) {
-            return status;
-        }
-        store->fill_cursor += run;
-        pages_max -= run < pages_max ? run : pages_max;
-    }
-    *done = store->fill_cursor == store->pages_max;
-    return STATUS_OK;
-}
-
-/* -- check -- */
-
-static void count_flag(const struct store *store, uint32_t slot, enum slot_flag flag, uint32_t *count)
-{
-    if (slot != 0) {
-        CHECK(slot <= store->slot_count);
-        CHECK((store->slot_flags[slot] & flag) != 0);
-        (*count)++;
-    }
+    return store->node_visits;
 }
 
 void store_check(const struct store *store)
 {
-    uint32_t current = 0, next = 0, pinned = 0;
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        count_flag(store, store->current.pages[page].slot, SLOT_CURRENT, &current);
-        count_flag(store, store->pin ? store->pinned[page].slot : 0, SLOT_PINNED, &pinned);
-        uint32_t slot = store->next.pages[page].slot;
-        count_flag(store, slot != store->current.pages[page].slot ? slot : 0, SLOT_NEXT, &next);
-    }
-    for (uint32_t level = 0; level < store->levels; level++) {
-        for (uint32_t index = 0; index < store->node_count[level]; index++) {
-            count_flag(store, store->current.nodes[level][index].slot, SLOT_CURRENT, &current);
-            uint32_t slot = store->next.nodes[level][index].slot;
-            count_flag(store, slot != store->current.nodes[level][index].slot ? slot : 0, SLOT_NEXT, &next);
-        }
-    }
-    count_flag(store, store->current.record.slot, SLOT_CURRENT, &current);
-    count_flag(store, store->next.record.slot != store->current.record.slot ? store->next.record.slot : 0, SLOT_NEXT, &next);
-    count_flag(store, store->next.moment_record.slot, SLOT_NEXT, &next);
-    for (uint32_t block = 0; block < TABLE_BLOCKS; block++) {
-        uint32_t slot = store->next.table[block].slot;
-        count_flag(store, store->current.table[block].slot, SLOT_CURRENT, &current);
-        count_flag(store, slot != store->current.table[block].slot ? slot : 0, SLOT_NEXT, &next);
-    }
-    uint32_t free_slots = 0, past_slots = 0;
-    for (uint32_t slot = 1; slot <= store->slot_count; slot++) {
-        uint8_t flags = store->slot_flags[slot];
-        free_slots += flags == 0;
-        past_slots += (flags & (SLOT_KEPT | SLOT_CURRENT)) == SLOT_KEPT;
-        current -= (flags & SLOT_CURRENT) != 0;
-        next -= (flags & SLOT_NEXT) != 0;
-        pinned -= (flags & SLOT_PINNED) != 0;
-    }
-    CHECK(current == 0);
-    CHECK(next == 0);
-    CHECK(pinned == 0);
-    CHECK(free_slots == store->free_slots);
-    CHECK(past_slots == store->past.slots);
-    CHECK(store->phase != PHASE_IDLE || store->filling == NULL);
+    slots_check(&store->slots);
+    CHECK((store->job == JOB_NONE) == (store->phase <= PHASE_LOADED));
+    CHECK(store->phase != PHASE_IDLE || store->writes.filling == NULL);
+    CHECK(store->phase != PHASE_IDLE || store->work.tree.levels == 0);
+    CHECK(store->job == JOB_NONE || store->ledger.state == LEDGER_READY);
 }

@@ -5,7 +5,7 @@
  *
  * Promises: a checkpoint is complete or not there (NO-TEAR): pages into free slots, changed map nodes into free slots, flush, superblock, flush;
  * only then are old slots free. No sealed byte is used before its tag, held by its parent up to the superblock, is verified (VERIFY). Work is
- * in bounded steps at a bounded rate; at most STORE_REQUESTS_MAX + 1 requests are outstanding (BOUND). A pinned checkpoint's slots are not freed.
+ * in bounded steps at a bounded rate; at most STORE_REQUESTS_MAX + 2 writes and STORE_READS_MAX reads are outstanding (BOUND). A pinned checkpoint's slots are not freed.
  * Blocks are sealed with the cluster's key without a node's name, so that a sealed page can be sent to and stored by another node as it is. */
 #ifndef EIDOLON_REPLICATE_STORE_H
 #define EIDOLON_REPLICATE_STORE_H
@@ -55,6 +55,7 @@ struct store_config {
     uint32_t node_number;
     uint32_t world_pages_max;
     bool synchronous;                 /* reads use block_read and are never BUSY; nothing is paced */
+    bool awaits_repairs;              /* the caller repairs or gives up each damaged page (store_repair.h) */
     uint32_t cached_nodes;            /* of maps, at least STORE_CACHED_NODES_MIN; 0: by the world's size */
     uint32_t round_pages;             /* of one round of an install or import, at least 128; 0: the most */
 };
@@ -110,10 +111,10 @@ void store_hurry(struct store *store, bool hurry);
  * the checkpoint ends (FULL). */
 void store_page_changing(void *store, uint32_t page, const uint8_t *captured);
 
-/* The disk failed while a superblock was written: nothing more is written until the next boot. */
+/* The disk failed while a superblock was written or the whole map was read: nothing more is written until the next boot. */
 bool store_failed(const struct store *store);
 /* When store_checkpoint_step or store_install_step, whichever is under way, could do something: machine time in ns, in the past if now; UINT64_MAX:
- * nothing is under way, or it waits for the disk or the peer. */
+ * nothing is under way, or it waits for a superblock or a flush. */
 uint64_t store_deadline_ns(const struct store *store);
 /* Handed to the disk since store_create: pages, map nodes, superblocks. */
 uint64_t store_written_bytes(const struct store *store);

@@ -1,175 +1,176 @@
-/* Making a checkpoint of an image. A page that changes before it was sealed is copied out at once (store_page_changing); if more change than
- * there is room for, the attempt ends and the next one starts over: its cost is bounded, the old checkpoint is intact. */
-#include <string.h>
-
+/* A checkpoint of an image: its unsaved pages, merged into the base. A page that changes before it is
+ * sealed is copied first (store_page_changing). */
 #include "include/check.h"
 #include "replicate/store/store_private.h"
 #include "replicate/world/page_check.h"
 
-static bool page_differs(const struct store *store, const struct image *image, uint32_t page)
+/* A radix sort. After its four passes the result is in `numbers` again. */
+static void sort(uint32_t *numbers, uint32_t *spare, uint32_t count)
 {
-    const struct store_page_reference *held = &store->current.pages[page];
-    return image_page_hash(image, page) != held->hash ||
-           !checks_fit(image_page_check(image, page), held->check);
-}
-
-/* What a checkpoint of `image` would write, in slots. */
-static uint32_t slots_needed(struct store *store, const struct image *image)
-{
-    uint32_t pages = 0;
-    map_unmark_all(store);
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        if (page_differs(store, image, page)) {
-            pages += image_page_hash(image, page) != 0;
-            bit_set(store->changed_nodes[0], page / STORE_FANOUT);
+    for (unsigned shift = 0; shift < 32; shift += 8) {
+        uint32_t starts[257] = {0}, *from = numbers;
+        for (uint32_t at = 0; at < count; at++) {
+            starts[(from[at] >> shift & 255) + 1]++;
         }
+        for (unsigned digit = 1; digit < 256; digit++) {
+            starts[digit] += starts[digit - 1];
+        }
+        for (uint32_t at = 0; at < count; at++) {
+            spare[starts[from[at] >> shift & 255]++] = from[at];
+        }
+        numbers = spare;
+        spare = from;
     }
-    return pages + map_mark_parents(store) + 1 + table_slots_needed(store);
 }
 
-enum status store_checkpoint_begin(struct store *store, struct image *image, const struct checkpoint *checkpoint)
+static void list_changes(struct store *store, const struct image *image)
 {
+    uint32_t *pages = store->changes.pages;
+    const uint32_t count = image_list_unsaved(image, pages);
+    sort(pages, store->saving.spare, count);
+    memset(store->saving.spare, 0, count * sizeof *store->saving.spare);
+    for (uint32_t at = 0; at < count; at++) {
+        const struct store_page_reference wanted = {.hash = image_page_hash(image, pages[at]),
+                                                    .check = image_page_check(image, pages[at])};
+        changes_add(store, pages[at], &wanted);
+    }
+}
+
+enum status store_checkpoint_begin(struct store *store, struct image *image,
+                                   const struct checkpoint *checkpoint)
+{
+    struct saving *saving = &store->saving;
     if (!store_idle(store)) {
         return STATUS_BUSY;
     }
-    if (store->superblock_uncertain) {
+    if (store->failed) {
         return STATUS_IO_ERROR;
     }
-    if (slots_needed(store, image) > store->free_slots) {
+    commit_open(store, JOB_CHECKPOINT, PHASE_PAGES);
+    list_changes(store, image);
+    if (!commit_fits(store, 0)) {
+        commit_close(store);
         return STATUS_NO_SPACE;
     }
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        if (!page_differs(store, image, page)) {
-            continue;
-        }
-        map_set_next(store, page, NULL);
-        if (image_page_hash(image, page) != 0) {
-            store->wanted[page] = image_page_hash(image, page);
-            store->wanted_checks[page] = image_page_check(image, page);
-            bit_set(store->unwritten, page);
-            store->unwritten_left++;
-        }
-    }
-    store->unwritten_cursor = 0;
-    store->copied_put = store->copied_taken = 0;
-    store->copies_overflowed = false;
-    store->write_failed = false;
+    holders_set(store, &store->work, &store->base);
     store->next_checkpoint = *checkpoint;
-    store->past.next_table.list = store->past.told;
-    store->image = image;
-    store->installing = false;
-    store->next_step_ns = 0;
-    store->phase = PHASE_PAGES;
+    store->past.next_list = store->past.told;
+    saving->image = image;
+    saving->next = saving->put = saving->taken = 0;
+    saving->overflowed = saving->base_replaced = false;
+    image_checkpoint_begun(image);
     return STATUS_OK;
+}
+
+static bool is_in_image(const struct store *store, uint32_t at)
+{
+    return changes_miss(&store->changes, at) && store->saving.spare[at] == 0;
+}
+
+static uint8_t *copy_at(const struct saving *saving, uint32_t count)
+{
+    return saving->copies + (size_t)(count % STORE_COPIES_MAX) * STORE_BLOCK_BYTES;
 }
 
 void store_page_changing(void *context, uint32_t page, const uint8_t *captured)
 {
     struct store *store = context;
-    if (store->phase != PHASE_PAGES || store->copies_overflowed || !bit_get(store->unwritten, page)) {
+    struct saving *saving = &store->saving;
+    if (store->phase != PHASE_PAGES || saving->overflowed) {
+        return;
+    }
+    const uint32_t at = changes_find(&store->changes, page);
+    if (at == store->changes.count || store->changes.pages[at] != page || !is_in_image(store, at)) {
         return;
     }
     CHECK(captured != NULL);
-    if (store->copied_put - store->copied_taken == STORE_COPIES_MAX) {
-        store->copies_overflowed = true;
-        return;
+    saving->overflowed = saving->put - saving->taken == STORE_COPIES_MAX;
+    if (!saving->overflowed) {
+        saving->spare[at] = 1;
+        saving->copied[saving->put % STORE_COPIES_MAX] = at;
+        memcpy(copy_at(saving, saving->put++), captured, STORE_BLOCK_BYTES);
     }
-    uint32_t at = store->copied_put++ % STORE_COPIES_MAX;
-    store->copied_page[at] = page;
-    memcpy(store->copies + (size_t)at * STORE_BLOCK_BYTES, captured, STORE_BLOCK_BYTES);
-    bit_clear(store->unwritten, page);
-    store->unwritten_left--;
 }
 
-/* Seal one page into a slot. CORRUPT: the content is not what was hashed. FULL: no room for a block now. */
-static enum status seal_page(struct store *store, uint32_t page, const uint8_t *content)
+bool store_copies_short(const struct store *store)
 {
-    if (content == NULL || page_check(page, content) != store->wanted_checks[page]) {
-        return STATUS_CORRUPT;
-    }
-    struct store_page_reference reference = {.hash = store->wanted[page],
-                                             .check = store->wanted_checks[page]};
-    uint8_t *buffer = store_block_take(store, &reference.slot);
-    if (buffer == NULL) {
-        return STATUS_FULL;
-    }
-    struct seal_context context = seal_context_page(WORLD_NUMBER, page);
-    store->machine->entropy(store->machine->context, reference.nonce, sizeof reference.nonce);
-    seal_body(store->config.keys, &context, reference.nonce, content, STORE_BLOCK_BYTES, buffer, reference.tag);
-    map_set_next(store, page, &reference);
-    return STATUS_OK;
+    const uint32_t copied = store->saving.put - store->saving.taken;
+    const uint32_t room = STORE_COPIES_MAX - copied;
+    return store->phase == PHASE_PAGES && room < DIRTY_PAGES_MAX &&
+           room < store->changes.missing - copied;
 }
 
-/* The next page: copies first, their room is scarce. EMPTY: none is left. */
+/* Copies go first, as their room is scarce. INVALID: the content is not what was hashed. */
 static enum status seal_next_page(struct store *store)
 {
-    if (store->copied_taken != store->copied_put) {
-        uint32_t at = store->copied_taken % STORE_COPIES_MAX;
-        enum status status = seal_page(store, store->copied_page[at], store->copies + (size_t)at * STORE_BLOCK_BYTES);
-        store->copied_taken += status == STATUS_OK;
-        return status;
+    struct saving *saving = &store->saving;
+    const bool is_copy = saving->taken != saving->put;
+    if (!writes_have_room(store)) {
+        return STATUS_BUSY;
     }
-    if (store->unwritten_left == 0) {
-        return STATUS_EMPTY;
+    while (!is_copy && !is_in_image(store, saving->next)) {
+        saving->next++;
     }
-    uint32_t page = store->unwritten_cursor;
-    while (!bit_get(store->unwritten, page)) {
-        page = page % 64 == 0 && store->unwritten[page / 64] == 0 ? page + 64 : page + 1;
-        CHECK(page < store->pages_max);
+    const uint32_t at = is_copy ? saving->copied[saving->taken % STORE_COPIES_MAX] : saving->next;
+    const uint32_t page = store->changes.pages[at];
+    const uint8_t *content =
+        is_copy ? copy_at(saving, saving->taken++) : image_captured(saving->image, page);
+    if (content == NULL || page_check(page, content) != store->changes.references[at].check) {
+        return STATUS_INVALID;
     }
-    store->unwritten_cursor = page;
-    enum status status = seal_page(store, page, image_captured(store->image, page));
-    if (status == STATUS_OK) {
-        bit_clear(store->unwritten, page);
-        store->unwritten_left--;
-    }
-    return status;
-}
-
-static void abort_checkpoint(struct store *store)
-{
-    memset(store->unwritten, 0, bit_words(store->pages_max) * sizeof(uint64_t));
-    store->unwritten_left = 0;
-    commit_abort(store);
+    const bool sealed = changes_seal(store, at, content);
+    CHECK(sealed);
+    return STATUS_OK;
 }
 
 static enum status pages_step(struct store *store)
 {
-    enum status status = STATUS_OK;
-    for (uint32_t i = 0; i < STORE_STEP_BLOCKS && status == STATUS_OK; i++) {
+    enum status status = store->writes.failed        ? STATUS_IO_ERROR
+                         : store->saving.overflowed ? STATUS_FULL
+                                                    : STATUS_OK;
+    for (uint32_t count = 0; count < STORE_STEP_BLOCKS && status == STATUS_OK; count++) {
+        if (store->changes.missing == 0) {
+            commit_begin(store, false);
+            break;
+        }
         status = seal_next_page(store);
     }
-    store_blocks_submit(store);
-    if (status == STATUS_EMPTY) {
-        commit_begin(store);
+    writes_submit(store);
+    return status;
+}
+
+void checkpoint_end(struct store *store, bool durable)
+{
+    if (store->job == JOB_CHECKPOINT) {
+        const bool saved = durable && !store->saving.base_replaced;
+        if (saved) {
+            holders_set(store, &store->base, &store->current);
+        }
+        image_checkpoint_ended(store->saving.image, saved);
     }
-    return status == STATUS_CORRUPT ? STATUS_CORRUPT : STATUS_OK;
+    commit_close(store);
 }
 
 enum status store_checkpoint_step(struct store *store)
 {
+    uint64_t begun_ns;
     if (!store_checkpointing(store)) {
         return STATUS_EMPTY;
     }
-    uint64_t begun_ns = store_now_ns(store);
-    if (begun_ns < store->next_step_ns) {
+    if (!pace_allows(store, &store->commit.pace, &begun_ns)) {
         return STATUS_OK;
     }
-    enum status status;
-    if (store->write_failed) {
-        status = STATUS_IO_ERROR;
-    } else if (store->copies_overflowed) {
-        status = STATUS_FULL;
-    } else if (store->phase == PHASE_PAGES) {
-        status = pages_step(store);
-    } else {
-        status = commit_step(store);
+    const enum status status = store->phase == PHASE_PAGES ? pages_step(store) : commit_step(store);
+    pace_note(store, &store->commit.pace, begun_ns, store->hurry ? STORE_PACE_HURRY : STORE_PACE,
+              status);
+    if (status == STATUS_OK || status == STATUS_BUSY) {
+        return STATUS_OK;
     }
-    store->next_step_ns = begun_ns + replicate_step_ns(begun_ns, store_now_ns(store)) * (store->hurry ? STORE_PACE_HURRY : STORE_PACE);
-    if (status != STATUS_OK && status != STATUS_EMPTY) {
-        abort_checkpoint(store);
-    }
-    return status;
+    checkpoint_end(store, status == STATUS_EMPTY);
+    /* For the caller, CORRUPT means its memory; a damaged map is a failure of the disk. */
+    return status == STATUS_INVALID   ? STATUS_CORRUPT
+           : status == STATUS_CORRUPT ? STATUS_IO_ERROR
+                                      : status;
 }
 
 void store_hurry(struct store *store, bool hurry)
@@ -179,39 +180,5 @@ void store_hurry(struct store *store, bool hurry)
 
 bool store_checkpointing(const struct store *store)
 {
-    return store->phase >= PHASE_PAGES && !store->installing;
-}
-
-/* Could a step do anything now, apart from pace? */
-static bool step_possible(const struct store *store)
-{
-    if (store->write_failed || store->copies_overflowed) {
-        return true;
-    }
-    switch (store->phase) {
-    case PHASE_IDLE:
-    case PHASE_LOAD:
-    case PHASE_LOADED:
-        return false;
-    case PHASE_PULL:
-        return store->missing_left == 0;
-    case PHASE_PAGES:
-    case PHASE_NODES:
-        return store_block_room(store);
-    case PHASE_SETTLE:
-        return store->writes_under_way == 0;
-    case PHASE_FLUSH:
-    case PHASE_SUPERBLOCK:
-    case PHASE_SEAL:
-        return !store->control_under_way;
-    }
-    return false;
-}
-
-uint64_t store_deadline_ns(const struct store *store)
-{
-    if (store->phase < PHASE_PAGES || !step_possible(store)) {
-        return UINT64_MAX;
-    }
-    return store->next_step_ns;
+    return store->job == JOB_CHECKPOINT || store->job == JOB_REWIND;
 }

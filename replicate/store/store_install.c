@@ -1,279 +1,264 @@
-/* Giving the current checkpoint to a peer, and taking one from a peer. */
-#include <string.h>
-
-#include "include/check.h"
+/* Taking a checkpoint or a restore point from a peer, in rounds. */
 #include "replicate/store/store_private.h"
 #include "replicate/world/page_check.h"
 
-/* -- giving -- */
-
-void store_pin(struct store *store)
+enum status install_check(const struct store *store, const struct checkpoint *checkpoint)
 {
-    store_pin_pages(store, store->current.pages, &store->checkpoint);
-    store->past.pinned = store->past.table.list;
-}
-
-void store_pin_pages(struct store *store, const struct store_page_reference *pages, const struct checkpoint *checkpoint)
-{
-    store_unpin(store);
-    sparse_copy(store->pinned, pages, store->pages_max * sizeof *store->pinned);
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        if (store->pinned[page].slot != 0) {
-            slot_mark(store, store->pinned[page].slot, SLOT_PINNED);
-        }
-    }
-    store->pinned_checkpoint = *checkpoint;
-    store->pin = true;
-}
-
-void store_unpin(struct store *store)
-{
-    if (!store->pin) {
-        return;
-    }
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        if (store->pinned[page].slot != 0) {
-            slot_unmark(store, store->pinned[page].slot, SLOT_PINNED);
-        }
-    }
-    store->pin = false;
-}
-
-const struct checkpoint *store_pinned(const struct store *store)
-{
-    return store->pin ? &store->pinned_checkpoint : NULL;
-}
-
-uint64_t store_pinned_hash(const struct store *store, uint32_t page)
-{
-    return store->pin && page < store->pages_max ? store->pinned[page].hash : 0;
-}
-
-uint32_t store_pinned_check(const struct store *store, uint32_t page)
-{
-    return store->pin && page < store->pages_max ? store->pinned[page].check : 0;
-}
-
-enum status store_fetch_page(struct store *store, uint32_t page, const struct store_page_reference *reference)
-{
-    enum status status = store->machine->block_fetch(store->machine->context,
-                                                     store_slot_offset(store, reference->slot),
-                                                     store->read_buffer, STORE_BLOCK_BYTES);
-    struct seal_context context = seal_context_page(WORLD_NUMBER, page);
-    if (status == STATUS_OK) {
-        status = seal_verify_body(store->config.keys, &context, reference->nonce, store->read_buffer, STORE_BLOCK_BYTES, reference->tag);
-    }
-    return status;
-}
-
-enum status store_pinned_page(struct store *store, uint32_t page, struct sealed_page *out)
-{
-    if (store_pinned_hash(store, page) == 0) {
-        return STATUS_NOT_FOUND;
-    }
-    const struct store_page_reference *reference = &store->pinned[page];
-    enum status status = store_fetch_page(store, page, reference);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    *out = (struct sealed_page){.page = page, .hash = reference->hash};
-    memcpy(out->nonce, reference->nonce, sizeof out->nonce);
-    memcpy(out->tag, reference->tag, sizeof out->tag);
-    memcpy(out->cipher, store->read_buffer, STORE_BLOCK_BYTES);
-    return STATUS_OK;
-}
-
-/* -- taking -- */
-
-static enum status check_manifest(const struct store *store, const struct checkpoint *checkpoint, const uint64_t *hashes)
-{
+    static const uint8_t zeros[sizeof checkpoint->record];
     if (checkpoint->member_count > DISK_MEMBERS_MAX) {
         return STATUS_INVALID;
     }
-    uint64_t digest = 0;
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        digest += hashes[page];
-    }
     if (checkpoint->epoch == 0) {
-        static const struct world_record nothing;
-        bool empty = digest == 0 && checkpoint->digest == 0 && memcmp(&checkpoint->record, &nothing, sizeof nothing) == 0;
-        return empty ? STATUS_OK : STATUS_INVALID;
+        const bool is_empty = memcmp(&checkpoint->record, zeros, sizeof zeros) == 0;
+        return is_empty && checkpoint->digest == 0 ? STATUS_OK : STATUS_INVALID;
     }
-    enum status status = world_record_check(&checkpoint->record, (uint64_t)store->pages_max * STORE_BLOCK_BYTES);
-    if (status != STATUS_OK || checkpoint->record.epoch != checkpoint->epoch) {
-        return status == STATUS_UNSUPPORTED ? status : STATUS_INVALID;
+    const enum status status =
+        world_record_check(&checkpoint->record, (uint64_t)store->pages_max * STORE_BLOCK_BYTES);
+    if (status == STATUS_OK && checkpoint->record.epoch == checkpoint->epoch) {
+        return STATUS_OK;
     }
-    return digest + world_record_hash(&checkpoint->record) == checkpoint->digest ? STATUS_OK : STATUS_INVALID;
+    return status == STATUS_UNSUPPORTED ? status : STATUS_INVALID;
 }
 
-static bool is_wanted(const struct store *store, uint32_t page,
-                      const struct store_page_reference *reference)
+static enum status begin(struct store *store, enum store_job job,
+                         const struct checkpoint *checkpoint, const struct store_outlines *outlines)
 {
-    return reference->hash == store->wanted[page] &&
-           checks_fit(reference->check, store->wanted_checks[page]);
-}
-
-/* Is the page in `next` what the manifest wants? */
-static bool page_there(const struct store *store, uint32_t page)
-{
-    return is_wanted(store, page, &store->next.pages[page]);
-}
-
-/* Keep of `next` and `current` what matches; the rest is missing. */
-static void choose_pages(struct store *store)
-{
-    store->missing_left = 0;
-    for (uint32_t page = 0; page < store->pages_max; page++) {
-        if (!page_there(store, page)) {
-            const struct store_page_reference *held = &store->current.pages[page];
-            map_set_next(store, page,
-                         is_wanted(store, page, held) && held->slot != 0 ? held : NULL);
-        }
-        if (!page_there(store, page)) {
-            store->missing_left++;
-        }
-    }
-}
-
-enum status store_install_begin(struct store *store, const struct checkpoint *checkpoint,
-                                const uint64_t *hashes, const uint32_t *checks)
-{
-    if (!store_idle(store) && (store->phase != PHASE_PULL || store->past.pulled_number != 0)) {
-        return STATUS_BUSY;
-    }
-    enum status status = store_pull_begin(store, checkpoint, hashes, checks, table_slots_needed(store));
+    const enum status status = !store_idle(store) ? STATUS_BUSY
+                               : store->failed    ? STATUS_IO_ERROR
+                                                  : install_check(store, checkpoint);
     if (status == STATUS_OK) {
-        store->past.next_table.list = store->past.told;
+        commit_open(store, job, PHASE_PULL);
+        store->next_checkpoint = *checkpoint;
+        store->intake = (struct intake){.outlines = *outlines};
     }
     return status;
 }
 
-enum status store_pull_begin(struct store *store, const struct checkpoint *checkpoint, const uint64_t *hashes, const uint32_t *checks,
-                             uint32_t spare)
+enum status store_install_begin(struct store *store, const struct checkpoint *checkpoint,
+                                const struct store_outlines *outlines)
 {
-    bool restart = store->phase == PHASE_PULL;
-    if (store->superblock_uncertain) {
-        return STATUS_IO_ERROR;
+    const enum status status = begin(store, JOB_INSTALL, checkpoint, outlines);
+    if (status == STATUS_OK) {
+        store->past.next_list = store->past.told;
+        holders_set(store, &store->work, store->part_index != 0 ? &store->part : &store->current);
     }
-    enum status status = check_manifest(store, checkpoint, hashes);
-    if (status != STATUS_OK) {
-        return status;
+    return status;
+}
+
+/* The work becomes a part of the restore point itself, else the next one, else the one before, else
+ * the checkpoint. */
+static void choose_nearest(struct store *store)
+{
+    const struct moment_list *list = store_moments(store);
+    uint32_t from = (uint32_t)(moment_list_find(list, store->intake.moment) - list->moments);
+    while (from > 0 && table_next_row(store, from) == MOMENTS_MAX) {
+        from--;
     }
-    store->phase = PHASE_PULL;
-    store->installing = true;
-    if (!restart) {
-        store->write_failed = false;
-        store->copies_overflowed = false;
-    }
-    store->next_step_ns = 0;
-    store->next_checkpoint = *checkpoint;
-    sparse_copy(store->wanted, hashes, store->pages_max * sizeof *store->wanted);
-    if (checks != NULL) {
-        sparse_copy(store->wanted_checks, checks, store->pages_max * sizeof *store->wanted_checks);
+    const uint32_t row = table_next_row(store, from);
+    store->intake.loads = row < MOMENTS_MAX;
+    if (store->intake.loads) {
+        load_begin(store, NULL, row);
     } else {
-        sparse_clear(store->wanted_checks, store->pages_max * sizeof *store->wanted_checks);
+        holders_set(store, &store->work, &store->current);
     }
-    choose_pages(store);
-    uint32_t nodes = 1;
-    for (uint32_t level = 0; level < store->levels; level++) {
-        nodes += store->node_count[level];
+}
+
+enum status store_moment_install(struct store *store, uint32_t number,
+                                 const struct checkpoint *moment,
+                                 const struct store_outlines *outlines)
+{
+    const struct moment *row = moment_list_find(store_moments(store), number);
+    if (store_idle(store) && (row == NULL || row->epoch != moment->epoch ||
+                              row->digest != moment->digest || store_moment_held(store, number))) {
+        return STATUS_STALE;
     }
-    if (store->missing_left + nodes + spare > store->free_slots) {
-        commit_abort(store);
-        return STATUS_NO_SPACE;
+    const enum status status = begin(store, JOB_MOMENT, moment, outlines);
+    if (status == STATUS_OK) {
+        store->intake.moment = number;
+        choose_nearest(store);
     }
-    return STATUS_OK;
+    return status;
+}
+
+static bool is_installing(const struct store *store)
+{
+    return store->job == JOB_INSTALL || store->job == JOB_MOMENT;
+}
+
+static bool takes_pages(const struct store *store)
+{
+    return store->phase == PHASE_PULL && !store->intake.is_cut_short;
+}
+
+/* A restore point leaves room for the node's next checkpoint. */
+static bool has_room(const struct store *store)
+{
+    const uint32_t pages = store->current.totals.pages;
+    const uint32_t spare = pages < UNSAVED_PAGES_MAX ? pages : UNSAVED_PAGES_MAX;
+    return commit_fits(store, store->job == JOB_MOMENT ? spare : 0);
 }
 
 uint32_t store_install_missing(struct store *store, uint32_t *cursor, uint32_t *pages, uint32_t max)
 {
+    const struct changes *changes = &store->changes;
     uint32_t count = 0;
-    while (store->phase == PHASE_PULL && *cursor < store->pages_max && count < max) {
-        if (!page_there(store, *cursor)) {
-            pages[count++] = *cursor;
+    if (!takes_pages(store) || changes->missing == 0 || !has_room(store)) {
+        return 0;
+    }
+    for (uint32_t at = changes_find(changes, *cursor); at < changes->count && count < max; at++) {
+        if (changes_miss(changes, at)) {
+            pages[count++] = changes->pages[at];
         }
-        (*cursor)++;
+        *cursor = changes->pages[at] + 1;
     }
     return count;
 }
 
+static enum status open_page(struct store *store, const struct sealed_page *page,
+                             struct store_page_reference *wanted)
+{
+    const struct seal_context context = seal_context_page(WORLD_NUMBER, page->page);
+    if (writes_birth(store, page->nonce) > store->writes.era || /* younger than its map */
+        seal_open_body(store->config.keys, &context, page->nonce, page->cipher, STORE_BLOCK_BYTES,
+                       page->tag, store->scratch) != STATUS_OK) {
+        return STATUS_CORRUPT;
+    }
+    const struct page_sums sums = {.hash = image_hash_content(page->page, store->scratch),
+                                   .check = page_check(page->page, store->scratch)};
+    if (!map_page_is(wanted, sums)) {
+        return STATUS_CORRUPT;
+    }
+    wanted->check = sums.check;
+    return STATUS_OK;
+}
+
 enum status store_install_page(struct store *store, const struct sealed_page *page)
 {
-    if (store->phase != PHASE_PULL || store->past.pulled_part || page->page >= store->pages_max || page->hash == 0 || store->wanted[page->page] != page->hash) {
+    struct changes *changes = &store->changes;
+    const uint32_t at = changes_find(changes, page->page);
+    if (!takes_pages(store) || at == changes->count || changes->pages[at] != page->page ||
+        page->hash == 0 || changes->references[at].hash != page->hash) {
         return STATUS_STALE;
     }
-    if (page_there(store, page->page)) {
+    if (!changes_miss(changes, at)) {
         return STATUS_OK;
     }
-    if (!store_block_room(store)) {
-        store_blocks_submit(store);
-        return STATUS_FULL;
+    struct store_page_reference *reference = &changes->references[at];
+    const enum status status = writes_have_room(store) && has_room(store)
+                                   ? open_page(store, page, reference)
+                                   : STATUS_FULL;
+    if (status == STATUS_OK) {
+        memcpy(writes_take(store, SEAL_PAGE, &reference->slot), page->cipher, STORE_BLOCK_BYTES);
+        memcpy(reference->nonce, page->nonce, sizeof reference->nonce);
+        memcpy(reference->tag, page->tag, sizeof reference->tag);
+        changes->missing--;
+        store->commit.pace.waits &= changes->missing > 0;
     }
-    struct seal_context context = seal_context_page(WORLD_NUMBER, page->page);
-    if (seal_open_body(store->config.keys, &context, page->nonce, page->cipher, STORE_BLOCK_BYTES, page->tag, store->scratch) != STATUS_OK ||
-        image_hash_content(page->page, store->scratch) != page->hash) {
-        return STATUS_CORRUPT;
-    }
-    struct store_page_reference reference = {.hash = page->hash,
-                                             .check = page_check(page->page, store->scratch)};
-    if (!checks_fit(reference.check, store->wanted_checks[page->page])) {
-        return STATUS_CORRUPT;
-    }
-    uint8_t *buffer = store_block_take(store, &reference.slot);
-    CHECK(buffer != NULL);
-    memcpy(buffer, page->cipher, STORE_BLOCK_BYTES);
-    memcpy(reference.nonce, page->nonce, sizeof reference.nonce);
-    memcpy(reference.tag, page->tag, sizeof reference.tag);
-    map_set_next(store, page->page, &reference);
-    store->missing_left--;
-    store_blocks_submit(store);
-    return STATUS_OK;
+    writes_submit(store);
+    return status;
 }
 
 uint32_t store_install_left(const struct store *store)
 {
-    return store->phase == PHASE_PULL ? store->missing_left : 0;
+    const struct intake *intake = &store->intake;
+    if (!is_installing(store)) {
+        return 0;
+    }
+    if (compare_is_over(store) && !intake->is_cut_short) {
+        return store->changes.missing;
+    }
+    const uint32_t here = store->work.totals.pages + intake->added;
+    const uint32_t all =
+        intake->outlines.pages < store->pages_max ? intake->outlines.pages : store->pages_max;
+    return store->changes.missing + (all > here ? all - here : 1);
+}
+
+bool store_install_waits(const struct store *store)
+{
+    return takes_pages(store) && has_room(store) &&
+           (store->changes.missing > 0 || store->intake.awaits_outline);
+}
+
+void store_install_wake(struct store *store)
+{
+    store->commit.pace.waits &= !store->intake.awaits_outline;
+}
+
+bool store_install_cut_short(struct store *store)
+{
+    if (!is_installing(store) || (store->phase != PHASE_PULL && !store->commit.is_part)) {
+        return false;
+    }
+    store->commit.pace.waits &= store->intake.is_cut_short;
+    store->intake.is_cut_short = true;
+    return true;
+}
+
+static enum status load_nearest(struct store *store)
+{
+    const enum status status = load_step(store);
+    if (status == STATUS_CORRUPT) {
+        choose_nearest(store);
+    } else if (status == STATUS_EMPTY) {
+        store->intake.loads = false;
+    }
+    return status == STATUS_BUSY ? STATUS_BUSY : STATUS_OK;
 }
 
 static enum status pull_step(struct store *store)
 {
-    store_blocks_submit(store);
-    if (store->missing_left == 0) {
-        store_blocks_end(store);
-        if (store->past.pulled_number != 0) {
-            commit_begin_marked(store);
-        } else {
-            commit_begin(store);
-        }
+    const struct intake *intake = &store->intake;
+    writes_submit(store);
+    if (store->writes.failed) {
+        return STATUS_IO_ERROR;
     }
+    if (intake->is_cut_short && (store->writes.fresh_count == 0 || !commit_fits(store, 0))) {
+        return STATUS_EMPTY;
+    }
+    if (store->dropped_count > DROPPED_CROWDED) {
+        return STATUS_BUSY;
+    }
+    if (intake->is_cut_short) {
+        commit_begin(store, true);
+        return STATUS_OK;
+    }
+    if (!has_room(store)) {
+        return store->dropped_count > 0 ? STATUS_BUSY : STATUS_NO_SPACE;
+    }
+    const enum status status = intake->loads ? load_nearest(store) : compare_step(store);
+    if (status != STATUS_EMPTY) {
+        return status;
+    }
+    if (store->changes.missing > 0) {
+        return STATUS_BUSY;
+    }
+    commit_begin(store, !compare_is_over(store));
     return STATUS_OK;
 }
 
 enum status store_install_step(struct store *store)
 {
-    if (store->phase < PHASE_PAGES || !store->installing) {
+    uint64_t begun_ns;
+    if (!is_installing(store)) {
         return STATUS_EMPTY;
     }
-    uint64_t begun_ns = store_now_ns(store);
-    if (begun_ns < store->next_step_ns) {
+    if (!pace_allows(store, &store->commit.pace, &begun_ns)) {
         return STATUS_OK;
     }
-    enum status status;
-    if (store->write_failed) {
-        status = STATUS_IO_ERROR;
-    } else {
-        status = store->phase == PHASE_PULL ? pull_step(store) : commit_step(store);
+    const enum status status = store->phase == PHASE_PULL ? pull_step(store) : commit_step(store);
+    pace_note(store, &store->commit.pace, begun_ns,
+              store->job == JOB_INSTALL ? STORE_PACE_HURRY : STORE_PACE, status);
+    if (status == STATUS_OK || status == STATUS_BUSY) {
+        return STATUS_OK;
     }
-    store->next_step_ns = begun_ns + replicate_step_ns(begun_ns, store_now_ns(store)) * STORE_PACE;
-    if (status != STATUS_OK && status != STATUS_EMPTY) {
-        commit_abort(store);
+    if (status == STATUS_EMPTY && store->commit.is_part && !store->intake.is_cut_short) {
+        commit_open(store, store->job, PHASE_PULL);
+        store->intake.added = 0;
+        return STATUS_OK;
     }
+    if (status == STATUS_CORRUPT && store->work.tree.levels != 0) {
+        holders_lose(store, &store->work.tree, status);
+    }
+    commit_close(store);
     return status;
-}
-
-void store_install_abort(struct store *store)
-{
-    if (store->installing && store->phase >= PHASE_PAGES && store->phase <= PHASE_SETTLE) {
-        commit_abort(store);
-    }
 }

@@ -62,7 +62,7 @@ void store_moment_pin(struct store *store);
 MUST_CHECK enum status store_moment_verify(struct store *store);
 /* Begin a checkpoint that has the loaded moment's pages, as `rewind` says, at the place of the log
  * and with the members that `place` has; store_checkpoint_step goes on with it. No page is written.
- * NO_SPACE, IO_ERROR: as store_checkpoint_begin; the moment is unloaded. */
+ * BUSY: call again soon. NO_SPACE, IO_ERROR: as store_checkpoint_begin; the moment is unloaded. */
 MUST_CHECK enum status store_moment_go_back(struct store *store, const struct checkpoint *place,
                                             const struct moment_rewind *rewind);
 

@@ -1,212 +1,377 @@
-/* Inside of replicate/store: shared by the store*.c files alone.
+/* What the files of replicate/store share.
  *
- * Invariants (store_check):
- *  1. A slot's flags say who needs it; a slot without flags is free. `free_slots` counts those.
- *  2. While nothing is under way `next` equals `current`. Otherwise an entry of `next` that differs stands in a slot of its own.
- *  3. A slot is written only while it is free of CURRENT and PINNED, and not again before the write under way has ended (MOVING).
- *  4. The superblock on disk names `current`.
+ * Invariants:
+ *  1. The *holders* are the checkpoint, the base, the pin, the part, the work, the images of the
+ *     table, and the dropped images. Once the ledger is read, each slot that one of them names is owned.
+ *  2. A new map has only fresh blocks, and blocks of holders that are not dropped. So a block that
+ *     only one dropped image has is never needed again.
+ *  3. A holder that is replaced becomes a dropped image, and only the walk of a dropped image frees
+ *     slots. Its nodes are retired instead, because a restart repeats the walk.
+ *  4. Superblock, table and ledger become durable together. That ledger lists as dropped every holder
+ *     that a restart would lose. No slot is freed between its sealing and its commit.
  *
- *   phase      does                                        next        when
- *   IDLE                                                   PAGES       store_checkpoint_begin
- *                                                          PULL        store_install_begin
- *   PAGES      seals pages of the image into free slots    NODES       none left
- *   PULL       takes pages from a peer                     NODES       none is missing
- *   NODES      seals changed map nodes and the record      SETTLE      the root is sealed
- *   SETTLE     waits for the writes                        FLUSH       none under way
- *   FLUSH      makes them durable                          SUPERBLOCK  flushed
- *   SUPERBLOCK writes the superblock                       SEAL        written
- *   SEAL       makes it durable                            IDLE        flushed: `next` becomes `current`
- *   SUPERBLOCK and SEAL come twice where the version changes: an older release would take the other superblock.
- *   LOAD       reads the map of a moment into `next`       LOADED      all of it is there (replicate/store/store_load.c)
- *   LOADED     nothing                                     IDLE, NODES, PULL   as its user says
- * A failure in any phase goes back to IDLE with `next` = `current`. */
+ * One job is under way at a time:
+ *
+ *   phase       does                                   next
+ *   IDLE                                               LOAD, PAGES, PULL, NODES
+ *   LOAD        reads a restore point's record         LOADED
+ *   LOADED      nothing                                IDLE, NODES
+ *   PAGES       seals the unsaved pages of an image    NODES
+ *   PULL        takes one round of pages from outside  NODES
+ *   NODES       merges them into the work's map        TABLE
+ *   TABLE       seals the table                        LEDGER
+ *   LEDGER      seals the ledger and the record        SETTLE
+ *   SETTLE      waits for the writes                   FLUSH
+ *   FLUSH       makes them durable                     SUPERBLOCK
+ *   SUPERBLOCK  writes the superblock                  SEAL
+ *   SEAL        makes it durable                       IDLE, or PULL for the next round
+ *
+ * The last two come twice where the version changes: an older release would take the other superblock.
+ * A failure in any phase leads to IDLE, and frees the slots of that commit. */
 #ifndef EIDOLON_REPLICATE_STORE_PRIVATE_H
 #define EIDOLON_REPLICATE_STORE_PRIVATE_H
 
-#include "replicate/limits.h"
-#include "replicate/store/sparse.h"
-#include "replicate/store/store.h"
-#include "replicate/store/store_format.h"
-#include "replicate/store/table_private.h"
+#include "replicate/store/map.h"
+#include "replicate/store/slots.h"
+#include "replicate/store/store_inspect.h"
+#include "replicate/store/store_moments.h"
+#include "replicate/store/store_repair.h"
 
-enum slot_flag { SLOT_CURRENT = 1, SLOT_PINNED = 2, SLOT_NEXT = 4, SLOT_MOVING = 8, SLOT_KEPT = 16, SLOT_SEEN = 32 };
-
-enum store_phase { PHASE_IDLE, PHASE_LOAD, PHASE_LOADED, PHASE_PAGES, PHASE_PULL, PHASE_NODES, PHASE_SETTLE, PHASE_FLUSH, PHASE_SUPERBLOCK, PHASE_SEAL };
-
-enum batch_state { BATCH_FREE, BATCH_FILLING, BATCH_READY, BATCH_UNDER_WAY };
-
-/* Consecutive slots written by one request. */
-struct store_batch {
-    struct block_request request;
-    struct store *store;
-    uint8_t *buffer;                /* STORE_BATCH_BLOCKS blocks */
-    enum batch_state state;
-    uint32_t first_slot;
-    uint32_t slots;                 /* taken for it */
-    uint32_t used;
+enum store_phase {
+    PHASE_IDLE,
+    PHASE_LOAD,
+    PHASE_LOADED,
+    PHASE_PAGES,
+    PHASE_PULL,
+    PHASE_NODES,
+    PHASE_TABLE,
+    PHASE_LEDGER,
+    PHASE_SETTLE,
+    PHASE_FLUSH,
+    PHASE_SUPERBLOCK,
+    PHASE_SEAL,
 };
 
-struct store_map {
-    struct store_page_reference *pages;
-    struct disk_block_reference *nodes[STORE_LEVELS_MAX];   /* [level - 1][index] */
-    struct disk_block_reference record;
-    struct disk_block_reference table[TABLE_BLOCKS];
-    struct disk_block_reference moment_record;              /* of `next` alone, which is to be a moment's image */
+/* UPKEEP writes only table and ledger. */
+enum store_job { JOB_NONE, JOB_CHECKPOINT, JOB_REWIND, JOB_INSTALL, JOB_MOMENT, JOB_UPKEEP };
+
+enum {
+    HOLDERS_NAMED = STORE_ROLE_MOMENT,
+    HOLDERS_MAX = HOLDERS_NAMED + MOMENTS_MAX + DROPPED_MAX,
+    /* With more dropped images nothing begins: all other holders must still fit the list. */
+    DROPPED_CROWDED = DROPPED_MAX - MOMENTS_MAX - 4 * HOLDERS_NAMED,
+};
+
+/* Background work takes a share of the time, and polls while it waits for the disk. */
+struct pace {
+    uint64_t next_ns;
+    bool waits;
+    uint64_t completions; /* of the store's requests, when it began to wait */
+};
+
+struct commit {
+    bool is_part; /* the image is not whole yet */
+    struct disk_block_reference record, moment_record;
+    struct stored_image part;
+    uint64_t part_index;
+    struct disk_superblock superblock;
+    bool both_superblocks;        /* the second of them is under way */
+    struct block_request request; /* flush, superblock */
+    enum status status;           /* of that; BUSY: under way */
+    struct pace pace;
+};
+
+/* A checkpoint of an image. */
+struct saving {
+    struct image *image;
+    bool base_replaced; /* since it began */
+    uint32_t next;      /* change */
+    uint32_t *spare;    /* for sorting; then, for each change, whether its page was copied */
+    uint32_t *copied;   /* a ring of the changes whose pages changed before they were sealed */
+    uint8_t *copies;
+    uint32_t put, taken;
+    bool overflowed;
+};
+
+struct intake {
+    struct store_outlines outlines;
+    uint32_t moment;      /* JOB_MOMENT: its number */
+    bool loads;           /* the image to build upon */
+    uint32_t cursor;      /* all pages below are compared */
+    uint32_t added;       /* pages of this round that the work lacks altogether */
+    bool is_cut_short;
+    bool awaits_outline;
+    struct compared {
+        bool known;
+        uint32_t index;
+        uint64_t present, differing; /* children */
+    } levels[STORE_LEVELS_MAX];
+};
+
+/* A walk that adds something up. */
+struct tally {
+    struct walk walk;
+    uint32_t cursor;
+    struct totals totals;
+};
+
+struct load {
+    const void *who;
+    uint32_t number;
+    enum { LOAD_RECORD, LOAD_ADDED, LOAD_REMOVED, LOAD_DONE } stage;
+    struct table_image image;
+    struct checkpoint checkpoint;
+    struct tally tally;
+};
+
+/* The table, and what memory adds to each row. */
+struct rows {
+    struct table table;
+    struct disk_block_reference blocks[TABLE_BLOCKS];
+    struct tree trees[MOMENTS_MAX];
+    struct measure measures[MOMENTS_MAX];
+    bool forgotten[MOMENTS_MAX]; /* a holder until the next commit, but not used */
+};
+
+struct store_past {
+    struct rows rows, next;
+    bool differs; /* the next commit writes the table in any case */
+    struct moment_list told, pinned, next_list;
+    uint32_t blocks_sealed;
+    uint64_t changes;
+    uint32_t slots;
+    struct load load;
+};
+
+struct ledger {
+    enum { LEDGER_READY, LEDGER_LOADING, LEDGER_SURVEYING } state;
+    uint32_t block_count;
+    uint32_t block; /* the next one to read, or behind the next one to seal */
+    struct disk_block_reference *references, *next_references;
+    bool index_changed[LEDGER_DROPPED];
+    struct tree listed[DROPPED_MAX]; /* as dropped, on the disk */
+    uint32_t listed_count;
+    uint32_t warm[WARM_PAGES_MAX];
+    uint32_t warm_count, warm_stored; /* in memory, on the disk */
+    bool warm_changed, seals_warm;
+    bool leaks;
+};
+
+struct upkeep {
+    struct pace pace;
+    struct walk release;
+    bool commit_wanted, survey_wanted;
+    struct tally survey;
+    uint32_t surveyed; /* holders */
+    struct tally measuring;
+    uint64_t measuring_changes; /* store_moments_changes when that began */
+    uint64_t measured_version;  /* of the holders */
+};
+
+struct repairs {
+    struct damaged_page {
+        uint32_t page;
+        enum { DAMAGE_NEW, DAMAGE_WRITTEN, DAMAGE_LOST } state;
+        struct store_page_reference reference;
+    } pages[STORE_DAMAGED_MAX];
+    uint32_t count;
+    struct block_request request;
+    struct disk_block_reference written; /* slot 0: no write is under way */
+    uint8_t *buffer;
 };
 
 struct store {
     struct store_config config;
     const struct machine *machine;
+    uint32_t pages_max, levels;
+    uint32_t slots_max, round_pages;
 
-    uint32_t pages_max;
-    uint32_t levels;
-    uint32_t node_count[STORE_LEVELS_MAX];
+    struct disk_superblock superblock; /* the current one */
+    uint32_t superblock_block;         /* where it is: 0 or 1 */
+    uint64_t sequence_seen;            /* the highest of any superblock */
+    bool failed;                       /* store_failed */
+    char broken[REASON_BYTES_MAX];
+    struct checkpoint checkpoint, next_checkpoint, pinned_checkpoint;
 
-    struct disk_superblock superblock;  /* the current one */
-    uint32_t superblock_block;          /* where it stands: 0 or 1 */
-    uint64_t sequence_seen;             /* highest of any superblock */
-    struct checkpoint checkpoint;
-    struct store_map current;
-
-    uint8_t *slot_flags;                /* [1..slot_count] */
-    uint32_t slot_count, slots_reserved;
-    uint32_t free_slots;
-    uint32_t slot_cursor;
-
-    struct store_batch batches[STORE_REQUESTS_MAX];
-    struct store_batch *filling;
-    uint32_t writes_under_way;
-    bool write_failed;
-    uint64_t written_bytes;             /* handed to the disk since creation: pages, nodes, superblocks */
+    struct stored_image current, base, pin, part, work, next;
+    bool has_pin, pin_lost;
+    uint64_t part_index; /* 0: the part goes with the next commit */
+    struct tree dropped[DROPPED_MAX];
+    uint32_t dropped_count;
+    uint64_t holders_version; /* grows whenever one comes or goes */
 
     enum store_phase phase;
-    bool installing;                    /* else making a checkpoint of an image */
+    enum store_job job;
     bool hurry;
-    struct checkpoint next_checkpoint;
-    struct store_map next;
-    uint64_t *changed_nodes[STORE_LEVELS_MAX]; /* bitmap: to be sealed anew */
-    uint32_t node_level;                /* NODES: level under way, from 1 */
-    uint32_t node_index;
-    struct block_request control;       /* flush, superblock */
-    bool control_under_way;
-    enum status control_status;
-    uint8_t *control_buffer;
-    struct disk_superblock next_superblock;
-    bool both_superblocks;              /* the second of them is under way */
-    bool superblock_uncertain;          /* its write or flush failed: nobody knows which of the two the disk holds */
-    uint64_t next_step_ns;              /* pace */
-
-    struct image *image;                /* of the checkpoint under way */
-    uint64_t *unwritten;                /* bitmap of pages still to be sealed from the image */
-    uint32_t unwritten_left;
-    uint32_t unwritten_cursor;
-    uint32_t *copied_page;              /* ring of STORE_COPIES_MAX pages that changed before they were sealed */
-    uint8_t *copies;
-    uint32_t copied_put, copied_taken;
-    bool copies_overflowed;
-
-    uint64_t *wanted;                   /* hash of each page of the manifest */
-    uint32_t *wanted_checks;            /* the same for its check; 0: not told */
-    uint32_t missing_left;
-
-    struct store_page_reference *pinned;
-    struct checkpoint pinned_checkpoint;
-    bool pin;
-
+    struct changes changes;
+    struct merge merge;
+    struct commit commit;
+    struct saving saving;
+    struct intake intake;
     struct store_past past;
+    struct tally checks; /* of a checkpoint whose record does not tell their sum */
 
-    uint32_t fill_cursor;
-    uint8_t *read_buffer;               /* STORE_FILL_PAGES blocks */
-    uint8_t *scratch;                   /* a block */
+    struct slots slots;
+    struct ledger ledger;
+    struct upkeep upkeep;
+    struct repairs repairs;
+    struct scrub_position scrub;
+    struct scrubbing {
+        struct walk walk;
+        uint32_t end, nodes; /* of the visit at hand, and how many of its nodes are done */
+    } scrubbing;
+
+    struct store_read reads[STORE_READS_MAX];
+    struct writes writes;
+    struct map_cache cache;
+    union store_node above_root;
+    uint8_t *control_buffer; /* four blocks */
+    uint8_t *scratch;        /* a block */
+    uint64_t written_bytes, read_blocks, node_visits, completions;
 };
 
-/* Do both checks allow that it is the same content? One may not be known. */
-static inline bool checks_fit(uint32_t a, uint32_t b)
+static inline bool store_has_slot(const struct store *store, uint32_t slot)
 {
-    return a == b || a == 0 || b == 0;
+    return slot - 1 < store->slots.count;
 }
 
-static inline bool bit_get(const uint64_t *bits, uint32_t at)
-{
-    return (bits[at / 64] >> (at % 64) & 1) != 0;
-}
-static inline void bit_set(uint64_t *bits, uint32_t at)
-{
-    bits[at / 64] |= 1ull << (at % 64);
-}
-static inline void bit_clear(uint64_t *bits, uint32_t at)
-{
-    bits[at / 64] &= ~(1ull << (at % 64));
-}
-static inline size_t bit_words(uint32_t count)
-{
-    return (count + 63u) / 64u;
-}
-
+/* --- store.c --- */
 uint64_t store_now_ns(const struct store *store);
-uint64_t store_slot_offset(const struct store *store, uint32_t slot);
+/* `out` points to a pointer. False: no memory. */
+MUST_CHECK bool store_reserve(struct store *store, void *out, size_t count, size_t bytes);
 
-/* -- store_slots.c -- */
-void slot_mark(struct store *store, uint32_t slot, enum slot_flag flag);
-void slot_unmark(struct store *store, uint32_t slot, enum slot_flag flag);
-/* Forget all flags but MOVING: every other slot is free. */
-void slots_clear(struct store *store);
-/* Room for one more block? */
-bool store_block_room(const struct store *store);
-/* The buffer of a fresh slot (marked NEXT), to be filled at once; NULL: no room now. */
-uint8_t *store_block_take(struct store *store, uint32_t *slot);
-/* No more blocks come: let the last batch go. */
-void store_blocks_end(struct store *store);
-/* Hand full batches to the machine. */
-void store_blocks_submit(struct store *store);
-/* Give up what was not handed to the machine yet. */
-void store_blocks_drop(struct store *store);
+/* --- store_record.c --- */
+/* Read the record, the table and the root that the superblock names. `reason` tells why it ends with
+ * CORRUPT, IO_ERROR, UNKNOWN_VERSION or FOREIGN. */
+MUST_CHECK enum status record_load(struct store *store, char reason[REASON_BYTES_MAX]);
+/* False: no room now. */
+MUST_CHECK bool record_seal(struct store *store);
+/* The sum of the pages' hashes that the checkpoint's digest implies. */
+uint64_t record_page_hashes(const struct checkpoint *checkpoint);
 
-/* -- store_map.c -- */
-/* Read the map that `superblock` names into `current` and mark its slots. CORRUPT, IO_ERROR: `reason` says what; what did verify is in `current`.
- * UNKNOWN_VERSION: the world was left by another build. */
-MUST_CHECK enum status map_load(struct store *store, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX]);
-/* A block, verified, into scratch. Synchronous. CORRUPT, IO_ERROR. */
-MUST_CHECK enum status map_read_block(struct store *store, const struct disk_block_reference *reference, const struct seal_context *context);
-void map_clear_current(struct store *store);
-/* Replace the entry of `page` in `next`, and mark its leaf; NULL: absent. A slot that only the old entry needed is free. */
-void map_set_next(struct store *store, uint32_t page, const struct store_page_reference *reference);
-/* Mark the leaf of every page whose entry differs, and no other. */
-void map_mark_changed(struct store *store);
-/* Mark the nodes above the leaves that are marked in changed_nodes[0]. Returns how many nodes are marked in all. */
-uint32_t map_mark_parents(struct store *store);
-void map_unmark_all(struct store *store);
-/* The plain node of `map` into `plain`, a block. False: it has no children. */
-bool map_build_node(const struct store *store, const struct store_map *map, uint32_t level, uint32_t index, uint8_t *plain);
-/* Seal a block into a slot. False: no room now. */
-bool map_seal_block(struct store *store, const struct seal_context *context, const uint8_t *plain, struct disk_block_reference *out);
-/* Seal up to `count` marked nodes into slots. True: none is left. */
-bool map_seal_step(struct store *store, uint32_t count);
-/* Seal the world record into a slot. False: no room now. */
-bool map_seal_record(struct store *store);
-/* `next` is durable: it becomes `current`, and what only the old one needed is free. Of a moment that was pulled only record and table do. */
-void map_adopt_next(struct store *store);
-/* Give `next` up: it becomes `current` again. */
-void map_drop_next(struct store *store);
-uint64_t map_page_count(const struct store_page_reference *pages, uint32_t pages_max);
+/* --- store_holders.c --- */
+/* The maps of all holders that are not empty, but `except`. Returns their count. */
+uint32_t holders_list(const struct store *store, const struct tree *except,
+                      const struct tree *out[HOLDERS_MAX]);
+bool holders_is_dropped(const struct store *store, const struct tree *tree);
+/* A holder no longer has this map. */
+void holders_drop(struct store *store, struct tree tree);
+/* `image` NULL: the empty one. */
+void holders_set(struct store *store, struct stored_image *holder,
+                 const struct stored_image *image);
+/* A node of this map does not verify. */
+void holders_note_damage(struct store *store, const struct tree *tree, uint32_t level,
+                         uint32_t index, uint32_t slot);
+/* This map cannot be read: do without its image if that is a restore point or the part. */
+void holders_lose(struct store *store, const struct tree *tree, enum status status);
+/* Take, or retire, the slots of store_heads. */
+void holders_take_heads(struct store *store);
+void holders_retire_heads(struct store *store);
 
-/* -- store_install.c -- */
-void store_pin_pages(struct store *store, const struct store_page_reference *pages, const struct checkpoint *checkpoint);
-/* A sealed page, verified, into read_buffer. BUSY, CORRUPT, IO_ERROR: as store_pinned_page. */
-MUST_CHECK enum status store_fetch_page(struct store *store, uint32_t page, const struct store_page_reference *reference);
-/* To phase PULL, from `next` as it is; `spare` slots must be left. As store_install_begin otherwise. */
-MUST_CHECK enum status store_pull_begin(struct store *store, const struct checkpoint *checkpoint, const uint64_t *hashes, const uint32_t *checks,
-                                        uint32_t spare);
+/* --- store_pages.c --- */
+/* As struct page_source, for any map. */
+MUST_CHECK enum status pages_read(struct store *store, const struct tree *tree, uint32_t page,
+                                  uint32_t ahead, uint8_t *content, struct page_sums *out);
+/* Verify the first pages of a visit, by one read. *cursor moves to the next one, or to the one that
+ * failed, and *count grows. EMPTY: all have verified, and *cursor is still within the visit. */
+MUST_CHECK enum status pages_verify(struct store *store, const struct visit *visit,
+                                    uint32_t *cursor, uint32_t *count);
 
-/* -- store_commit.c: phases NODES to SEAL -- */
-void commit_begin(struct store *store);
-/* The same where the nodes that have changed are marked already, but for their parents. */
-void commit_begin_marked(struct store *store);
-/* OK: more to do. EMPTY: durable. IO_ERROR. */
+/* --- store_commit.c --- */
+bool pace_allows(const struct store *store, const struct pace *pace, uint64_t *now_ns);
+/* A step has ended with `status`. It may take one part in `share` of the time. */
+void pace_note(const struct store *store, struct pace *pace, uint64_t begun_ns, uint32_t share,
+               enum status status);
+uint64_t pace_deadline_ns(const struct store *store, const struct pace *pace);
+/* Begin a job, or its next round, without changes. */
+void commit_open(struct store *store, enum store_job job, enum store_phase phase);
+/* Would the commit of these changes leave `spare` free slots, and room for an upkeep's? */
+bool commit_fits(const struct store *store, uint32_t spare);
+uint32_t commit_head_slots(const struct store *store);
+/* To phase NODES. */
+void commit_begin(struct store *store, bool is_part);
+bool commit_replaces_checkpoint(const struct store *store);
+/* The checkpoint that the next superblock has. */
+const struct checkpoint *commit_checkpoint(const struct store *store);
+/* OK, BUSY: more to do. EMPTY: durable. INVALID: the pages lack the digest. CORRUPT, IO_ERROR. */
 MUST_CHECK enum status commit_step(struct store *store);
-/* Back to IDLE with `next` = `current`. */
-void commit_abort(struct store *store);
+/* To phase IDLE. What is not durable is undone. */
+void commit_close(struct store *store);
 /* The fields of a superblock that do not come from a checkpoint. */
 void superblock_base(const struct store *store, struct disk_superblock *out);
+
+/* --- store_checkpoint.c --- */
+/* As commit_close, and tells the image of a checkpoint. */
+void checkpoint_end(struct store *store, bool durable);
+
+/* --- store_ledger.c --- */
+MUST_CHECK bool ledger_create(struct store *store);
+/* No slot is in use. */
+void ledger_clear(struct store *store);
+/* Begin to read the ledger with this header. False: it is none. */
+MUST_CHECK bool ledger_open(struct store *store, const struct ledger_header *header);
+/* OK, BUSY; CORRUPT, IO_ERROR: it needs a survey. */
+MUST_CHECK enum status ledger_load_step(struct store *store);
+uint32_t ledger_slots_max(const struct store *store);
+void ledger_seal_begin(struct store *store);
+/* OK, BUSY: more to do. EMPTY. */
+MUST_CHECK enum status ledger_seal_step(struct store *store);
+void ledger_describe(const struct store *store, struct ledger_header *out);
+void ledger_adopt(struct store *store);
+
+/* --- store_survey.c: rebuilding the bitmap by a walk of all maps --- */
+void survey_begin(struct store *store);
+/* OK, BUSY. */
+MUST_CHECK enum status survey_step(struct store *store);
+
+/* --- store_upkeep.c --- */
+/* One visit. OK, BUSY; EMPTY: the totals are complete. Otherwise *damaged cannot be read. */
+MUST_CHECK enum status tally_step(struct store *store, struct tally *tally,
+                                  const struct walk_scope *scope, const struct tree **damaged);
+bool upkeep_allows_commit(const struct store *store);
+/* Will slots become free without the loss of a restore point? Begins what is needed for that. */
+bool upkeep_makes_room(struct store *store);
+
+/* --- store_table.c --- */
+void table_clear(struct store *store);
+/* CORRUPT, IO_ERROR, UNKNOWN_VERSION: with `reason`. */
+MUST_CHECK enum status table_load(struct store *store, char reason[REASON_BYTES_MAX]);
+/* The row of that restore point if this disk has a part of it at least, else MOMENTS_MAX. */
+uint32_t table_row(const struct store *store, uint32_t number);
+/* The first such row from `row` on, or MOMENTS_MAX. */
+uint32_t table_next_row(const struct store *store, uint32_t row);
+/* Forget a restore point that cannot be read, and say so. */
+void table_lose(struct store *store, uint32_t number, enum status status);
+/* Before a survey: forgotten images go, although the disk still names them. */
+void table_purge(struct store *store);
+/* False: no room now. */
+MUST_CHECK bool table_seal_step(struct store *store);
+void table_adopt(struct store *store);
+
+/* --- store_load.c: a restore point becomes the work --- */
+void load_begin(struct store *store, const void *who, uint32_t row);
+/* OK, BUSY: more to do. EMPTY. CORRUPT: it is forgotten. */
+MUST_CHECK enum status load_step(struct store *store);
+
+/* --- store_compare.c --- */
+/* Add what differs between the peer's image and the work to the changes. OK, BUSY: more to do.
+ * EMPTY: the round is full, or all is compared. INVALID: the peer's; CORRUPT, IO_ERROR: ours. */
+MUST_CHECK enum status compare_step(struct store *store);
+bool compare_is_over(const struct store *store);
+
+/* --- store_install.c --- */
+/* INVALID, UNSUPPORTED. */
+MUST_CHECK enum status install_check(const struct store *store,
+                                     const struct checkpoint *checkpoint);
+
+/* --- store_repair.c --- */
+void repairs_note(struct store *store, uint32_t page, const struct store_page_reference *reference);
+/* NULL: no damage of the slot is known. */
+struct damaged_page *repairs_find(struct store *store, uint32_t slot);
+void repairs_forget(struct store *store, uint32_t slot);
+/* Write a block again. As store_repair. */
+MUST_CHECK enum status repairs_rewrite(struct store *store, const struct seal_context *context,
+                                       const struct disk_block_reference *reference,
+                                       const void *plain);
 
 #endif

@@ -20,7 +20,9 @@ MUST_CHECK enum status store_repair(struct store *store, const struct store_dama
                                     const uint8_t *content);
 /* Nobody has that content. */
 void store_damage_give_up(struct store *store, const struct store_damage *damage);
-/* Is a repair of `page` still to come, or under way? */
+/* Pages that were given up count as damaged again when they are read next. */
+void store_damage_retry(struct store *store);
+/* Is a repair of `page` still to come, or under way? Only with `awaits_repairs`. */
 bool store_repairs(const struct store *store, uint32_t page);
 /* Look for that content in all images, for a peer. NOT_FOUND. BUSY: call again with the same
  * *cursor, which begins at 0. */

@@ -1,6 +1,5 @@
-/* The table of images: read at the start, sealed with a checkpoint that changes it. */
+/* The table of restore points: read at the start, sealed with a commit that changes it. */
 #include <stdio.h>
-#include <string.h>
 
 #include "include/machine_log.h"
 #include "replicate/store/store_private.h"
@@ -9,7 +8,7 @@ static const struct table_image no_image;
 
 const struct moment_list *store_moments(const struct store *store)
 {
-    return &store->past.table.list;
+    return &store->past.rows.table.list;
 }
 
 const struct moment_list *store_pinned_moments(const struct store *store)
@@ -22,17 +21,33 @@ void store_tell_moments(struct store *store, const struct moment_list *list)
     store->past.told = *list;
 }
 
-const struct table_image *table_image_of(const struct store *store, uint32_t number)
+static bool has_image(const struct rows *rows, uint32_t row)
 {
-    const struct table *table = &store->past.table;
-    const struct moment *moment = moment_list_find(&table->list, number);
-    return moment == NULL ? NULL : &table->images[moment - table->list.moments];
+    return rows->table.images[row].state != TABLE_ABSENT && !rows->forgotten[row];
+}
+
+uint32_t table_row(const struct store *store, uint32_t number)
+{
+    const struct moment_list *list = store_moments(store);
+    const struct moment *moment = moment_list_find(list, number);
+    const uint32_t row = moment != NULL ? (uint32_t)(moment - list->moments) : MOMENTS_MAX;
+    return row < MOMENTS_MAX && has_image(&store->past.rows, row) ? row : MOMENTS_MAX;
+}
+
+uint32_t table_next_row(const struct store *store, uint32_t row)
+{
+    for (; row < store_moments(store)->count; row++) {
+        if (has_image(&store->past.rows, row)) {
+            return row;
+        }
+    }
+    return MOMENTS_MAX;
 }
 
 bool store_moment_held(const struct store *store, uint32_t number)
 {
-    const struct table_image *image = table_image_of(store, number);
-    return image != NULL && image->state == TABLE_WHOLE;
+    const uint32_t row = table_row(store, number);
+    return row < MOMENTS_MAX && store->past.rows.table.images[row].state == TABLE_WHOLE;
 }
 
 uint64_t store_moments_changes(const struct store *store)
@@ -40,21 +55,48 @@ uint64_t store_moments_changes(const struct store *store)
     return store->past.changes;
 }
 
+/* --- Forgetting --- */
+
 void store_moment_forget(struct store *store, uint32_t number)
 {
-    struct table *table = &store->past.table;
-    const struct table_image *image = table_image_of(store, number);
-    if (image != NULL && image->state != TABLE_ABSENT) {
-        table->images[image - table->images] = no_image;
-        store->past.table_differs = true;
-        survey_begin(store);
+    const uint32_t row = table_row(store, number);
+    if (row < MOMENTS_MAX) {
+        store->past.rows.forgotten[row] = true;
+        store->past.changes++;
+        store->holders_version++;
+        store->upkeep.commit_wanted = true;
+    }
+}
+
+void table_lose(struct store *store, uint32_t number, enum status status)
+{
+    machine_log(store->machine, LOG_WARNING, "moment %u cannot be read from this node's disk: %s",
+                (unsigned)number, status_sentence(status));
+    store_moment_forget(store, number);
+}
+
+static void set_image(struct rows *rows, uint32_t row, const struct table_image *image)
+{
+    rows->table.images[row] = *image;
+    rows->trees[row] = (struct tree){.root = image->map_root, .levels = image->map_levels};
+    rows->measures[row] = (struct measure){0};
+    rows->forgotten[row] = false;
+}
+
+void table_purge(struct store *store)
+{
+    for (uint32_t row = 0; row < MOMENTS_MAX; row++) {
+        if (store->past.rows.forgotten[row]) {
+            set_image(&store->past.rows, row, &no_image);
+            store->past.differs = true;
+        }
     }
 }
 
 /* Who goes first: what is dropped already or not whole, then those without a name. */
 static unsigned worth_of(const struct store *store, uint32_t row)
 {
-    const struct table *table = &store->past.table;
+    const struct table *table = &store->past.rows.table;
     const struct moment *moment = &table->list.moments[row];
     if (table->images[row].state != TABLE_WHOLE ||
         moment_list_find(&store->past.told, moment->number) == NULL) {
@@ -65,49 +107,37 @@ static unsigned worth_of(const struct store *store, uint32_t row)
 
 bool store_moment_sacrifice(struct store *store)
 {
-    const struct table *table = &store->past.table;
-    if (store->past.survey.phase != SURVEY_OVER) {
+    if (upkeep_makes_room(store)) {
         return true;
     }
-    uint32_t least = MOMENTS_MAX;
-    for (uint32_t row = 0; row < table->list.count; row++) {
-        if (table->images[row].state != TABLE_ABSENT &&
-            (least == MOMENTS_MAX || worth_of(store, row) < worth_of(store, least))) {
-            least = row;
-        }
-    }
+    uint32_t least = table_next_row(store, 0);
     if (least == MOMENTS_MAX) {
         return false;
     }
-    uint32_t number = table->list.moments[least].number;
+    for (uint32_t row = least; (row = table_next_row(store, row)) < MOMENTS_MAX; row++) {
+        least = worth_of(store, row) < worth_of(store, least) ? row : least;
+    }
+    const uint32_t number = store_moments(store)->moments[least].number;
     machine_log(store->machine, LOG_WARNING, "the page store is full: it does without moment %u",
                 (unsigned)number);
     store_moment_forget(store, number);
     return true;
 }
 
-bool store_idle(const struct store *store)
-{
-    return store->phase == PHASE_IDLE && !store->control_under_way && store->past.surveyed;
-}
+/* --- Reading --- */
 
-bool store_copies_short(const struct store *store)
+static void clear_rows(struct rows *rows)
 {
-    uint32_t room = STORE_COPIES_MAX - (store->copied_put - store->copied_taken);
-    return store->phase == PHASE_PAGES && room < DIRTY_PAGES_MAX && room < store->unwritten_left;
+    memset(rows, 0, sizeof *rows);
+    moment_list_clear(&rows->table.list);
 }
-
-/* -- reading -- */
 
 void table_clear(struct store *store)
 {
-    struct store_past *past = &store->past;
-    memset(&past->table, 0, sizeof past->table);
-    moment_list_clear(&past->table.list);
-    moment_list_clear(&past->told);
-    past->table_differs = false;
-    past->surveyed = true;
-    past->survey.phase = SURVEY_OVER;
+    clear_rows(&store->past.rows);
+    moment_list_clear(&store->past.told);
+    store->past.differs = false;
+    store->past.slots = 0;
 }
 
 static bool images_valid(const struct table *table)
@@ -126,20 +156,32 @@ static bool images_valid(const struct table *table)
     return table->list.count > 0 && memcmp(table->reserved, zeros, sizeof zeros) == 0;
 }
 
+static void take_table(struct store *store, const struct table *table)
+{
+    struct rows *rows = &store->past.rows;
+    rows->table.list = store->past.told = table->list;
+    store->past.changes++;
+    for (uint32_t row = 0; row < table->list.count; row++) {
+        set_image(rows, row, &table->images[row]);
+        if (has_image(rows, row) && !(map_tree_valid(store, &rows->trees[row]) &&
+                                      store_has_slot(store, table->images[row].world_record.slot))) {
+            table_lose(store, table->list.moments[row].number, STATUS_CORRUPT);
+        }
+    }
+    table_purge(store);
+}
+
 enum status table_load(struct store *store, char reason[REASON_BYTES_MAX])
 {
-    struct store_past *past = &store->past;
-    uint8_t *plain = (uint8_t *)&past->next_table;
+    struct table *table = &store->past.next.table;
     enum status status = STATUS_OK;
     for (uint32_t block = 0; block < TABLE_BLOCKS && status == STATUS_OK; block++) {
-        struct seal_context context = seal_context_table(block);
-        status = map_read_block(store, &store->current.table[block], &context);
-        memcpy(plain + (size_t)block * STORE_BLOCK_BYTES, store->scratch, STORE_BLOCK_BYTES);
+        const struct seal_context context = seal_context_table(block);
+        status = reads_open_waiting(store, &context, &store->past.rows.blocks[block],
+                                    (uint8_t *)table + (size_t)block * STORE_BLOCK_BYTES);
     }
-    if (status == STATUS_OK) {
-        status = moment_list_check(&past->next_table.list);
-    }
-    if (status == STATUS_OK && !images_valid(&past->next_table)) {
+    status = status == STATUS_OK ? moment_list_check(&table->list) : status;
+    if (status == STATUS_OK && !images_valid(table)) {
         status = STATUS_INVALID;
     }
     if (status != STATUS_OK) {
@@ -147,151 +189,123 @@ enum status table_load(struct store *store, char reason[REASON_BYTES_MAX])
                        status_sentence(status));
         return status == STATUS_INVALID ? STATUS_CORRUPT : status;
     }
-    past->table = past->next_table;
-    past->told = past->table.list;
-    past->surveyed = false;
-    survey_begin(store);
+    take_table(store, table);
     return STATUS_OK;
 }
 
-/* -- writing -- */
+/* --- Writing --- */
 
-uint32_t table_slots_needed(const struct store *store)
-{
-    return store->past.told.count > 0 ? TABLE_BLOCKS + 1 : 0;
-}
-
-/* The image that `next` is: of the moment that is pulled, or of the checkpoint. */
-static struct table_image image_of_next(const struct store *store)
-{
-    struct disk_block_reference root = store->next.nodes[store->levels - 1][0];
-    return (struct table_image){
-        .state = store->past.pulled_part ? TABLE_PART : TABLE_WHOLE,
-        .map_levels = root.slot != 0 ? store->levels : 0,
-        .map_root = root,
-        .world_record = store->next.moment_record,
-    };
-}
-
-/* The image that the disk has of `moment`, which may be of a later list; or none. */
-static const struct table_image *image_before(const struct store *store,
-                                              const struct moment *moment)
+/* The row with the image of `moment`, which may be of a later list; or MOMENTS_MAX. */
+static uint32_t row_before(const struct store *store, const struct moment *moment)
 {
     const struct moment *known = moment_list_find(store_moments(store), moment->number);
     bool same = known != NULL && known->epoch == moment->epoch && known->digest == moment->digest;
-    return same ? table_image_of(store, moment->number) : &no_image;
+    return same ? table_row(store, moment->number) : MOMENTS_MAX;
 }
 
 /* Is `next` the image that `moment` lacks? */
 static bool gets_next(const struct store *store, const struct moment *moment)
 {
-    if (store->past.pulled_number != 0) {
-        return moment->number == store->past.pulled_number;
+    if (!commit_replaces_checkpoint(store)) {
+        return store->job == JOB_MOMENT && moment->number == store->intake.moment;
     }
-    return image_before(store, moment)->state != TABLE_WHOLE &&
+    return (row_before(store, moment) == MOMENTS_MAX || !store_moment_held(store, moment->number)) &&
            moment->epoch == store->next_checkpoint.epoch &&
            moment->digest == store->next_checkpoint.digest;
 }
 
-static bool any_gets_next(const struct store *store)
-{
-    const struct moment_list *list = &store->past.next_table.list;
-    bool any = false;
-    for (uint32_t row = 0; row < list->count; row++) {
-        any = any || gets_next(store, &list->moments[row]);
-    }
-    return any;
-}
-
-static void build_next_table(struct store *store)
-{
-    struct table *table = &store->past.next_table;
-    memset(table->images, 0, sizeof table->images);
-    memset(table->reserved, 0, sizeof table->reserved);
-    for (uint32_t row = 0; row < table->list.count; row++) {
-        const struct moment *moment = &table->list.moments[row];
-        table->images[row] =
-            gets_next(store, moment) ? image_of_next(store) : *image_before(store, moment);
-    }
-}
-
-/* A moment has a block of its own for its record, as the checkpoint's holds the way to the table. */
+/* A restore point has a block of its own for its record, as the checkpoint's leads to the table. */
 static bool seal_moment_record(struct store *store)
 {
-    if (store->next.moment_record.slot != 0 || !any_gets_next(store)) {
-        return true;
-    }
-    struct seal_context context = seal_context_world_record(WORLD_NUMBER);
+    const struct seal_context context = seal_context_world_record(WORLD_NUMBER);
+    const struct moment_totals totals = {TOTALS_MAGIC, store->next.totals};
     memset(store->scratch, 0, STORE_BLOCK_BYTES);
     memcpy(store->scratch, &store->next_checkpoint.record, sizeof store->next_checkpoint.record);
-    return map_seal_block(store, &context, store->scratch, &store->next.moment_record);
+    memcpy(store->scratch + LEDGER_OFFSET, &totals, sizeof totals);
+    return writes_seal(store, &context, store->scratch, &store->commit.moment_record);
+}
+
+/* False: no room now. */
+static bool build_row(struct store *store, uint32_t row)
+{
+    struct store_past *past = &store->past;
+    const struct moment *moment = &past->next.table.list.moments[row];
+    const uint32_t before = row_before(store, moment);
+    if (gets_next(store, moment)) {
+        if (store->commit.moment_record.slot == 0 && !seal_moment_record(store)) {
+            return false;
+        }
+        const struct table_image image = {
+            .state = store->commit.is_part ? TABLE_PART : TABLE_WHOLE,
+            .map_levels = store->next.tree.levels,
+            .map_root = store->next.tree.root,
+            .world_record = store->commit.moment_record,
+        };
+        set_image(&past->next, row, &image);
+    } else if (before < MOMENTS_MAX) {
+        set_image(&past->next, row, &past->rows.table.images[before]);
+        if (store->job != JOB_REWIND || moment->number != past->load.number) {
+            past->next.measures[row] = past->rows.measures[before];
+        }
+    }
+    return true;
+}
+
+static bool has_changed(const struct store_past *past)
+{
+    return memcmp(&past->rows.table, &past->next.table, sizeof past->next.table) != 0;
 }
 
 bool table_seal_step(struct store *store)
 {
     struct store_past *past = &store->past;
-    if (past->next_table.list.count == 0 || store->next_checkpoint.epoch == 0) {
-        memset(&past->next_table, 0, sizeof past->next_table);
-        moment_list_clear(&past->next_table.list);
-        memset(store->next.table, 0, sizeof store->next.table);
-        return true;
-    }
-    if (past->table_blocks_sealed == 0) {
-        if (!seal_moment_record(store)) {
-            return false;
+    const struct moment_list *list =
+        commit_replaces_checkpoint(store) ? &past->next_list : store_moments(store);
+    if (past->blocks_sealed == 0) {
+        clear_rows(&past->next);
+        if (list->count == 0 || commit_checkpoint(store)->epoch == 0) {
+            return true;
         }
-        build_next_table(store);
-        if (!past->table_differs &&
-            memcmp(&past->table, &past->next_table, sizeof past->table) == 0) {
-            past->table_blocks_sealed = TABLE_BLOCKS;
+        past->next.table.list = *list;
+        for (uint32_t row = 0; row < list->count; row++) {
+            if (!build_row(store, row)) {
+                return false;
+            }
+        }
+        if (!past->differs && !has_changed(past)) {
+            memcpy(past->next.blocks, past->rows.blocks, sizeof past->next.blocks);
+            return true;
         }
     }
-    for (; past->table_blocks_sealed < TABLE_BLOCKS; past->table_blocks_sealed++) {
-        uint32_t block = past->table_blocks_sealed;
-        struct seal_context context = seal_context_table(block);
-        const uint8_t *plain = (uint8_t *)&past->next_table + (size_t)block * STORE_BLOCK_BYTES;
-        if (!map_seal_block(store, &context, plain, &store->next.table[block])) {
+    for (; past->blocks_sealed < TABLE_BLOCKS; past->blocks_sealed++) {
+        const uint32_t block = past->blocks_sealed;
+        const struct seal_context context = seal_context_table(block);
+        const uint8_t *plain = (uint8_t *)&past->next.table + (size_t)block * STORE_BLOCK_BYTES;
+        if (!writes_seal(store, &context, plain, &past->next.blocks[block])) {
             return false;
         }
     }
     return true;
 }
 
-static void keep_slot(struct store *store, uint32_t slot)
-{
-    if (slot != 0) {
-        slot_mark(store, slot, SLOT_KEPT);
-    }
-}
-
-static void keep_next(struct store *store)
-{
-    for (uint32_t leaf = 0; leaf < store->node_count[0]; leaf++) {
-        uint32_t slot = store->next.nodes[0][leaf].slot, page = leaf * STORE_FANOUT;
-        bool known = slot == 0 || (store->past.survey.phase == SURVEY_OVER &&
-                                   (store->slot_flags[slot] & SLOT_SEEN) != 0);
-        for (; !known && page < (leaf + 1) * STORE_FANOUT && page < store->pages_max; page++) {
-            keep_slot(store, store->next.pages[page].slot);
-        }
-    }
-    for (uint32_t level = 0; level < store->levels; level++) {
-        for (uint32_t index = 0; index < store->node_count[level]; index++) {
-            keep_slot(store, store->next.nodes[level][index].slot);
-        }
-    }
-    keep_slot(store, store->next.moment_record.slot);
-}
-
 void table_adopt(struct store *store)
 {
     struct store_past *past = &store->past;
-    if (store->next.moment_record.slot != 0) {
-        keep_next(store);
+    struct tree before[MOMENTS_MAX];
+    for (uint32_t row = 0; row < past->next.table.list.count; row++) {
+        /* It may have been forgotten while the table was written. */
+        past->next.forgotten[row] =
+            has_image(&past->next, row) &&
+            past->next.table.images[row].world_record.slot != store->commit.moment_record.slot &&
+            table_row(store, past->next.table.list.moments[row].number) == MOMENTS_MAX;
     }
-    bool changed = memcmp(&past->table, &past->next_table, sizeof past->table) != 0;
-    past->table = past->next_table;
-    past->table_differs = false;
-    if (changed) {
-        survey_begin(store);
+    const uint32_t count = has_changed(past) ? MOMENTS_MAX : 0;
+    memcpy(before, past->rows.trees, sizeof before);
+    past->changes += count > 0;
+    past->differs &= past->blocks_sealed == 0 && past->next.table.list.count > 0;
+    past->rows = past->next;
+    store->holders_version++;
+    for (uint32_t row = 0; row < count; row++) {
+        holders_drop(store, before[row]);
     }
 }

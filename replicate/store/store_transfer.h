@@ -76,6 +76,10 @@ MUST_CHECK enum status store_install_page(struct store *store, const struct seal
 uint32_t store_install_left(const struct store *store);
 /* Does it wait for the peer, rather than for this disk? */
 bool store_install_waits(const struct store *store);
+/* An outline has come: store_deadline_ns is due. */
+void store_install_wake(struct store *store);
+/* The node's own checkpoint needs the room of what an unfinished install left. False: nothing. */
+bool store_drop_part(struct store *store);
 /* Take no more: the next steps make what has come durable as a part. False: too late, or no install
  * is under way. */
 bool store_install_cut_short(struct store *store);

@@ -1,6 +1,5 @@
 /* Large arrays of which most is zero for ever, as a world uses part of its memory: what would not change
- * is not written, so that a machine that gives memory at the first write need not have all of it.
- * Used by the page store. */
+ * is not written, so that a machine that gives memory at the first write need not have all of it. */
 #ifndef EIDOLON_REPLICATE_SPARSE_H
 #define EIDOLON_REPLICATE_SPARSE_H
 
@@ -9,18 +8,6 @@
 #include <string.h>
 
 enum { SPARSE_PART_BYTES = 4096 };
-
-static inline void sparse_copy(void *to, const void *from, size_t bytes)
-{
-    uint8_t *at = to;
-    const uint8_t *source = from;
-    for (size_t part; bytes > 0; at += part, source += part, bytes -= part) {
-        part = bytes < SPARSE_PART_BYTES ? bytes : SPARSE_PART_BYTES;
-        if (memcmp(at, source, part) != 0) {
-            memcpy(at, source, part);
-        }
-    }
-}
 
 static inline void sparse_clear(void *to, size_t bytes)
 {

@@ -1,0 +1,189 @@
+/* Finding the pages in which a peer's image differs from the work. Equal summaries end the descent. */
+#include "replicate/store/store_private.h"
+
+enum { STEP_NODES = 8, OUTLINE_HINTS = 16 };
+
+bool compare_is_over(const struct store *store)
+{
+    return store->intake.cursor == map_span(STORE_LEVELS_MAX);
+}
+
+static enum status their_outline(struct store *store, uint32_t level, uint32_t index,
+                                 struct store_outline *out)
+{
+    struct intake *intake = &store->intake;
+    if (level < STORE_LEVELS_MAX &&
+        (intake->levels[level].present >> index % STORE_FANOUT & 1) == 0) {
+        memset(out, 0, sizeof *out);
+        return STATUS_OK;
+    }
+    const enum status status = intake->outlines.get(intake->outlines.context, level, index, out);
+    intake->awaits_outline = status == STATUS_BUSY;
+    for (uint32_t at = 0; at < STORE_FANOUT && status == STATUS_OK; at++) {
+        const bool present = (out->present >> at & 1) != 0;
+        if ((present && (index * STORE_FANOUT + at) * map_span(level - 1) >= store->pages_max) ||
+            (level == 1 && present != (out->pages[at].hash != 0))) {
+            return STATUS_INVALID;
+        }
+    }
+    return status;
+}
+
+/* No image is built upon a damaged page, so these children are looked at in any case. */
+static uint64_t damaged_children(const struct store *store, uint32_t level, uint32_t index)
+{
+    uint64_t children = 0;
+    for (uint32_t at = 0; at < store->repairs.count; at++) {
+        const uint32_t page = store->repairs.pages[at].page;
+        if (map_index(page, level) == index) {
+            children |= 1ull << map_index(page, level - 1) % STORE_FANOUT;
+        }
+    }
+    return children;
+}
+
+static enum status compare_node(struct store *store, uint32_t level, uint32_t index)
+{
+    struct store_outline theirs, ours;
+    enum status status = map_outline(store, &store->work.tree, level, index, &ours);
+    status = status == STATUS_OK ? their_outline(store, level, index, &theirs) : status;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    uint64_t differing = (theirs.present ^ ours.present) | damaged_children(store, level, index);
+    for (uint64_t left = theirs.present & ours.present; left != 0; left &= left - 1) {
+        const uint32_t at = map_first_child(left);
+        if (!map_summary_known(ours.summaries[at]) ||
+            memcmp(ours.summaries[at], theirs.summaries[at], STORE_SUMMARY_BYTES) != 0) {
+            differing |= 1ull << at;
+        }
+    }
+    store->intake.levels[level - 1] = (struct compared){true, index, theirs.present, differing};
+    return STATUS_OK;
+}
+
+static bool serves(struct store *store, const struct store_page_reference *page,
+                   struct page_sums wanted)
+{
+    return map_page_is(page, wanted) && repairs_find(store, page->slot) == NULL;
+}
+
+static enum status compare_leaf(struct store *store, uint32_t index)
+{
+    union store_node *ours = &store->merge.levels[0].node; /* not in use before phase NODES */
+    const union store_node *leaf;
+    struct store_outline theirs;
+    enum status status = map_node(store, &store->work.tree, 1, index, READ_NOW, &leaf);
+    if (status == STATUS_OK) {
+        *ours = *leaf;
+        status = map_node(store, &store->current.tree, 1, index, READ_NOW, &leaf);
+    }
+    /* The callback reads no map of this store, so `leaf` stays valid. */
+    status = status == STATUS_OK ? their_outline(store, 1, index, &theirs) : status;
+    for (uint32_t at = 0; at < STORE_FANOUT && status == STATUS_OK; at++) {
+        const struct page_sums sums = theirs.pages[at];
+        const struct store_page_reference wanted = {.hash = sums.hash,
+                                                    .check = sums.hash != 0 ? sums.check : 0};
+        if (!serves(store, &ours->pages[at], sums)) {
+            changes_add(store, index * STORE_FANOUT + at,
+                        serves(store, &leaf->pages[at], sums) ? &leaf->pages[at] : &wanted);
+            store->intake.added += ours->pages[at].slot == 0;
+        }
+    }
+    return status;
+}
+
+static void hint_leaves(struct store *store)
+{
+    const struct intake *intake = &store->intake;
+    const struct compared *parent = &intake->levels[1];
+    const uint64_t next = parent->differing & map_children_from(intake->cursor, 2);
+    uint64_t left = next & parent->present;
+    for (uint32_t count = 0; left != 0 && count < OUTLINE_HINTS; count++, left &= left - 1) {
+        (void)intake->outlines.get(intake->outlines.context, 1,
+                                   parent->index * STORE_FANOUT + map_first_child(left), NULL);
+    }
+    map_hint_leaves(store, &store->work.tree, parent->index, next & (next - 1));
+}
+
+/* Moves the cursor behind the next leaf that differs, or behind a node that has no more. */
+static enum status compare_next(struct store *store)
+{
+    struct intake *intake = &store->intake;
+    for (uint32_t level = STORE_LEVELS_MAX; level > 1; level--) {
+        const struct compared *node = &intake->levels[level - 1];
+        const uint32_t index = map_index(intake->cursor, level);
+        if (!node->known || node->index != index) {
+            return compare_node(store, level, index);
+        }
+        const uint64_t left = node->differing & map_children_from(intake->cursor, level);
+        const uint32_t child = left != 0 ? map_first_child(left) : STORE_FANOUT;
+        const uint32_t first = (uint32_t)((index * STORE_FANOUT + child) * map_span(level - 1));
+        intake->cursor = first > intake->cursor ? first : intake->cursor;
+        if (left == 0) {
+            return STATUS_OK;
+        }
+    }
+    const enum status status = compare_leaf(store, intake->cursor / STORE_FANOUT);
+    if (status == STATUS_BUSY) {
+        hint_leaves(store);
+    }
+    intake->cursor += status == STATUS_OK ? STORE_FANOUT : 0;
+    return status;
+}
+
+enum status compare_step(struct store *store)
+{
+    enum status status = STATUS_OK;
+    store->intake.awaits_outline = false;
+    for (uint32_t count = 0; count < STEP_NODES && status == STATUS_OK; count++) {
+        if (compare_is_over(store) || store->changes.count + STORE_FANOUT > store->round_pages) {
+            return count == 0 ? STATUS_EMPTY : STATUS_OK;
+        }
+        status = compare_next(store);
+    }
+    return status;
+}
+
+/* --- Manifests --- */
+
+static enum status manifest_outline(void *context, uint32_t level, uint32_t index,
+                                    struct store_outline *out)
+{
+    const struct store_manifest *manifest = context;
+    if (out == NULL) {
+        return STATUS_OK;
+    }
+    *out = (struct store_outline){.level = level, .index = index};
+    for (uint32_t at = 0; at < STORE_FANOUT; at++) {
+        uint64_t page = (index * STORE_FANOUT + at) * map_span(level - 1);
+        const uint64_t last = page + map_span(level - 1) - 1;
+        while (level == 2 && page < last && page < manifest->count && manifest->hashes[page] == 0) {
+            page++;
+        }
+        if (page >= manifest->count || (level <= 2 && manifest->hashes[page] == 0)) {
+            continue;
+        }
+        out->present |= 1ull << at;
+        if (level == 1) {
+            out->pages[at].hash = manifest->hashes[page];
+            out->pages[at].check = manifest->checks != NULL ? manifest->checks[page] : 0;
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status store_manifest_outlines(struct store_manifest *manifest,
+                                    const struct checkpoint *checkpoint, struct store_outlines *out)
+{
+    struct totals totals = {0};
+    for (uint32_t page = 0; page < manifest->count; page++) {
+        totals.hashes += manifest->hashes[page];
+        totals.pages += manifest->hashes[page] != 0;
+    }
+    if (totals.hashes != record_page_hashes(checkpoint)) {
+        return STATUS_INVALID;
+    }
+    *out = (struct store_outlines){manifest, manifest_outline, totals.pages};
+    return STATUS_OK;
+}
