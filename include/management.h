@@ -29,6 +29,9 @@
  *   dirty-age N   while the world runs on this node, close an epoch that has been dirty for N microseconds (100..10000000; 0: as usual), until this node's
  *                 next boot: to measure what snapshots cost
  *
+ *   scrub         verify all stored blocks at full speed, and repair what is damaged. The line `store`
+ *                 of the status tells how far that is
+ *
  *   keep-checkpoint EPOCH | none
  *                 for who reads this node's disk, as `eidolon backup` does: make a checkpoint of EPOCH or later, and do not
  *                 overwrite it for a minute. Ask again until the line `kept 1 epoch N` comes (`kept 0`: not yet), and while
@@ -106,6 +109,11 @@
  *                 epoch: last epoch applied to this node's image (host: last captured); digest: of the last committed one
  *   memory used N of N          bytes of the world's memory                                     (this one and the next: not said by older releases)
  *   memory room N               bytes that this node has for the world (not said by release 0.2.0)
+ *   store scrubbed_ms N scrub_done N scrub_blocks N scrubbing 0|1 repaired N lost N catchup_done N
+ *         catchup_left N catchup_ms N
+ *                 (one line, since release 0.7) when the last scrub ended, since 1970 (0: never); the
+ *                 blocks of the present one, and whether `scrub` began it; damaged pages since this
+ *                 boot; the pages of a checkpoint that is coming, and how long that has taken
  *   paging cache N resident N unsaved N misses N misses_per_s N waited_ms N waiting_percent N
  *                 (since release 0.7) bytes that this node's RAM can hold of the world, that it holds,
  *                 and that its checkpoint lacks. misses: pages read on demand since this boot.

@@ -76,6 +76,8 @@ enum {
     STORE_CACHED_NODES_MAX = 1024,
     /* Pages of one round of an install: what a restart loses at most. */
     STORE_ROUND_PAGES = 32768,
+    /* A node with fewer frames has the smallest cache of map nodes, and rounds of its pool's size. */
+    STORE_SMALL_POOL_FRAMES = 4096,
     /* Damaged pages that a store remembers. Others are found again. */
     STORE_DAMAGED_MAX = 64,
     /* A step that waits is tried again after a completion, or after so long. */

@@ -84,6 +84,8 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
         group_peer_up(node->group, peer, hello);
         node_clock_peer_up(node, peer);
         keeper_peer_changed(node, peer);
+    } else if (lane == PEERS_LANE_BULK) {
+        repair_peer_up(node);
     }
 }
 
@@ -143,6 +145,10 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane, con
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_MOMENTS) {
         return keeper_message(node, peer, message);
     }
+    if (lane == PEERS_LANE_BULK &&
+        (message->type == NODE_MESSAGE_REPAIR || message->type == NODE_MESSAGE_REPAIR_ANSWER)) {
+        return repair_message(node, peer, message);
+    }
     if (lane == PEERS_LANE_BULK && message->type == NODE_MESSAGE_WARM) {
         return node_paging_message(node, peer, message);
     }
@@ -199,6 +205,11 @@ static void installed(void *context, const struct group_snapshot *snapshot)
 static void lacks_memory(void *context)
 {
     node_lacks_memory(context);
+}
+
+static void lacks_room(void *context)
+{
+    node_await_repair(context, "page store: no room for the leader's checkpoint beside its own");
 }
 
 /* -- the world's questions -- */
@@ -305,6 +316,7 @@ static enum status create_group(struct node *node)
         .self = node->boot->node_number,
         .installed = installed,
         .lacks_memory = lacks_memory,
+        .lacks_room = lacks_room,
         .want_checkpoint = node_want_checkpoint,
         .context = node,
     };
@@ -318,7 +330,13 @@ static enum status create_parts(struct node *node)
         .keys = &node->keys,
         .node_number = node->boot->node_number,
         .world_pages_max = (uint32_t)(node->boot->world_memory_bytes / ABI_PAGE_BYTES),
+        .awaits_repairs = true,
     };
+    const uint32_t frames = node->machine->frames_max;
+    if (frames < STORE_SMALL_POOL_FRAMES && frames < store_config.world_pages_max) {
+        store_config.cached_nodes = STORE_CACHED_NODES_MIN;
+        store_config.round_pages = frames > 2 * STORE_FANOUT ? frames : 2 * STORE_FANOUT;
+    }
     memcpy(store_config.cluster_id, node->boot->cluster_id, sizeof store_config.cluster_id);
     enum status status = store_create(&node->store, &store_config);
     if (status != STATUS_OK) {
@@ -330,7 +348,7 @@ static enum status create_parts(struct node *node)
         .keys = &node->keys,
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
                 .moments = moments, .report = report},
-        .source = store_source(node->store),
+        .source = repair_source(node),
     };
     status = world_create(&node->world, &world_config);
     if (status == STATUS_OK) {
@@ -475,6 +493,9 @@ void node_tick(struct node *node)
         peers_tick(node->peers, node_now_ns(node));
         catchup_tick(node->catchup);
     }
+    if (takes_part(node)) {
+        repair_tick(node);
+    }
     if (takes_part(node) && node->filling) {
         node_fill_step(node);
     }
@@ -536,6 +557,7 @@ uint64_t node_deadline_ns(const struct node *node)
     deadline = earlier(deadline, node_probe_deadline_ns(node));
     deadline = earlier(deadline, node_clock_deadline_ns(node));
     deadline = earlier(deadline, keeper_deadline_ns(node));
+    deadline = earlier(deadline, repair_deadline_ns(node));
     return earlier(deadline, store_deadline_ns(node->store));
 }
 

@@ -105,7 +105,7 @@ void node_checkpoint_tick(struct node *node)
         catchup_yield_moment(node->catchup);
     }
     if (store_failed(node->store)) {
-        node_stand_aside(node, STORE_DISK_FAILED, "a superblock could not be written: no checkpoint can be made or taken any more");
+        node_stand_aside(node, STORE_DISK_FAILED, "a superblock could not be written, or the map not be read: no checkpoint can be made or taken any more");
     } else if (store_checkpointing(node->store)) {
         step_checkpoint(node);
     } else if (!store_idle(node->store) || catchup_receiving(node->catchup) || keeper_needs_store(node)) {

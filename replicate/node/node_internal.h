@@ -14,6 +14,7 @@
 #include "replicate/node/keeper.h"
 #include "replicate/node/node.h"
 #include "replicate/node/node_paging.h"
+#include "replicate/node/repair.h"
 #include "replicate/store/store.h"
 #include "replicate/world/clocks.h"
 #include "replicate/world/world_paging.h"
@@ -168,6 +169,7 @@ struct node {
 
     struct node_paging paging;
     struct keeper keeper;
+    struct repair repair;
     struct move move;
     struct probe probe;
 

@@ -314,6 +314,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
     node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
     say_paging(node, answer);
+    repair_say_status(node, answer);
     node_say(answer, "past started_ms %llu takeovers %lu last_ms %llu waited_ms %llu from %u", (ull)node->events.started_ms,
         (unsigned long)node->events.takeovers, (ull)node->events.takeover_ms, (ull)node->events.takeover_waited_ms, node->events.takeover_from);
     say_health(node, answer, &world);
@@ -626,9 +627,12 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         command_leave(node, &answer);
     } else if (strcmp(text, "grow") == 0 && part) {
         command_grow(node, &answer);
+    } else if (strcmp(text, "scrub") == 0 && part) {
+        repair_scrub_now(node);
+        node_say(&answer, "ok");
     } else if (strcmp(text, "reset") == 0 && part) {
         command_reset(node, &answer);
     } else {
-        node_fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, grow, reset, moments, rewind TOKEN NUMBER");
+        node_fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, grow, reset, scrub, moments, rewind TOKEN NUMBER");
     }
 }

@@ -10,7 +10,7 @@ enum {
 
 bool reads_create(struct store *store)
 {
-    const uint32_t long_ones = STORE_READS_MAX / (store->pages_max <= SMALL_WORLD_PAGES ? 8 : 2);
+    const uint32_t long_ones = STORE_READS_MAX / (store->pages_max <= SMALL_WORLD_PAGES ? 8u : 2u);
     for (uint32_t at = 0; at < STORE_READS_MAX; at++) {
         struct store_read *read = &store->reads[at];
         read->store = store;

@@ -18,7 +18,7 @@ struct store_read {
     uint32_t unread; /* a bit for each block that nobody has taken yet */
     uint64_t tags[STORE_READ_BLOCKS];
     enum status status; /* BUSY: under way */
-    uint64_t ended_ns; /* when it ended */
+    uint64_t ended_ns;  /* when it ended */
 };
 
 /* A hint begins a read, but leaves its block or its error to the next caller. */

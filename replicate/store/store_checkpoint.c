@@ -125,7 +125,7 @@ static enum status seal_next_page(struct store *store)
 
 static enum status pages_step(struct store *store)
 {
-    enum status status = store->writes.failed        ? STATUS_IO_ERROR
+    enum status status = store->writes.failed       ? STATUS_IO_ERROR
                          : store->saving.overflowed ? STATUS_FULL
                                                     : STATUS_OK;
     for (uint32_t count = 0; count < STORE_STEP_BLOCKS && status == STATUS_OK; count++) {

@@ -8,8 +8,10 @@
 static const struct tree *holder_at(const struct store *store, uint32_t at, enum store_role *role)
 {
     const struct stored_image *named[HOLDERS_NAMED] = {
-        [STORE_ROLE_CHECKPOINT] = &store->current, [STORE_ROLE_BASE] = &store->base,
-        [STORE_ROLE_PIN] = &store->pin,            [STORE_ROLE_PART] = &store->part,
+        [STORE_ROLE_CHECKPOINT] = &store->current,
+        [STORE_ROLE_BASE] = &store->base,
+        [STORE_ROLE_PIN] = &store->pin,
+        [STORE_ROLE_PART] = &store->part,
         [STORE_ROLE_WORK] = &store->work,
     };
     if (at < HOLDERS_NAMED) {

@@ -64,8 +64,9 @@ enum status load_step(struct store *store)
     if (status == STATUS_BUSY) {
         return status;
     }
-    if (status == STATUS_OK && (load->image.state == TABLE_PART ||
-                                store->work.totals.hashes == record_page_hashes(&load->checkpoint))) {
+    if (status == STATUS_OK &&
+        (load->image.state == TABLE_PART ||
+         store->work.totals.hashes == record_page_hashes(&load->checkpoint))) {
         return STATUS_EMPTY;
     }
     table_lose(store, load->number, status != STATUS_OK ? status : STATUS_CORRUPT);

@@ -163,8 +163,9 @@ static void take_table(struct store *store, const struct table *table)
     store->past.changes++;
     for (uint32_t row = 0; row < table->list.count; row++) {
         set_image(rows, row, &table->images[row]);
-        if (has_image(rows, row) && !(map_tree_valid(store, &rows->trees[row]) &&
-                                      store_has_slot(store, table->images[row].world_record.slot))) {
+        if (has_image(rows, row) &&
+            !(map_tree_valid(store, &rows->trees[row]) &&
+              store_has_slot(store, table->images[row].world_record.slot))) {
             table_lose(store, table->list.moments[row].number, STATUS_CORRUPT);
         }
     }
@@ -209,7 +210,8 @@ static bool gets_next(const struct store *store, const struct moment *moment)
     if (!commit_replaces_checkpoint(store)) {
         return store->job == JOB_MOMENT && moment->number == store->intake.moment;
     }
-    return (row_before(store, moment) == MOMENTS_MAX || !store_moment_held(store, moment->number)) &&
+    return (row_before(store, moment) == MOMENTS_MAX ||
+            !store_moment_held(store, moment->number)) &&
            moment->epoch == store->next_checkpoint.epoch &&
            moment->digest == store->next_checkpoint.digest;
 }

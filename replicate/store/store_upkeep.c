@@ -23,9 +23,8 @@ enum chore {
 
 bool upkeep_allows_commit(const struct store *store)
 {
-    return store->commit.status != STATUS_BUSY &&
-           store->writes.under_way == 0 && store->ledger.state == LEDGER_READY &&
-           store->dropped_count <= DROPPED_CROWDED;
+    return store->commit.status != STATUS_BUSY && store->writes.under_way == 0 &&
+           store->ledger.state == LEDGER_READY && store->dropped_count <= DROPPED_CROWDED;
 }
 
 bool store_idle(const struct store *store)
@@ -107,9 +106,10 @@ static void count_past(struct store *store)
     const struct totals *current = &store->current.totals;
     const uint32_t owned = store->slots.owned_count;
     const uint32_t needed = current->pages + current->nodes + store->writes.fresh_count;
-    uint32_t records = 0;
+    uint32_t records = 0, measured = 0;
     for (uint32_t row = 0; (row = table_next_row(store, row)) < MOMENTS_MAX; row++) {
         records++;
+        measured += store->past.rows.measures[row].slots;
     }
     const uint32_t slots = records + (records > 0 && owned > needed ? owned - needed : 0);
     const uint32_t root = store->current.tree.root.slot;
@@ -117,7 +117,7 @@ static void count_past(struct store *store)
     const bool is_exact = store->part.tree.levels == 0 && !store->ledger.leaks &&
                           store->base.tree.root.slot == root &&
                           (!store->has_pin || store->pin.tree.root.slot == root);
-    store->past.slots = is_exact || slots < store->past.slots ? slots : store->past.slots;
+    store->past.slots = is_exact || slots < measured ? slots : measured;
 }
 
 static enum status measure_step(struct store *store)
