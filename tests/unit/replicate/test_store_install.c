@@ -236,6 +236,73 @@ static void test_pin_holds_the_old_content_across_checkpoints(void **state)
     assert_int_equal(store_pinned(bench->store)->epoch, 1);
 }
 
+static uint64_t lie_random;
+
+static enum status lying_outline(void *context, uint32_t level, uint32_t index,
+                                 struct store_outline *out)
+{
+    if (out == NULL) {
+        return STATUS_BUSY;
+    }
+    enum status status;
+    *out = (struct store_outline){.level = level, .index = index};
+    BENCH_AWAIT(bench, status, store_pinned_outline(context, level, index, out));
+    const uint32_t at = test_random_below(&lie_random, test_random(&lie_random) % 2 ? 6 : 64);
+    switch (test_random_below(&lie_random, 24)) {
+    case 0:
+        out->present ^= 1ull << at;
+        break;
+    case 1:
+        out->present = at % 2 == 0 ? 0 : UINT64_MAX;
+        break;
+    case 2:
+        out->pages[at].hash = at % 3 == 0 ? 0 : test_random(&lie_random);
+        break;
+    case 3:
+        out->pages[at].check = at % 3;
+        break;
+    case 4:
+        memset(out->summaries, 0, sizeof out->summaries);
+        break;
+    default:
+        break;
+    }
+    return STATUS_OK;
+}
+
+static void test_install_with_outlines_that_lie_is_right_or_refused(void **state)
+{
+    (void)state;
+    const struct store_outlines outlines = {.context = bench->store, .get = lying_outline};
+    unsigned refused = 0;
+    lie_random = test_seed(__func__, 5);
+    for (uint32_t round = 0; round < 100; round++) {
+        bench_write_pages(bench, round % 50, 5, 50, round % 3);
+        bench_make_checkpoint(bench);
+        store_pin(bench->store);
+        enum status status = store_install_begin(other->store, store_pinned(bench->store), &outlines);
+        for (unsigned turn = 0; status == STATUS_OK; turn++) {
+            struct sealed_page sealed;
+            uint32_t cursor = 0, page;
+            assert_true(turn < BENCH_TURNS_MAX);
+            bench_turn(other);
+            if (store_install_missing(other->store, &cursor, &page, 1) == 1 &&
+                (bench_pinned_page(bench, page, &sealed) != STATUS_OK ||
+                 store_install_page(other->store, &sealed) != STATUS_OK)) {
+                (void)store_install_cut_short(other->store);
+            }
+            status = store_install_step(other->store);
+        }
+        assert_true(status == STATUS_EMPTY || status == STATUS_INVALID);
+        refused += store_checkpoint(other->store)->epoch != bench->epoch;
+        bench_assert_filled(other);
+    }
+    assert_in_range(refused, 10, 90);
+    (void)pull_image(other, bench, 0, UINT32_MAX);
+    bench_assert_filled(other);
+    assert_int_equal(image_checks(other->image), image_checks(bench->image));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -250,6 +317,7 @@ int main(void)
         TEST(test_adopt_of_a_damaged_disk_is_empty_and_takes_a_checkpoint),
         TEST(test_pinned_page_of_bad_disk_is_told),
         TEST(test_pin_holds_the_old_content_across_checkpoints),
+        TEST(test_install_with_outlines_that_lie_is_right_or_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

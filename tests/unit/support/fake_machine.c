@@ -220,8 +220,8 @@ static void forget_completed(struct fake_machine *fake, uint64_t until)
 static struct block_request **first_not_held(const struct fake_disk *disk,
                                              struct block_request **at)
 {
-    while (*at != NULL && (*at)->operation == BLOCK_READ &&
-           (disk->reads_held || *at == disk->held_read)) {
+    while (*at != NULL &&
+           (*at == disk->held || ((*at)->operation == BLOCK_READ && disk->reads_held))) {
         at = &(*at)->next;
     }
     return at;
@@ -307,7 +307,7 @@ void fake_disk_forget_unflushed(struct fake_machine *fake)
     disk->unflushed_tail = &disk->unflushed;
     disk->queue = NULL;
     disk->queued = 0;
-    disk->held_read = NULL;
+    disk->held = NULL;
 }
 
 /* -- pages -- */

@@ -44,7 +44,7 @@ struct fake_disk {
     bool write_errors;                  /* writes and flushes complete with IO_ERROR and change nothing */
     bool silent;                        /* it answers nothing; who waits for a read is a defect */
     bool reads_held;                    /* no BLOCK_READ completes; writes and flushes do */
-    const struct block_request *held_read; /* the same for this one alone */
+    const struct block_request *held;   /* nor does this request */
     uint32_t queue_max;
 };
 

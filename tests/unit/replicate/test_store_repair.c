@@ -1,0 +1,196 @@
+/* replicate/store/store_repair.h: damage is found by reads and scrubs, and repaired in place. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "replicate/store/store_repair.h"
+#include "replicate/world/page_check.h"
+#include "tests/unit/support/store_past.h"
+#include "tests/unit/support/store_set_up.h"
+
+/* Pages below CHANGED are 2 in the checkpoint; all are 1 in the restore point. */
+enum { CHANGED = 100, OWN = 7, SHARED = 200, NOW_MS = 12345 };
+
+static struct moment_list list;
+static uint32_t moment;
+
+static int set_up(void **state)
+{
+    store_set_up(state);
+    moment_list_clear(&list);
+    bench_write_pages(bench, 0, PAGES, 1, 1);
+    moment = past_keep(bench, &list);
+    bench_write_pages(bench, 0, CHANGED, 1, 2);
+    bench_make_checkpoint(bench);
+    bench_settle(bench);
+    return 0;
+}
+
+static void scrub(void)
+{
+    enum status status;
+    for (unsigned turn = 0; (status = store_scrub_step(bench->store, NOW_MS)) != STATUS_EMPTY; turn++) {
+        assert_true(turn < BENCH_TURNS_MAX && (status == STATUS_OK || status == STATUS_BUSY));
+        bench_turn(bench);
+    }
+}
+
+static struct store_damage damage_and_scrub(uint32_t in_moment, uint32_t page)
+{
+    struct store_damage damage;
+    const uint32_t slot = survey_slot(bench_survey(bench), in_moment, 0, page);
+    bench_flip(bench, slot);
+    scrub();
+    assert_true(store_damage_next(bench->store, &damage));
+    assert_int_equal(damage.page, page);
+    assert_int_equal(damage.slot, slot);
+    return damage;
+}
+
+static enum status repair(const struct store_damage *damage, uint32_t value)
+{
+    uint8_t content[PAGE];
+    enum status status;
+    bench_content(damage->page, value, content);
+    BENCH_AWAIT(bench, status, store_repair(bench->store, damage, content));
+    return status;
+}
+
+static void assert_all_verifies(void)
+{
+    struct store_damage damage;
+    struct survey survey = bench_survey(bench);
+    survey.opens_pages = true;
+    bench_settle(bench);
+    (void)survey_check(survey);
+    bench_assert_filled(bench);
+    assert_false(store_damage_next(bench->store, &damage));
+}
+
+static void test_repair_after_a_miss_heals_every_image_with_that_page(void **state)
+{
+    (void)state;
+    struct store_damage damage;
+    bench_flip(bench, bench_slot(bench, 0, SHARED));
+    assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
+    assert_true(store_damage_next(bench->store, &damage));
+    assert_true(store_repairs(bench->store, SHARED));
+    assert_int_equal(repair(&damage, 5), STATUS_CORRUPT);
+    assert_int_equal(repair(&damage, 1), STATUS_OK);
+    assert_all_verifies();
+    assert_false(store_repairs(bench->store, SHARED));
+    assert_int_equal(past_read(bench, moment), STATUS_OK);
+}
+
+static void test_repair_of_a_slot_that_was_reused_is_stale(void **state)
+{
+    (void)state;
+    const struct store_damage damage = damage_and_scrub(0, OWN);
+    for (uint32_t value = 3; value <= 4; value++) {
+        bench_write_pages(bench, 0, CHANGED, 1, value);
+        bench_make_checkpoint(bench);
+    }
+    assert_false(store_slot_free(bench->store, damage.slot));
+    assert_int_equal(repair(&damage, 2), STATUS_STALE);
+    assert_all_verifies();
+}
+
+/* The disk may complete the repair's write after any later one. */
+static void test_repair_that_is_slow_overwrites_no_newer_block(void **state)
+{
+    (void)state;
+    const struct store_damage damage = damage_and_scrub(0, OWN);
+    bench_settle(bench);
+    assert_int_equal(repair(&damage, 2), STATUS_OK);
+    bench->fake.disk.held = bench->fake.disk.queue;
+    assert_non_null(bench->fake.disk.held);
+    for (uint32_t turn = 0, value = 3; turn < 2000; turn++) {
+        if (value <= 4 && store_idle(bench->store)) {
+            bench_write_pages(bench, 0, CHANGED, 1, value++);
+            assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
+        }
+        const enum status status = store_checkpoint_step(bench->store);
+        assert_true(status == STATUS_OK || status == STATUS_EMPTY);
+        bench->fake.disk.held = turn < 1000 ? bench->fake.disk.held : NULL;
+        bench_turn(bench);
+    }
+    assert_all_verifies();
+    assert_int_equal(bench_value_of(bench, OWN), 4);
+}
+
+static void test_damage_that_was_given_up_is_not_offered_again(void **state)
+{
+    (void)state;
+    struct store_damage damage = damage_and_scrub(0, OWN);
+    store_damage_give_up(bench->store, &damage);
+    assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
+    assert_false(store_damage_next(bench->store, &damage));
+    assert_false(store_repairs(bench->store, OWN));
+}
+
+static void test_scrub_finds_damage_that_only_a_restore_point_has(void **state)
+{
+    (void)state;
+    const struct store_damage damage = damage_and_scrub(moment, OWN);
+    assert_int_equal(repair(&damage, 1), STATUS_OK);
+    assert_all_verifies();
+}
+
+static void test_scrub_finds_a_damaged_leaf_that_is_cached(void **state)
+{
+    (void)state;
+    bench_assert_filled(bench);
+    bench_flip(bench, bench_slot(bench, 1, 0));
+    scrub();
+    assert_non_null(store_broken(bench->store));
+}
+
+static void test_scrub_reads_shared_blocks_once_and_keeps_its_time(void **state)
+{
+    (void)state;
+    struct store_scrub_facts facts;
+    const uint64_t before = store_read_blocks(bench->store);
+    scrub();
+    assert_in_range(store_read_blocks(bench->store) - before, PAGES + CHANGED, PAGES + 2 * CHANGED);
+    assert_all_verifies();
+    bench_make_checkpoint(bench);
+    bench_reboot(bench);
+    store_scrub_facts(bench->store, &facts);
+    assert_int_equal(facts.ended_ms, NOW_MS);
+}
+
+static void test_content_is_found_in_any_image(void **state)
+{
+    (void)state;
+    for (uint32_t value = 1; value <= 3; value++) {
+        uint8_t content[PAGE], found[PAGE];
+        uint32_t cursor = 0;
+        enum status status;
+        bench_content(OWN, value, content);
+        const struct page_sums sums = {image_hash_content(OWN, content), page_check(OWN, content), 0};
+        BENCH_AWAIT(bench, status, store_find_content(bench->store, OWN, &sums, &cursor, found));
+        assert_int_equal(status, value < 3 ? STATUS_OK : STATUS_NOT_FOUND);
+        assert_true(value == 3 || memcmp(content, found, PAGE) == 0);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, store_tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_repair_after_a_miss_heals_every_image_with_that_page),
+        TEST(test_repair_of_a_slot_that_was_reused_is_stale),
+        TEST(test_repair_that_is_slow_overwrites_no_newer_block),
+        TEST(test_damage_that_was_given_up_is_not_offered_again),
+        TEST(test_scrub_finds_damage_that_only_a_restore_point_has),
+        TEST(test_scrub_finds_a_damaged_leaf_that_is_cached),
+        TEST(test_scrub_reads_shared_blocks_once_and_keeps_its_time),
+        TEST(test_content_is_found_in_any_image),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
