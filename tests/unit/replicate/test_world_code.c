@@ -11,29 +11,11 @@
 #include "replicate/limits.h"
 #include "tests/unit/support/world_sides.h"
 
-enum { NOTES_AT = 512, THIRD_PROGRAM_AT = 64 + 2 * 56, PROGRAMS_COUNT_AT = 56 };
-
-/* The small world speaks version 2 of the ABI from now on. */
-static void speak_of_programs(uint8_t elf[SMALL_WORLD_ELF_BYTES])
-{
-    const struct {
-        uint32_t type, flags;
-        uint64_t offset, address, physical, file_bytes, memory_bytes, alignment;
-    } notes = {.type = 4, .flags = 4, .offset = NOTES_AT, .file_bytes = 24, .alignment = 4};
-    const uint32_t head[3] = {sizeof ABI_NOTE_NAME, 4, ABI_NOTE_VERSION}, version = 2;
-    const uint16_t programs = 3;
-    memcpy(elf + PROGRAMS_COUNT_AT, &programs, sizeof programs);
-    memcpy(elf + THIRD_PROGRAM_AT, &notes, sizeof notes);
-    memcpy(elf + NOTES_AT, head, sizeof head);
-    memcpy(elf + NOTES_AT + 12, ABI_NOTE_NAME, sizeof ABI_NOTE_NAME);
-    memcpy(elf + NOTES_AT + 20, &version, sizeof version);
-}
-
 static int set_up(void **state)
 {
     (void)sides_set_up(state);
     struct sides *sides = *state;
-    speak_of_programs(sides->elf);
+    sides_speak_of_programs(sides);
     sides_born(sides);
     return 0;
 }

@@ -57,10 +57,11 @@ static void address_hold(void *context, bool hold)
     (void)hold;
 }
 
-static void side_create(struct sides *sides, unsigned number)
+static void side_create(struct sides *sides, unsigned number, uint32_t frames)
 {
     struct side *side = &sides->side[number - 1];
     fake_machine_init(&side->fake, number, SIDES_PAGES, 1 << 20);
+    side->fake.machine.frames_max = frames != 0 ? frames : SIDES_PAGES;
     side->fake.machine.world_frame_send = frame_send;
     side->fake.machine.world_console_write = console_write;
     side->fake.machine.world_address_hold = address_hold;
@@ -71,12 +72,13 @@ static void side_create(struct sides *sides, unsigned number)
         .machine = &side->fake.machine,
         .boot = &side->boot,
         .keys = &sides->keys,
+        .source = frames != 0 ? fake_source_of(&side->source) : (struct page_source){0},
         .ops = {.submit = submit, .room = room, .describe = small_world_describe, .move = small_world_move, .before_change = before_change},
     };
     assert_int_equal(world_create(&side->world, &config), STATUS_OK);
 }
 
-int sides_set_up(void **state)
+struct sides *sides_create(uint32_t frames)
 {
     struct sides *sides = calloc(1, sizeof *sides);
     const uint8_t key[32] = {1}, cluster[16] = {2};
@@ -84,10 +86,15 @@ int sides_set_up(void **state)
     sides->log_room = SIDES_LOG_MAX;
     small_world_make_elf(sides->elf);
     seal_keys_derive(&sides->keys, key, cluster);
-    side_create(sides, 1);
+    side_create(sides, 1, frames);
     assert_int_equal(crypto_init(&sides->side[0].fake.machine), STATUS_OK);
-    side_create(sides, 2);
-    *state = sides;
+    side_create(sides, 2, frames);
+    return sides;
+}
+
+int sides_set_up(void **state)
+{
+    *state = sides_create(0);
     return 0;
 }
 
@@ -96,6 +103,7 @@ int sides_tear_down(void **state)
     struct sides *sides = *state;
     for (unsigned i = 0; i < 2; i++) {
         world_check(sides->side[i].world);
+        fake_source_free(&sides->side[i].source);
         fake_machine_destroy(&sides->side[i].fake);
     }
     for (uint32_t i = 0; i < sides->log_count; i++) {
@@ -103,6 +111,23 @@ int sides_tear_down(void **state)
     }
     free(sides);
     return 0;
+}
+
+void sides_speak_of_programs(struct sides *sides)
+{
+    enum { NOTES_AT = 512, THIRD_PROGRAM_AT = 64 + 2 * 56, PROGRAMS_COUNT_AT = 56 };
+    uint8_t *elf = sides->elf;
+    const struct {
+        uint32_t type, flags;
+        uint64_t offset, address, physical, file_bytes, memory_bytes, alignment;
+    } notes = {.type = 4, .flags = 4, .offset = NOTES_AT, .file_bytes = 24, .alignment = 4};
+    const uint32_t head[3] = {sizeof ABI_NOTE_NAME, 4, ABI_NOTE_VERSION}, version = 2;
+    const uint16_t programs = 3;
+    memcpy(elf + PROGRAMS_COUNT_AT, &programs, sizeof programs);
+    memcpy(elf + THIRD_PROGRAM_AT, &notes, sizeof notes);
+    memcpy(elf + NOTES_AT, head, sizeof head);
+    memcpy(elf + NOTES_AT + 12, ABI_NOTE_NAME, sizeof ABI_NOTE_NAME);
+    memcpy(elf + NOTES_AT + 20, &version, sizeof version);
 }
 
 void sides_pass(struct sides *sides, uint64_t milliseconds)

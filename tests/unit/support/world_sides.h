@@ -10,6 +10,7 @@
 
 #include "replicate/world/world.h"
 #include "tests/unit/support/fake_machine.h"
+#include "tests/unit/support/fake_source.h"
 #include "tests/unit/support/small_world.h"
 
 enum { SIDES_MEMORY_MIB = 32, SIDES_PAGES = SIDES_MEMORY_MIB * 256, SIDES_LOG_MAX = 4096 };
@@ -21,6 +22,7 @@ struct sides_entry {
 
 struct side {
     struct fake_machine fake;
+    struct fake_source source;
     struct boot_config boot;
     struct world *world;
 };
@@ -41,6 +43,10 @@ struct sides {
 /* For cmocka, around each test: both worlds anew, not born, the log empty; `state` is a struct sides. Afterwards both worlds are checked. */
 int sides_set_up(void **state);
 int sides_tear_down(void **state);
+/* As sides_set_up, but both sides page from their `source` into so many frames; 0: they do not. */
+struct sides *sides_create(uint32_t frames);
+/* The world will be born under version 2 of the ABI. */
+void sides_speak_of_programs(struct sides *sides);
 
 /* The first side hosts, and its world's birth is committed on both. */
 void sides_born(struct sides *sides);
