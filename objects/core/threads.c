@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "include/abi_paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/limits.h"
@@ -331,11 +332,35 @@ void thread_yield(void)
     to_scheduler(running);
 }
 
+/* Both counts were read before any miss that a thread is parked for, so no wake-up is lost. */
+static struct {
+    bool is_awaited;
+    uint64_t resumed;
+    int64_t count;
+} arrivals;
+
+void thread_park_for_page(void)
+{
+    arrivals.is_awaited = true;
+    (void)thread_park(&arrivals, ABI_NEVER);
+}
+
+bool thread_awaits_page(const struct thread *thread)
+{
+    return thread->state == THREAD_PARKED && thread->awaited == &arrivals;
+}
+
+bool threads_await_pages(void)
+{
+    return arrivals.is_awaited;
+}
+
 bool thread_yield_is_due(void)
 {
     if (urgent.first != NULL || others.first != NULL || abi_frame_waits() || abi_info()->resumed != resumed_seen || hooks->poll_is_due())
         return true;
-    return threads_commit_epoch != 0 || (next_deadline_ns != ABI_NEVER && abi_clock() >= next_deadline_ns);
+    return threads_commit_epoch != 0 || arrivals.is_awaited ||
+           (next_deadline_ns != ABI_NEVER && abi_clock() >= next_deadline_ns);
 }
 
 uint64_t threads_idle_until_ns(void)
@@ -517,6 +542,20 @@ static void wake_committed(void)
     }
 }
 
+static void wake_for_pages(void)
+{
+    if (!arrivals.is_awaited)
+        return;
+    const uint64_t resumed = abi_info()->resumed;
+    const int64_t count = abi_call(ABI_CALL_PAGING, ABI_PAGING_ARRIVALS, 0, 0);
+    if (count == arrivals.count && resumed == arrivals.resumed)
+        return;
+    arrivals.is_awaited = false;
+    arrivals.resumed = resumed;
+    arrivals.count = count;
+    threads_wake_all(&arrivals);
+}
+
 /* Wait in the kernel until there is something to do; `crowded`: that includes room in the transmit ring. Everything is held in registers: a
  * wake that brings nothing leaves no trace in memory. */
 static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint64_t resumed, uint64_t off_ns,
@@ -526,6 +565,7 @@ static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint6
         abi_require(ABI_CALL_WAIT, deadline_ns, resumed, commit_epoch);
     } while (!abi_frame_waits() && abi_info()->resumed == resumed && !(crowded && abi_transmit_room() >= ABI_FRAME_SLOTS_LOW)
              && abi_info()->off_ns == off_ns
+             && (!arrivals.is_awaited || abi_call(ABI_CALL_PAGING, ABI_PAGING_ARRIVALS, 0, 0) == arrivals.count)
              && (commit_epoch == 0 || abi_call(ABI_CALL_COMMIT, commit_epoch, 0, 0) == 0)
              && (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns));
 }
@@ -555,6 +595,7 @@ _Noreturn void threads_run(void)
         uint64_t poll_due_ns = hooks->poll(now_ns);
         crowded = crowded || abi_transmit_room() < ABI_FRAME_SLOTS_LOW; /* the poll itself may have filled the ring */
         wake_committed();
+        wake_for_pages();
         uint64_t thread_due_ns = wake_due(now_ns);
         uint64_t due_ns = poll_due_ns < thread_due_ns ? poll_due_ns : thread_due_ns;
         if (due_ns != next_deadline_ns)

@@ -114,6 +114,12 @@ uint64_t threads_idle_until_ns(void);
  * early: the caller looks at its condition again. Only from a thread. */
 bool thread_park(const void *awaited, uint64_t deadline_ns);
 
+/* Likewise until ABI_PAGING_ARRIVALS or the resumed count has changed since this turn began. */
+void thread_park_for_page(void);
+bool thread_awaits_page(const struct thread *thread);
+/* Whether any thread may be parked so. */
+bool threads_await_pages(void);
+
 /* Make a parked thread runnable. No effect on others. */
 void thread_wake(struct thread *thread);
 void threads_wake_all(const void *awaited);

@@ -18,6 +18,7 @@
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/misc/random.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
 #include "objects/linux/process/shares.h"
@@ -91,6 +92,7 @@ static uint64_t poll(uint64_t now_ns)
 {
     defects_poll();
     isolation_poll();
+    paging_poll(now_ns);
     turns_poll(now_ns);
     load_poll(now_ns);
     renewal_poll();
@@ -148,6 +150,7 @@ void world_tell_places(void)
     vdso_update();
     isolation_start();
     defects_start();
+    paging_start();
 }
 
 /* A kernel that lets programs use AVX says so by this bit; then its registers are kept, too. */

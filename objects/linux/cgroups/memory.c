@@ -1,38 +1,61 @@
 #include "objects/linux/cgroups/memory.h"
 
-#include "include/abi.h"
+#include "include/abi_paging.h"
 #include "objects/core/state.h"
 #include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/cgroups/interface.h"
 #include "objects/linux/cgroups/limits.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/limits.h"
 
 /* A frame's owner is the number of its group times CHARGES_MAX, plus its charge; 0: nobody. Owners
  * stand in frames, which are taken when the first of their owners is set. */
 #define OWNERS_A_FRAME (PAGE_BYTES / sizeof(uint16_t))
 #define OWNER_FRAMES (ABI_OWN_END / PAGE_BYTES / OWNERS_A_FRAME)
+/* Those beyond are listed in tables, which are frames too. */
+#define TABLE_SLOTS (PAGE_BYTES / sizeof(uint32_t))
+#define OWNER_TABLES 128u
+#define OWNER_FRAMES_ALL (OWNER_FRAMES + OWNER_TABLES * TABLE_SLOTS)
 
 static_assert(CGROUPS_MAX * CHARGES_MAX <= UINT16_MAX, "an owner has 16 bits");
+static_assert(ABI_WORLD_BYTES_MAX / PAGE_BYTES / OWNERS_A_FRAME <= OWNER_TABLES * TABLE_SLOTS,
+              "each frame can have an owner");
 
-STATE_VARIABLE(uint32_t[OWNER_FRAMES], owner_frames); /* addresses in pages; 0: none yet */
+STATE_VARIABLE(uint32_t[OWNER_FRAMES], owner_frames); /* by page_of; 0: none yet */
+STATE_VARIABLE(uint32_t[OWNER_TABLES], owner_tables);
 /* No STATE_VARIABLE: a live update may release frames before it has made the new variables. */
 static bool memcg_is_used;
 
-static uint16_t *owners_at(uint64_t index)
+static uint32_t page_of(uint64_t frame)
 {
-    return (uint16_t *)(STATE(owner_frames)[index] * PAGE_BYTES);
+    return (uint32_t)((ABI_WORLD_BASE + abi_place_of(frame)) / PAGE_BYTES);
 }
 
-/* NULL: it has no place; with `make`: there is no memory for one. */
-static uint16_t *owner_of(uint64_t frame, bool make)
+/* The frame that `slot` names. NULL: there is none; with `make`: there is no memory for one. */
+static void *follow(uint32_t *slot, bool make)
 {
-    uint64_t page = frame / PAGE_BYTES, index = page / OWNERS_A_FRAME, one = 1;
-    if (make && owners_at(index) == NULL) {
-        STATE(owner_frames)[index] = (uint32_t)(frames_take_some(&one) / PAGE_BYTES);
+    if (make && *slot == 0) {
+        uint64_t one = 1, frame = frames_take_some(&one);
+        *slot = frame == 0 ? 0 : page_of(frame);
         memcg_is_used = true;
     }
-    return owners_at(index) == NULL ? NULL : owners_at(index) + page % OWNERS_A_FRAME;
+    return *slot == 0 ? NULL : (void *)abi_address_of(*slot * PAGE_BYTES - ABI_WORLD_BASE);
+}
+
+static uint16_t *owners_at(uint64_t index, bool make)
+{
+    if (index < OWNER_FRAMES)
+        return follow(&STATE(owner_frames)[index], make);
+    uint32_t *table = follow(&STATE(owner_tables)[(index - OWNER_FRAMES) / TABLE_SLOTS], make);
+    return table == NULL ? NULL : follow(&table[(index - OWNER_FRAMES) % TABLE_SLOTS], make);
+}
+
+static uint16_t *owner_of(uint64_t frame, bool make)
+{
+    uint16_t *owners = owners_at(page_of(frame) / OWNERS_A_FRAME, make);
+    return owners == NULL ? NULL : owners + page_of(frame) % OWNERS_A_FRAME;
 }
 
 static void account(struct cgroup *group, unsigned charge, uint64_t bytes)
@@ -77,6 +100,11 @@ static uint64_t pages_left(const struct cgroup *group)
 uint64_t memcg_take_frames(uint64_t *count, enum charge charge)
 {
     struct cgroup *group = payer();
+    /* Tables may exceed the owner's bound a little: a fork would fail, where a page fault calls the
+     * OOM killer. */
+    const uint64_t allowed =
+        budget_program_allowance(charge == CHARGE_TABLE ? FRAMES_RESERVED_MIN : 0);
+    *count = *count < allowed ? *count : allowed;
     for (const struct cgroup *above = group; above != NULL; above = above->parent)
         *count = *count < pages_left(above) ? *count : pages_left(above);
     uint64_t first = frames_take_some(count), taken = *count;
@@ -144,8 +172,8 @@ void memcg_reparent(const struct cgroup *group)
 {
     uint64_t left = group->memory.current / PAGE_BYTES;
     uint32_t heir = group->parent->number;
-    for (uint64_t index = 0; left > 0 && index < OWNER_FRAMES; index++) {
-        uint16_t *owners = owners_at(index);
+    for (uint64_t index = 0; left > 0 && index < OWNER_FRAMES_ALL; index++) {
+        uint16_t *owners = owners_at(index, false);
         for (unsigned i = 0; owners != NULL && i < OWNERS_A_FRAME; i++) {
             if (owners[i] / CHARGES_MAX != group->number)
                 continue;
@@ -155,13 +183,21 @@ void memcg_reparent(const struct cgroup *group)
     }
 }
 
+static void free_frames(uint32_t *slots, uint64_t count)
+{
+    for (uint64_t i = 0; slots != NULL && i < count; i++) {
+        if (slots[i] != 0) {
+            frames_release((uint64_t)follow(&slots[i], false), 1);
+            slots[i] = 0;
+        }
+    }
+}
+
 void memcg_free_owners(void)
 {
     memcg_is_used = false;
-    for (uint64_t index = 0; index < OWNER_FRAMES; index++) {
-        if (owners_at(index) != NULL) {
-            frames_release((uint64_t)owners_at(index), 1);
-            STATE(owner_frames)[index] = 0;
-        }
-    }
+    free_frames(STATE(owner_frames), OWNER_FRAMES);
+    for (unsigned i = 0; i < OWNER_TABLES; i++)
+        free_frames(follow(&STATE(owner_tables)[i], false), TABLE_SLOTS);
+    free_frames(STATE(owner_tables), OWNER_TABLES);
 }

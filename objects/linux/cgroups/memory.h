@@ -28,7 +28,7 @@ struct cgroup_memory {
     uint64_t reserved[4];
 };
 
-/* As frames_take_some, within the caller's limits. O(depth of its group). */
+/* As frames_take_some, within the caller's limits and the owner's bound. O(depth of its group). */
 uint64_t memcg_take_frames(uint64_t *count, enum charge charge);
 /* Whether the file's pages are charged. */
 bool memcg_counts(const struct node *node);

@@ -10,6 +10,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/process/usage.h"
@@ -57,8 +58,11 @@ static void count(const struct task *task, uint64_t number)
     kmsg_print(KERN_NOTICE, "%s", line);
 }
 
-static int64_t answer(linux_call *call, const struct registers *registers)
+static int64_t answer(linux_call *call, uint64_t number, const struct registers *registers)
 {
+    const int64_t error = prefault_call(number, registers);
+    if (error != 0)
+        return error;
     return call(registers->rdi, registers->rsi, registers->rdx, registers->r10, registers->r8,
                 registers->r9);
 }
@@ -85,7 +89,7 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     entry_note_progress();
     if (entry_was_undone() && syscall_hooks.undone(number))
         call = NULL;
-    int64_t result = call == NULL ? answer_missing(number) : answer(call, registers);
+    int64_t result = call == NULL ? answer_missing(number) : answer(call, number, registers);
     task_drop_scratch(task);
     files_let_go(task);
     dropping_finish();

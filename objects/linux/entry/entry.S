@@ -181,6 +181,15 @@ entry_go:
     pop_general
     iretq
 
+/* memory/kernel_calls.h. At a miss, entry_on_own_fault skips the load and sets the result. */
+    .globl kernel_probe, kernel_probe_first, kernel_probe_end
+kernel_probe:
+    xorl %eax, %eax
+kernel_probe_first:
+    movb (%rdi), %cl
+kernel_probe_end:
+    ret
+
     .section .bss.foreign_entry, "aw", @nobits
     .globl entry_stack, entry_memory_end, entry_xsave, entry_keys, entry_undos_seen, entry_watch
     .globl entry_tick_words, entry_fault_words

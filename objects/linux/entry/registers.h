@@ -44,10 +44,12 @@ extern const char entry_call, entry_tick, entry_fault;
 extern const char entry_again;
 #define ENTRY_AREA_BYTES 2784
 extern const char world_code_first, world_code_end;
+/* Around the load of kernel_probe. */
+extern const char kernel_probe_first, kernel_probe_end;
 
 /* The end of the stack that the next entry uses. */
 extern uint64_t entry_stack;
-/* Of the world's own memory: stacks behind it are programs'. */
+/* Of the world's own memory in the near window: stacks behind it are programs'. */
 extern uint64_t entry_memory_end;
 /* Bytes of xsave's area; 0: the processor, or its kernel, has only fxsave's registers. */
 extern uint64_t entry_xsave;

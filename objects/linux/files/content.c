@@ -25,6 +25,7 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/paging/prefault.h"
 
 #define NO_WRITING (F_SEAL_WRITE | F_SEAL_FUTURE_WRITE)
 
@@ -167,7 +168,8 @@ static int64_t move_at(struct file *file, uint64_t at, size_t bytes, uint64_t po
         if (moved < 0)
             return done > 0 ? (int64_t)done : moved;
         done += (size_t)moved;
-        if ((size_t)moved < piece || done == bytes || !file_pause(file, done, piece))
+        if ((size_t)moved < piece || done == bytes || !file_pause(file, done, piece) ||
+            prefault_piece(file, position + done, at + done, bytes - done, writes) == -EIO)
             return (int64_t)done;
     }
 }
@@ -253,8 +255,22 @@ int64_t linux_pwritev2(int number, uint64_t pieces, int count, int64_t position,
 
 /* --- Positions ---------------------------------------------------------------------------------- */
 
+/* A file without holes, as most are, needs no search. */
+static uint64_t find_hole(struct file *file, uint64_t number)
+{
+    const struct pages *pages = &file->node->pages;
+    if (number < pages->count && pages_next(pages, pages->count) == PAGES_NONE)
+        return pages->count;
+    file_hold(file);
+    while (pages_find(pages, number) != 0) {
+        if (++number % DROP_PIECE_PAGES == 0)
+            pause_if_overdue();
+    }
+    return number;
+}
+
 /* The next byte from `offset` on that stands in a page, or in none; the end counts for a hole. */
-static int64_t find_change(const struct file *file, uint64_t offset, bool data)
+static int64_t find_change(struct file *file, uint64_t offset, bool data)
 {
     const struct node *node = file->node;
     if (node == NULL || (int64_t)offset < 0 || offset >= node->bytes)
@@ -262,10 +278,7 @@ static int64_t find_change(const struct file *file, uint64_t offset, bool data)
     if (file->kind != &file_regular)
         return (int64_t)(data ? offset : node->bytes);
     uint64_t number = offset / PAGE_BYTES;
-    if (data)
-        number = pages_next(&node->pages, number);
-    while (!data && pages_find(&node->pages, number) != 0)
-        number++;
+    number = data ? pages_next(&node->pages, number) : find_hole(file, number);
     if (number > node->bytes / PAGE_BYTES)
         return data ? -ENXIO : (int64_t)node->bytes;
     uint64_t found = number * PAGE_BYTES;
@@ -388,8 +401,14 @@ static int64_t reserve(struct node *node, uint64_t first, uint64_t end)
             pause_if_overdue();
     }
     uint64_t own = PAGE_UP(node->bytes) / PAGE_BYTES, from = lowest > own ? lowest : own;
-    if (number < after && from < number)
-        node_drop_pages(node, from, number);
+    for (uint64_t last = number; number < after && from < last;) {
+        const uint64_t piece = last - from < DROP_PIECE_PAGES ? last - from : DROP_PIECE_PAGES;
+        node_drop_pages(node, last - piece, last);
+        last -= piece;
+        pause_if_overdue();
+        own = PAGE_UP(node->bytes) / PAGE_BYTES; /* others may have written meanwhile */
+        from = from > own ? from : own;
+    }
     return number < after ? -ENOSPC : 0;
 }
 
@@ -486,26 +505,28 @@ int64_t file_control_seals(const struct file *file, bool adds, uint32_t seals)
     return 0;
 }
 
-/* --- Advice, which changes nothing here ----------------------------------------------------------- */
+/* --- Advice ----------------------------------------------------------------------------------- */
 
 int64_t linux_fadvise64(int number, int64_t offset, int64_t bytes, int advice)
 {
-    (void)offset;
-    const struct file *file = file_of(number);
+    struct file *file = file_of(number);
     if (file == NULL)
         return -EBADF;
     if (file->kind == &file_pipe)
         return -ESPIPE;
+    if (advice == POSIX_FADV_WILLNEED && bytes >= 0)
+        prefault_fetch_file(file, (uint64_t)offset, bytes == 0 ? UINT64_MAX : (uint64_t)bytes);
     return bytes < 0 || advice < 0 || advice > POSIX_FADV_NOREUSE ? -EINVAL : 0;
 }
 
 int64_t linux_readahead(int number, int64_t offset, int64_t bytes)
 {
-    (void)offset;
-    const struct file *file = file_of(number);
+    struct file *file = file_of(number);
     if (file == NULL || !file_allows(file, false))
         return -EBADF;
-    return file->kind != &file_regular || bytes < 0 ? -EINVAL : 0;
+    return file->kind != &file_regular
+               ? -EINVAL
+               : linux_fadvise64(number, offset, bytes, POSIX_FADV_WILLNEED);
 }
 
 int64_t linux_sync_file_range(int number, int64_t offset, int64_t bytes, unsigned flags)

@@ -7,6 +7,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/paging/prefault.h"
 
 #define COPIED_AT_ONCE 65536u /* what a pipe takes */
 
@@ -29,6 +30,14 @@ static int64_t write_at(struct file *target, uint64_t position, const char *piec
     return written;
 }
 
+static int64_t prefault(struct file *target, uint64_t to, struct file *source, uint64_t from,
+                        size_t bytes)
+{
+    const uint64_t left = from < source->node->bytes ? source->node->bytes - from : 0;
+    const int64_t error = prefault_piece(target, to, 0, bytes < left ? bytes : left, true);
+    return error != 0 ? error : prefault_piece(source, from, 0, bytes, false);
+}
+
 /* In pieces, until the source's end or a short one. The target waits as it does for a write; both
  * stay until the call ends, whoever closes them. `to_position` NULL: the target's own. */
 static int64_t copy(struct file *target, const uint64_t *to_position, struct file *source,
@@ -42,6 +51,10 @@ static int64_t copy(struct file *target, const uint64_t *to_position, struct fil
     int64_t moved = piece == NULL ? -ENOMEM : 1;
     while (moved > 0 && done < bytes) {
         size_t left = bytes - done, wanted = left < COPIED_AT_ONCE ? left : COPIED_AT_ONCE;
+        moved = prefault(target, to_position != NULL ? *to_position + done : target->position,
+                         source, position + done, wanted);
+        if (moved == -EIO || (moved != 0 && done > 0))
+            break;
         size_t got = node_read(source->node, position + done, piece, wanted);
         uint64_t to = to_position != NULL ? *to_position + done : target->position;
         if (got > 0 && source->node == target->node && to == position + done + got &&

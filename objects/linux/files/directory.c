@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/paging/paging.h"
 
 #define HASH_BITS 32 /* where names agree in all of them, the way begins anew */
 
@@ -37,6 +39,29 @@ struct entry *folder_entry(const struct node *folder, const char *name)
 {
     struct entry *top = folder->index;
     return *find_link(&top, hash_of(name), name);
+}
+
+bool entry_is_resident(const struct entry *entry, struct probe *probe)
+{
+    if (!paging_probe(probe, entry, offsetof(struct entry, name) + 1))
+        return false;
+    const size_t left = PAGE_BYTES - (uintptr_t)entry->name % PAGE_BYTES;
+    return left > NAME_BYTES_MAX || memchr(entry->name, 0, left) != NULL ||
+           paging_probe(probe, entry->name + left, 1);
+}
+
+bool folder_is_resident(const struct node *folder, const char *name, struct probe *probe)
+{
+    const uint32_t hash = hash_of(name);
+    const struct entry *entry = folder->index;
+    for (unsigned bit = 0; entry != NULL; bit = (bit + 1) % HASH_BITS) {
+        if (!entry_is_resident(entry, probe))
+            return false;
+        if (entry->hash == hash && strcmp(entry->name, name) == 0)
+            return paging_probe(probe, entry->node, sizeof *entry->node);
+        entry = entry->below[hash >> bit & 1];
+    }
+    return true;
 }
 
 bool folder_has_room(const struct node *folder, const char *name)

@@ -58,7 +58,7 @@ void dropping_poll(void)
 
 void dropping_finish(void)
 {
-    for (struct deferred **link = &STATE(deferred_pages); *link != NULL;) {
+    for (struct deferred **link = &STATE(deferred_pages); *link != NULL && !threads_rest;) {
         if ((*link)->task != task_current()) {
             link = &(*link)->next;
             continue;

@@ -15,7 +15,7 @@ bool dropping_defer(struct pages *pages);
 void dropping_poll(void);
 bool dropping_is_due(void);
 /* From a task that may pause, at the end of a system call or of the task: gives back what it has
- * deferred, so that its next call finds the memory free. */
+ * deferred, so that its next call finds the memory free. A live update leaves that to the scheduler. */
 void dropping_finish(void);
 
 /* These pause, and the caller holds `node`. Each does all but the last piece of the work: of

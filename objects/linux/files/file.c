@@ -26,6 +26,7 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/sockets/socket.h"
@@ -362,7 +363,8 @@ static int64_t read_once(struct file *file, uint64_t to, size_t bytes)
             return done > 0 ? (int64_t)done : got;
         done += (size_t)got;
         if ((size_t)got < piece || done == bytes || !file->kind->seeks ||
-            !file_pause(file, done, piece))
+            !file_pause(file, done, piece) ||
+            prefault_piece(file, file->position, to + done, bytes - done, false) == -EIO)
             return (int64_t)done;
     }
 }
@@ -444,6 +446,9 @@ static int64_t write_all(struct file *file, const char *own, uint64_t from, size
             record->passed += (size_t)taken;
             if (done >= bytes || taken == 0 || is_anonymous(file) ||
                 !file_pause(file, done, (size_t)taken))
+                return (int64_t)done;
+            if (own == NULL && taken == READ_PIECE_BYTES &&
+                prefault_piece(file, file->position, from + done, bytes - done, true) == -EIO)
                 return (int64_t)done;
             continue;
         }

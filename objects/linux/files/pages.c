@@ -4,6 +4,7 @@
 #include <stddef.h>
 
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/paging/paging.h"
 
 #define SLOT_BITS 9
 #define SLOTS (1u << SLOT_BITS)
@@ -13,10 +14,16 @@ static_assert(SLOTS * sizeof(uint64_t) == PAGE_BYTES, "a table is a frame");
 static_assert(SLOT_BITS * LEVELS_MAX >= 63 - 12, "the last page of the longest file has a place");
 
 static uint64_t in_all_files;
+static uint64_t all_tables; /* without those that release 0.6 or an earlier one made */
 
 uint64_t pages_of_all_files(void)
 {
     return in_all_files;
+}
+
+uint64_t pages_with_tables(void)
+{
+    return in_all_files + all_tables;
 }
 
 /* How many pages stand below one slot of a table of that level. */
@@ -42,6 +49,17 @@ uint64_t pages_find(const struct pages *pages, uint64_t number)
     return number < pages_below(pages->levels) ? *find_slot(&found, number, &level) : 0;
 }
 
+uint64_t pages_find_resident(const struct pages *pages, uint64_t number, struct probe *probe)
+{
+    uint64_t frame = number < pages_below(pages->levels) ? pages->root : 0;
+    for (uint32_t level = pages->levels; level > 0 && frame != 0; level--) {
+        if (!paging_probe(probe, (const void *)frame, 1))
+            return 0;
+        frame = ((const uint64_t *)frame)[number / pages_below(level - 1) & (SLOTS - 1)];
+    }
+    return frame;
+}
+
 /* A new table has what stood at the top as its first. */
 static bool add_level(struct pages *pages)
 {
@@ -51,6 +69,7 @@ static bool add_level(struct pages *pages)
             return false;
         *(uint64_t *)table = pages->root;
         pages->root = table;
+        all_tables++;
     }
     pages->levels++;
     return true;
@@ -67,11 +86,13 @@ uint64_t pages_take(struct pages *pages, uint64_t number)
     uint32_t level;
     uint64_t *slot;
     while (*(slot = find_slot(pages, number, &level)) == 0) {
-        *slot = frames_take(1);
+        *slot = level > 0 ? frames_take(1)
+                          : frames_take_content(pages_find(pages, number - 1), pages->count);
         if (*slot == 0)
             return 0; /* tables without a page go when the file ends */
         pages->count += level == 0;
         in_all_files += level == 0;
+        all_tables += level > 0;
     }
     return *slot;
 }
@@ -113,6 +134,7 @@ static void drop(struct pages *pages, uint64_t *slot, uint32_t level, uint64_t f
         return;
     pages->count -= level == 0;
     in_all_files -= level == 0;
+    all_tables -= level > 0 && all_tables > 0;
     give_back(run, *slot);
     *slot = 0;
 }

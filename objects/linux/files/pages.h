@@ -11,6 +11,8 @@
 
 #define PAGES_NONE UINT64_MAX
 
+struct probe;
+
 /* Zeros: there is no page. */
 struct pages {
     uint64_t root;  /* a table, or the only page; 0: there is nothing */
@@ -20,7 +22,9 @@ struct pages {
 
 /* The frame with this page; 0: it is a hole. */
 uint64_t pages_find(const struct pages *pages, uint64_t number);
-/* Likewise, but a hole gets a page of zeros. 0: there is no memory. */
+/* Likewise, but 0 also if a table on the way is not resident (paging/paging.h). */
+uint64_t pages_find_resident(const struct pages *pages, uint64_t number, struct probe *probe);
+/* As pages_find, but a hole gets a page of zeros. 0: there is no memory. */
 uint64_t pages_take(struct pages *pages, uint64_t number);
 /* Pages from `first` to before `end` become holes; `end` PAGES_NONE: all behind `first`. */
 void pages_drop(struct pages *pages, uint64_t first, uint64_t end);
@@ -31,5 +35,6 @@ uint64_t pages_next(const struct pages *pages, uint64_t number);
 uint64_t pages_tail(const struct pages *pages, uint64_t count);
 /* How many are there. */
 uint64_t pages_of_all_files(void);
+uint64_t pages_with_tables(void);
 
 #endif

@@ -22,10 +22,11 @@
 /* --- Finding ---------------------------------------------------------------------------------- */
 
 static int64_t look_from(int from, const char *path, bool follow, uint32_t bounds,
-                         struct place *place)
+                         struct probe *probe, struct place *place)
 {
     struct process *process = process_current();
-    struct search search = {*process_root(process), *process_folder(process), follow, bounds};
+    struct search search = {*process_root(process), *process_folder(process), follow, bounds,
+                            probe};
     if ((*path != '/' || (bounds & RESOLVE_IN_ROOT) != 0) && *path != 0 && from != AT_FDCWD) {
         const struct file *file = file_or_path_of(from);
         if (file == NULL || file->node == NULL || !S_ISDIR(file->node->mode))
@@ -41,7 +42,16 @@ int64_t path_look_within(int from, uint64_t path, bool follow, uint32_t bounds, 
 {
     char text[PATH_BYTES_MAX];
     int64_t bytes = program_take_text(text, path, sizeof text);
-    return bytes < 0 ? bytes : look_from(from, text, follow, bounds, place);
+    return bytes < 0 ? bytes : look_from(from, text, follow, bounds, NULL, place);
+}
+
+const struct node *path_probe(int from, uint64_t path, struct probe *probe)
+{
+    char text[PATH_BYTES_MAX];
+    struct place place;
+    if (program_take_text(text, path, sizeof text) < 0)
+        return NULL;
+    return look_from(from, text, true, 0, probe, &place) == 0 ? place.node : NULL;
 }
 
 int64_t path_look(int from, uint64_t path, bool follow, struct place *place)
@@ -70,7 +80,7 @@ int64_t path_look_name(int from, uint64_t path, struct place *place)
     int64_t bytes = program_take_text(text, path, sizeof text), named = bytes;
     while (named > 1 && text[named - 1] == '/')
         text[--named] = 0;
-    int64_t error = bytes < 0 ? bytes : look_from(from, text, false, 0, place);
+    int64_t error = bytes < 0 ? bytes : look_from(from, text, false, 0, NULL, place);
     place->slash = named < bytes;
     return error;
 }

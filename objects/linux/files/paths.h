@@ -32,4 +32,9 @@ int64_t place_may_remove(const struct place *place);
 /* What is left of the mode that the task asks for, of something new in that folder. */
 uint32_t folder_mode_for_new(const struct node *folder, uint32_t mode);
 
+struct probe;
+
+/* Probes what a lookup will read (paging/paging.h). Returns the node, if it was reached. */
+const struct node *path_probe(int from, uint64_t path, struct probe *probe);
+
 #endif

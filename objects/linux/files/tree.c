@@ -11,6 +11,7 @@
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/identity.h"
 
 static struct node root;
@@ -99,6 +100,10 @@ static int64_t go_up(struct walk *walk, struct place *place)
 static int64_t go_down(const struct walk *walk, struct place *place)
 {
     struct node *folder = place->folder;
+    struct probe *probe = walk->search->probe;
+    if (probe != NULL && (node_operations_of(folder)->list != NULL ||
+                          !folder_is_resident(folder, place->name, probe)))
+        return -EAGAIN;
     if (node_operations_of(folder)->list != NULL)
         node_operations_of(folder)->list(folder);
     const struct entry *entry = folder_entry(folder, place->name);
@@ -149,10 +154,13 @@ static int64_t follow_link(struct walk *walk, struct place *place)
         return -ELOOP;
     if (!may_follow(walk, place))
         return -EACCES;
+    if (search->probe != NULL && (link->made != 0 || link->text == NULL ||
+                                  !paging_probe(search->probe, link->text, link->bytes + 1)))
+        return -EAGAIN;
     if (node_operations_of(link)->follow != NULL)
         return jump(walk, place);
     int64_t error = node_refresh(link);
-    if (node_operations_of(link)->read_link == NULL)
+    if (node_operations_of(link)->read_link == NULL && search->probe == NULL)
         node_note_access(link);
     if (error == 0 && link->bytes == 0)
         error = -ENOENT;
@@ -169,6 +177,9 @@ static int64_t follow_link(struct walk *walk, struct place *place)
 static int64_t go_on(struct walk *walk, const char *name, size_t bytes, struct place *place)
 {
     struct node *folder = place->node;
+    struct probe *probe = walk->search->probe;
+    if (probe != NULL && folder != NULL && !paging_probe(probe, folder, sizeof *folder))
+        return -EAGAIN;
     if (folder == NULL || !S_ISDIR(folder->mode))
         return folder == NULL ? -ENOENT : -ENOTDIR;
     walk->cost += WALK_STEP_COST + attributes_bytes(folder->attributes);

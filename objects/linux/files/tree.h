@@ -90,6 +90,8 @@ struct search {
     bool follow; /* a last link */
     uint32_t
         bounds; /* RESOLVE_..., as openat2 has them; with BENEATH or IN_ROOT `root` is `from` */
+    /* If set, the search changes nothing, and fails at what is generated or not resident. */
+    struct probe *probe;
 };
 
 /* -- tree.c: paths -- */
@@ -140,6 +142,9 @@ struct entry *entry_new(const char *name);
 /* Takes the entry, whose name is not there yet. */
 void folder_put(struct node *folder, struct entry *entry, struct node *node);
 struct entry *folder_entry(const struct node *folder, const char *name);
+/* Probes (paging/paging.h): of an entry with its name; of the way to a name, with its node. */
+bool entry_is_resident(const struct entry *entry, struct probe *probe);
+bool folder_is_resident(const struct node *folder, const char *name, struct probe *probe);
 /* False: too many of its names have the hash of this new one. */
 bool folder_has_room(const struct node *folder, const char *name);
 /* Of several names of a node it is opened by this one: its watches and its path tell that. */

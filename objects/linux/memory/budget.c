@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 
+#include "include/abi_paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/limits.h"
@@ -10,6 +11,7 @@
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/own_heap.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/socket.h"
 #include "objects/session/screen.h"
@@ -23,6 +25,14 @@ static uint64_t
     own_heap_owed;           /* ... of them not in its arena: it takes frames when it needs them */
 static uint64_t stacks_owed; /* of threads: it takes frames for them, too */
 static uint64_t own_frames;  /* that budget_take has given */
+static uint64_t far_bytes;   /* of the world, behind entry_memory_end */
+
+static void set_end(uint64_t end)
+{
+    const uint64_t near_end = ABI_WORLD_BASE + ABI_NEAR_BYTES;
+    entry_memory_end = end < near_end ? end : near_end;
+    far_bytes = end - entry_memory_end;
+}
 
 static uint64_t own_heap_of(uint64_t heap_bytes)
 {
@@ -32,7 +42,7 @@ static uint64_t own_heap_of(uint64_t heap_bytes)
 
 void *budget_take(uint64_t bytes)
 {
-    uint64_t pages = PAGE_UP(bytes) / PAGE_BYTES, frames = frames_take(pages);
+    uint64_t pages = PAGE_UP(bytes) / PAGE_BYTES, frames = frames_take_near(pages);
     own_frames += frames == 0 ? 0 : pages;
     return (void *)frames;
 }
@@ -52,7 +62,7 @@ void budget_init(const struct threads_hooks *hooks)
     const volatile struct abi_info *info = abi_info();
     uint64_t bytes = info->heap_bytes;
     uint8_t *heap = (uint8_t *)info->heap_base;
-    entry_memory_end = info->heap_base + bytes;
+    set_end(info->heap_base + bytes);
     if (bytes < HEAP_BYTES_MIN)
         world_stop("the world's memory is too small: one of Linux programs needs 64 MiB and its "
                    "system's files");
@@ -71,17 +81,17 @@ void budget_init(const struct threads_hooks *hooks)
     screens_init(heap + SSH_BYTES, SCREENS_BYTES);
     own_heap = heap + SSH_BYTES + SCREENS_BYTES;
     own_heap_end = own_heap + own_heap_bytes - own_heap_owed;
-    frames_init((uint64_t)own_heap_end, entry_memory_end);
+    frames_init((uint64_t)own_heap_end, entry_memory_end + far_bytes);
 }
 
 void budget_poll(void)
 {
     sockets_tidy();
     uint64_t end = ABI_WORLD_BASE + abi_info()->memory_bytes;
-    if (end == entry_memory_end || !frames_grow(end))
+    if (end == entry_memory_end + far_bytes || !frames_grow(end))
         return;
-    stacks_owed += (end - entry_memory_end) / FEW_THREAD_BYTES;
-    entry_memory_end = end;
+    stacks_owed += (end - entry_memory_end - far_bytes) / FEW_THREAD_BYTES;
+    set_end(end);
     budget_add_session_stacks();
 }
 
@@ -144,7 +154,28 @@ static void tell_process(struct text *text, const struct process *process)
 
 uint64_t budget_program_frames(void)
 {
-    return frames_used() - own_frames - own_heap_frames() - pages_of_all_files();
+    return frames_used() - own_frames - own_heap_frames() - pages_with_tables();
+}
+
+uint64_t budget_program_allowance(uint64_t extra)
+{
+    const uint64_t most = paging_program_pages_max();
+    if (most == UINT64_MAX)
+        return most;
+    const uint64_t used = budget_program_frames();
+    return used < most + extra ? most + extra - used : 0;
+}
+
+uint64_t budget_program_room(void)
+{
+    const uint64_t allowed = budget_program_allowance(0);
+    return allowed < frames_free() ? allowed : frames_free();
+}
+
+uint64_t budget_program_frames_max(void)
+{
+    const uint64_t all = frames_free() + frames_used();
+    return paging_program_pages_max() < all ? paging_program_pages_max() : all;
 }
 
 void budget_tell(struct text *text)
@@ -160,7 +191,7 @@ void budget_tell(struct text *text)
     }
     uint64_t files = pages_of_all_files() * PAGE_BYTES, free = frames_free() * PAGE_BYTES;
     uint64_t programs = budget_program_frames() * PAGE_BYTES;
-    uint64_t own = entry_memory_end - ABI_WORLD_BASE - files - programs - free;
+    uint64_t own = entry_memory_end + far_bytes - ABI_WORLD_BASE - files - programs - free;
     text_add(text, "m %lu %lu %lu %lu %u\n", files, programs, own, free, all);
     for (unsigned i = 0; i < count; i++)
         tell_process(text, largest[i]);

@@ -26,6 +26,11 @@ void budget_release_stack(struct thread *thread);
 
 /* Anonymous pages of all programs, with their page tables. */
 uint64_t budget_program_frames(void);
+/* How many more the owner's bound allows, if it is raised by `extra`. UINT64_MAX: there is none. */
+uint64_t budget_program_allowance(uint64_t extra);
+/* How many more programs can have now, and how many they could have without any file. */
+uint64_t budget_program_room(void);
+uint64_t budget_program_frames_max(void);
 
 /* For `status`, in bytes. A line `m FILES PROGRAMS OWN FREE PROCESSES`: the first four are all of the
  * world's memory. Then `q ID BYTES NAME` for the BUDGET_PROGRAMS_MAX largest processes, each with the

@@ -3,8 +3,9 @@
  * A frame stands in the world's own memory at the address that is its name here. It may have
  * several users: programs that share it, and the file that it belongs to.
  *
- * The last frames are root's reserve (misc/shortage.h), which root takes only when the others do
- * not serve. It is a place, not a number, so that no other user can break it into pieces. */
+ * The last frames of the first 4 GiB are root's reserve (misc/shortage.h), which root takes only
+ * when the others do not serve. It is a place, not a number, so that no other user can break it
+ * into pieces. No function's cost grows with the world beyond those 4 GiB. */
 #ifndef OBJECTS_LINUX_MEMORY_FRAMES_H
 #define OBJECTS_LINUX_MEMORY_FRAMES_H
 
@@ -14,7 +15,8 @@
 #define PAGE_BYTES 4096ull
 #define PAGE_UP(bytes) (((uint64_t)(bytes) + PAGE_BYTES - 1) & ~(PAGE_BYTES - 1))
 
-/* All between these addresses, which reads as zero. A thousandth of it counts the users. */
+/* All from `base` on, which reads as zero; `end` is ABI_WORLD_BASE plus the world's size. A
+ * thousandth of it counts the users. */
 void frames_init(uint64_t base, uint64_t end);
 /* Up to `end` from now on. False: that is too little more to be used; nothing has changed. */
 bool frames_grow(uint64_t end);
@@ -22,11 +24,18 @@ bool frames_grow(uint64_t end);
 /* So many in a row for a file, which read as zero and have one user each. 0: there is no such room;
  * the last ones are kept for programs' pages. */
 uint64_t frames_take(uint64_t count);
+/* Likewise, never in the far window: for stacks, and for buffers of kernel calls. */
+uint64_t frames_take_near(uint64_t count);
+/* Likewise one for the content of a file that has `file_pages`. If possible it follows `previous`,
+ * the frame of the page before (0: none), so that the file is sequential on the nodes' disks. */
+uint64_t frames_take_content(uint64_t previous, uint64_t file_pages);
 /* Likewise for a program, up to *count, which becomes how many there are. 0: none is left. */
 uint64_t frames_take_some(uint64_t *count);
 void frame_share(uint64_t frame);
 bool frame_is_shared(uint64_t frame);
 uint32_t frame_user_count(uint64_t frame);
+/* Where that count stands, for a probe. */
+const void *frame_count_address(uint64_t frame);
 bool frame_is_reserved(uint64_t frame);
 /* One user less of each. */
 void frames_release(uint64_t first, uint64_t count);

@@ -13,6 +13,9 @@ void kernel_forget(uint64_t at, uint64_t bytes);
 /* These pages of the heap read as zero and hold no memory. Returns how many bytes of them were done:
  * the kernel takes them in steps. 0: it cannot. */
 uint64_t kernel_discard(uint64_t at, uint64_t bytes);
+/* Loads one byte. Returns 0, or ABI_FAULT_MISS or ABI_FAULT_LOST in place of waiting for its page.
+ * Defined in entry/entry.S. */
+uint64_t kernel_probe(uint64_t at);
 /* Whether spaces may overlap the world's own memory now (include/abi_overlap.h). */
 bool kernel_allows_overlap(void);
 

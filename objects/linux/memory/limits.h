@@ -19,6 +19,9 @@
 #define FRAMES_RESERVED_MAX 4096u
 #define FRAMES_RELIEF_SHARE 64 /* a shortage ends when files can take 1/64 of all frames again */
 
+#define FRAMES_SHARED_MAX (4ull << 20) /* 16 GiB: a larger world keeps back no more than this one */
+#define LARGE_FILE_PAGES 64 /* from here on, a file that grows gets groups of frames to itself */
+
 /* Of the own heap (own_heap.h). */
 #define OWN_BLOCK_BYTES_MAX (64u << 20)     /* beyond its arena: the longest text of /proc fits */
 #define OWN_HEAP_RELIEF_BYTES (256 << 10)   /* a shortage ends when so much was freed */
@@ -46,7 +49,7 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits
 
 /* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */
 #define OWN_HEAP_SHARE 8 /* for the personality itself: names of files, pipes, sockets */
-#define OWN_HEAP_BYTES_MAX (256ull << 20)
+#define OWN_HEAP_BYTES_MAX (256ull << 20) /* of its arena; it grows on in frames */
 #define OTHER_BYTES_MIN (48ull << 20)    /* beside the threads' stacks */
 #define OTHER_BYTES_AMPLE (320ull << 20) /* ... from which all stacks are set aside at birth */
 #define HEAP_BYTES_MIN (16ull << 20)     /* of one that has no room for all of these */

@@ -1,5 +1,5 @@
-/* Calls that say, or ask, how a program uses its memory. Nothing is ever written to a disk from
- * there, nor taken away, so most of them only check what they are told. */
+/* Calls that say, or ask, how a program uses its memory. The node decides what it evicts, so
+ * most of them only check what they are told. */
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/mman.h>
@@ -14,6 +14,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
+#include "objects/linux/paging/prefault.h"
 
 /* 0; -EINVAL: it begins within a page, or ends nowhere. */
 static int64_t check_range(uint64_t at, uint64_t bytes)
@@ -108,13 +109,15 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
     case MADV_NORMAL:
     case MADV_RANDOM:
     case MADV_SEQUENTIAL:
-    case MADV_WILLNEED:
     case MADV_MERGEABLE:
     case MADV_UNMERGEABLE:
     case MADV_HUGEPAGE:
     case MADV_NOHUGEPAGE:
     case MADV_COLD:
     case MADV_PAGEOUT:
+        break;
+    case MADV_WILLNEED:
+        prefault_fetch_memory(at, end, false);
         break;
     case MADV_DONTDUMP:
         return space_change(space, at, end, (struct region_change){.set = REGION_NO_DUMP});
@@ -143,6 +146,8 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
     case MADV_POPULATE_READ:
     case MADV_POPULATE_WRITE:
         error = check_mapped(space, at, bytes);
+        if (error == 0)
+            prefault_fetch_memory(at, end, true);
         if (error == 0 && !space_populate(space, at, end, advice == MADV_POPULATE_WRITE))
             return -EFAULT;
         return error;
@@ -152,7 +157,7 @@ int64_t linux_madvise(uint64_t at, uint64_t bytes, int advice)
     return error != 0 ? error : check_mapped(space, at, bytes);
 }
 
-/* A byte for each page: files are always in memory, but for their holes. */
+/* A byte for each page: files count as resident, but for their holes. */
 int64_t linux_mincore(uint64_t at, uint64_t bytes, uint64_t told)
 {
     const struct space *space = process_current()->space;

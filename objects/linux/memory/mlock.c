@@ -8,6 +8,7 @@
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
+#include "objects/linux/paging/prefault.h"
 
 uint64_t mlock_bytes(const struct space *space, uint64_t at, uint64_t end)
 {
@@ -47,8 +48,10 @@ bool mlock_populate(struct space *space, uint64_t at, uint64_t end)
         const uint64_t first = region->first > at ? region->first : at;
         const bool writes = !region->shared && (region->rights & PROT_WRITE) != 0;
         at = region->end < end ? region->end : end;
-        if ((region->flags & REGION_LOCKS) == REGION_LOCKED)
+        if ((region->flags & REGION_LOCKS) == REGION_LOCKED) {
+            prefault_fetch_memory(first, at, true);
             is_whole = space_populate(space, first, at, writes) && is_whole;
+        }
         if (at < end)
             pause_if_overdue();
     }

@@ -9,6 +9,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/kmsg.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/signal_numbers.h"
@@ -25,7 +26,8 @@ static bool can_end(const struct process *process)
 
 static int64_t all_frames(void)
 {
-    return (int64_t)(abi_info()->memory_bytes / PAGE_BYTES);
+    const uint64_t all = abi_info()->memory_bytes / PAGE_BYTES;
+    return (int64_t)(paging_program_pages_max() < all ? paging_program_pages_max() : all);
 }
 
 static int64_t weight_of(const struct process *process)

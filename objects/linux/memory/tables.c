@@ -3,10 +3,12 @@
 #include <stddef.h>
 
 #include "include/abi_overlap.h"
+#include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/regions.h"
+#include "objects/linux/paging/paging.h"
 
 #define TOP_SHIFT 39 /* of an address, to its place in the first table */
 #define LAST_SHIFT 12
@@ -37,12 +39,12 @@ void tables_forget(const struct tables *tables, uint64_t first, uint64_t end)
 
 uint64_t tables_frame(uint64_t entry)
 {
-    return ABI_WORLD_BASE + (entry & ABI_ENTRY_PLACE);
+    return abi_address_of(entry & ABI_ENTRY_PLACE);
 }
 
 uint64_t tables_entry_for(uint64_t frame, unsigned rights, bool own)
 {
-    return (frame - ABI_WORLD_BASE) | ENTRY_HELD | (rights != 0 ? ENTRY_PRESENT : 0) |
+    return abi_place_of(frame) | ENTRY_HELD | (rights != 0 ? ENTRY_PRESENT : 0) |
            (own && (rights & PROT_WRITE) != 0 ? ENTRY_WRITABLE : 0) |
            ((rights & PROT_EXEC) != 0 ? 0 : ENTRY_NO_EXECUTE);
 }
@@ -83,6 +85,18 @@ uint64_t *tables_entry(const struct tables *tables, uint64_t at)
     return place_in(table, LAST_SHIFT, at);
 }
 
+uint64_t tables_find_resident(const struct tables *tables, uint64_t at, struct probe *probe)
+{
+    uint64_t table = tables->root;
+    for (int shift = TOP_SHIFT; paging_probe(probe, (const void *)table, 1); shift -= 9) {
+        const uint64_t entry = *place_in(table, shift, at);
+        if (shift == LAST_SHIFT || (entry & ENTRY_PRESENT) == 0)
+            return entry;
+        table = tables_frame(entry);
+    }
+    return 0;
+}
+
 uint64_t *tables_make_entry(struct tables *tables, uint64_t at)
 {
     uint64_t table = tables->root;
@@ -92,7 +106,7 @@ uint64_t *tables_make_entry(struct tables *tables, uint64_t at)
             uint64_t made = take_table(tables);
             if (made == 0)
                 return NULL;
-            *entry |= (made - ABI_WORLD_BASE) | ENTRY_PRESENT | ENTRY_WRITABLE;
+            *entry |= abi_place_of(made) | ENTRY_PRESENT | ENTRY_WRITABLE;
         }
         table = tables_frame(*entry);
     }

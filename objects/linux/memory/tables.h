@@ -15,6 +15,8 @@
 #define TABLE_ENTRIES 512u
 #define TABLE_COVERS (TABLE_ENTRIES * PAGE_BYTES) /* a last one */
 
+struct probe;
+
 struct tables {
     uint64_t root;        /* a frame; 0: there is no memory for it */
     uint64_t held, count; /* pages, and tables */
@@ -41,6 +43,8 @@ void tables_use(const struct tables *tables);
  * there is none; with `make`: there is no memory for it. */
 uint64_t *tables_entry(const struct tables *tables, uint64_t at);
 uint64_t *tables_make_entry(struct tables *tables, uint64_t at);
+/* The value of that entry. It is not PRESENT if a table on the way is missing or not resident. */
+uint64_t tables_find_resident(const struct tables *tables, uint64_t at, struct probe *probe);
 /* The next page that is held, from *at on, which becomes its address. NULL: none before `end`. */
 uint64_t *tables_next(const struct tables *tables, uint64_t *at, uint64_t end);
 

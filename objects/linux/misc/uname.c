@@ -5,9 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/core/abi_calls.h"
-#include "objects/linux/files/pages.h"
-#include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/meminfo.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/load.h"
@@ -75,10 +73,13 @@ int64_t linux_setdomainname(uint64_t name, int bytes)
 
 int64_t linux_sysinfo(uint64_t told)
 {
+    const struct meminfo memory = meminfo_read();
     struct sysinfo info = {.uptime = (int64_t)(timeline_now_ns(TIMELINE_BOOT) / 1000000000u),
-                           .totalram = abi_info()->heap_bytes,
-                           .freeram = frames_free() * PAGE_BYTES,
-                           .sharedram = pages_of_all_files() * PAGE_BYTES,
+                           .totalram = memory.total,
+                           .freeram = memory.free,
+                           .sharedram = memory.shared,
+                           .totalswap = memory.swap_total,
+                           .freeswap = memory.swap_free,
                            .mem_unit = 1};
     unsigned runnable;
     info.procs = (uint16_t)load_count_tasks(&runnable);

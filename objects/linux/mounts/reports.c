@@ -13,6 +13,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/options.h"
+#include "objects/linux/paging/paging.h"
 
 #define FILES_TOLD 1000000 /* where there is no bound but memory */
 #define ST_VALID 0x20
@@ -48,12 +49,18 @@ static uint64_t left_of(uint64_t most, uint64_t used)
 static void tell_room(const struct volume *volume, struct file_system *told)
 {
     uint64_t pages = abi_info()->heap_bytes / PAGE_BYTES;
-    uint64_t free = left_of(frames_free(), pages / FRAMES_KEPT_SHARE);
+    uint64_t kept = (pages < FRAMES_SHARED_MAX ? pages : FRAMES_SHARED_MAX) / FRAMES_KEPT_SHARE;
+    uint64_t free = left_of(frames_free(), kept);
     told->blocks = volume == mount_first()->volume ? pages
                    : volume->pages_max != 0        ? volume->pages_max
                                                    : volume->pages + free;
     told->free_blocks = volume->pages_max != 0 ? left_of(volume->pages_max, volume->pages) : free;
     told->available_blocks = told->free_blocks < free ? told->free_blocks : free;
+    if (volume == mount_first()->volume && volume->pages_max == 0 && !paging_world_fits()) {
+        /* As on a disk, what is set aside is neither used nor available. */
+        told->blocks = abi_info()->memory_bytes / PAGE_BYTES;
+        told->free_blocks = told->blocks - frames_used();
+    }
     told->files = volume->nodes_max != 0 ? volume->nodes_max : volume->nodes + FILES_TOLD;
     told->free_files = left_of(told->files, volume->nodes);
 }

@@ -3,6 +3,7 @@
 
 #include "include/abi_defects.h"
 #include "include/abi_overlap.h"
+#include "include/abi_paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/entry/calls.h"
@@ -10,6 +11,8 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/vdso.h"
+#include "objects/linux/paging/paging.h"
+#include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/core.h"
@@ -44,6 +47,12 @@ void entry_on_own_fault(struct registers *registers)
 {
     const struct abi_fault fault = fault_take();
     char line[80];
+    if (registers->rip == (uint64_t)&kernel_probe_first &&
+        (fault.vector == ABI_FAULT_MISS || fault.vector == ABI_FAULT_LOST)) {
+        registers->rip = (uint64_t)&kernel_probe_end;
+        registers->rax = fault.vector;
+        return;
+    }
     if (fault.vector == ABI_FAULT_WATCHDOG) {
         (void)snprintf(line, sizeof line, "it does not return, at %lx", registers->rip);
         world_overdue(line);
@@ -119,6 +128,9 @@ static struct signal_info fault_info(const struct abi_fault *fault, struct regis
                     [6] = {SIGILL, ILL_ILLOPN},  [12] = {SIGBUS, SI_KERNEL},
                     [13] = {SIGSEGV, SI_KERNEL}, [X87_FAULT] = {SIGFPE, 0},
                     [17] = {SIGBUS, BUS_ADRALN}, [SSE_FAULT] = {SIGFPE, 0}};
+    if (fault->vector == ABI_FAULT_LOST)
+        return (struct signal_info){
+            .number = SIGBUS, .code = BUS_ADRERR, .words = {fault->address}};
     uint64_t trap = fault->vector & 31;
     struct signal_info info = {.number = faults[trap].number == 0 ? SIGSEGV : faults[trap].number,
                                .code = faults[trap].code,
@@ -158,12 +170,38 @@ static void log_end(const struct process *process, int number, const struct regi
                    task->id, fault->vector, registers->rip, registers->rsp, fault->error);
 }
 
+/* Whether the instruction is to be repeated, because a page was not resident or writers are
+ * throttled. The task has waited then. A page fault that needs a lost page becomes ABI_FAULT_LOST. */
+static bool await_page(struct registers *registers, struct abi_fault *fault)
+{
+    const bool is_miss = fault->vector == ABI_FAULT_MISS;
+    struct probe probe = {0};
+    if (!is_miss && (fault->vector != PAGE_FAULT || !paging_is_active()))
+        return false;
+    const uint64_t frame = prefault_probe_memory(&probe, fault->address, 1);
+    if (probe.is_lost)
+        fault->vector = ABI_FAULT_LOST;
+    if (probe.is_lost || (!is_miss && probe.missing == 0))
+        return false;
+    task_current()->registers = registers;
+    const bool is_spared =
+        frame != 0 && (fault->error & FAULT_WRITES) != 0 && paging_spare_write(frame);
+    if (!is_spared && !signal_is_due(task_current()))
+        (void)paging_wait();
+    return true;
+}
+
 void entry_on_fault(struct registers *registers)
 {
-    const struct abi_fault fault = fault_take();
+    struct abi_fault fault = fault_take();
     entry_note_progress();
     if (entry_was_undone() && syscall_hooks.undone(UINT64_MAX))
         signals_deliver(registers, -1); /* which ends it */
+    if (await_page(registers, &fault)) {
+        signals_deliver(registers, -1);
+        task_rest(registers);
+        return;
+    }
     usage_begin_call(task_current(), USAGE_FAULT);
     const bool is_brought = bring_page(&fault);
     usage_end_call(task_current(), USAGE_FAULT, 0);
@@ -179,6 +217,7 @@ void entry_on_fault(struct registers *registers)
     task->registers = registers;
     if (!task_is_ending(task) && !old_call(registers, &fault)) { /* the OOM killer may end it */
         task->fault = fault;
+        task->fault.vector = fault.vector == ABI_FAULT_LOST ? PAGE_FAULT : fault.vector;
         const struct signal_info info = fault_info(&fault, registers);
         bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&
                           (task->blocked & SIGNAL_BIT(info.number)) == 0;

@@ -200,7 +200,8 @@ struct task {
     uint64_t ticks;        /* how often it was preempted */
     uint64_t fpu_control;  /* that it begins with: see fpu_control_of */
     uint8_t memory_policy; /* memory/mempolicy.c */
-    uint8_t reserved[7];
+    uint8_t unchecked_pages; /* paging/paging.c */
+    uint8_t reserved[6];
     uint32_t left_call;      /* see task_call */
     uint8_t seccomp_mode;    /* SECCOMP_MODE_... */
     bool is_traced;          /* tracing/tracee.h, */

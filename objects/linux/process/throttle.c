@@ -143,7 +143,8 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
 {
     struct throttle *all = &STATE(throttle);
     struct throttle_task *entry = entry_of(task);
-    const bool sleeps = task->thread->state == THREAD_PARKED && !entry->is_held;
+    const bool sleeps = task->thread->state == THREAD_PARKED && !entry->is_held &&
+                        !thread_awaits_page(task->thread);
     const bool awaits_lock = sleeps && task->futex.where != NULL;
     uint32_t pages;
     if (awaits_lock && all->reported_until_ns != 0)

@@ -59,6 +59,8 @@ void turns_begin(const struct thread *thread, uint64_t now_ns, bool is_brief)
         due_ns = turns.others_until_ns;
     if (is_brief && due_ns > now_ns + TURN_BRIEF_NS)
         due_ns = now_ns + TURN_BRIEF_NS;
+    if (threads_await_pages() && due_ns > now_ns + TURN_FIRST_NS)
+        due_ns = now_ns + TURN_FIRST_NS; /* the end of a read brings no tick */
     uint64_t ns = due_ns < now_ns + ABI_TICK_NS_MIN ? ABI_TICK_NS_MIN : due_ns - now_ns;
     if (ns > TURN_FIRST_NS)
         ns /= 2; /* the kernel does not count its own time: the rest is looked at again */

@@ -5,7 +5,8 @@
  *   who computes ends then.
  * - Others keep an eighth of the time, and take it only once the first ones have computed for long.
  * - While others compute, epochs are closed right after the first ones have run.
- * - Where none comes first or is throttled, turns are TURN_NS, and need no call of the kernel. */
+ * - Where none comes first, is throttled or waits for a page, turns are TURN_NS, and need no call
+ *   of the kernel. */
 #ifndef OBJECTS_LINUX_PROCESS_TURNS_H
 #define OBJECTS_LINUX_PROCESS_TURNS_H
 

@@ -108,6 +108,8 @@ static char state_of(const struct process *process, const struct task *task)
         return 'T';
     if (task == NULL)
         return 'Z';
+    if (thread_awaits_page(task->thread))
+        return 'D';
     return task->thread->state == THREAD_RUNNABLE ? 'R' : 'S';
 }
 
@@ -197,6 +199,7 @@ static int64_t fill_status(struct text *text, const struct node *node)
                        : state == 'T' ? "stopped"
                        : state == 't' ? "tracing stop"
                        : state == 'R' ? "running"
+                       : state == 'D' ? "disk sleep"
                                       : "sleeping";
     const struct context *context = task == NULL ? NULL : context_of_task(task);
     add_name(text, name_of(process, task));

@@ -7,7 +7,7 @@
 #include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/meminfo.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/load.h"
@@ -123,8 +123,8 @@ static int64_t fill_numa(struct text *text, const struct node *node)
     if (numa_files[node->item][1] != NULL)
         text_add(text, "%s", numa_files[node->item][1]);
     else
-        text_add(text, "Node 0 MemTotal:       %8lu kB\nNode 0 MemFree:        %8llu kB\n",
-                 abi_info()->heap_bytes / 1024, frames_free() * PAGE_BYTES / 1024);
+        text_add(text, "Node 0 MemTotal:       %8lu kB\nNode 0 MemFree:        %8lu kB\n",
+                 meminfo_read().total / 1024, meminfo_read().free / 1024);
     return 0;
 }
 

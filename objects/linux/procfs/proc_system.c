@@ -6,8 +6,8 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/meminfo.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/misc/text.h"
@@ -27,13 +27,13 @@ static bool has_own_space(const struct process *process)
     return process->space != NULL && !process->borrows;
 }
 
-static uint64_t table_pages(void)
+static uint64_t table_bytes(const struct meminfo *info)
 {
     uint64_t count = 0;
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process))
         count += has_own_space(process) ? space_tables(process->space)->count : 0;
-    return count < budget_program_frames() ? count : budget_program_frames();
+    return count * PAGE_BYTES < info->programs ? count * PAGE_BYTES : info->programs;
 }
 
 /* What programs would need if they wrote to all their private memory. */
@@ -54,24 +54,23 @@ static uint64_t committed_bytes(void)
     return bytes;
 }
 
-/* Files count as those of a tmpfs do: cached and shared, but not available. */
 static int64_t fill_memory(struct text *text, const struct node *node)
 {
     (void)node;
-    const uint64_t total = abi_info()->heap_bytes, free = frames_free() * PAGE_BYTES;
-    const uint64_t files = pages_of_all_files() * PAGE_BYTES, tables = table_pages() * PAGE_BYTES;
-    const uint64_t anonymous = budget_program_frames() * PAGE_BYTES - tables;
-    const uint64_t active = anonymous + files, own = total - free - active - tables;
+    const struct meminfo info = meminfo_read();
+    const uint64_t tables = table_bytes(&info), anonymous = info.programs - tables;
+    const uint64_t active = anonymous + info.shared, inactive = info.cached - info.shared;
+    const uint64_t own = info.total - info.free - info.programs - info.cached;
     proc_add_sizes(text, "MemTotal MemFree MemAvailable Buffers Cached SwapCached",
-                   (uint64_t[]){total, free, free, 0, files, 0});
-    proc_add_sizes(text, "Active Inactive Active(anon)", (uint64_t[]){active, 0, active});
-    proc_add_sizes(text,
-                   "Inactive(anon) Active(file) Inactive(file) SwapTotal SwapFree Dirty Writeback",
-                   NULL);
+                   (uint64_t[]){info.total, info.free, info.available, 0, info.cached, 0});
+    proc_add_sizes(text, "Active Inactive Active(anon) Inactive(anon) Active(file) Inactive(file)",
+                   (uint64_t[]){active, inactive, active, 0, 0, inactive});
+    proc_add_sizes(text, "SwapTotal SwapFree Dirty Writeback",
+                   (uint64_t[]){info.swap_total, info.swap_free, 0, 0});
     proc_add_sizes(text, "AnonPages Shmem Slab SReclaimable SUnreclaim PageTables",
-                   (uint64_t[]){anonymous, files, own, 0, own, tables});
+                   (uint64_t[]){anonymous, info.shared, own, 0, own, tables});
     proc_add_sizes(text, "CommitLimit Committed_AS",
-                   (uint64_t[]){total, committed_bytes() + files});
+                   (uint64_t[]){info.total + info.swap_total, committed_bytes() + info.shared});
     proc_add_sizes(text, "VmallocTotal VmallocUsed VmallocChunk", NULL);
     return 0;
 }
@@ -79,12 +78,14 @@ static int64_t fill_memory(struct text *text, const struct node *node)
 static int64_t fill_pages(struct text *text, const struct node *node)
 {
     (void)node;
-    const uint64_t tables = table_pages(), files = pages_of_all_files();
+    const struct meminfo info = meminfo_read();
+    const uint64_t tables = table_bytes(&info), page = PAGE_BYTES;
     text_add(text,
              "nr_free_pages %lu\nnr_anon_pages %lu\nnr_file_pages %lu\nnr_dirty 0\nnr_writeback 0\n"
              "nr_shmem %lu\nnr_page_table_pages %lu\npgpgin 0\npgpgout 0\npswpin 0\npswpout 0\n"
              "pgfault %lu\npgmajfault 0\noom_kill %lu\n",
-             frames_free(), budget_program_frames() - tables, files, files, tables,
+             info.free / page, (info.programs - tables) / page, info.cached / page,
+             info.shared / page, tables / page,
              load_counters()->faults, load_counters()->oom_kills);
     return 0;
 }
@@ -93,6 +94,10 @@ static int64_t fill_swaps(struct text *text, const struct node *node)
 {
     (void)node;
     text_add(text, "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n");
+    const struct meminfo info = meminfo_read();
+    if (info.swap_total > 0)
+        text_add(text, "%-40svirtual\t\t%lu\t\t%lu\t\t0\n", "none", info.swap_total / 1024,
+                 (info.swap_total - info.swap_free) / 1024);
     return 0;
 }
 

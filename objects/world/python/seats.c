@@ -3,6 +3,7 @@
 #include <linux/stat.h>
 
 #include "objects/linux/files/file.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
@@ -151,7 +152,7 @@ void seats_stand_still(void)
 
 static uint64_t reserve_bytes(void)
 {
-    uint64_t share = (frames_free() + frames_used()) * PAGE_BYTES / PYTHON_RESERVE_SHARE;
+    uint64_t share = budget_program_frames_max() * PAGE_BYTES / PYTHON_RESERVE_SHARE;
     return share < PYTHON_RESERVE_BYTES_MAX ? share : PYTHON_RESERVE_BYTES_MAX;
 }
 
@@ -162,7 +163,7 @@ static uint64_t charge(void)
 
 bool seats_may_take(uint64_t bytes)
 {
-    uint64_t free = frames_free() * PAGE_BYTES, reserve = reserve_bytes();
+    uint64_t free = budget_program_room() * PAGE_BYTES, reserve = reserve_bytes();
     bool reads_line = seats_face() != NULL && !seats_face()->running;
     uint64_t share = reserve / PYTHON_SESSION_SHARE, leaves = reserve;
     bool is_modest =
@@ -188,9 +189,9 @@ uint64_t seats_tell_memory(enum python_fact fact)
 {
     switch (fact) {
     case PYTHON_FACT_MEMORY:
-        return (frames_free() + frames_used()) * PAGE_BYTES;
+        return budget_program_frames_max() * PAGE_BYTES;
     case PYTHON_FACT_MEMORY_USED:
-        return frames_used() * PAGE_BYTES;
+        return (budget_program_frames_max() - budget_program_room()) * PAGE_BYTES;
     case PYTHON_FACT_RESERVE:
         return reserve_bytes();
     case PYTHON_FACT_CHARGE:

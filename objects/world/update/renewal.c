@@ -16,6 +16,7 @@
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/tracing/tracee.h"
 #include "objects/network/network.h"
@@ -165,7 +166,9 @@ static const char *try_exchange(uint8_t *image)
     } else {
         network_leave();
         (void)snprintf(reason, sizeof reason, OTHER_FORM); /* exchange.S */
+        paging_stop();
         int64_t error = renewal_exchange((uint64_t)image);
+        paging_start();
         network_take_over();
         why = error != 0 ? "the kernel could not exchange them" : reason;
     }
@@ -186,7 +189,7 @@ void renewal_poll(void)
     if (!is_asked)
         return;
     is_asked = false;
-    uint64_t pages = ABI_CODE_BYTES / PAGE_BYTES + 1, frames = frames_take(pages);
+    uint64_t pages = ABI_CODE_BYTES / PAGE_BYTES + 1, frames = frames_take_near(pages);
     uint8_t *image = (uint8_t *)frames;
     if (frames == 0) {
         end_with(RENEWAL_REFUSED, NO_MEMORY);

@@ -170,6 +170,16 @@ WRAP(uint64_t, frames_take, uint64_t count)
     return fails() ? 0 : __real_frames_take(count);
 }
 
+WRAP(uint64_t, frames_take_near, uint64_t count)
+{
+    return fails() ? 0 : __real_frames_take_near(count);
+}
+
+WRAP(uint64_t, frames_take_content, uint64_t previous, uint64_t file_pages)
+{
+    return fails() ? 0 : __real_frames_take_content(previous, file_pages);
+}
+
 WRAP(uint64_t, frames_take_some, uint64_t *count)
 {
     if (!fails())

@@ -41,6 +41,7 @@ flags_tests/fuzz/fuzz_frames.c.o := $(sanitizers)
 $(build)/fuzz/tests/fuzz/fuzz_calls.c.o: tests/fuzz/calls.grammar
 
 hosted_wraps := entry_go thread_switch_stacks frames_take frames_take_some \
+	frames_take_near frames_take_content \
 	$(addprefix hosted_,malloc calloc realloc free) heap_take heap_take_zeros heap_give_back \
 	memp_malloc memp_free ethernet_input linux_shmget linux_semget linux_msgget
 # Programs take the low addresses (places.h).

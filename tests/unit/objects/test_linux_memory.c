@@ -12,11 +12,13 @@
 
 #include <cmocka.h>
 
+#include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/identity.h"
 
 enum { HEAP_PAGES = 8192, WINDOW = 1200, SPACES = 3, STEPS = 30000, FILE_PAGES = 40 };
@@ -56,6 +58,18 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes)
     uint64_t step = bytes < 100 * PAGE_BYTES ? bytes : 100 * PAGE_BYTES;
     memset((void *)at, 0, step);
     return step;
+}
+
+/* Every third page is on the disk. */
+uint64_t kernel_probe(uint64_t at)
+{
+    return at / PAGE_BYTES % 3 == 0 ? ABI_FAULT_MISS : 0;
+}
+
+bool paging_probe(struct probe *probe, const void *at, size_t bytes)
+{
+    (void)probe, (void)at, (void)bytes;
+    return true;
 }
 
 uint64_t memcg_take_frames(uint64_t *count, enum charge charge)
@@ -219,6 +233,22 @@ static void test_frames_of_a_world_that_grows_are_all_there_and_zero(void **stat
         frame[0] = 1;
     }
     assert_int_equal(frames_take_some(&count), 0);
+}
+
+static void test_frames_of_files_that_grow_side_by_side_are_in_runs(void **state)
+{
+    (void)state;
+    uint64_t last[2] = {0}, breaks = 0;
+    for (uint64_t page = 0; page < 1500; page++) {
+        uint64_t one = 1;
+        assert_int_not_equal(frames_take_some(&one), 0);
+        for (unsigned i = 0; i < 2; i++) {
+            const uint64_t frame = frames_take_content(last[i], page);
+            breaks += page >= LARGE_FILE_PAGES && frame != last[i] + PAGE_BYTES;
+            last[i] = frame;
+        }
+    }
+    assert_in_range(breaks, 2, 16);
 }
 
 static void take_all_for_programs(void)
@@ -535,6 +565,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_frames_used_before_read_as_zero, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frames_between_others_are_found, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_frames_of_files_that_grow_side_by_side_are_in_runs, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frames_of_a_world_that_grows_are_all_there_and_zero,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frame_with_100000_users_is_free_after_the_last, set_up,

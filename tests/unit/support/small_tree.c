@@ -15,6 +15,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/paging/paging.h"
 
 static _Alignas(4096) uint8_t memory[SMALL_TREE_PAGES][PAGE_BYTES];
 static bool taken[SMALL_TREE_PAGES];
@@ -56,6 +57,18 @@ uint64_t frames_take(uint64_t count)
     ASAN_UNPOISON_MEMORY_REGION(memory[number], PAGE_BYTES);
     memset(memory[number], 0, PAGE_BYTES);
     return (uint64_t)memory[number];
+}
+
+uint64_t frames_take_content(uint64_t previous, uint64_t file_pages)
+{
+    (void)previous, (void)file_pages;
+    return frames_take(1);
+}
+
+bool paging_probe(struct probe *probe, const void *at, size_t bytes)
+{
+    (void)probe, (void)at, (void)bytes;
+    return true;
 }
 
 uint64_t memcg_take_page(struct node *node, uint64_t number)

@@ -1,0 +1,41 @@
+/* A zone: consecutive frames with their counts. Only frames.c uses it.
+ *
+ * Each frame has a count of its users, and each group of frames a count of those in use, so a
+ * search passes a full or empty group in one step. All counts begin as zeros. Frames are numbered
+ * from 0 in each zone. */
+#ifndef OBJECTS_LINUX_MEMORY_ZONE_H
+#define OBJECTS_LINUX_MEMORY_ZONE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define ZONE_GROUP 512u
+#define ZONE_NOWHERE UINT64_MAX
+#define ZONE_USED_BEFORE UINT32_MAX /* in place of a count: free, but not zeros any more */
+
+/* A view, which is not stored. */
+struct zone {
+    uint64_t first, count; /* an address, and frames */
+    uint32_t *users;       /* more than there can be entries of tables that lead to one */
+    uint16_t *group_used;
+    uint64_t *lowest_free; /* no frame below it is free */
+};
+
+static inline bool zone_is_free(const struct zone *zone, uint64_t number)
+{
+    return zone->users[number] == 0 || zone->users[number] == ZONE_USED_BEFORE;
+}
+
+/* These return the number of a frame, or ZONE_NOWHERE. The lowest free one: */
+uint64_t zone_find_lowest(const struct zone *zone);
+/* The first of `count` free ones in a row, from `number` on. */
+uint64_t zone_find_run(const struct zone *zone, uint64_t number, uint64_t count);
+/* Likewise in empty groups alone. It reads no counts of users. */
+uint64_t zone_find_groups(const struct zone *zone, uint64_t count);
+
+/* Free frames become zeros with one user each. Returns the address of the first. */
+uint64_t zone_take(const struct zone *zone, uint64_t first, uint64_t count);
+/* One user less of each. Returns how many have become free. */
+uint64_t zone_release(const struct zone *zone, uint64_t first, uint64_t count);
+
+#endif
