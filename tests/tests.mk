@@ -7,7 +7,7 @@ test_sources := $(sort $(wildcard tests/unit/test_*.c tests/unit/*/test_*.c))
 # The file tree has a function of a name that nodes have, too: only its own tests take what supports it.
 test_support_sources := $(filter-out tests/unit/support/small_tree.c,$(sort $(wildcard tests/unit/support/*.c)))
 fuzz_sources := $(sort $(wildcard tests/fuzz/fuzz_*.c))
-fuzz_support_sources := $(sort $(wildcard tests/fuzz/support/*.c)) $(addprefix tests/unit/support/,fake_machine.c store_fill.c fake_acpi.c check_failed.c small_world.c)
+fuzz_support_sources := $(sort $(wildcard tests/fuzz/support/*.c)) $(addprefix tests/unit/support/,fake_machine.c fake_source.c store_fill.c fake_acpi.c check_failed.c small_world.c)
 
 include tests/linux/linux.mk
 

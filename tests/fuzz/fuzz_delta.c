@@ -7,12 +7,15 @@
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"
 #include "tests/fuzz/support/fuzz.h"
+#include "tests/unit/support/fake_source.h"
 
 enum { PAGES = 64, MEND_HEADER = 1, MEND_RECORD = 2, ITEM_BYTES_MAX = 40000, RECORD_BYTES_MAX = 8192 };
 #define MEMORY_BYTES (PAGES * 4096ull)
 
 static struct fuzz_machine machine;
 static struct image *image;
+static struct fake_source source; /* has every third page */
+static struct image_sums stored;
 
 static void before_change(void *context, uint32_t page, const uint8_t *captured)
 {
@@ -30,10 +33,18 @@ static void prepare(void)
 {
     if (image == NULL) {
         fuzz_machine_init(&machine, PAGES, 0);
-        const struct image_config config = {.machine = &machine.fake.machine, .before_change = before_change, .segment_rights = writable};
+        const struct image_config config = {.machine = &machine.fake.machine, .before_change = before_change, .segment_rights = writable,
+                                            .source = fake_source_of(&source)};
         CHECK(image_create(&image, &config) == STATUS_OK);
+        static uint8_t old[4096] = {1, 2, 3};
+        for (uint32_t page = 0; page < PAGES; page += 3) {
+            source.contents[page] = old;
+        }
+        stored = fake_source_sums(&source);
     }
-    image_clear(image);
+    source.is_slow = false;
+    memset(source.asked, 0, PAGES * sizeof *source.asked);
+    image_restart(image, &stored);
     uint8_t content[4096];
     for (uint32_t page = 0; page < 4; page++) {
         memset(content, (int)page + 7, sizeof content);
@@ -96,7 +107,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         CHECK(delta.items >= exact && delta.items + delta.item_bytes <= exact + whole);
         prepare();
         uint64_t before = image_digest(image);
-        enum status status = image_apply(image, delta.items, delta.item_bytes);
+        enum status status = STATUS_BUSY;
+        source.is_slow = true;
+        for (unsigned tries = 0; status == STATUS_BUSY; tries++, source.round++) {
+            CHECK(tries <= PAGES);
+            CHECK(image_digest(image) == before);
+            status = image_apply(image, delta.items, delta.item_bytes);
+        }
         image_check(image);
         if (status == STATUS_OK) {
             uint64_t after = image_digest(image);
