@@ -7,8 +7,8 @@
 #include "crypto/random.h"
 #include "include/abi.h"
 #include "replicate/catchup/catchup_private.h"
-#include "replicate/store/store_private.h"
 #include "tests/fuzz/support/fuzz.h"
+#include "tests/unit/support/store_fill.h"
 
 enum { PAGES = 130, SELF = 2, PEER = 1, STEPS_MAX = 40 };
 #define DISK (64ull << 20)
@@ -39,6 +39,8 @@ static struct catchup *catchup;
 static struct group group;
 static struct peers_hello hello;
 static struct catchup_want asked;      /* the last request that named pages */
+static struct catchup_want_outline asked_outlines[CATCHUP_OUTLINES_MAX];
+static uint32_t asked_outline_count, peer_pages;
 static struct moment last_moment;
 static struct catchup_manifest offered; /* by this node */
 
@@ -98,6 +100,8 @@ enum status peers_send(struct peers *peers, unsigned peer, unsigned lane, uint8_
         CHECK(header_bytes == sizeof want);
         memcpy(&want, header, sizeof want);
         asked = want.count > 0 ? want : asked;
+    } else if (type == CATCHUP_WANT_OUTLINE && asked_outline_count < CATCHUP_OUTLINES_MAX) {
+        memcpy(&asked_outlines[asked_outline_count++], header, sizeof asked_outlines[0]);
     } else if (type == CATCHUP_MANIFEST) {
         memcpy(&offered, header, sizeof offered);
     }
@@ -147,7 +151,8 @@ static void lacks_memory(void *context)
 
 static void make_store(void)
 {
-    struct store_config config = {.machine = &machine->fake.machine, .keys = &keys, .node_number = SELF, .world_pages_max = PAGES};
+    struct store_config config = {.machine = &machine->fake.machine, .keys = &keys, .node_number = SELF, .world_pages_max = PAGES,
+                                  .round_pages = 128};
     memcpy(config.cluster_id, keys.cluster_id, sizeof config.cluster_id);
     CHECK(store_create(&store, &config) == STATUS_OK);
 }
@@ -168,7 +173,8 @@ static void make_node(bool leads)
     char reason[REASON_BYTES_MAX];
     CHECK(store_open(store, &disk, reason) == STATUS_OK);
     CHECK(store_adopt(store, 1000) == STATUS_OK);
-    const struct image_config image_config = {.machine = &machine->fake.machine, .before_change = changing, .segment_rights = writable};
+    const struct image_config image_config = {.machine = &machine->fake.machine, .before_change = changing, .segment_rights = writable,
+        .source = store_source(store)};
     CHECK(image_create(&image, &image_config) == STATUS_OK);
     hello = (struct peers_hello){.raft_id = raft_id_make(PEER, 77)};
     group = (struct group){.facts = {.raft_id = raft_id_make(SELF, 1000), .term = 5, .role = leads ? GROUP_LEADER : GROUP_FOLLOWER}};
@@ -252,6 +258,7 @@ static void prepare(bool leads)
     catchup = start->catchup;
     group = start->group;
     offered = start->offered;
+    asked_outline_count = peer_pages = 0;
     memset(&asked, 0, sizeof asked);
     memset(&last_moment, 0, sizeof last_moment);
 }
@@ -328,8 +335,38 @@ static void receive_manifest(struct fuzz_input *input)
         last_moment = (struct moment){.kind = MOMENT_SCHEDULED, .world = WORLD_NUMBER, .epoch = manifest.epoch, .digest = manifest.digest};
     }
     receive(of_moment ? CATCHUP_MOMENT : CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
+    if ((changes & 8) != 0) {
+        const struct catchup_offer offer = {.id = manifest.id, .pages = (uint32_t)fuzz_number(input)};
+        peer_pages = pages;
+        receive(CATCHUP_OFFER, &offer, sizeof offer, NULL, 0);
+        return;
+    }
     receive(CATCHUP_HASHES, &hashes, offsetof(struct catchup_hashes, hashes) + hashes.count * sizeof(uint64_t), NULL, 0);
     receive(CATCHUP_END, &end, sizeof end, NULL, 0);
+}
+
+/* The outlines that are asked for, one after the other; a byte of each may be changed. */
+static void receive_outlines(struct fuzz_input *input)
+{
+    for (unsigned left = 2 * STORE_LEVELS_MAX; left > 0 && asked_outline_count > 0; left--) {
+        const struct catchup_want_outline want = asked_outlines[--asked_outline_count];
+        struct catchup_outline answer = {want.id, {.level = want.level, .index = want.index}};
+        for (uint32_t at = 0; at < STORE_FANOUT; at++) {
+            uint8_t content[STORE_BLOCK_BYTES];
+            const uint32_t page = (want.index * STORE_FANOUT + at) << 6 * (want.level - 1);
+            answer.outline.present |= (uint64_t)(page < peer_pages) << at;
+            if (page < peer_pages && want.level == 1) {
+                page_content(page, content);
+                answer.outline.pages[at].hash = image_hash_content(page, content);
+            }
+        }
+        if (fuzz_byte(input) >= 224) {
+            const size_t at = fuzz_short(input) % sizeof answer;
+            ((uint8_t *)&answer)[at] ^= fuzz_byte(input);
+        }
+        receive(CATCHUP_OUTLINE, &answer, sizeof answer, NULL, 0);
+        pass(1);
+    }
 }
 
 /* The pages that were asked for, some of them wrong. */
@@ -365,13 +402,18 @@ static void receive_want(struct fuzz_input *input)
     for (uint32_t i = 0; i < CATCHUP_PAGES_MAX; i++) {
         want.pages[i] = (uint32_t)fuzz_number(input);
     }
+    if (want.request == CATCHUP_REQUESTS_MAX + 1) {
+        const struct catchup_want_outline outline = {want.id, want.pages[0], want.pages[1]};
+        receive(CATCHUP_WANT_OUTLINE, &outline, sizeof outline, NULL, 0);
+        return;
+    }
     receive(CATCHUP_WANT, &want, sizeof want, NULL, 0);
 }
 
 static void receive_raw(struct fuzz_input *input)
 {
     static uint8_t header[PEERS_HEADER_BYTES_MAX];
-    uint8_t type = (uint8_t)(CATCHUP_MESSAGE_FIRST + fuzz_byte(input) % 12u);
+    uint8_t type = (uint8_t)(CATCHUP_MESSAGE_FIRST + fuzz_byte(input) % 15u);
     size_t bytes = fuzz_byte(input) % 4 == 0 ? fuzz_short(input) % sizeof header : fuzz_byte(input);
     uint8_t *start = header + sizeof header - bytes; /* what is read behind it is noticed */
     fuzz_copy(input, start, bytes);
@@ -388,6 +430,7 @@ static void step(struct fuzz_input *input)
         break;
     case 1:
     case 2:
+        receive_outlines(input);
         receive_pages(input);
         break;
     case 3:
@@ -423,16 +466,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         uint64_t digest = store_checkpoint(store)->digest;
         enum store_disk disk;
         char reason[REASON_BYTES_MAX];
-        make_store();
         CHECK(store_open(store, &disk, reason) == STATUS_OK);
         CHECK(disk == STORE_DISK_OK);
         CHECK(store_checkpoint(store)->digest == digest);
-        bool done = false;
         uint32_t page = 0;
-        image_clear(image);
-        while (!done) {
-            CHECK(store_fill_step(store, image, 64, &done, &page) == STATUS_OK);
-        }
+        CHECK(fill_all(&machine->fake, store, image, &page) == STATUS_OK);
         uint64_t record = store_checkpoint(store)->epoch > 0 ? world_record_hash(&store_checkpoint(store)->record) : 0;
         CHECK(image_digest(image) + record == digest);
     }

@@ -5,9 +5,11 @@
 
 #include "crypto/random.h"
 #include "include/abi.h"
-#include "replicate/store/store_private.h"
+#include "replicate/store/store_format.h"
+#include "replicate/store/store_repair.h"
 #include "replicate/world/image.h"
 #include "tests/fuzz/support/fuzz.h"
+#include "tests/unit/support/store_fill.h"
 
 enum { PAGES = 256, NODE = 2, SLOTS = 64, CHILDREN_MAX = 6 };
 #define DISK (64ull << 20)
@@ -34,7 +36,8 @@ static void boot(void)
     struct store_config config = {.machine = &machine.fake.machine, .keys = &keys, .node_number = NODE, .world_pages_max = PAGES};
     memcpy(config.cluster_id, keys.cluster_id, sizeof config.cluster_id);
     CHECK(store_create(&store, &config) == STATUS_OK);
-    const struct image_config image_config = {.machine = &machine.fake.machine, .before_change = changing, .segment_rights = writable};
+    const struct image_config image_config = {.machine = &machine.fake.machine, .before_change = changing, .segment_rights = writable,
+        .source = store_source(store)};
     CHECK(image_create(&image, &image_config) == STATUS_OK);
 }
 
@@ -82,7 +85,7 @@ static struct disk_block_reference put_page(struct fuzz_input *input, uint32_t p
 }
 
 /* A node with some children, each made before it; the depth is that of the map. */
-static struct disk_block_reference put_node(struct fuzz_input *input, uint32_t level, uint32_t index, uint64_t *pages)
+static struct disk_block_reference put_node(struct fuzz_input *input, uint32_t level, uint32_t index, struct disk_superblock *sums)
 {
     uint8_t plain[STORE_BLOCK_BYTES] = {0};
     uint8_t front = fuzz_byte(input);
@@ -96,9 +99,10 @@ static struct disk_block_reference put_node(struct fuzz_input *input, uint32_t l
             memcpy(page.nonce, block.nonce, sizeof page.nonce);
             memcpy(page.tag, block.tag, sizeof page.tag);
             memcpy(plain + at * sizeof page, &page, sizeof page);
-            ++*pages;
+            sums->page_count++;
+            sums->digest += page.hash;
         } else {
-            struct disk_block_reference block = put_node(input, level - 1, index * STORE_FANOUT + at, pages);
+            struct disk_block_reference block = put_node(input, level - 1, index * STORE_FANOUT + at, sums);
             memcpy(plain + at * sizeof block, &block, sizeof block);
         }
     }
@@ -106,7 +110,7 @@ static struct disk_block_reference put_node(struct fuzz_input *input, uint32_t l
     return put(input, &context, plain);
 }
 
-static struct disk_block_reference put_record(struct fuzz_input *input, uint64_t epoch)
+static struct disk_block_reference put_record(struct fuzz_input *input, uint64_t epoch, uint64_t *digest)
 {
     uint8_t plain[STORE_BLOCK_BYTES] = {0};
     struct world_record record = {.version = WORLD_RECORD_VERSION,
@@ -119,6 +123,7 @@ static struct disk_block_reference put_record(struct fuzz_input *input, uint64_t
         record.segment_count = fuzz_byte(input);
         fuzz_copy(input, record.segments, 64);
     }
+    *digest += record.segment_count <= WORLD_SEGMENTS_MAX ? world_record_hash(&record) : 0;
     memcpy(plain, &record, sizeof record);
     struct seal_context context = seal_context_world_record(WORLD_NUMBER);
     return put(input, &context, plain);
@@ -145,10 +150,10 @@ static void put_superblock(struct fuzz_input *input, unsigned block)
     memcpy(superblock.cluster_id, keys.cluster_id, sizeof superblock.cluster_id);
     if ((flags & 4) != 0) {
         superblock.map_levels = (flags & 8) != 0 ? fuzz_byte(input) % 6u : 2;
-        superblock.map_root = put_node(input, 2, 0, &superblock.page_count);
+        superblock.map_root = put_node(input, 2, 0, &superblock);
     }
     if (superblock.epoch > 0) {
-        superblock.world_record = put_record(input, superblock.epoch);
+        superblock.world_record = put_record(input, superblock.epoch, &superblock.digest);
     }
     /* Any eight bytes of it; the seal is made over them. */
     if ((flags & 16) != 0) {
@@ -162,17 +167,19 @@ static void put_superblock(struct fuzz_input *input, unsigned block)
     memcpy(fuzz_machine_disk(&machine, block * (uint64_t)DISK_BLOCK_BYTES, DISK_BLOCK_BYTES), &superblock, sizeof superblock);
 }
 
+/* These disks have no bitmap, so a survey comes first. */
 static enum status fill(void)
 {
-    bool done = false;
     uint32_t page = 0;
-    store_fill_restart(store);
-    enum status status = STATUS_OK;
-    while (!done && status == STATUS_OK) {
-        status = store_fill_step(store, image, 64, &done, &page);
-        CHECK(status == STATUS_OK || page < PAGES);
+    for (unsigned turn = 0; store_upkeep_deadline_ns(store) != UINT64_MAX; turn++) {
+        CHECK(turn < 10000);
+        store_upkeep_step(store);
+        fake_disk_drain(&machine.fake);
+        machine.fake.now_ns += 1000000;
     }
-    return status;
+    enum status status = fill_all(&machine.fake, store, image, &page);
+    CHECK(page < PAGES);
+    return store_broken(store) != NULL ? STATUS_CORRUPT : status;
 }
 
 /* The image as it is becomes the next checkpoint; the next start finds it. */
@@ -187,6 +194,7 @@ static void checkpoint(void)
     next.digest = image_digest(image) + world_record_hash(&next.record);
     uint64_t digest = image_digest(image);
     uint8_t content[STORE_BLOCK_BYTES] = {1};
+    CHECK(fill_page(&machine.fake, image, 3) == STATUS_OK);
     CHECK(store_checkpoint_begin(store, image, &next) == STATUS_OK);
     CHECK(image_put_page(image, 3, content) == STATUS_OK); /* changes behind it do not enter */
     enum status status = STATUS_OK;

@@ -1,6 +1,7 @@
 /* The table of moments and the maps of their images, as they stand on a disk, all sealed by the
  * cluster's key. A disk with three moments is there; the input changes bytes of one image's leaf, root
- * and record, and of the table. What is accepted can be surveyed, read and gone back to, and no
+ * and record, of the table, and of the ledger's header, or removes that.
+ * What is accepted can be surveyed, read and gone back to, and no
  * checkpoint is harmed by it. */
 #include <string.h>
 
@@ -8,6 +9,7 @@
 #include "include/abi.h"
 #include "replicate/store/store_private.h"
 #include "tests/fuzz/support/fuzz.h"
+#include "tests/unit/support/store_fill.h"
 
 enum { PAGES = 128, NODE = 2, MOMENTS = 3, TURNS_MAX = 10000 };
 #define DISK (64ull << 20)
@@ -34,6 +36,7 @@ static void survey(void)
     for (unsigned turn = 0; store_upkeep_deadline_ns(store) != UINT64_MAX; turn++) {
         CHECK(turn < TURNS_MAX);
         store_upkeep_step(store);
+        fake_disk_drain(&machine.fake);
         machine.fake.now_ns += 1000000;
     }
 }
@@ -66,6 +69,7 @@ static void keep(struct moment_list *list, uint8_t epoch)
         .kind = MOMENT_SCHEDULED, .world = WORLD_NUMBER, .epoch = epoch, .digest = next.digest};
     (void)moment_list_add(list, &moment, 0);
     store_tell_moments(store, list);
+    survey();
     CHECK(store_checkpoint_begin(store, image, &next) == STATUS_OK);
     finish_checkpoint();
 }
@@ -91,10 +95,11 @@ static void prepare(void)
     seal_keys_derive(&keys, key, cluster);
     const struct machine *seam = &machine.fake.machine;
     const struct store_config config = {
-        .machine = seam, .keys = &keys, .node_number = NODE, .world_pages_max = PAGES};
-    const struct image_config image_config = {
-        .machine = seam, .before_change = changing, .segment_rights = writable};
+        .machine = seam, .keys = &keys, .node_number = NODE, .world_pages_max = PAGES, .synchronous = true};
     CHECK(store_create(&store, &config) == STATUS_OK);
+    const struct image_config image_config = {
+        .machine = seam, .before_change = changing, .segment_rights = writable,
+        .source = store_source(store)};
     CHECK(image_create(&image, &image_config) == STATUS_OK);
     CHECK(open_store() == STORE_DISK_BLANK);
     CHECK(store_adopt(store, 7) == STATUS_OK);
@@ -159,14 +164,14 @@ static void change_disk(struct fuzz_input *input, uint8_t flags)
     uint8_t record[STORE_BLOCK_BYTES];
     struct disk_block_reference blocks[TABLE_BLOCKS];
     struct disk_superblock superblock = store->superblock;
-    table = store->past.table;
+    table = store->past.rows.table;
     if ((flags & 1) != 0) {
         change_image(input, &table.images[0]);
     }
     change(input, (uint8_t *)&table.list,
            offsetof(struct moment_list, moments) + (MOMENTS + 1) * sizeof(struct moment));
     change(input, (uint8_t *)table.images, (MOMENTS + 1) * sizeof(struct table_image));
-    memcpy(blocks, store->current.table, sizeof blocks);
+    memcpy(blocks, store->past.rows.blocks, sizeof blocks);
     for (uint32_t block = 0; block < TABLE_BLOCKS; block++) {
         seal_block(seal_context_table(block), &blocks[block],
                    (uint8_t *)&table + (size_t)block * STORE_BLOCK_BYTES);
@@ -174,6 +179,11 @@ static void change_disk(struct fuzz_input *input, uint8_t flags)
     change(input, (uint8_t *)blocks, sizeof blocks);
     open_block(seal_context_world_record(WORLD_NUMBER), &superblock.world_record, record);
     memcpy(record + TABLE_REFERENCES_OFFSET, blocks, sizeof blocks);
+    if ((flags & 8) != 0) {
+        change(input, record + LEDGER_OFFSET, sizeof(struct ledger_header));
+    } else {
+        memset(record + LEDGER_OFFSET, 0, sizeof(struct ledger_header));
+    }
     seal_block(seal_context_world_record(WORLD_NUMBER), &superblock.world_record, record);
     seal_superblock(&keys, &superblock);
     memcpy(fuzz_machine_disk(&machine, (uint64_t)store->superblock_block * STORE_BLOCK_BYTES,
@@ -189,7 +199,7 @@ static void use(uint32_t number, bool goes_back)
     while (status == STATUS_BUSY) {
         status = store_moment_load(store, store, number);
     }
-    while (status == STATUS_OK && (status = store_moment_verify(store, image)) == STATUS_BUSY) {
+    while (status == STATUS_OK && (status = store_moment_verify(store)) == STATUS_BUSY) {
         status = STATUS_OK;
     }
     if (status == STATUS_OK && goes_back) {
@@ -215,6 +225,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     list = *store_moments(store);
     use(list.moments[(flags >> 4) % list.count].number, (flags & 2) != 0);
     if ((flags & 4) != 0 && list.last_number < UINT32_MAX - 1) {
+        CHECK(fill_restart(&machine.fake, store, image) == STATUS_OK);
         moment_list_thin(&list, fuzz_number(&input), MOMENTS_EVERY_MS);
         keep(&list, MOMENTS + 2);
         CHECK(moment_list_check(&list) == STATUS_OK);

@@ -9,6 +9,7 @@
 
 #include "consensus/release_hello.h"
 #include "include/abi.h"
+#include "tests/unit/support/store_survey.h"
 
 struct node *leader, *follower;
 
@@ -57,6 +58,8 @@ enum status peers_send(struct peers *peers, unsigned peer, unsigned lane, uint8_
     (void)peer;
     assert_int_equal(lane, PEERS_LANE_BULK);
     assert_true(header_bytes <= PEERS_HEADER_BYTES_MAX);
+    assert_true(type < CATCHUP_OFFER ||
+                (release_hello_of(peers->hello.flags).capabilities & CAPABILITY_PAGING) != 0);
     if (!peers->up) {
         return STATUS_CLOSED;
     }
@@ -137,14 +140,16 @@ static struct node *node_create(unsigned self, unsigned other)
         .hello = {.raft_id = raft_id_of(other), .flags = release_hello_flags(&release)}};
     node->group.facts = (struct group_facts){.raft_id = raft_id_of(self), .term = 5, .leader_id = raft_id_of(LEADER)};
     struct store_config store_config = {
-        .machine = &node->fake.machine, .keys = &node->keys, .node_number = self, .world_pages_max = PAGES};
+        .machine = &node->fake.machine, .keys = &node->keys, .node_number = self, .world_pages_max = PAGES,
+        .round_pages = 256};
     assert_int_equal(store_create(&node->store, &store_config), STATUS_OK);
     enum store_disk disk;
     char reason[200];
     assert_int_equal(store_open(node->store, &disk, reason), STATUS_OK);
     assert_int_equal(store_adopt(node->store, 1000 + self), STATUS_OK);
     struct image_config image_config = {
-        .machine = &node->fake.machine, .before_change = changing, .segment_rights = writable, .context = node};
+        .machine = &node->fake.machine, .before_change = changing, .segment_rights = writable, .context = node,
+        .source = store_source(node->store)};
     assert_int_equal(image_create(&node->image, &image_config), STATUS_OK);
     struct catchup_config config = {
         .machine = &node->fake.machine,
@@ -183,6 +188,7 @@ static void node_destroy(struct node *node)
 
 void write_page(struct node *node, uint32_t page, uint32_t value)
 {
+    assert_int_equal(fill_page(&node->fake, node->image, page), STATUS_OK);
     assert_int_equal(image_write(node->image, (uint64_t)page * PAGE + page % 1000, &value, sizeof value), STATUS_OK);
 }
 
@@ -232,6 +238,15 @@ int pair_set_up(void **state)
     return 0;
 }
 
+int pair_set_up_older(void **state)
+{
+    struct release_hello release = release_hello_own();
+    release.capabilities &= ~(uint32_t)CAPABILITY_PAGING;
+    (void)pair_set_up(state);
+    leader->peers.hello.flags = follower->peers.hello.flags = release_hello_flags(&release);
+    return 0;
+}
+
 int pair_tear_down(void **state)
 {
     (void)state;
@@ -255,6 +270,7 @@ enum status deliver(struct node *from, struct node *to)
 void tick(struct node *node)
 {
     catchup_tick(node->catchup);
+    store_upkeep_step(node->store);
     fake_disk_complete(&node->fake, true);
 }
 
@@ -301,14 +317,10 @@ void begin_transfer(uint64_t pages)
 
 void fill_and_compare(void)
 {
-    bool done = false;
     uint32_t page;
-    store_fill_restart(follower->store);
-    while (!done) {
-        assert_int_equal(store_fill_step(follower->store, follower->image, 50, &done, &page), STATUS_OK);
-    }
+    assert_int_equal(fill_all(&follower->fake, follower->store, follower->image, &page), STATUS_OK);
     assert_int_equal(image_digest(follower->image), image_digest(leader->image));
     assert_int_equal(image_checks(follower->image), image_checks(leader->image));
-    store_check(follower->store);
-    store_check(leader->store);
+    (void)survey_check((struct survey){follower->store, &follower->keys, follower->fake.disk.current, true});
+    (void)survey_check((struct survey){leader->store, &leader->keys, leader->fake.disk.current, false});
 }

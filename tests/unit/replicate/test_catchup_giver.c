@@ -47,6 +47,8 @@ static void test_catchup_moves_only_what_differs(void **state)
     (void)state;
     catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
     run(5000);
+    struct catchup_facts before;
+    catchup_facts(follower->catchup, &before);
     write_page(leader, 6, 77);
     write_page(leader, 7, 78);
     make_checkpoint(leader);
@@ -56,6 +58,8 @@ static void test_catchup_moves_only_what_differs(void **state)
     struct catchup_facts facts;
     catchup_facts(leader->catchup, &facts);
     assert_int_equal(facts.pages_sent, 602);
+    catchup_facts(follower->catchup, &facts);
+    assert_int_equal(facts.outlines_received, before.outlines_received == 0 ? 0 : before.outlines_received + STORE_LEVELS_MAX);
     assert_int_equal(follower->installed_calls, 2);
     fill_and_compare();
 }
@@ -197,21 +201,21 @@ static void test_catchup_yielded_pin_lets_the_next_manifest_continue(void **stat
 }
 
 /* A disk that takes its time. */
-static enum status (*quick_read)(void *context, uint64_t offset, void *buffer, size_t bytes);
+static enum status (*quick_read)(void *context, struct block_request *request);
 static uint64_t reading_ns;
 
-static enum status slow_read(void *context, uint64_t offset, void *buffer, size_t bytes)
+static enum status slow_read(void *context, struct block_request *request)
 {
     leader->fake.now_ns += 2 * MS;
     reading_ns += 2 * MS;
-    return quick_read(context, offset, buffer, bytes);
+    return quick_read(context, request);
 }
 
 static void test_catchup_slow_disk_takes_a_third_of_the_servers_time(void **state)
 {
     (void)state;
-    quick_read = leader->fake.machine.block_fetch;
-    leader->fake.machine.block_fetch = slow_read;
+    quick_read = leader->fake.machine.block_submit;
+    leader->fake.machine.block_submit = slow_read;
     reading_ns = 0;
     image_clear(leader->image); /* as if all pages had changed since */
     uint64_t began_ns = leader->fake.now_ns;
@@ -219,15 +223,15 @@ static void test_catchup_slow_disk_takes_a_third_of_the_servers_time(void **stat
     assert_true(run(50000) < 50000);
     assert_int_equal(follower->installed_calls, 1);
     assert_true(reading_ns >= 600 * 2 * MS);
-    uint64_t step_ns = CATCHUP_SERVE_READS * 2 * MS;
+    uint64_t step_ns = 2 * CATCHUP_PAGES_MAX * 2 * MS;
     assert_true((reading_ns - step_ns) * CATCHUP_PACE <= leader->fake.now_ns - began_ns);
 }
 
 static void test_catchup_reads_no_page_that_memory_still_has(void **state)
 {
     (void)state;
-    quick_read = leader->fake.machine.block_fetch;
-    leader->fake.machine.block_fetch = slow_read;
+    quick_read = leader->fake.machine.block_submit;
+    leader->fake.machine.block_submit = slow_read;
     reading_ns = 0;
     catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
     assert_true(run(5000) < 5000);
@@ -252,10 +256,7 @@ static void test_catchup_waits_for_a_silent_disk_and_goes_on(void **state)
     catchup_facts(leader->catchup, &facts);
     assert_int_equal(facts.manifests_sent, 1);
     uint32_t page;
-    store_fill_restart(follower->store);
-    for (bool done = false; !done;) {
-        assert_int_equal(store_fill_step(follower->store, follower->image, 50, &done, &page), STATUS_OK);
-    }
+    assert_int_equal(fill_all(&follower->fake, follower->store, follower->image, &page), STATUS_OK);
     assert_int_equal(image_digest(follower->image), digest);
 }
 
@@ -340,7 +341,7 @@ static void test_catchup_peers_are_served_in_turn(void **state)
             leader->fake.now_ns += MS;
             tick(leader);
             for (size_t at = 0; at < leader->peers.count; at++) {
-                if (leader->peers.queue[at].type == CATCHUP_END) {
+                if (leader->peers.queue[at].type == CATCHUP_END || leader->peers.queue[at].type == CATCHUP_OFFER) {
                     memcpy(&id[peer], leader->peers.queue[at].header, sizeof id[peer]);
                 }
             }
@@ -368,7 +369,9 @@ static void test_catchup_peers_are_served_in_turn(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, pair_set_up, pair_tear_down)
+#define BY_OUTLINES(name) cmocka_unit_test_setup_teardown(name, pair_set_up, pair_tear_down)
+#define BY_HASHES(name) {#name "_by_hashes", name, pair_set_up_older, pair_tear_down, NULL}
+#define TEST(name) BY_OUTLINES(name), BY_HASHES(name)
     const struct CMUnitTest tests[] = {
         TEST(test_catchup_brings_a_blank_node_to_the_checkpoint),
         TEST(test_catchup_of_an_empty_world_works),
@@ -378,7 +381,7 @@ int main(void)
         TEST(test_catchup_for_another_incarnation_or_absent_peer_starts_nothing),
         TEST(test_catchup_holds_the_log_and_lets_it_go),
         TEST(test_catchup_dead_puller_releases_the_pin),
-        TEST(test_catchup_manifest_that_takes_longer_than_a_silence_arrives),
+        BY_HASHES(test_catchup_manifest_that_takes_longer_than_a_silence_arrives),
         TEST(test_catchup_lost_leadership_stops_serving),
         TEST(test_catchup_yielded_pin_lets_the_next_manifest_continue),
         TEST(test_catchup_slow_disk_takes_a_third_of_the_servers_time),

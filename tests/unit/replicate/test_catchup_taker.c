@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "replicate/store/store_inspect.h"
 #include "tests/unit/replicate/catchup_pair.h"
 
 /* The follower has a part of the checkpoint, and what was on the wire is lost. */
@@ -157,7 +158,7 @@ static void test_catchup_dead_server_ends_the_pull(void **state)
 }
 
 /* IDLE: what was asked of a giver that is gone is due to nobody. */
-static void test_catchup_pull_without_a_giver_waits_for_the_next_one(void **state)
+static void test_catchup_pull_without_a_giver_keeps_its_pages_and_ends(void **state)
 {
     (void)state;
     pull_some_pages();
@@ -166,8 +167,9 @@ static void test_catchup_pull_without_a_giver_waits_for_the_next_one(void **stat
         follower->fake.now_ns += MS;
         tick(follower);
     }
-    assert_true(catchup_receiving(follower->catchup));
-    assert_true(catchup_deadline_ns(follower->catchup) > follower->fake.now_ns);
+    assert_int_equal(catchup_deadline_ns(follower->catchup), UINT64_MAX);
+    assert_true(store_idle(follower->store));
+    assert_true(store_owned_slots(follower->store) >= 200);
 }
 
 static void test_catchup_that_the_log_overtook_installs_nothing(void **state)
@@ -297,14 +299,13 @@ static void test_catchup_waits_for_a_checkpoint_under_way(void **state)
     (void)state;
     write_page(follower, 3, 3);
     struct checkpoint own = *store_checkpoint(leader->store);
-    own.epoch = 0;
-    memset(&own.record, 0, sizeof own.record);
     struct delta_writer delta;
     struct undo_record undo;
     delta_writer_init(&delta, follower->delta_buffer, DELTA_BYTES_MAX);
     undo_record_init(&undo, follower->undo_buffer, UNDO_BYTES_MAX);
     assert_int_equal(image_freeze(follower->image, &delta, &undo, 0), STATUS_OK);
     assert_true(image_capture_step(follower->image, UINT32_MAX));
+    own.digest = image_digest(follower->image) + world_record_hash(&own.record);
     assert_int_equal(store_checkpoint_begin(follower->store, follower->image, &own), STATUS_OK);
     catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
     for (unsigned i = 0; i < 50; i++) {
@@ -411,6 +412,10 @@ static void test_catchup_malformed_messages_are_invalid(void **state)
         {CATCHUP_ENDED, 1, 0},
         {CATCHUP_GONE, 1, 0},
         {CATCHUP_CHECKS, 20, 0},
+        {CATCHUP_OFFER, 3, 0},
+        {CATCHUP_WANT_OUTLINE, 3, 0},
+        {CATCHUP_OUTLINE, 3, 0},
+        {CATCHUP_OUTLINE, sizeof(struct catchup_outline), 0}, /* level 0 */
         {CATCHUP_CHECKS + 1, sizeof(struct catchup_note), 0},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -489,17 +494,77 @@ static void test_catchup_random_messages_hurt_nothing(void **state)
     assert_int_equal(follower->installed_calls, 0);
 }
 
+/* The first message of `type` is changed by `alter`. Turns until both are quiet. */
+static void run_altering(uint8_t type, void (*alter)(struct wire_message *message))
+{
+    bool altered = false;
+    catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
+    for (unsigned i = 0; i == 0 || !quiet(leader) || !quiet(follower); i++) {
+        assert_true(i < 2 * CATCHUP_IDLE_MS);
+        struct node *from = i % 2 == 0 ? leader : follower;
+        from->fake.now_ns += MS;
+        tick(from);
+        while (from->peers.count > 0) {
+            if (!altered && from->peers.queue[0].type == type) {
+                alter(&from->peers.queue[0]);
+                altered = true;
+            }
+            assert_int_equal(deliver(from, from == leader ? follower : leader), STATUS_OK);
+        }
+    }
+    assert_true(altered);
+}
+
+static void spoil_id(struct wire_message *message)
+{
+    message->header[0] ^= 1;
+}
+
+static void hide_all_pages(struct wire_message *message)
+{
+    message->header[offsetof(struct catchup_outline, outline.present)] = 0;
+}
+
+static void add_pages_beyond_the_world(struct wire_message *message)
+{
+    message->header[offsetof(struct catchup_outline, outline.present) + 7] = 0x80;
+}
+
+static void want_no_such_level(struct wire_message *message)
+{
+    message->header[offsetof(struct catchup_want_outline, level)] = 200;
+}
+
+static void test_catchup_lost_outline_is_asked_for_again(void **state)
+{
+    (void)state;
+    run_altering(CATCHUP_OUTLINE, spoil_id);
+    fill_and_compare();
+}
+
+static void test_catchup_outlines_that_lie_install_nothing(void **state)
+{
+    (void)state;
+    run_altering(CATCHUP_OUTLINE, hide_all_pages);
+    run_altering(CATCHUP_OUTLINE, add_pages_beyond_the_world);
+    run_altering(CATCHUP_WANT_OUTLINE, want_no_such_level);
+    assert_int_equal(store_checkpoint(follower->store)->epoch, 0);
+    assert_int_equal(leader->wanted_checkpoints, 0);
+}
+
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, pair_set_up, pair_tear_down)
+#define BY_OUTLINES(name) cmocka_unit_test_setup_teardown(name, pair_set_up, pair_tear_down)
+#define BY_HASHES(name) {#name "_by_hashes", name, pair_set_up_older, pair_tear_down, NULL}
+#define TEST(name) BY_OUTLINES(name), BY_HASHES(name)
     const struct CMUnitTest tests[] = {
         TEST(test_catchup_newer_checkpoint_after_link_loss_keeps_pages),
         TEST(test_catchup_pulls_a_change_that_the_hash_does_not_tell),
-        TEST(test_catchup_tells_checks_only_to_who_knows_them),
+        BY_HASHES(test_catchup_tells_checks_only_to_who_knows_them),
         TEST(test_catchup_of_a_world_with_more_memory_is_not_begun_but_told),
         TEST(test_catchup_lost_answers_are_asked_for_again),
         TEST(test_catchup_dead_server_ends_the_pull),
-        TEST(test_catchup_pull_without_a_giver_waits_for_the_next_one),
+        TEST(test_catchup_pull_without_a_giver_keeps_its_pages_and_ends),
         TEST(test_catchup_that_the_log_overtook_installs_nothing),
         TEST(test_catchup_log_that_passes_while_pulling_only_moves_the_checkpoint),
         TEST(test_catchup_of_a_group_whose_disk_failed_ends_and_is_not_due),
@@ -513,10 +578,12 @@ int main(void)
         TEST(test_catchup_waits_for_a_checkpoint_under_way),
         TEST(test_catchup_manifest_whose_rest_never_comes_is_forgotten),
         TEST(test_catchup_altered_page_ends_the_channel),
-        TEST(test_catchup_hashes_that_do_not_add_up_are_not_begun),
-        TEST(test_catchup_malformed_messages_are_invalid),
-        TEST(test_catchup_manifest_that_no_group_would_take_is_invalid),
+        BY_HASHES(test_catchup_hashes_that_do_not_add_up_are_not_begun),
+        BY_OUTLINES(test_catchup_malformed_messages_are_invalid),
+        BY_OUTLINES(test_catchup_manifest_that_no_group_would_take_is_invalid),
         TEST(test_catchup_random_messages_hurt_nothing),
+        BY_OUTLINES(test_catchup_lost_outline_is_asked_for_again),
+        BY_OUTLINES(test_catchup_outlines_that_lie_install_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -343,8 +343,7 @@ static void run_full_rewrites(struct bench *b, unsigned rounds)
             }
             bench_close_epoch(b);
         }
-        assert_int_equal(bench_begin_checkpoint(b), STATUS_OK);
-        assert_int_equal(bench_run_checkpoint(b), STATUS_EMPTY);
+        bench_make_checkpoint(b);
     }
     store_check(b->store);
     fake_machine_power_cut(&b->fake);

@@ -373,13 +373,23 @@ static void read_all(struct side *side)
     }
 }
 
+/* The next boot needs a survey. */
+static void lose_bitmap(struct side *side)
+{
+    const uint32_t slot = survey_head(side->bench->store, STORE_HEAD_LEDGER, below(3));
+    if (slot != 0) {
+        bench_flip(side->bench, slot);
+        cut_power(side);
+    }
+}
+
 static void operate(void)
 {
     static const struct {
         void (*run)(struct side *side);
         const char *name;
         uint32_t percent;
-    } operations[] = {{checkpoint, "checkpoint", 42}, {drop, "drop", 9}, {go_back, "rewind", 10},
+    } operations[] = {{checkpoint, "checkpoint", 39}, {lose_bitmap, "lose bitmap", 3}, {drop, "drop", 9}, {go_back, "rewind", 10},
                       {install, "install", 15}, {pull_moment, "pull", 10}, {import, "import", 3},
                       {clear, "clear", 2}, {cut_power, "power cut", 3}, {rebase, "rebase", 2},
                       {read_all, "read", 4}};
@@ -426,7 +436,7 @@ static void live(uint64_t seed)
     moment_list_clear(&list);
     for (unsigned i = 0; i < 2; i++) {
         struct bench *bench =
-            bench_create(2 * seed + i, pages_max, disk_bytes_min((uint64_t)pages_max * PAGE));
+            bench_create(2 * seed + i, pages_max, 3ull << 30);
         bench->pages = sizes[growth];
         bench->round_pages = 128;
         bench->fake.machine.frames_max = 8192;
@@ -436,7 +446,7 @@ static void live(uint64_t seed)
     }
     for (unsigned done = 0; done < OPERATIONS; done++) {
         operate();
-        if (growth + 1 < GROWTHS && below(30) == 0) {
+        if (growth + 1 < GROWTHS && sides[0].base != 0 && sides[1].base != 0 && below(30) == 0) {
             sides[0].bench->pages = sides[1].bench->pages = sizes[++growth];
             cut_power(&sides[0]);
             cut_power(&sides[1]);

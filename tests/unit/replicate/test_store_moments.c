@@ -65,7 +65,7 @@ static void test_keeping_and_going_back_write_no_page(void **state)
     bench_make_checkpoint(bench);
     before = blocks_written();
     go_back(moment);
-    assert_int_equal(blocks_written() - before, 2);
+    assert_int_equal(blocks_written() - before, 4); /* record, superblock, two of the ledger */
     assert_int_equal(bench_value_of(bench, 700), 1);
     assert_int_equal(bench_value_of(bench, 1200), 0);
 }
@@ -94,7 +94,7 @@ static void test_each_moment_takes_what_no_later_one_has_and_gives_it_back(void 
     moment_list_clear(&list);
     store_tell_moments(bench->store, &list);
     bench_make_checkpoint(bench);
-    bench_settle(bench);
+    bench_make_checkpoint(bench); /* map nodes become free one commit later */
     assert_int_equal(store_free_slots(bench->store), free_slots);
     assert_int_equal(store_superblock(bench->store)->version, DISK_VERSION);
 }

@@ -349,6 +349,7 @@ static void test_open_of_another_abi_version_is_foreign_not_corrupt(void **state
     bench_close_epoch(bench);
     struct checkpoint checkpoint = bench_checkpoint_of(bench);
     checkpoint.record.abi_version++;
+    checkpoint.digest = image_digest(bench->image) + world_record_hash(&checkpoint.record);
     assert_int_equal(store_checkpoint_begin(bench->store, bench->image, &checkpoint), STATUS_OK);
     assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
     bench_reboot(bench);

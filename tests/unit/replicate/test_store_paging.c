@@ -174,6 +174,20 @@ static void test_bitmap_that_is_damaged_or_unreadable_is_rebuilt(void **state)
     assert_true(turn > 0);
 }
 
+/* A peer may ask for a restore point each second, and a survey may take minutes. */
+static void test_bitmap_is_rebuilt_while_pins_come_and_go(void **state)
+{
+    (void)state;
+    bench_flip(bench, survey_head(bench->store, STORE_HEAD_LEDGER, 0));
+    bench_reboot(bench);
+    for (unsigned turn = 0; !store_idle(bench->store); turn++) {
+        assert_true(turn < 2000);
+        (turn / 5 % 2 == 0 ? store_pin : store_unpin)(bench->store);
+        bench_turn(bench);
+    }
+    assert_goes_on();
+}
+
 /* --- Disks of older releases: no bitmap, no summaries, nonces without a meaning --- */
 
 /* Blocks are read from what is durable and written to what is current, so that one that two images
@@ -229,11 +243,14 @@ static void age_node(struct disk_block_reference *block, uint32_t level, uint32_
     seal_old(seal_context_map_node(WORLD_NUMBER, level, index), block, &node);
 }
 
-static void age_record(struct disk_block_reference *block, const void *table, size_t table_bytes)
+static void age_record(struct disk_block_reference *block, const void *table, size_t table_bytes, bool checks)
 {
     uint8_t plain[PAGE];
     open_old(seal_context_world_record(WORLD_NUMBER), block, plain);
     memset(plain + sizeof(struct world_record), 0, PAGE - sizeof(struct world_record));
+    if (!checks) {
+        memset(plain + offsetof(struct world_record, checks_epoch), 0, sizeof(uint64_t));
+    }
     memcpy(plain + TABLE_REFERENCES_OFFSET, table, table_bytes);
     seal_old(seal_context_world_record(WORLD_NUMBER), block, plain);
 }
@@ -251,12 +268,12 @@ static void age_disk(bool checks)
         open_old(seal_context_table(at), &blocks[at], (uint8_t *)&table + (size_t)at * PAGE);
     }
     age_node(&table.images[0].map_root, table.images[0].map_levels, 0, checks);
-    age_record(&table.images[0].world_record, blocks, 0);
+    age_record(&table.images[0].world_record, blocks, 0, checks);
     for (uint32_t at = 0; at < TABLE_BLOCKS; at++) {
         seal_old(seal_context_table(at), &blocks[at], (uint8_t *)&table + (size_t)at * PAGE);
     }
     age_node(&superblock.map_root, superblock.map_levels, 0, checks);
-    age_record(&superblock.world_record, blocks, sizeof blocks);
+    age_record(&superblock.world_record, blocks, sizeof blocks, checks);
     seal_superblock(&bench->keys, &superblock);
     for (size_t at = 0; at < 2; at++) {
         memcpy(bench->fake.disk.current + at * PAGE, &superblock, sizeof superblock);
@@ -309,6 +326,7 @@ int main(void)
         TEST(test_bitmap_that_is_damaged_or_unreadable_is_rebuilt),
         TEST(test_disk_without_a_bitmap_gives_takes_and_rewinds),
         TEST(test_disk_without_checks_gives_takes_and_rewinds),
+        TEST(test_bitmap_is_rebuilt_while_pins_come_and_go),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,9 +7,10 @@
 
 #include <cmocka.h>
 
-#include "replicate/store/store_repair.h"
+#include "replicate/store/store_private.h"
 #include "replicate/world/page_check.h"
 #include "tests/unit/support/store_past.h"
+#include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"
 
 /* Pages below CHANGED are 2 in the checkpoint; all are 1 in the restore point. */
@@ -75,6 +76,8 @@ static void test_repair_after_a_miss_heals_every_image_with_that_page(void **sta
 {
     (void)state;
     struct store_damage damage;
+    bench->awaits_repairs = true;
+    bench_reboot(bench);
     bench_flip(bench, bench_slot(bench, 0, SHARED));
     assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
     assert_true(store_damage_next(bench->store, &damage));
@@ -140,11 +143,17 @@ static void test_scrub_finds_damage_that_only_a_restore_point_has(void **state)
     assert_all_verifies();
 }
 
-static void test_scrub_finds_a_damaged_leaf_that_is_cached(void **state)
+static void test_scrub_rewrites_a_cached_leaf_and_reports_any_other(void **state)
 {
     (void)state;
     bench_assert_filled(bench);
     bench_flip(bench, bench_slot(bench, 1, 0));
+    const uint64_t written = store_written_bytes(bench->store);
+    scrub();
+    assert_int_equal(store_written_bytes(bench->store), written + PAGE);
+    assert_all_verifies();
+    bench_flip(bench, bench_slot(bench, 1, 0));
+    bench_reboot(bench);
     scrub();
     assert_non_null(store_broken(bench->store));
 }
@@ -178,6 +187,82 @@ static void test_content_is_found_in_any_image(void **state)
     }
 }
 
+static void test_scrub_finds_a_damaged_record_of_a_restore_point(void **state)
+{
+    (void)state;
+    bench_flip(bench, survey_head(bench->store, STORE_HEAD_MOMENT, 0));
+    scrub();
+    assert_false(store_moment_held(bench->store, moment));
+    assert_all_verifies();
+}
+
+/* As after a flipped bit in RAM, which the next commit has sealed. */
+static void test_scrub_rebuilds_a_bitmap_that_lacks_a_slot_in_use(void **state)
+{
+    (void)state;
+    for (uint32_t level = 0; level < 2; level++) {
+        slots_free(&bench->store->slots, survey_slot(bench_survey(bench), moment, level, 1));
+        scrub();
+        assert_all_verifies();
+    }
+}
+
+static enum status verify_moment(struct bench *which)
+{
+    enum status status = past_load(which, moment);
+    assert_int_equal(status, STATUS_OK);
+    BENCH_AWAIT(which, status, store_moment_verify(which->store));
+    store_moment_unload(which->store, which);
+    return status;
+}
+
+/* Two restore points share a bad block. One that is taken again is not built upon it. */
+static void take_again(uint32_t level, bool unreadable)
+{
+    struct bench *taker = bench_adopted(9, PAGES, DISK);
+    const uint32_t later = past_keep(bench, &list);
+    bench_write_pages(taker, 0, 1, 1, 9);
+    store_tell_moments(taker->store, &list);
+    bench_make_checkpoint(taker);
+    for (unsigned at = 0; at < 2; at++) {
+        assert_int_equal(past_read(bench, at == 0 ? later : moment), STATUS_OK);
+        (void)pull_image(taker, bench, at == 0 ? later : moment, UINT32_MAX);
+    }
+    const uint32_t slot = survey_slot(bench_survey(taker), moment, level, SHARED >> 6 * level);
+    bench_flip(taker, slot);
+    taker->fake.disk.read_error_at = unreadable ? store_slot_offset(taker->store, slot) : UINT64_MAX;
+    bench_reboot(taker);
+    bench_settle(taker);
+    assert_int_equal(verify_moment(taker), STATUS_CORRUPT);
+    for (unsigned tries = 0; !store_moment_held(taker->store, moment); tries++) {
+        assert_true(tries < 2);
+        bench_settle(taker);
+        assert_int_equal(pull_begin(taker, bench, moment), STATUS_OK);
+        (void)pull_run(taker, bench, UINT32_MAX);
+        taker->fake.disk.read_error_at = UINT64_MAX; /* the next write cures the sector */
+    }
+    assert_int_equal(verify_moment(taker), STATUS_OK);
+    bench_destroy(taker);
+}
+
+static void test_restore_point_is_taken_again_without_a_shared_damaged_leaf(void **state)
+{
+    (void)state;
+    take_again(1, false);
+}
+
+static void test_restore_point_is_taken_again_without_a_shared_unreadable_leaf(void **state)
+{
+    (void)state;
+    take_again(1, true);
+}
+
+static void test_restore_point_is_taken_again_without_a_shared_unreadable_page(void **state)
+{
+    (void)state;
+    take_again(0, true);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, store_tear_down)
 
 int main(void)
@@ -188,9 +273,14 @@ int main(void)
         TEST(test_repair_that_is_slow_overwrites_no_newer_block),
         TEST(test_damage_that_was_given_up_is_not_offered_again),
         TEST(test_scrub_finds_damage_that_only_a_restore_point_has),
-        TEST(test_scrub_finds_a_damaged_leaf_that_is_cached),
+        TEST(test_scrub_rewrites_a_cached_leaf_and_reports_any_other),
         TEST(test_scrub_reads_shared_blocks_once_and_keeps_its_time),
         TEST(test_content_is_found_in_any_image),
+        TEST(test_scrub_finds_a_damaged_record_of_a_restore_point),
+        TEST(test_scrub_rebuilds_a_bitmap_that_lacks_a_slot_in_use),
+        TEST(test_restore_point_is_taken_again_without_a_shared_damaged_leaf),
+        TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_leaf),
+        TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,8 @@ void bench_make_store(struct bench *bench)
     struct store_config config = {
         .machine = &bench->fake.machine, .keys = &bench->keys, .node_number = bench->node_number,
         .world_pages_max = bench->pages, .synchronous = bench->synchronous,
-        .cached_nodes = STORE_CACHED_NODES_MIN, .round_pages = bench->round_pages};
+        .cached_nodes = STORE_CACHED_NODES_MIN, .round_pages = bench->round_pages,
+        .awaits_repairs = bench->awaits_repairs};
     memcpy(config.cluster_id, bench->keys.cluster_id, sizeof config.cluster_id);
     assert_int_equal(store_create(&bench->store, &config), STATUS_OK);
     struct image_config image_config = {
@@ -174,6 +175,8 @@ struct checkpoint bench_checkpoint_of(const struct bench *b)
                    .life = WORLD_LIFE_RUNNING,
                    .memory_bytes = (uint64_t)b->pages * PAGE,
                    .epoch = b->epoch,
+                   .checks_epoch = b->epoch,
+                   .checks = image_checks(b->image),
                    .host_node = NODE,
                    .registers = {5, 6, 7}},
     };

@@ -22,7 +22,7 @@ struct bench {
     struct store *store;
     struct seal_keys keys;
     uint32_t pages, node_number, round_pages; /* of the next boot */
-    bool synchronous;
+    bool synchronous, awaits_repairs;
     uint32_t failed_page;                 /* of bench_fill */
     uint32_t outlines_given, pages_given; /* store_pull.h */
     uint64_t epoch;

@@ -11,7 +11,7 @@
 #include "replicate/store/store_moments.h"
 
 /* Stores take the lowest free slots, and no test fills more. */
-enum { SLOTS_MAX = 1 << 20, LEVEL_BITS = 6 };
+enum { SLOTS_MAX = 1 << 20, LEVEL_BITS = 6, HEAD_LEVEL = 99 };
 
 /* What a slot was met as. */
 struct meaning {
@@ -81,7 +81,9 @@ static void visit(struct walk *walk, struct disk_block_reference block, uint32_t
     expect(walk, slot, same, "has two meanings");
     expect(walk, slot, !walk->idle || store_slot_owned(walk->survey.store, slot), "is not owned");
     expect(walk, slot, !walk->idle || !store_slot_free(walk->survey.store, slot), "is free");
-    if (met->cursor <= cursor || (level == 0 && !walk->survey.opens_pages)) {
+    /* After a restart a dropped image is walked again, and its pages may be overwritten. */
+    const bool opens_pages = walk->survey.opens_pages && walk->holder.role != STORE_ROLE_DROPPED;
+    if (met->cursor <= cursor || (level == 0 && !opens_pages)) {
         return;
     }
     met->cursor = cursor;
@@ -99,8 +101,11 @@ static void visit_head(void *user, enum store_head kind, uint32_t slot)
 {
     struct walk *walk = user;
     assert_in_range(slot, 1, SLOTS_MAX - 1);
-    expect(walk, slot, walk->meanings[slot].walk != walk->number, "is a head too");
-    walk->meanings[slot] = (struct meaning){.walk = walk->number, .index = kind};
+    struct meaning *met = &walk->meanings[slot];
+    /* Restore points of one epoch share their record. */
+    const bool shared = kind == STORE_HEAD_MOMENT && met->level == HEAD_LEVEL && met->index == kind;
+    expect(walk, slot, met->walk != walk->number || shared, "is a head too");
+    *met = (struct meaning){.walk = walk->number, .level = HEAD_LEVEL, .index = kind};
     expect(walk, slot, !walk->idle || !store_slot_free(walk->survey.store, slot), "is a free head");
 }
 
