@@ -46,6 +46,13 @@ void reads_forget(struct store *store, const struct disk_block_reference *refere
     }
 }
 
+void reads_forget_all(struct store *store)
+{
+    for (uint32_t at = 0; at < STORE_READS_MAX; at++) {
+        store->reads[at].unread = 0;
+    }
+}
+
 /* The best is a buffer of the right size, then one that holds nothing. NULL: none is left. */
 static struct store_read *choose(struct store *store, uint32_t count, enum read_need need)
 {

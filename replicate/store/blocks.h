@@ -39,6 +39,7 @@ MUST_CHECK enum status reads_open_waiting(struct store *store, const struct seal
                                           void *plain);
 /* The slot has been rewritten. */
 void reads_forget(struct store *store, const struct disk_block_reference *reference);
+void reads_forget_all(struct store *store);
 
 /* --- block_writes.c --- */
 

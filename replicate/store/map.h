@@ -61,6 +61,7 @@ struct map_cache {
 };
 
 MUST_CHECK bool map_cache_create(struct store *store);
+void map_cache_clear(struct store *store);
 /* The node that `reference` names; one without children for slot 0. */
 MUST_CHECK enum status map_cache_get(struct store *store, uint32_t level, uint32_t index,
                                      const struct disk_block_reference *reference,

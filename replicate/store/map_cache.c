@@ -28,6 +28,13 @@ bool map_cache_create(struct store *store)
     return true;
 }
 
+void map_cache_clear(struct store *store)
+{
+    for (uint32_t at = 0; at < store->cache.count; at++) {
+        store->cache.buckets[at] = store->cache.entries[at + 1].slot = 0;
+    }
+}
+
 static uint32_t *bucket_of(const struct map_cache *cache, uint64_t tag)
 {
     return &cache->buckets[(tag >> 32) * cache->count >> 32];

@@ -32,6 +32,9 @@ enum status map_node(struct store *store, const struct tree *tree, uint32_t leve
     for (uint32_t at = tree->levels;; at--) {
         const uint32_t above = map_index(index, at - level);
         const enum status status = map_cache_get(store, at, above, &reference, need, out);
+        if (status == STATUS_CORRUPT || status == STATUS_IO_ERROR) {
+            repairs_note_node(store, at, above);
+        }
         if (status == STATUS_CORRUPT) {
             holders_note_damage(store, tree, at, above, reference.slot);
         }

@@ -80,6 +80,9 @@ static void forget(struct store *store)
     store->scrub = (struct scrub_position){0};
     store->upkeep = (struct upkeep){0};
     store->ledger.warm_count = 0;
+    store->scrubbing = (struct scrubbing){0};
+    reads_forget_all(store);
+    map_cache_clear(store);
     table_clear(store);
     ledger_clear(store);
 }

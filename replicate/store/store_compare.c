@@ -29,19 +29,6 @@ static enum status their_outline(struct store *store, uint32_t level, uint32_t i
     return status;
 }
 
-/* No image is built upon a damaged page, so these children are looked at in any case. */
-static uint64_t damaged_children(const struct store *store, uint32_t level, uint32_t index)
-{
-    uint64_t children = 0;
-    for (uint32_t at = 0; at < store->repairs.count; at++) {
-        const uint32_t page = store->repairs.pages[at].page;
-        if (map_index(page, level) == index) {
-            children |= 1ull << map_index(page, level - 1) % STORE_FANOUT;
-        }
-    }
-    return children;
-}
-
 static enum status compare_node(struct store *store, uint32_t level, uint32_t index)
 {
     struct store_outline theirs, ours;
@@ -50,7 +37,8 @@ static enum status compare_node(struct store *store, uint32_t level, uint32_t in
     if (status != STATUS_OK) {
         return status;
     }
-    uint64_t differing = (theirs.present ^ ours.present) | damaged_children(store, level, index);
+    /* No image is built upon a damaged block, so those children are looked at in any case. */
+    uint64_t differing = (theirs.present ^ ours.present) | repairs_below(store, level, index);
     for (uint64_t left = theirs.present & ours.present; left != 0; left &= left - 1) {
         const uint32_t at = map_first_child(left);
         if (!map_summary_known(ours.summaries[at]) ||

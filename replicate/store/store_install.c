@@ -256,7 +256,9 @@ enum status store_install_step(struct store *store)
         store->intake.added = 0;
         return STATUS_OK;
     }
-    if (status == STATUS_CORRUPT && store->work.tree.levels != 0) {
+    const bool read_failed =
+        status == STATUS_IO_ERROR && !store->writes.failed && store->phase <= PHASE_NODES;
+    if ((status == STATUS_CORRUPT || read_failed) && store->work.tree.levels != 0) {
         holders_lose(store, &store->work.tree, status);
     }
     commit_close(store);

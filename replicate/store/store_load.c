@@ -141,7 +141,7 @@ static enum status verify_next(struct store *store, struct tally *tally)
         tally->totals.nodes += visit.node_count;
         return STATUS_OK;
     }
-    return status == STATUS_CORRUPT && store_repairs(store, tally->cursor) ? STATUS_BUSY : status;
+    return status != STATUS_OK && store_repairs(store, tally->cursor) ? STATUS_BUSY : status;
 }
 
 enum status store_moment_verify(struct store *store)

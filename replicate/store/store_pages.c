@@ -88,6 +88,8 @@ enum status pages_verify(struct store *store, const struct visit *visit, uint32_
         enum status status = fetch(store, visit->leaf, *cursor, left, READ_NOW, &sealed);
         if (status == STATUS_OK) {
             status = verify(store, *cursor, &visit->leaf->pages[at], sealed);
+        } else if (status == STATUS_IO_ERROR) { /* a write also cures an unreadable sector */
+            repairs_note(store, *cursor, &visit->leaf->pages[at]);
         }
         if (status != STATUS_OK) {
             return status;

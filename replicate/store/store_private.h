@@ -175,6 +175,9 @@ struct repairs {
         struct store_page_reference reference;
     } pages[STORE_DAMAGED_MAX];
     uint32_t count;
+    /* A ring of the first pages below map nodes that could not be read. Other maps may share them. */
+    uint32_t node_pages[STORE_DAMAGED_MAX];
+    uint32_t nodes_noted;
     struct block_request request;
     struct disk_block_reference written; /* slot 0: no write is under way */
     uint8_t *buffer;
@@ -219,6 +222,7 @@ struct store {
     struct scrubbing {
         struct walk walk;
         uint32_t end, nodes; /* of the visit at hand, and how many of its nodes are done */
+        bool record_read;    /* of the restore point at hand */
     } scrubbing;
 
     struct store_read reads[STORE_READS_MAX];
@@ -366,6 +370,9 @@ MUST_CHECK enum status install_check(const struct store *store,
 
 /* --- store_repair.c --- */
 void repairs_note(struct store *store, uint32_t page, const struct store_page_reference *reference);
+void repairs_note_node(struct store *store, uint32_t level, uint32_t index);
+/* The children of a node below which damage has been seen, in any map. */
+uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index);
 /* NULL: no damage of the slot is known. */
 struct damaged_page *repairs_find(struct store *store, uint32_t slot);
 void repairs_forget(struct store *store, uint32_t slot);

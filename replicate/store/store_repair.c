@@ -48,6 +48,36 @@ void repairs_note(struct store *store, uint32_t page, const struct store_page_re
     }
 }
 
+void repairs_note_node(struct store *store, uint32_t level, uint32_t index)
+{
+    struct repairs *repairs = &store->repairs;
+    const uint32_t page = (uint32_t)(index * map_span(level));
+    for (uint32_t at = 0; at < repairs->nodes_noted && at < STORE_DAMAGED_MAX; at++) {
+        if (repairs->node_pages[at] == page) {
+            return;
+        }
+    }
+    repairs->node_pages[repairs->nodes_noted++ % STORE_DAMAGED_MAX] = page;
+}
+
+static uint64_t child_above(uint32_t page, uint32_t level, uint32_t index)
+{
+    return map_index(page, level) == index ? 1ull << map_index(page, level - 1) % STORE_FANOUT : 0;
+}
+
+uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index)
+{
+    const struct repairs *repairs = &store->repairs;
+    uint64_t children = 0;
+    for (uint32_t at = 0; at < repairs->count; at++) {
+        children |= child_above(repairs->pages[at].page, level, index);
+    }
+    for (uint32_t at = 0; at < repairs->nodes_noted && at < STORE_DAMAGED_MAX; at++) {
+        children |= child_above(repairs->node_pages[at], level, index);
+    }
+    return children;
+}
+
 bool store_damage_next(const struct store *store, struct store_damage *out)
 {
     for (uint32_t at = 0; at < store->repairs.count; at++) {

@@ -40,6 +40,38 @@ static enum status scrub_node(struct store *store, const struct tree *tree,
     return status;
 }
 
+/* A bit that flipped in RAM would be sealed with the next commit, and its slot overwritten. */
+static void check_owned(struct store *store, const struct visit *visit)
+{
+    bool owned = true;
+    for (uint64_t left = visit->pages; left != 0; left &= left - 1) {
+        owned &= slots_is_owned(&store->slots, visit->leaf->pages[map_first_child(left)].slot);
+    }
+    for (uint32_t at = 0; at < visit->node_count; at++) {
+        owned &= slots_is_owned(&store->slots, visit->nodes[at].reference.slot);
+    }
+    if (!owned && store->ledger.state == LEDGER_READY && !store->upkeep.survey_wanted) {
+        machine_log(store->machine, LOG_WARNING,
+                    "page store: the bitmap of slots is rebuilt: it lacks a slot that is in use");
+        store->ledger.leaks = store->upkeep.survey_wanted = true;
+    }
+}
+
+static enum status scrub_record(struct store *store, uint32_t row)
+{
+    const struct seal_context context = seal_context_world_record(WORLD_NUMBER);
+    const struct table_image *image = &store->past.rows.table.images[row];
+    const enum status status = reads_open(store, &context, &image->world_record, store->scratch);
+    if (status == STATUS_BUSY) {
+        return status;
+    }
+    if (status != STATUS_OK) {
+        table_lose(store, store->scrub.moment, status);
+    }
+    store->scrubbing.record_read = true;
+    return STATUS_OK;
+}
+
 static enum status scrub_visit(struct store *store, const struct tree *tree,
                                const struct visit *visit)
 {
@@ -48,6 +80,7 @@ static enum status scrub_visit(struct store *store, const struct tree *tree,
     if (scrubbing->end != visit->end) {
         scrubbing->end = visit->end;
         scrubbing->nodes = 0;
+        check_owned(store, visit);
     }
     if (scrubbing->nodes < visit->node_count) {
         const enum status status = scrub_node(store, tree, &visit->nodes[scrubbing->nodes]);
@@ -59,8 +92,6 @@ static enum status scrub_visit(struct store *store, const struct tree *tree,
     if (status == STATUS_EMPTY) {
         position->cursor = visit->end;
     } else if (status != STATUS_OK && status != STATUS_BUSY) {
-        /* A write also cures a sector that cannot be read. */
-        repairs_note(store, position->cursor, &visit->leaf->pages[position->cursor % STORE_FANOUT]);
         position->cursor++;
     }
     return status == STATUS_BUSY ? STATUS_BUSY : STATUS_OK;
@@ -95,6 +126,9 @@ enum status store_scrub_step(struct store *store, uint64_t now_ms)
         const uint32_t row = table_row(store, store->scrub.moment);
         if (row == MOMENTS_MAX) {
             return next_image(store, now_ms);
+        }
+        if (!store->scrubbing.record_read) {
+            return scrub_record(store, row);
         }
         const uint32_t next = table_next_row(store, row + 1);
         scope.tree = &trees[row];

@@ -65,8 +65,12 @@ enum status survey_step(struct store *store)
     struct upkeep *upkeep = &store->upkeep;
     struct tally *tally = &upkeep->survey;
     const struct tree *holders[HOLDERS_MAX];
-    if (tally->walk.version != store->holders_version) {
-        survey_begin(store);
+    /* Pins come and go, and move the holders behind the checkpoint. What is owned already is not read
+     * again, so going through those once more costs little. */
+    const uint32_t first_moving = store->current.tree.levels != 0;
+    if (tally->walk.version != store->holders_version && upkeep->surveyed >= first_moving) {
+        *tally = (struct tally){.walk.version = store->holders_version};
+        upkeep->surveyed = first_moving;
     }
     if (upkeep->surveyed == holders_list(store, NULL, holders)) {
         holders_take_heads(store);

@@ -99,7 +99,9 @@ static void test_catchup_of_a_world_with_more_memory_is_not_begun_but_told(void 
                 struct catchup_manifest manifest;
                 memcpy(&manifest, message->header, sizeof manifest);
                 manifest.pages_max *= 2;
+                manifest.digest -= world_record_hash(&manifest.record);
                 manifest.record.memory_bytes *= 2;
+                manifest.digest += world_record_hash(&manifest.record);
                 memcpy(message->header, &manifest, sizeof manifest);
             }
             assert_int_equal(deliver(leader, follower), STATUS_OK);

@@ -243,14 +243,11 @@ static void age_node(struct disk_block_reference *block, uint32_t level, uint32_
     seal_old(seal_context_map_node(WORLD_NUMBER, level, index), block, &node);
 }
 
-static void age_record(struct disk_block_reference *block, const void *table, size_t table_bytes, bool checks)
+static void age_record(struct disk_block_reference *block, const void *table, size_t table_bytes)
 {
     uint8_t plain[PAGE];
     open_old(seal_context_world_record(WORLD_NUMBER), block, plain);
     memset(plain + sizeof(struct world_record), 0, PAGE - sizeof(struct world_record));
-    if (!checks) {
-        memset(plain + offsetof(struct world_record, checks_epoch), 0, sizeof(uint64_t));
-    }
     memcpy(plain + TABLE_REFERENCES_OFFSET, table, table_bytes);
     seal_old(seal_context_world_record(WORLD_NUMBER), block, plain);
 }
@@ -268,12 +265,12 @@ static void age_disk(bool checks)
         open_old(seal_context_table(at), &blocks[at], (uint8_t *)&table + (size_t)at * PAGE);
     }
     age_node(&table.images[0].map_root, table.images[0].map_levels, 0, checks);
-    age_record(&table.images[0].world_record, blocks, 0, checks);
+    age_record(&table.images[0].world_record, blocks, 0);
     for (uint32_t at = 0; at < TABLE_BLOCKS; at++) {
         seal_old(seal_context_table(at), &blocks[at], (uint8_t *)&table + (size_t)at * PAGE);
     }
     age_node(&superblock.map_root, superblock.map_levels, 0, checks);
-    age_record(&superblock.world_record, blocks, sizeof blocks, checks);
+    age_record(&superblock.world_record, blocks, sizeof blocks);
     seal_superblock(&bench->keys, &superblock);
     for (size_t at = 0; at < 2; at++) {
         memcpy(bench->fake.disk.current + at * PAGE, &superblock, sizeof superblock);
@@ -286,7 +283,10 @@ static void age_disk(bool checks)
 static void use_older_disk(bool checks)
 {
     struct bench *taker = bench_adopted(6, WORLD_PAGES, DISK);
+    bench->omits_checks = !checks;
+    bench_make_checkpoint(bench);
     age_disk(checks);
+    bench_assert_filled(bench);
     store_pin(bench->store);
     assert_int_equal(pull_image(taker, bench, 0, UINT32_MAX), USED);
     bench_assert_filled(taker);

@@ -175,7 +175,7 @@ struct checkpoint bench_checkpoint_of(const struct bench *b)
                    .life = WORLD_LIFE_RUNNING,
                    .memory_bytes = (uint64_t)b->pages * PAGE,
                    .epoch = b->epoch,
-                   .checks_epoch = b->epoch,
+                   .checks_epoch = b->omits_checks ? 0 : b->epoch,
                    .checks = image_checks(b->image),
                    .host_node = NODE,
                    .registers = {5, 6, 7}},

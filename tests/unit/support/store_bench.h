@@ -23,6 +23,7 @@ struct bench {
     struct seal_keys keys;
     uint32_t pages, node_number, round_pages; /* of the next boot */
     bool synchronous, awaits_repairs;
+    bool omits_checks;                    /* its records are those of release 0.1 */
     uint32_t failed_page;                 /* of bench_fill */
     uint32_t outlines_given, pages_given; /* store_pull.h */
     uint64_t epoch;
