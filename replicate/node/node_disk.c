@@ -70,7 +70,7 @@ void node_await_repair(struct node *node, const char *damage)
 
 void node_repair(struct node *node)
 {
-    if (store_adopt(node->store, fresh_incarnation(node)) != STATUS_OK) {
+    if (store_rejoin(node->store, fresh_incarnation(node)) != STATUS_OK) {
         node->disk = STORE_DISK_FAILED;
         snprintf(node->disk_reason, sizeof node->disk_reason, "the corrupt disk cannot be written: the new incarnation may not be on it");
         node_log(node, LOG_ERROR, "%s", node->disk_reason);

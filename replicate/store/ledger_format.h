@@ -13,6 +13,8 @@
 
 #define LEDGER_MAGIC 0x5247444c4e444945ull /* "EIDNLDGR" */
 #define TOTALS_MAGIC 0x4c544f544e444945ull /* "EIDNTOTL" */
+/* "EIDNSALV": of a header that has only the map of its part (store_salvage.c). */
+#define SALVAGE_MAGIC 0x564c41534e444945ull
 
 /* The map of an image. All zeros: the empty one. */
 struct tree {

@@ -122,6 +122,7 @@ struct visit {
     uint32_t node_count;
     uint32_t end;               /* the cursor behind all this, or behind what cannot be read */
     const struct tree *damaged; /* which map that is */
+    uint32_t level;             /* of the node at which the descent ended */
 };
 
 /* The next blocks from page `cursor` on. EMPTY: none are left. */

@@ -126,6 +126,7 @@ enum status walk_next(struct store *store, struct walk *walk, const struct walk_
         struct walk_level *known = &walk->levels[level - 1];
         const union store_node *node;
         visit->end = end_of(tree, at);
+        visit->level = level;
         const enum status status = look_at(store, scope, at, known, &visit->damaged, &node);
         if (status == STATUS_BUSY && level == 1) {
             map_hint_leaves(store, visit->damaged, at->index / STORE_FANOUT,

@@ -327,14 +327,30 @@ static enum status begin_anew(struct store *store, struct disk_superblock *super
     return STATUS_OK;
 }
 
-enum status store_adopt(struct store *store, uint64_t incarnation)
+static enum status adopt(struct store *store, uint64_t incarnation, struct disk_block_reference record)
 {
     struct disk_superblock superblock;
     forget(store);
     superblock_base(store, &superblock);
     superblock.incarnation = incarnation;
     superblock.joining = 1;
+    superblock.world_record = record;
     return begin_anew(store, &superblock);
+}
+
+enum status store_adopt(struct store *store, uint64_t incarnation)
+{
+    return adopt(store, incarnation, (struct disk_block_reference){0});
+}
+
+enum status store_rejoin(struct store *store, uint64_t incarnation)
+{
+    if (store->superblock.store_offset != disk_store_offset(usable_bytes(store))) {
+        return store_adopt(store, incarnation); /* the slots move */
+    }
+    const struct disk_block_reference record = salvage_seal(store);
+    const enum status status = adopt(store, incarnation, record);
+    return status == STATUS_OK && record.slot != 0 ? salvage_write(store, record.slot) : status;
 }
 
 bool store_only_joined(const struct store *store)

@@ -68,6 +68,8 @@ MUST_CHECK enum status store_open(struct store *store, enum store_disk *disk, ch
 /* Make this disk a stranger's under a new incarnation (blank, or given up as corrupt): both superblocks anew, `joining` = 1, empty checkpoint, no votes.
  * Synchronous write and flush, at boot or on removal. */
 MUST_CHECK enum status store_adopt(struct store *store, uint64_t incarnation);
+/* The same, but the next install builds on the pages that can still be read. Open the store again. */
+MUST_CHECK enum status store_rejoin(struct store *store, uint64_t incarnation);
 /* Is all that ever happened to this disk that it was blank and asked to join? */
 bool store_only_joined(const struct store *store);
 /* Make this disk, which has no state, one of a new cluster of `nodes` nodes, as `eidolon create` does. `incarnations`: that of node 1 first; borrowed.

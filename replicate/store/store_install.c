@@ -261,6 +261,9 @@ enum status store_install_step(struct store *store)
     if ((status == STATUS_CORRUPT || read_failed) && store->work.tree.levels != 0) {
         holders_lose(store, &store->work.tree, status);
     }
+    if (status == STATUS_INVALID && store->job == JOB_INSTALL) { /* the part may be to blame */
+        (void)store_drop_part(store);
+    }
     commit_close(store);
     return status;
 }

@@ -161,6 +161,7 @@ struct upkeep {
     struct pace pace;
     struct walk release;
     bool commit_wanted, survey_wanted;
+    bool salvages; /* the survey is of a part that store_rejoin has left */
     struct tally survey;
     uint32_t surveyed; /* holders */
     struct tally measuring;
@@ -327,6 +328,15 @@ void ledger_adopt(struct store *store);
 void survey_begin(struct store *store);
 /* OK, BUSY. */
 MUST_CHECK enum status survey_step(struct store *store);
+
+/* --- store_salvage.c --- */
+/* Seal into scratch the record block that leads to the old map. Slot 0: there is none. */
+struct disk_block_reference salvage_seal(struct store *store);
+/* Write scratch, and wait. IO_ERROR. */
+MUST_CHECK enum status salvage_write(struct store *store, uint32_t slot);
+void salvage_open(struct store *store, const struct ledger_header *header);
+/* Take the node of that level above `page` out of the part. False: nothing of it is left. */
+MUST_CHECK bool salvage_prune(struct store *store, uint32_t damaged_level, uint32_t page);
 
 /* --- store_upkeep.c --- */
 /* One visit. OK, BUSY; EMPTY: the totals are complete. Otherwise *damaged cannot be read. */

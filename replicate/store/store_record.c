@@ -104,6 +104,7 @@ enum status record_load(struct store *store, char reason[REASON_BYTES_MAX])
     status = status == STATUS_OK ? load_root(store, reason) : status;
     const bool is_empty = superblock->world_record.slot == 0 && superblock->map_levels == 0;
     if (status == STATUS_OK && !is_empty && (store->past.differs || !ledger_open(store, &header))) {
+        salvage_open(store, &header);
         survey_begin(store);
     }
     store->base = store->current;

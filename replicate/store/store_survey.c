@@ -75,6 +75,8 @@ enum status survey_step(struct store *store)
     if (upkeep->surveyed == holders_list(store, NULL, holders)) {
         holders_take_heads(store);
         store->ledger.state = LEDGER_READY;
+        upkeep->commit_wanted |= upkeep->salvages;
+        upkeep->salvages = false;
         return STATUS_OK;
     }
     const struct walk_scope scope = {.tree = holders[upkeep->surveyed], .skips_owned = true};
@@ -87,9 +89,15 @@ enum status survey_step(struct store *store)
     } else if (status == STATUS_EMPTY) {
         if (scope.tree == &store->current.tree) {
             check_checkpoint(store, &tally->totals);
+        } else if (upkeep->salvages) {
+            store->part.totals = tally->totals;
         }
         *tally = (struct tally){.walk.version = store->holders_version};
         upkeep->surveyed++;
+    } else if (status != STATUS_BUSY && upkeep->salvages &&
+               tally->cursor + map_span(visit.level) <= visit.end && /* none of it is counted */
+               salvage_prune(store, visit.level, visit.end - 1)) {
+        tally->walk = (struct walk){.version = store->holders_version};
     } else if (status != STATUS_BUSY) {
         do_without(store, scope.tree, status);
     }
