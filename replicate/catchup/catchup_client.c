@@ -442,6 +442,7 @@ static void finish_pull(struct catchup *catchup)
         return;
     }
     if (facts.applied_index >= pull->snapshot.last_index) {
+        store_base_overtaken(catchup->config.store);
         group_checkpoint_done(catchup->config.group, pull->snapshot.last_index, pull->snapshot.last_term);
         end_pull(catchup, CATCHUP_STALE);
         return;

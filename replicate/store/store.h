@@ -87,6 +87,9 @@ struct page_source store_source(struct store *store);
 /* The checkpoint becomes the base; *out is for image_restart. BUSY: call again soon; only a checkpoint
  * of release 0.1 is read for this. CORRUPT, IO_ERROR. */
 MUST_CHECK enum status store_rebase(struct store *store, struct image_sums *out);
+/* The image has passed an installed checkpoint by applying the log. That agrees with the base in all
+ * pages but the unsaved ones, and takes its place, so that the disk need not hold both. */
+void store_base_overtaken(struct store *store);
 /* The list of warm pages that later checkpoints keep; copied. At most WARM_PAGES_MAX. */
 void store_set_warm(struct store *store, const uint32_t *pages, uint32_t count);
 /* The one on the disk, or the last one set; borrowed. BUSY: not read yet (store_upkeep_step). */

@@ -186,6 +186,13 @@ enum status store_rebase(struct store *store, struct image_sums *out)
     return status;
 }
 
+void store_base_overtaken(struct store *store)
+{
+    if (store->base.tree.levels != 0) { /* else a reset may have followed that checkpoint */
+        holders_set(store, &store->base, &store->current);
+    }
+}
+
 /* --- The pin --- */
 
 void store_pin(struct store *store)
