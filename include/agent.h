@@ -30,6 +30,10 @@
  *   agent lose-disk   make the disk of the node blank, which is down
  *   agent resize MIB  give the node, which is down, memory and a disk for a world of so much; a disk
  *                     that cannot grow becomes blank (cluster-sim/command/verbs/resize.h)
+ *   agent set-sizes SIZE PROGRAMS MEMORY DISK
+ *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7)
+ *   agent has-sizes SIZE PROGRAMS MEMORY DISK
+ *                     `error STALE` unless the node runs with these
  *   agent kernel FROM BASE64
  *                     a piece of another kernel, from its byte FROM on; the first one is from 0
  *   agent kernel done HEX

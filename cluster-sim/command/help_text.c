@@ -6,7 +6,7 @@ const char help_overview[] =
     "usage: eidolon COMMAND DIR [ARGUMENT...]        DIR is the cluster's directory\n"
     "Clusters\n"
     "  create, start, stop, destroy  create, boot, power off or delete a cluster\n"
-    "  upgrade, resize, ntp          rolling upgrade; add memory; set a time server\n"
+    "  upgrade, resize, ntp          rolling upgrade; change sizes; set a time server\n"
     "  deploy, image                 install nodes on hosts; write a bootable ISO\n"
     "Programs and files in the world, the replicated Linux machine\n"
     "  shell, ssh                    open a shell or run a command\n"
@@ -19,7 +19,7 @@ const char help_overview[] =
     "Backup and recovery\n"
     "  history, rewind               list or keep restore points; roll back to one\n"
     "  backup, restore               write an encrypted backup; restore or clone it\n"
-    "  recover, world                survive lost disks; reset or migrate the world\n"
+    "  scrub, recover, world         verify disks; survive their loss; reset a world\n"
     "Nodes and failover\n"
     "  node, move                    stop, start, kill or install a node; switch over\n"
     "  fault, capture, port          cut links; capture or inject Ethernet frames\n"
@@ -86,10 +86,17 @@ const struct help_topic help_topics[] = {
                 "with a notice. Boot the cluster with `start`, or with `deploy` if it has hosts.",
      .options = OPTIONS(
          {"--nodes N", "number of nodes: 1, 3 or 5", "3, or one on each host"},
-         {"--memory MIB", "RAM of each node", "256"},
-         {"--world-memory MIB", "RAM of the world, which also holds all files; at most 4096",
+         {"--size SIZE",
+          "size of the world, for files and programs, as in 512M or 200G; at most 700G. It may "
+          "exceed the nodes' RAM",
+          "what --world-memory says"},
+         {"--memory MIB", "RAM of each node, which caches the world; 256 is enough for any size",
+          "256"},
+         {"--world-memory MIB",
+          "with --size: what programs may use of it (all, up to 4096, unless given). Alone: the "
+          "size of a world that fits in RAM; at most 4096",
           "128"},
-         {"--disk MIB", "disk size of each node", "512"},
+         {"--disk MIB", "size of each node's disk, a sparse file", "512"},
          {"--heartbeat MS", "interval of the leader's heartbeats", "50"},
          {"--election-timeout MS",
           "how long followers wait for a silent leader; it adapts to the network unless this "
@@ -257,9 +264,22 @@ const struct help_topic help_topics[] = {
                   "this command's kernel"}),
      .example = "upgrade demo"},
     {.name = "resize",
-     .details = "Restarts one node at a time. A world cannot shrink.",
-     .options = OPTIONS({"--world-memory MIB", "the new size, at most 4096 (required)", NULL}),
-     .example = "resize demo --world-memory 512"},
+     .details = "Restarts one node at a time, while the world runs. A world and its disks cannot "
+                "shrink. Give at least one option. If it is interrupted, run it again.",
+     .options =
+         OPTIONS({"--size SIZE", "the world's new size, as in 200G; at most 700G", "unchanged"},
+                 {"--memory MIB", "RAM of each node; it may also shrink", "unchanged"},
+                 {"--world-memory MIB",
+                  "what programs may use, in a world that has a --size. Otherwise its new size, at "
+                  "most 4096, with nodes that hold it in RAM",
+                  "unchanged"},
+                 {"--disk MIB", "size of each node's disk", "what the world needs"}),
+     .example = "resize demo --size 16G"},
+    {.name = "scrub",
+     .details = "Each node reads all stored pages at full speed, and replaces a damaged block with "
+                "a copy from another node. The world keeps running. Nodes also do this by "
+                "themselves, slowly, every two weeks.",
+     .example = "scrub demo"},
     {.name = "world reboot",
      .details = "Stops the services, ends all other Linux programs, boots the system, and waits "
                 "until its services have started. A system that contains systemd boots with it. "

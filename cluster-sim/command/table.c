@@ -44,6 +44,7 @@
 #include "cluster-sim/command/verbs/reset.h"
 #include "cluster-sim/command/verbs/resize.h"
 #include "cluster-sim/command/verbs/restore_command.h"
+#include "cluster-sim/command/verbs/scrub.h"
 #include "cluster-sim/command/verbs/status.h"
 #include "cluster-sim/command/verbs/upgrade.h"
 #include "cluster-sim/command/verbs/world_settings.h"
@@ -152,7 +153,13 @@ static enum outcome upgrade(struct cluster *cluster, const struct arguments *arg
 
 static enum outcome resize(struct cluster *cluster, const struct arguments *arguments)
 {
-    return resize_cluster(cluster, arguments_number(arguments, "--world-memory", 0));
+    const struct resize_request request = {
+        .size_mib = arguments_mib(arguments, "--size", RESIZE_KEEP),
+        .memory_mib = arguments_number(arguments, "--memory", RESIZE_KEEP),
+        .world_memory_mib = arguments_number(arguments, "--world-memory", RESIZE_KEEP),
+        .disk_mib = arguments_number(arguments, "--disk", RESIZE_KEEP),
+    };
+    return resize_cluster(cluster, &request);
 }
 
 /* What a new world would bring, this one takes while it runs. */
@@ -168,7 +175,13 @@ static enum outcome renew_in_place(struct cluster *cluster, unsigned world_mib)
     }
     outcome = outcome == OUTCOME_OK ? upgrade_cluster(cluster, NULL) : outcome;
     if (outcome == OUTCOME_OK && grows) {
-        outcome = resize_cluster(cluster, world_mib);
+        const struct resize_request request = {
+            .size_mib = cluster->program_mib != 0 ? world_mib : RESIZE_KEEP,
+            .memory_mib = RESIZE_KEEP,
+            .world_memory_mib = world_mib,
+            .disk_mib = RESIZE_KEEP,
+        };
+        outcome = resize_cluster(cluster, &request);
     }
     if (outcome == OUTCOME_OK) {
         puts("the world is renewed");
@@ -345,7 +358,10 @@ const struct command commands[] = {
     {"ntp", "DIR [ADDRESS|none]", "show or set the nodes' time server", .with = ntp},
     {"upgrade", "DIR [--to KERNEL]", "upgrade a running cluster to this command's release",
      .with = upgrade},
-    {"resize", "DIR --world-memory MIB", "give a running world more memory", .with = resize},
+    {"resize", "DIR [--size SIZE] [--memory MIB] [--world-memory MIB] [--disk MIB]",
+     "grow a running world, or change the memory of its nodes", .with = resize},
+    {"scrub", "DIR", "verify all disks now, and repair damaged blocks",
+     .ask_cluster = scrub_cluster},
     {"world reboot", "DIR [--force]", "restart all programs of the world; files stay",
      .with = command_world_reboot},
     {"world isolation", "DIR on|off", "switch the isolation of processes on or off",

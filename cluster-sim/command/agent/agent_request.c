@@ -125,25 +125,48 @@ static void answer_lose_disk(struct agent *agent, uint64_t ticket)
     }
 }
 
+static const char *take_sizes(struct agent *agent, const struct cluster *sizes)
+{
+    if (qemu_running(agent->node, NULL) || agent->wanted) {
+        return "error BUSY the node runs; it is resized only while it is down\n";
+    }
+    if (cluster_write(sizes, "cluster") != 0) {
+        return "error IO_ERROR the host cannot keep it; has its disk room?\n";
+    }
+    agent->cluster = *sizes;
+    return grow_node_files(sizes, agent->node) == 0
+               ? "ok\n"
+               : "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
+}
+
 static const char *resize(struct agent *agent, const char *text)
 {
     static struct cluster larger;
     uint64_t mib;
     larger = agent->cluster;
-    if (qemu_running(agent->node, NULL) || agent->wanted) {
-        return "error BUSY the node runs; it is resized only while it is down\n";
-    }
-    if (!parse_number(text, larger.world_memory_mib, UINT32_MAX, &mib) ||
+    if (larger.program_mib != 0 || !parse_number(text, larger.world_memory_mib, UINT32_MAX, &mib) ||
         sizes_fit_world(&larger, (unsigned)mib) != OUTCOME_OK) {
         return "error INVALID no world has that size, or this one has more\n";
     }
-    if (cluster_write(&larger, "cluster") != 0) {
-        return "error IO_ERROR the host cannot keep it; has its disk room?\n";
+    return take_sizes(agent, &larger);
+}
+
+static const char *answer_sizes(struct agent *agent, const char *text, bool sets)
+{
+    static struct cluster sizes;
+    char more;
+    sizes = agent->cluster;
+    if (sscanf(text, "%9u %9u %9u %9u%c", &sizes.world_memory_mib, &sizes.program_mib,
+               &sizes.memory_mib, &sizes.disk_mib, &more) != 4 ||
+        sizes.world_memory_mib < agent->cluster.world_memory_mib ||
+        sizes.disk_mib < agent->cluster.disk_mib || sizes.program_mib > sizes.world_memory_mib ||
+        sizes_check(&sizes) != OUTCOME_OK) {
+        return "error REFUSED no cluster has these sizes, or this one has larger ones\n";
     }
-    agent->cluster = larger;
-    return grow_node_files(&larger, agent->node) == 0
-               ? "ok\n"
-               : "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
+    if (sets) {
+        return take_sizes(agent, &sizes);
+    }
+    return grow_is_done(&sizes, agent->node) ? "ok\n" : "error STALE the node has other sizes\n";
 }
 
 static void pass_raw(struct agent *agent, uint64_t ticket, const char *text, uint64_t deadline_ms)
@@ -222,6 +245,8 @@ void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t with
         answer_lose_disk(agent, ticket);
     } else if (strncmp(what, "resize ", 7) == 0) {
         answer(agent, ticket, resize(agent, what + 7));
+    } else if (strncmp(what, "set-sizes ", 10) == 0 || strncmp(what, "has-sizes ", 10) == 0) {
+        answer(agent, ticket, answer_sizes(agent, what + 10, what[0] == 's'));
     } else if (strncmp(what, "events ", 7) == 0) {
         answer(agent, ticket, agent_list_events(agent, what + 7));
     } else if (strncmp(what, "monitor ", 8) == 0) {

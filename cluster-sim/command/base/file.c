@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -77,6 +78,57 @@ int file_load(const char *path, size_t bytes_max, char **data, size_t *bytes)
     }
     *data = content;
     return 0;
+}
+
+int file_map(const char *path, size_t bytes_max, char **data, size_t *bytes)
+{
+    static char empty[1];
+    struct stat about = {.st_size = 0};
+    const int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (file < 0) {
+        return errno;
+    }
+    int error = fstat(file, &about) != 0 ? errno : S_ISREG(about.st_mode) ? 0 : EINVAL;
+    const size_t length = (size_t)about.st_size;
+    char *content = empty;
+    error = error == 0 && length > bytes_max ? EFBIG : error;
+    if (error == 0 && length > 0) {
+        content = mmap(NULL, length, PROT_READ, MAP_PRIVATE, file, 0);
+        error = content == MAP_FAILED ? errno : 0;
+    }
+    close(file);
+    if (error == 0) {
+        *data = content;
+        *bytes = length;
+    }
+    return error;
+}
+
+void file_unmap(char *data, size_t bytes)
+{
+    if (bytes > 0) {
+        munmap(data, bytes);
+    }
+}
+
+int folder_visit(int folder)
+{
+    const int before = open(".", O_PATH | O_CLOEXEC);
+    if (before >= 0 && fchdir(folder) != 0) {
+        close(before);
+        return -1;
+    }
+    return before;
+}
+
+bool folder_return(int before)
+{
+    if (before < 0) {
+        return false;
+    }
+    const bool is_back = fchdir(before) == 0;
+    close(before);
+    return is_back;
 }
 
 int file_write_all(int descriptor, const void *content, size_t bytes)

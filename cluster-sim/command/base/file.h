@@ -19,6 +19,15 @@ MUST_CHECK int file_read(const char *path, char *text, size_t bytes_max, size_t 
  * (EFBIG: more than `bytes_max` bytes; EINVAL: no regular file). */
 MUST_CHECK int file_load(const char *path, size_t bytes_max, char **data, size_t *bytes);
 
+/* Map the regular file `path` for reading, so that its size costs no memory. Errors as file_load. */
+MUST_CHECK int file_map(const char *path, size_t bytes_max, char **data, size_t *bytes);
+void file_unmap(char *data, size_t bytes);
+
+/* Work in the open directory `folder` until folder_return, which takes the result. Negative: the
+ * directory was not changed. */
+MUST_CHECK int folder_visit(int folder);
+MUST_CHECK bool folder_return(int before);
+
 /* Write `path` so that it holds either its old content or all of the new one: temporary file, fsync, rename. Mode 0600.
  * When it returns, a loss of power does not undo it. Returns 0 or an errno value; on failure the old content stands, unless it is the
  * disk that failed. */

@@ -145,7 +145,6 @@ enum {
     COMMAND_RESIZE_MS = 30000, /* for the world to answer, and to take more memory: some takeovers */
     COMMAND_UPGRADE_NODE_MS = 120000,       /* for a node to boot and to have its whole image again: 2 GiB on a busy machine */
     COMMAND_BACKUP_CHECKPOINT_MS = 120000,  /* for a node to write one: gigabytes, at a fifth of its time */
-    COMMAND_FILL_MIB_PER_S_LEAST = 2,       /* that a node reads of its image: 35 under emulation on a quiet machine */
     COMMAND_MOMENT_CHANGE_MS = 300000,      /* to keep one, or go back to it: a checkpoint and gigabytes to read, also after a takeover */
     COMMAND_MOMENT_LEADER_MS = 30000,       /* so long no node may lead meanwhile: a node that was killed can be started again */
     COMMAND_MOMENT_COUNT_MS = 2000,         /* for a node to count what they take; then they are listed without */

@@ -8,13 +8,14 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 
 #define HEADING "eidolon-node"
-enum { VERSION = 1, HEAD_BYTES_MAX = 512 };
+enum { VERSION = 1, HEAD_BYTES_MAX = 512, STEP_BYTES = 1 << 20 };
 
 static const struct {
     const char *name;
@@ -37,7 +38,12 @@ static void checksum_of(const struct file_part *parts, unsigned count,
     crypto_generichash_state state;
     (void)crypto_generichash_init(&state, NULL, 0, BUNDLE_CHECKSUM_BYTES);
     for (unsigned at = 0; at < count; at++) {
-        (void)crypto_generichash_update(&state, parts[at].data, parts[at].bytes);
+        struct progress_meter meter = progress_begin("checksumming a bundle", parts[at].bytes);
+        for (size_t done = 0, step; done < parts[at].bytes; done += step) {
+            step = parts[at].bytes - done < STEP_BYTES ? parts[at].bytes - done : STEP_BYTES;
+            (void)crypto_generichash_update(&state, (const uint8_t *)parts[at].data + done, step);
+            progress_add(&meter, step);
+        }
     }
     (void)crypto_generichash_final(&state, checksum, BUNDLE_CHECKSUM_BYTES);
 }
@@ -89,7 +95,7 @@ static int write_parts(const struct cluster *cluster, unsigned node, const char 
             (at == BUNDLE_FIRST_WORLD && !begins_with_world(contents[BUNDLE_FIRST_DISK]))) {
             continue;
         }
-        error = file_load(paths[at], kinds[at].bytes_max, &contents[at], &sizes[at]);
+        error = file_map(paths[at], kinds[at].bytes_max, &contents[at], &sizes[at]);
         if (error == ENOENT && (at == BUNDLE_FIRST_DISK || at == BUNDLE_FIRST_WORLD)) {
             error = 0;
         }
@@ -98,10 +104,7 @@ static int write_parts(const struct cluster *cluster, unsigned node, const char 
         error = join(node, contents, sizes, bundle_name(cluster, node, name));
     }
     for (unsigned at = 0; at < BUNDLE_PARTS; at++) {
-        if (contents[at] != NULL) {
-            explicit_bzero(contents[at], sizes[at]);
-            free(contents[at]);
-        }
+        file_unmap(contents[at], sizes[at]);
     }
     return error;
 }
@@ -232,7 +235,7 @@ static const char *parse(struct bundle *bundle)
 enum outcome bundle_read(const char *path, struct bundle *bundle)
 {
     memset(bundle, 0, sizeof *bundle);
-    int error = file_load(path, BUNDLE_BYTES_MAX, &bundle->memory, &bundle->memory_bytes);
+    int error = file_map(path, BUNDLE_BYTES_MAX, &bundle->memory, &bundle->memory_bytes);
     const char *wrong = error != 0 ? strerror(error) : parse(bundle);
     if (wrong != NULL) {
         return outcome_fail(OUTCOME_FAILED, "cannot take %s as a node's bundle: %s", path, wrong);
@@ -243,8 +246,7 @@ enum outcome bundle_read(const char *path, struct bundle *bundle)
 void bundle_free(struct bundle *bundle)
 {
     if (bundle->memory != NULL) {
-        explicit_bzero(bundle->memory, bundle->memory_bytes);
-        free(bundle->memory);
+        file_unmap(bundle->memory, bundle->memory_bytes);
         bundle->memory = NULL;
     }
 }

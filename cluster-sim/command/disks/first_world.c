@@ -79,6 +79,12 @@ static int pack_blocks(int image, FILE *file)
 {
     struct first_world_block block;
     off_t from = DISK_LOG_OFFSET;
+    struct stat about;
+    if (fstat(image, &about) != 0) {
+        return errno;
+    }
+    struct progress_meter meter =
+        progress_begin("packing the world", (uint64_t)about.st_blocks * 512);
     while ((from = lseek(image, from, SEEK_DATA)) >= 0) {
         off_t hole = lseek(image, from, SEEK_HOLE);
         for (from -= from % DISK_BLOCK_BYTES; from < hole; from += DISK_BLOCK_BYTES) {
@@ -86,6 +92,7 @@ static int pack_blocks(int image, FILE *file)
                 (ssize_t)sizeof block.content) {
                 return EIO;
             }
+            progress_add(&meter, sizeof block.content);
             block.number = (uint64_t)from / DISK_BLOCK_BYTES;
             if (!first_world_is_zero(block.content) && fwrite(&block, sizeof block, 1, file) != 1) {
                 return errno;
@@ -248,7 +255,9 @@ int first_world_unpack(const char *path, const void *data, size_t bytes)
     uint64_t next = DISK_LOG_OFFSET / DISK_BLOCK_BYTES;
     int image = open(path, O_WRONLY | O_CLOEXEC);
     int error = image < 0 || fstat(image, &about) != 0 ? errno : bytes % sizeof block ? EINVAL : 0;
+    struct progress_meter meter = progress_begin("writing the disk", bytes);
     for (size_t at = 0; at < bytes && error == 0; at += sizeof block) {
+        progress_add(&meter, sizeof block);
         memcpy(&block, (const uint8_t *)data + at, sizeof block);
         if (block.number < next || block.number >= (uint64_t)about.st_size / DISK_BLOCK_BYTES) {
             error = EINVAL;

@@ -1,10 +1,13 @@
 #include "cluster-sim/command/disks/grow.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"
 
@@ -35,4 +38,36 @@ int grow_node_files(const struct cluster *cluster, unsigned node)
                                                                   : errno;
     }
     return error != 0 ? error : grow_boot_configuration(cluster, node);
+}
+
+/* By the arguments of its QEMU. */
+static bool runs_with_memory(unsigned node, unsigned memory_mib)
+{
+    static char arguments[COMMAND_SMALL_FILE_BYTES_MAX];
+    char path[NODE_PATH_BYTES], wanted[32];
+    size_t bytes;
+    pid_t pid;
+    if (!process_alive(node_path(path, node, "qemu.pid"), &pid)) {
+        return false;
+    }
+    (void)snprintf(path, sizeof path, "/proc/%ld/cmdline", (long)pid);
+    const int length = snprintf(wanted, sizeof wanted, "%c-m%c%u", 0, 0, memory_mib);
+    return file_read(path, arguments, sizeof arguments, &bytes) == 0 &&
+           memmem(arguments, bytes, wanted, (size_t)length + 1) != NULL;
+}
+
+/* A node's files change only while it is down. */
+bool grow_is_done(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    struct boot_config boot;
+    struct stat about;
+    const bool is_done =
+        disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot) == 0 &&
+        boot.world_memory_bytes >> 20 == cluster->world_memory_mib &&
+        boot_config_program_mib(&boot) == cluster->program_mib &&
+        stat(node_path(path, node, "disk.img"), &about) == 0 &&
+        about.st_size >> 20 >= cluster->disk_mib;
+    explicit_bzero(&boot, sizeof boot);
+    return is_done && runs_with_memory(node, cluster->memory_mib);
 }

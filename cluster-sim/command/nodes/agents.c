@@ -180,11 +180,31 @@ enum outcome agents_tell_node(const struct cluster *cluster, unsigned node, cons
     return judge(node, status, verb);
 }
 
+static enum status request_sizes(const struct cluster *cluster, unsigned node, const char *verb)
+{
+    char line[80];
+    (void)snprintf(line, sizeof line, "agent %s %u %u %u %u", verb, cluster->world_memory_mib,
+                   cluster->program_mib, cluster->memory_mib, cluster->disk_mib);
+    return request(node, line, COMMAND_AGENT_END_MS);
+}
+
 enum outcome agents_resize_node(const struct cluster *cluster, unsigned node)
 {
-    char line[32];
-    (void)snprintf(line, sizeof line, "agent resize %u", cluster->world_memory_mib);
-    return judge(node, request(node, line, COMMAND_AGENT_END_MS), "resize");
+    enum status status = request_sizes(cluster, node, "set-sizes");
+    if (status == STATUS_INVALID && cluster->program_mib == 0) { /* an agent up to release 0.6 */
+        char line[32];
+        (void)snprintf(line, sizeof line, "agent resize %u", cluster->world_memory_mib);
+        status = request(node, line, COMMAND_AGENT_END_MS);
+    }
+    return judge(node, status, "resize");
+}
+
+enum status agents_check_sizes(const struct cluster *cluster, unsigned node)
+{
+    const enum status status = request_sizes(cluster, node, "has-sizes");
+    return status == STATUS_OK        ? status
+           : status == STATUS_INVALID ? STATUS_UNSUPPORTED
+                                      : STATUS_STALE;
 }
 
 void agents_tell_all(const struct cluster *cluster, const char *verb, unsigned *silent)

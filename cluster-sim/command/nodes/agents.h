@@ -26,6 +26,8 @@ MUST_CHECK enum outcome agents_tell_node(const struct cluster *cluster, unsigned
 
 /* Let the host give its node, which is down, the sizes of `cluster`. FAILED, TIMED_OUT: said. */
 MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
+/* As check_sizes of struct node_ops. */
+MUST_CHECK enum status agents_check_sizes(const struct cluster *cluster, unsigned node);
 
 /* Give the host the kernel `path`, which the node takes at its next start. FAILED, TIMED_OUT: said;
  * it keeps the old one. */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/agents.h"
@@ -98,7 +99,14 @@ static enum outcome send_all(struct sending *sendings, unsigned count, const cha
 {
     enum outcome outcome = OUTCOME_OK;
     bool over = false;
+    off_t longest = 0;
+    for (unsigned at = 0; at < count; at++) {
+        const off_t bytes = lseek(sendings[at].file, 0, SEEK_END);
+        longest = bytes > longest ? bytes : longest;
+    }
+    struct progress_meter meter = progress_begin("sending to the hosts", (uint64_t)longest);
     while (outcome == OUTCOME_OK && !over) {
+        progress_add(&meter, PIECE_BYTES);
         outcome = send_pieces(sendings, count, what, &over);
     }
     for (unsigned at = 0; at < count; at++) {

@@ -1,10 +1,12 @@
 #include "cluster-sim/command/nodes/host_disk.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
@@ -17,6 +19,7 @@ static_assert(PIECES <= (int)CONTROL_CALLS_MAX, "they are waited for together");
 
 struct host_disk {
     unsigned node;
+    int folder; /* the cluster's: its user may work in another one by now */
     uint64_t disk_bytes;
     uint64_t from; /* of the window; UINT64_MAX: nothing was read */
     uint8_t window[WINDOW_BYTES];
@@ -45,6 +48,10 @@ static bool take_piece(struct host_disk *disk, unsigned at)
 
 static enum status read_window(struct host_disk *disk, uint64_t from)
 {
+    const int before = folder_visit(disk->folder);
+    if (before < 0) {
+        return STATUS_IO_ERROR;
+    }
     disk->from = from;
     for (unsigned at = 0; at < PIECES; at++) {
         char request[96];
@@ -55,8 +62,9 @@ static enum status read_window(struct host_disk *disk, uint64_t from)
     }
     background_calls_wait(disk->calls, PIECES,
                           clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+    const bool is_back = folder_return(before);
     for (unsigned at = 0; at < PIECES; at++) {
-        if (disk->calls[at].status != STATUS_OK || !take_piece(disk, at)) {
+        if (!is_back || disk->calls[at].status != STATUS_OK || !take_piece(disk, at)) {
             disk->from = UINT64_MAX;
             return STATUS_IO_ERROR;
         }
@@ -93,6 +101,7 @@ enum status host_disk_open(struct host_disk **out, unsigned node, uint64_t *disk
         return STATUS_NO_MEMORY;
     }
     disk->node = node;
+    disk->folder = open(".", O_PATH | O_CLOEXEC);
     if (read_window(disk, 0) != STATUS_OK) {
         text_copy(reason, REASON_BYTES_MAX,
                   disk->calls[0].status == STATUS_OK
@@ -110,6 +119,7 @@ void host_disk_free(struct host_disk *disk)
 {
     if (disk != NULL) {
         sodium_memzero(disk->window, sizeof disk->window);
+        close(disk->folder);
         free(disk);
     }
 }

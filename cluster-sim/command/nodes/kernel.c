@@ -41,6 +41,17 @@ bool kernel_runs_linux(const char *kernel)
     return kernel_has_text(kernel, "processor lacks ");
 }
 
+bool kernel_lacks_paging(const char *kernel)
+{
+    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "paging cache ");
+}
+
+bool kernel_named_pages(void)
+{
+    const char *named = getenv("EIDOLON_KERNEL");
+    return named == NULL || !kernel_lacks_paging(named);
+}
+
 /* Nodes share the file of their kernel: then there is nothing to read. */
 bool kernel_same(const char *one, const char *other)
 {

@@ -32,6 +32,11 @@ MUST_CHECK bool kernel_has_text(const char *kernel, const char *text);
 /* False: it is of an earlier release, or no kernel of ours. */
 MUST_CHECK bool kernel_runs_linux(const char *kernel);
 
+/* Is it a kernel of ours that holds its whole world in memory, as up to release 0.6? */
+MUST_CHECK bool kernel_lacks_paging(const char *kernel);
+/* False: EIDOLON_KERNEL names such a kernel. */
+MUST_CHECK bool kernel_named_pages(void);
+
 /* Are both there, and the same to the last byte? */
 MUST_CHECK bool kernel_same(const char *one, const char *other);
 

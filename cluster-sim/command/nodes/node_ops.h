@@ -62,6 +62,9 @@ struct node_ops {
                              char reason[REASON_BYTES_MAX]);
     /* Give the node, which is down, the sizes of `cluster`. */
     enum outcome (*resize)(const struct cluster *cluster, unsigned node);
+    /* OK: the node runs with the cluster's sizes. UNSUPPORTED: its agent is too old to tell.
+     * STALE: anything else. */
+    enum status (*check_sizes)(const struct cluster *cluster, unsigned node);
     /* The kernel that the node runs. False: it is down, or that file is gone. */
     bool (*find_kernel)(const struct cluster_status *status, unsigned node, char path[PATH_MAX]);
     /* Let the node, which is down, take `cluster->kernel` at its next start. */

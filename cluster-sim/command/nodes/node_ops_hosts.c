@@ -238,6 +238,7 @@ const struct node_ops node_ops_hosts = {
     .write_first_disk = write_first_disk,
     .open_disk = open_disk,
     .resize = resize,
+    .check_sizes = agents_check_sizes,
     .find_kernel = find_kernel,
     .give_kernel = give_kernel,
     .replace_all = replace_all,

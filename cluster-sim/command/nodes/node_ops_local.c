@@ -303,6 +303,11 @@ static enum outcome resize(const struct cluster *cluster, unsigned node)
                                      node, cluster->shown, strerror(error));
 }
 
+static enum status check_sizes(const struct cluster *cluster, unsigned node)
+{
+    return grow_is_done(cluster, node) ? STATUS_OK : STATUS_STALE;
+}
+
 static bool find_kernel(const struct cluster_status *status, unsigned node, char path[PATH_MAX])
 {
     (void)status;
@@ -359,6 +364,7 @@ const struct node_ops node_ops_local = {
     .write_first_disk = write_first_disk,
     .open_disk = open_disk,
     .resize = resize,
+    .check_sizes = check_sizes,
     .find_kernel = find_kernel,
     .give_kernel = give_kernel,
     .replace_all = replace_all,

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/process.h"
+#include "cluster-sim/command/disks/overlay.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/state/accel.h"
@@ -135,7 +136,11 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     snprintf(memory, sizeof memory, "%u", cluster->memory_mib);
     snprintf(log, sizeof log, "file,id=log,path=node%u/node.log,append=on", node);
     snprintf(management, sizeof management, "socket,id=management,path=node%u/mgmt.sock,server=on,wait=off", node);
-    snprintf(drive, sizeof drive, "if=none,id=disk,file=node%u/disk.img,format=raw,cache=writeback,werror=report,rerror=report", node);
+    char disk[NODE_PATH_BYTES];
+    const bool is_overlay = access(node_path(disk, node, OVERLAY_SOCKET), F_OK) == 0;
+    snprintf(drive, sizeof drive,
+             "if=none,id=disk,file=%s%s,format=raw,cache=writeback,werror=report,rerror=report",
+             is_overlay ? "nbd:unix:" : "", is_overlay ? disk : node_path(disk, node, "disk.img"));
     uint8_t mac[6];
     cluster_node_mac(cluster, node, mac);
     snprintf(card, sizeof card, "virtio-net-pci,netdev=network,disable-legacy=on,romfile=,host_mtu=%u,mac=%02x:%02x:%02x:%02x:%02x:%02x",

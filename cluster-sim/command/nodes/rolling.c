@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
@@ -132,6 +133,7 @@ static enum outcome await_well(struct rolling *rolling)
 {
     struct cluster *cluster = rolling->cluster;
     uint64_t began_ms = clock_ms();
+    uint64_t fetched = 0;
     bool told = false;
     for (;;) {
         status_collect(cluster, rolling->status);
@@ -154,7 +156,14 @@ static enum outcome await_well(struct rolling *rolling)
         if (outcome != OUTCOME_OK) {
             return outcome;
         }
-        if (!told && unwell != 0 && clock_ms() > began_ms + SILENCE_MS) {
+        /* A catch-up may take as long as it makes progress. */
+        const bool advances = rolling->status->nodes[unwell].store.catchup_done > fetched;
+        if (advances) {
+            fetched = rolling->status->nodes[unwell].store.catchup_done;
+            began_ms = clock_ms();
+        }
+        if (advances ? progress_is_due()
+                     : !told && unwell != 0 && clock_ms() > began_ms + SILENCE_MS) {
             progress("waiting for node %u: %s", unwell, why(rolling, unwell));
             told = true;
         }

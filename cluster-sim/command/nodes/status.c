@@ -66,6 +66,8 @@ static void parse_peer(struct node_status *node, const char *line)
     if (sscanf(line, "peer %u", &number) == 1 && number >= 1 && number <= COMMAND_NODES_MAX) {
         node->peers[number].known = true;
         node->peers[number].link = get_number(line, "link") == 1;
+        const uint64_t heard_ms = get_number(line, "heard_ms");
+        node->peers[number].silent_ms = heard_ms == UINT32_MAX ? node->uptime_ms : heard_ms;
         char behind[STATUS_WORD_BYTES];
         get_word(line, "behind_ms", behind);
         node->peers[number].behind_known =
@@ -114,11 +116,13 @@ static void parse_notice(struct node_status *node, const char *line)
 static void parse_line(struct node_status *node, const char *line)
 {
     status_past_take(&node->past, line);
+    status_store_take(&node->store, line);
     if (strncmp(line, "release ", 8) == 0) {
         snprintf(node->release, sizeof node->release, "%.*s", (int)strcspn(line + 8, " "), line + 8);
     } else if (strncmp(line, "node ", 5) == 0) {
         get_word(line, "incarnation", node->incarnation);
         node->boot = get_number(line, "boot");
+        node->uptime_ms = get_number(line, "uptime_ms");
     } else if (strncmp(line, "throttled ", 10) == 0) {
         node->health.throttled_pid = get_number(line, "pid");
         get_word(line, "name", node->health.throttled);

@@ -12,6 +12,7 @@
 
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status_past.h"
+#include "cluster-sim/command/nodes/status_store.h"
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/abi.h"
@@ -46,6 +47,7 @@ struct node_peer {
     bool link;
     bool behind_known;                       /* it leads, and tells how far the peer is behind */
     uint64_t behind_ms;
+    uint64_t silent_ms;                      /* since it was heard, or since this node's start */
 };
 
 struct world_notice {                        /* struct abi_notice, as its node tells it: printable */
@@ -82,7 +84,7 @@ struct node_status {
     bool voter;
     bool majority;
     char incarnation[STATUS_WORD_BYTES];
-    uint64_t boot;
+    uint64_t boot, uptime_ms;
     char disk_state[STATUS_WORD_BYTES];
     char time_source[STATUS_WORD_BYTES]; /* include/management.h; empty: as above */
     char time_server[STATUS_WORD_BYTES]; /* `-`: it has none */
@@ -110,6 +112,7 @@ struct node_status {
     char move_reason[STATUS_REASON_BYTES];
     char last_words[STATUS_REASON_BYTES];
     struct node_past past;
+    struct node_store store;
     struct world_health health;
     unsigned notice_count;
     struct world_notice notices[ABI_NOTICES_MAX];

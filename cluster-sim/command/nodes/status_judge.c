@@ -104,6 +104,7 @@ static void judge_node(const struct cluster *cluster, struct node_status *node, 
     node->unknown = node->host_silent;
     if (node->pid != 0 && node->answered) {
         judge_answer(cluster, node, quorum);
+        status_store_explain(&node->store, node->reason, sizeof node->reason);
         return;
     }
     node->state = NODE_DOWN;

@@ -13,13 +13,14 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/page_rescue.h"
 #include "cluster-sim/command/state/disk.h"
 #include "replicate/store/store_moments.h"
 
 /* --- One disk --- */
 
 static enum status open_disk(struct world_source *source, const struct cluster *cluster,
-                             unsigned node, char reason[REASON_BYTES_MAX])
+                             unsigned node, uint32_t moment, char reason[REASON_BYTES_MAX])
 {
     char path[NODE_PATH_BYTES];
     struct store_source disk;
@@ -38,6 +39,8 @@ static enum status open_disk(struct world_source *source, const struct cluster *
             (struct page_view){.base = store_pinned_source(store_file_store(source->file)),
                                .pages_max = store_file_machine(source->file)->pages_max,
                                .sums = store_file_pinned_sums(source->file)};
+        source->rescue = page_rescue_wrap(cluster, moment, &source->pages.base);
+        status = source->rescue == NULL ? STATUS_NO_MEMORY : STATUS_OK;
     }
     return status;
 }
@@ -45,6 +48,7 @@ static enum status open_disk(struct world_source *source, const struct cluster *
 void world_source_close(struct world_source *source)
 {
     page_view_drop_changes(&source->pages);
+    page_rescue_free(source->rescue);
     store_file_free(source->file);
     host_disk_free(source->host_disk);
     if (source->disk >= 0) {
@@ -57,7 +61,7 @@ void world_source_close(struct world_source *source)
 enum status world_source_open(struct world_source *out, const struct cluster *cluster,
                               unsigned node, char reason[REASON_BYTES_MAX])
 {
-    enum status status = open_disk(out, cluster, node, reason);
+    enum status status = open_disk(out, cluster, node, 0, reason);
     if (status == STATUS_OK) {
         const struct checkpoint *checkpoint = store_checkpoint(store_file_store(out->file));
         out->record = checkpoint->record;
@@ -87,7 +91,7 @@ static enum status pin_moment(struct world_source *source, uint32_t number)
 enum status world_source_of_moment(struct world_source *out, const struct cluster *cluster,
                                    unsigned node, uint32_t number, char reason[REASON_BYTES_MAX])
 {
-    enum status status = open_disk(out, cluster, node, reason);
+    enum status status = open_disk(out, cluster, node, number, reason);
     if (status == STATUS_OK) {
         status = pin_moment(out, number);
         (void)snprintf(reason, REASON_BYTES_MAX, "the disk of node %u %s", node,
@@ -109,7 +113,7 @@ enum status world_source_moments(const struct cluster *cluster, struct moment_li
     bool found = false;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         struct world_source source;
-        status = open_disk(&source, cluster, node, reason);
+        status = open_disk(&source, cluster, node, 0, reason);
         const struct store *store = status == STATUS_OK ? store_file_store(source.file) : NULL;
         if (store != NULL && (!found || store_checkpoint(store)->raft_index > newest)) {
             newest = store_checkpoint(store)->raft_index;
@@ -131,7 +135,7 @@ static enum status look_into(struct found *found, const struct cluster *cluster,
                              char reason[REASON_BYTES_MAX])
 {
     found->knowledge = (struct disk_knowledge){.log = NULL};
-    enum status status = open_disk(&found->source, cluster, node, reason);
+    enum status status = open_disk(&found->source, cluster, node, 0, reason);
     if (status == STATUS_OK &&
         store_superblock(store_file_store(found->source.file))->joining != 0) {
         snprintf(reason, REASON_BYTES_MAX, "its disk is a new one, and knows nothing yet");
@@ -224,7 +228,7 @@ static enum status take_checkpoint(struct world_source *out, const struct cluste
     char reason[REASON_BYTES_MAX];
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         struct world_source source = {.disk = -1};
-        if (absent[node] || open_disk(&source, cluster, node, reason) != STATUS_OK) {
+        if (absent[node] || open_disk(&source, cluster, node, 0, reason) != STATUS_OK) {
             world_source_close(&source);
             continue;
         }
@@ -300,18 +304,51 @@ static void keep_on(struct world_source *source)
     (void)status; /* what is overwritten does not verify */
 }
 
+static bool was_lost(const struct world_source *source, uint32_t page)
+{
+    for (uint32_t at = 0; at < source->lost_count; at++) {
+        if (source->lost[at] == page) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False: the world cannot do without this page. */
+static bool lose(struct world_source *source, uint32_t page, const struct page_sums *sums)
+{
+    if (!source->may_lose || source->lost_count == WORLD_SOURCE_LOST_MAX ||
+        !page_rescue_is_lost(source->rescue, page)) {
+        return false;
+    }
+    source->lost[source->lost_count++] = page;
+    source->pages.sums.pages--;
+    source->pages.sums.digest -= sums->hash;
+    source->record.checks -= sums->check;
+    source->digest = source->pages.sums.digest + world_record_hash(&source->record);
+    return true;
+}
+
 enum status world_source_next(struct world_source *source, uint32_t *page, struct page_sums *sums,
                               uint8_t *content)
 {
     struct page_sums unused;
-    keep_on(source);
-    enum status status =
-        page_view_next(&source->pages, source->next_page, page, sums != NULL ? sums : &unused);
-    if (status != STATUS_OK) {
-        return status;
+    sums = sums != NULL ? sums : &unused;
+    for (;;) {
+        keep_on(source);
+        enum status status = page_view_next(&source->pages, source->next_page, page, sums);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        source->next_page = *page + 1;
+        if (was_lost(source, *page)) {
+            continue;
+        }
+        status = content == NULL ? STATUS_OK : page_view_read(&source->pages, *page, content);
+        if (status != STATUS_CORRUPT || !lose(source, *page, sums)) {
+            return status;
+        }
     }
-    source->next_page = *page + 1;
-    return content == NULL ? STATUS_OK : page_view_read(&source->pages, *page, content);
 }
 
 static enum status next_page(void *source, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])

@@ -18,6 +18,8 @@
 #include "replicate/world/moment_list.h"
 #include "replicate/world/world_record.h"
 
+enum { WORLD_SOURCE_LOST_MAX = 1024 };
+
 struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */
     struct world_record record;
@@ -27,6 +29,11 @@ struct world_source {
     uint64_t keep_ms;   /* when the node is to be asked again to keep the checkpoint */
     struct store_file *file;
     struct page_view pages;
+    struct page_rescue *rescue;
+    /* If its user sets this, pages that are damaged on all disks become zeros when they are met:
+     * `record`, `digest` and the count of pages then change. */
+    bool may_lose;
+    uint32_t lost[WORLD_SOURCE_LOST_MAX], lost_count;
     uint32_t next_page;          /* of world_source_next */
     int disk;                    /* descriptor; -1: the node is on another host, */
     struct host_disk *host_disk; /* ... and this is its disk */

@@ -176,7 +176,7 @@ static enum outcome take_moment(const struct cluster *cluster, const struct worl
     char reason[REASON_BYTES_MAX] = "";
     uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
     do {
-        for (unsigned node = 1; node <= cluster->nodes; node++) {
+        for (unsigned node = taker->after_node + 1; node <= cluster->nodes; node++) {
             struct world_source source;
             bool failed = false;
             if (world_source_of_moment(&source, cluster, node, (uint32_t)taker->moment, reason) !=

@@ -21,6 +21,7 @@ struct world_taker {
      * another one then. Sets *failed where it has failed itself, and said so. */
     enum status (*read)(void *context, struct world_source *source, bool *failed);
     void *context;
+    unsigned after_node; /* a restore point is taken from a node with a higher number */
 };
 
 /* Whatever fails is said. */

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/container.h"
 #include "cluster-sim/command/rootfs/debian.h"
 #include "cluster-sim/command/rootfs/folder.h"
@@ -155,6 +155,8 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
     }
     if (!has_memory) {
         options->memory_mib = needed.memory_mib;
+    } else if (!kernel_named_pages()) {
+        raise_to("--memory", &options->memory_mib, least.memory_mib, needed.memory_mib);
     }
     return OUTCOME_OK;
 }
@@ -163,7 +165,7 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
 static enum outcome fit_size(const struct arguments *arguments, enum source source, unsigned needed,
                              struct create_options *options)
 {
-    struct cluster sizes = {.disk_mib = options->disk_mib};
+    struct cluster sizes = {.disk_mib = options->disk_mib, .world_program = BOOT_WORLD_LINUX};
     const unsigned size_mib = arguments_mib(arguments, "--size", 0);
     enum outcome outcome =
         size_mib >= needed
@@ -175,22 +177,20 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
     if (outcome == OUTCOME_OK && arguments_has(arguments, "--world-memory")) {
         outcome = sizes_bound_programs(&sizes, options->world_memory_mib);
     }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
+    sizes.disk_mib = arguments_number(arguments, "--disk", sizes.disk_mib);
+    sizes.memory_mib = source == SOURCE_SMALL || arguments_has(arguments, "--memory")
+                           ? options->memory_mib
+                           : COMMAND_NODE_MEMORY_MIB_SYSTEM;
+    outcome = outcome == OUTCOME_OK ? sizes_check(&sizes) : outcome;
+    if (outcome == OUTCOME_OK) {
+        char text[SIZES_TEXT_BYTES];
+        progress("%s", sizes_describe(&sizes, text));
+        options->world_memory_mib = size_mib;
+        options->program_mib = sizes.program_mib;
+        options->memory_mib = sizes.memory_mib;
+        options->disk_mib = sizes.disk_mib;
     }
-    options->world_memory_mib = size_mib;
-    options->program_mib = sizes.program_mib;
-    options->disk_mib = arguments_number(arguments, "--disk", sizes.disk_mib);
-    if (source != SOURCE_SMALL && !arguments_has(arguments, "--memory")) {
-        options->memory_mib = COMMAND_NODE_MEMORY_MIB_SYSTEM;
-    }
-    char size[AMOUNT_BYTES], programs[AMOUNT_BYTES], disk[AMOUNT_BYTES];
-    progress("the world has %s, of which programs may use %s; each node has %u MiB of memory and a "
-             "sparse disk of %s",
-             amount_of_bytes((uint64_t)size_mib << 20, size),
-             amount_of_bytes((uint64_t)options->program_mib << 20, programs), options->memory_mib,
-             amount_of_bytes((uint64_t)options->disk_mib << 20, disk));
-    return OUTCOME_OK;
+    return outcome;
 }
 
 /* What the user does not say follows from the system; who names less gets what is needed. */

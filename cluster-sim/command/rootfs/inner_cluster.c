@@ -29,9 +29,7 @@ static void follow_start(pid_t pid)
     }
 }
 
-/* `option` NULL: there is none, nor a `value`. */
-static enum outcome run_with(const struct cluster *cluster, const char *verb, const char *folder,
-                             const char *option, const char *value)
+enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, const char *folder)
 {
     char command[PATH_MAX], line[256];
     enum outcome outcome = own_file_find(OWN_FILE_COMMAND, command);
@@ -47,7 +45,7 @@ static enum outcome run_with(const struct cluster *cluster, const char *verb, co
         int log = open(INNER_CLUSTER_LOG, O_WRONLY | O_CREAT | O_APPEND, 0600);
         dup2(log, STDOUT_FILENO);
         dup2(log, STDERR_FILENO);
-        execl(command, command, verb, folder, option, value, (char *)NULL);
+        execl(command, command, verb, folder, (char *)NULL);
         _exit(OUTCOME_FAILED);
     }
     if (pid > 0 && strcmp(verb, "start") == 0) {
@@ -64,19 +62,6 @@ static enum outcome run_with(const struct cluster *cluster, const char *verb, co
     }
     file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
     return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, folder, line);
-}
-
-enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, const char *folder)
-{
-    return run_with(cluster, verb, folder, NULL, NULL);
-}
-
-enum outcome inner_cluster_start_full(const struct cluster *cluster, const char *folder)
-{
-    char seconds[16];
-    snprintf(seconds, sizeof seconds, "%u",
-             COMMAND_START_TIMEOUT_S + cluster->world_memory_mib / COMMAND_FILL_MIB_PER_S_LEAST);
-    return run_with(cluster, "start", folder, "--timeout", seconds);
 }
 
 /* One that is not whole yet, or no longer, has no processes. Those of RENEWAL_NEXT are the

@@ -17,9 +17,6 @@
 MUST_CHECK enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
                                           const char *folder);
 
-/* The same with `start`, for one that has first to read a world as large as that of `cluster`. */
-MUST_CHECK enum outcome inner_cluster_start_full(const struct cluster *cluster, const char *folder);
-
 /* Remove one of them, with its processes. FAILED: said. */
 MUST_CHECK enum outcome inner_cluster_remove(const struct cluster *cluster, const char *folder);
 

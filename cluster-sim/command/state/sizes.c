@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "cluster-sim/command/base/amount.h"
 #include "include/disk_format.h"
 
 static unsigned larger(unsigned one, unsigned two)
@@ -90,7 +91,7 @@ static unsigned disk_mib_least(unsigned world_mib)
     return mib_of(disk_bytes_min((uint64_t)world_mib << 20));
 }
 
-unsigned sizes_memory_mib_least(unsigned disk_mib)
+static unsigned memory_mib_least(unsigned disk_mib)
 {
     return COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD + COMMAND_NODE_CACHE_MIB_MIN +
            disk_mib / COMMAND_NODE_MEMORY_BITMAP_SHARE;
@@ -116,7 +117,7 @@ enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mib)
     /* Restore points may take a quarter of a disk. */
     cluster->disk_mib =
         larger(cluster->disk_mib, larger(size_mib + size_mib / 3, disk_mib_least(size_mib)));
-    cluster->memory_mib = larger(cluster->memory_mib, sizes_memory_mib_least(cluster->disk_mib));
+    cluster->memory_mib = larger(cluster->memory_mib, memory_mib_least(cluster->disk_mib));
     return OUTCOME_OK;
 }
 
@@ -149,7 +150,7 @@ enum outcome sizes_check(const struct cluster *cluster)
                             cluster->disk_mib, cluster->world_memory_mib, disk_least,
                             COMMAND_DISK_MIB_MAX);
     }
-    unsigned memory_least = sizes_memory_mib_least(cluster->disk_mib);
+    unsigned memory_least = memory_mib_least(cluster->disk_mib);
     if (cluster->memory_mib < memory_least || cluster->memory_mib > COMMAND_NODE_MEMORY_MIB_MAX) {
         return outcome_fail(
             OUTCOME_USAGE,
@@ -157,4 +158,16 @@ enum outcome sizes_check(const struct cluster *cluster)
             cluster->memory_mib, memory_least, COMMAND_NODE_MEMORY_MIB_MAX);
     }
     return OUTCOME_OK;
+}
+
+const char *sizes_describe(const struct cluster *cluster, char text[SIZES_TEXT_BYTES])
+{
+    char size[AMOUNT_BYTES], programs[AMOUNT_BYTES], disk[AMOUNT_BYTES];
+    (void)snprintf(text, SIZES_TEXT_BYTES,
+                   "the world has %s, of which programs may use %s; each node has %u MiB of memory "
+                   "and a sparse disk of %s",
+                   amount_of_bytes((uint64_t)cluster->world_memory_mib << 20, size),
+                   amount_of_bytes((uint64_t)cluster->program_mib << 20, programs),
+                   cluster->memory_mib, amount_of_bytes((uint64_t)cluster->disk_mib << 20, disk));
+    return text;
 }

@@ -15,8 +15,9 @@ MUST_CHECK enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mi
 /* `--world-memory` of a world that has a `--size`. USAGE: out of range; reported. */
 MUST_CHECK enum outcome sizes_bound_programs(struct cluster *cluster, unsigned program_mib);
 
-/* The least memory of a node that has this disk. */
-unsigned sizes_memory_mib_least(unsigned disk_mib);
+/* A sentence about a cluster that has a `--size`. Returns `text`. */
+enum { SIZES_TEXT_BYTES = 256 };
+const char *sizes_describe(const struct cluster *cluster, char text[SIZES_TEXT_BYTES]);
 
 /* Can a kernel without paging run this cluster? If not, `reason` says why. */
 bool sizes_fit_unpaged(const struct cluster *cluster, char reason[REASON_BYTES_MAX]);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_services.h"
+#include "cluster-sim/command/status/status_storage.h"
 #include "include/boot_config.h"
 #include "include/release.h"
 
@@ -157,6 +158,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     printf("\n");
     print_releases(cluster, status);
     print_time(cluster, status);
+    status_print_storage(cluster, status);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         status_print_isolation(cluster, status);
         status_print_throttled(status);
@@ -193,6 +195,7 @@ static void print_node_json(unsigned number, const struct node_status *node)
     json_string_field("last_words", node->last_words, node->answered);
     json_string_field("release", node->release, node->answered);
     status_past_print_node(&node->past, node->answered);
+    status_print_store_json(&node->store);
     printf(",\"worlds\":[");
     if (node->world_name[0] != 0 && node->answered) {
         printf("{\"name\":");
@@ -217,6 +220,7 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     json_string_field("reason", status->world_reason, true);
     json_number_field("memory_used", host->past.memory_used, host->past.memory_bytes != 0);
     json_number_field("memory", host->past.memory_bytes, host->past.memory_bytes != 0);
+    status_print_copies_json(cluster, status);
     json_string_field("address", world_address(cluster), true);
     json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);
     system_look_print_json(&status->system);

@@ -144,6 +144,58 @@ static void print_past(const struct cluster_status *status)
     }
 }
 
+static const struct store_metric {
+    const char *name, *type, *help;
+    size_t offset;
+    void (*print)(const char *name, unsigned node, uint64_t value);
+} store_metrics[] = {
+    {"eidolon_node_cache_bytes", "gauge", "How much of the world the node's memory can hold.",
+     offsetof(struct node_store, cache_bytes), sample},
+    {"eidolon_node_resident_bytes", "gauge", "How much of the world the node's memory holds.",
+     offsetof(struct node_store, resident_bytes), sample},
+    {"eidolon_node_misses_total", "counter", "Pages that the node has read on demand.",
+     offsetof(struct node_store, misses), sample},
+    {"eidolon_node_miss_wait_seconds_total", "counter",
+     "Time in which the world only waited for pages.", offsetof(struct node_store, waited_ms),
+     sample_seconds},
+    {"eidolon_node_repaired_blocks_total", "counter", "Damaged blocks that the node has repaired.",
+     offsetof(struct node_store, repaired), sample},
+    {"eidolon_node_lost_blocks_total", "counter", "Damaged blocks that the node could not repair.",
+     offsetof(struct node_store, lost), sample},
+    {"eidolon_node_last_scrub_timestamp_seconds", "gauge",
+     "When the node's last scrub ended, since 1970; 0 if none has.",
+     offsetof(struct node_store, scrubbed_ms), sample_seconds},
+};
+
+static void print_storage(const struct cluster_status *status)
+{
+    for (size_t at = 0; at < sizeof store_metrics / sizeof *store_metrics; at++) {
+        const struct store_metric *one = &store_metrics[at];
+        metric(one->name, one->type, one->help);
+        for (unsigned node = 1; node <= about->nodes; node++) {
+            const struct node_store *store = &status->nodes[node].store;
+            uint64_t value;
+            memcpy(&value, (const char *)store + one->offset, sizeof value);
+            if (store->has_paging && store->has_store) {
+                one->print(one->name, node, value);
+            }
+        }
+    }
+    const struct world_copies copies = status_store_copies(about, status);
+    if (copies.known) {
+        metric("eidolon_world_copies", "gauge", "Nodes that hold the current world.");
+        sample("eidolon_world_copies", 0, copies.count);
+        metric("eidolon_world_copies_short_seconds", "gauge",
+               "For how long at least a copy has been missing.");
+        sample_seconds("eidolon_world_copies_short_seconds", 0, copies.short_ms);
+    }
+    if (copies.left_known) {
+        metric("eidolon_world_copies_left_seconds", "gauge",
+               "Estimated time until all nodes hold the world.");
+        sample_seconds("eidolon_world_copies_left_seconds", 0, copies.left_ms);
+    }
+}
+
 void status_print_prometheus(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct node_past *host = &status->nodes[status->host].past;
@@ -158,4 +210,5 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
         sample("eidolon_world_memory_bytes", 0, host->memory_bytes);
     }
     print_past(status);
+    print_storage(status);
 }

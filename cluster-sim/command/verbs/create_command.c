@@ -107,6 +107,11 @@ enum outcome create_command(const struct arguments *arguments)
                             "--protection-keys, --env and --package are for Linux programs, and "
                             "the kernel that EIDOLON_KERNEL names runs none");
     }
+    if (arguments_has(arguments, "--size") && (options.system == NULL || !kernel_named_pages())) {
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "the kernel that EIDOLON_KERNEL names is too old for --size; unset that variable");
+    }
     const char *ntp = arguments_option(arguments, "--ntp");
     enum outcome outcome = ntp == NULL ? OUTCOME_OK : time_server_parse(ntp, &options.time_server);
     if (outcome == OUTCOME_OK) {

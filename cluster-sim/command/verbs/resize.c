@@ -13,7 +13,7 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/sizes.h"
 
-enum { LOOK_MS = 100 };
+enum { LOOK_MS = 100, OPTIONS_BYTES = 128 };
 
 static struct cluster_status status;
 
@@ -35,7 +35,45 @@ static bool has_room(const struct rolling *rolling, unsigned node)
     return status.nodes[node].past.memory_room >= bytes_of(rolling->cluster->world_memory_mib);
 }
 
+static bool has_sizes(const struct rolling *rolling, unsigned node)
+{
+    return has_room(rolling, node) &&
+           node_ops(rolling->cluster)->check_sizes(rolling->cluster, node) != STATUS_STALE;
+}
+
 /* --- The world --- */
+
+/* Releases up to 0.6 know only `--world-memory`, from which all other sizes follow. */
+static enum outcome check_releases(const struct cluster *cluster, const struct cluster *larger)
+{
+    static struct cluster implied;
+    char reason[REASON_BYTES_MAX];
+    implied = *cluster;
+    const bool needs_paging = larger->program_mib != 0 || !sizes_fit_unpaged(larger, reason);
+    const bool is_implied =
+        !needs_paging && sizes_fit_world(&implied, larger->world_memory_mib) == OUTCOME_OK &&
+        implied.memory_mib == larger->memory_mib && implied.disk_mib == larger->disk_mib;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status.nodes[node];
+        if (needs_paging && about->state == NODE_UP && about->answered &&
+            !about->store.has_paging) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "these sizes need release 0.7, and node %u runs %s; nothing was "
+                                "changed; first: %s upgrade %s",
+                                node, about->release, command_name(), cluster->shown);
+        }
+        const enum status told =
+            is_implied ? STATUS_OK : node_ops(cluster)->check_sizes(cluster, node);
+        if (told == STATUS_UNSUPPORTED) {
+            return outcome_fail(
+                OUTCOME_FAILED,
+                "the agent of node %u is too old for these sizes; nothing was changed; install "
+                "this release on its host, then there, as root: systemctl restart 'eidolon-*'",
+                node);
+        }
+    }
+    return OUTCOME_OK;
+}
 
 /* Can it, and can its nodes? Changes nothing. */
 static enum outcome check(const struct cluster *cluster, const struct cluster *larger)
@@ -70,7 +108,18 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
                             "that, when it is created",
                             cluster->disk_mib);
     }
-    return OUTCOME_OK;
+    return check_releases(cluster, larger);
+}
+
+static void tell(const struct cluster *cluster)
+{
+    char text[SIZES_TEXT_BYTES];
+    if (cluster->program_mib != 0) {
+        puts(sizes_describe(cluster, text));
+    } else {
+        printf("the world has %u MiB of memory, each node %u, and a disk of %u\n",
+               cluster->world_memory_mib, cluster->memory_mib, cluster->disk_mib);
+    }
 }
 
 /* Whoever hosts is asked until the world has it for good: a takeover may take it back. */
@@ -83,9 +132,14 @@ static enum outcome grow_world(const struct cluster *cluster)
         if (status.host != 0 &&
             background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d grow",
                                status.host, COMMAND_MANAGEMENT_DEADLINE_MS) == STATUS_OK) {
-            printf("the world has %u MiB of memory, each node %u, and a disk of %u\n",
-                   cluster->world_memory_mib, cluster->memory_mib, cluster->disk_mib);
+            tell(cluster);
             return OUTCOME_OK;
+        }
+        if (status.host != 0 && call.status == STATUS_UNSUPPORTED) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "all nodes have room, but the world's code is too old for this "
+                                "size; run `%s upgrade %s`, then this command again",
+                                command_name(), cluster->shown);
         }
         sleep_ms(LOOK_MS);
     } while (clock_ms() < deadline_ms);
@@ -96,15 +150,13 @@ static enum outcome grow_world(const struct cluster *cluster)
                         cluster->shown);
 }
 
-static enum outcome resize(struct cluster *cluster)
+static enum outcome resize(struct cluster *cluster, const char *options)
 {
-    char options[32];
-    (void)snprintf(options, sizeof options, " --world-memory %u", cluster->world_memory_mib);
     struct rolling rolling = {.cluster = cluster,
                               .status = &status,
                               .verb = "resize",
                               .options = options,
-                              .is_changed = has_room,
+                              .is_changed = has_sizes,
                               .prepare = prepare};
     enum outcome outcome = rolling_run(&rolling);
     if (rolling.blamed != 0) {
@@ -117,17 +169,60 @@ static enum outcome resize(struct cluster *cluster)
     return outcome == OUTCOME_OK ? grow_world(cluster) : outcome;
 }
 
-enum outcome resize_cluster(struct cluster *cluster, unsigned world_mib)
+/* --- The options --- */
+
+static enum outcome plan(struct cluster *sizes, const struct resize_request *request)
+{
+    const unsigned disk_mib = sizes->disk_mib;
+    enum outcome outcome =
+        request->size_mib == RESIZE_KEEP ? OUTCOME_OK : sizes_fit_size(sizes, request->size_mib);
+    if (outcome == OUTCOME_OK && request->world_memory_mib != RESIZE_KEEP) {
+        outcome = sizes->program_mib != 0 ? sizes_bound_programs(sizes, request->world_memory_mib)
+                                          : sizes_fit_world(sizes, request->world_memory_mib);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    sizes->memory_mib =
+        request->memory_mib != RESIZE_KEEP ? request->memory_mib : sizes->memory_mib;
+    sizes->disk_mib = request->disk_mib != RESIZE_KEEP ? request->disk_mib : sizes->disk_mib;
+    return sizes->disk_mib < disk_mib
+               ? outcome_fail(OUTCOME_USAGE, "disks only grow: these have %u MiB", disk_mib)
+               : sizes_check(sizes);
+}
+
+static void add_option(char options[OPTIONS_BYTES], const char *name, unsigned mib)
+{
+    const size_t used = strlen(options);
+    if (mib != RESIZE_KEEP) {
+        (void)snprintf(options + used, OPTIONS_BYTES - used, " %s %u", name, mib);
+    }
+}
+
+enum outcome resize_cluster(struct cluster *cluster, const struct resize_request *request)
 {
     static struct cluster larger;
+    char options[OPTIONS_BYTES] = "";
+    add_option(options, "--size", request->size_mib);
+    add_option(options, "--memory", request->memory_mib);
+    add_option(options, "--world-memory", request->world_memory_mib);
+    add_option(options, "--disk", request->disk_mib);
+    if (options[0] == 0) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--size, --memory, --disk or --world-memory is missing; for example: "
+                            "%s resize %s --size 16G",
+                            command_name(), cluster->shown);
+    }
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
                             "a world of Python objects gets more memory as a new one: %s world "
                             "renew %s --memory %u",
-                            command_name(), cluster->shown, world_mib);
+                            command_name(), cluster->shown,
+                            request->world_memory_mib != RESIZE_KEEP ? request->world_memory_mib
+                                                                     : cluster->world_memory_mib);
     }
     larger = *cluster;
-    enum outcome outcome = sizes_fit_world(&larger, world_mib);
+    enum outcome outcome = plan(&larger, request);
     if (outcome == OUTCOME_OK) {
         outcome = rolling_begin(cluster, &status, "resize", "it grows while it runs");
     }
@@ -136,7 +231,7 @@ enum outcome resize_cluster(struct cluster *cluster, unsigned world_mib)
         return outcome;
     }
     int error = cluster_write(&larger, "cluster");
-    return error == 0 ? resize(&larger)
+    return error == 0 ? resize(&larger, options)
                       : outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
                                      strerror(error));
 }

@@ -15,8 +15,9 @@ static unsigned stage_of(const struct node_status *node)
 
 bool start_progress_note(struct start_progress *furthest, const struct node_status *node)
 {
-    const struct start_progress now = {stage_of(node),
-                                       strcmp(node->start, "over") == 0 ? 0 : node->start_done};
+    const struct start_progress now = {stage_of(node), strcmp(node->start, "over") == 0
+                                                           ? node->store.catchup_done
+                                                           : node->start_done};
     if (now.stage < furthest->stage ||
         (now.stage == furthest->stage && now.done <= furthest->done)) {
         return false;

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/releases.h"
 #include "cluster-sim/command/verbs/upgrade_world.h"
 
@@ -60,6 +61,11 @@ static struct rolling change_to(struct cluster *cluster, const char *kernel)
 
 /* --- The whole way --- */
 
+static bool fits(const struct cluster *cluster, const char *kernel, char reason[REASON_BYTES_MAX])
+{
+    return sizes_fit_unpaged(cluster, reason) || !kernel_lacks_paging(kernel);
+}
+
 /* Keep what the nodes run that do not have the new kernel yet: the way back. */
 static enum outcome keep_way_back(const struct cluster *cluster)
 {
@@ -91,7 +97,9 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
                             "look at: %s status %s",
                             node, failed->reason, command_name(), cluster->shown);
     }
-    if (access(KERNEL_BEFORE, R_OK) != 0 || !releases_may_run(cluster, KERNEL_BEFORE)) {
+    char reason[REASON_BYTES_MAX];
+    if (access(KERNEL_BEFORE, R_OK) != 0 || !fits(cluster, KERNEL_BEFORE, reason) ||
+        !releases_may_run(cluster, KERNEL_BEFORE)) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u is unhealthy under the new kernel: %s; the others keep "
                             "running; look at: %s status %s",
@@ -152,6 +160,17 @@ static void report_old_background(const struct cluster *cluster)
     }
 }
 
+static enum outcome check_fit(const struct cluster *cluster)
+{
+    char reason[REASON_BYTES_MAX];
+    return fits(cluster, KERNEL_NEXT, reason)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "upgrade refused: that release keeps the whole world in memory, and "
+                              "this one does not fit: %s; nothing was changed; see: %s help resize",
+                              reason, command_name());
+}
+
 static enum outcome upgrade(struct cluster *cluster, const char *named)
 {
     char path[PATH_MAX];
@@ -164,6 +183,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     if (outcome == OUTCOME_OK) {
         outcome = kernel_keep(cluster, path, KERNEL_NEXT); /* it may be built anew meanwhile */
     }
+    outcome = outcome == OUTCOME_OK ? check_fit(cluster) : outcome;
     if (outcome == OUTCOME_OK) {
         outcome = keep_way_back(cluster);
     }

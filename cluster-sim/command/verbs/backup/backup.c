@@ -25,6 +25,7 @@ struct target {
     char path[PATH_MAX];    /* absolute */
     char partial[PATH_MAX]; /* until it is whole */
     int descriptor;
+    uint32_t lost_pages;
     char passphrase[SEALED_PASSPHRASE_BYTES_MAX];
 };
 
@@ -35,10 +36,10 @@ static int start_again(const struct target *target)
                : errno;
 }
 
-/* Into the file, from its beginning: for struct world_taker. */
-static enum status write_world(void *context, struct world_source *source, bool *failed)
+/* Into the file, from its beginning. */
+static enum status write_once(const struct target *target, struct world_source *source,
+                              bool *failed)
 {
-    const struct target *target = context;
     struct sealed_writer *writer = NULL;
     int error = start_again(target);
     if (error == 0) {
@@ -55,6 +56,22 @@ static enum status write_world(void *context, struct world_source *source, bool 
         (void)outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; nothing was left behind%s",
                            target->shown, strerror(error),
                            error == ENOSPC ? "; choose a place with more space" : "");
+    }
+    return status;
+}
+
+/* For struct world_taker. The list of pages precedes them, so a loss means a second pass. */
+static enum status write_world(void *context, struct world_source *source, bool *failed)
+{
+    struct target *target = context;
+    enum status status;
+    source->may_lose = true;
+    do {
+        target->lost_pages = source->lost_count;
+        status = write_once(target, source, failed);
+    } while (!*failed && source->lost_count > target->lost_pages);
+    for (uint32_t at = 0; at < source->lost_count; at++) {
+        progress("page %u of the world is damaged on every disk", source->lost[at]);
     }
     return status;
 }
@@ -150,7 +167,8 @@ static void tell(const struct cluster *cluster, const struct past_moment *moment
            cluster->shown, target.shown, (double)about.st_size / (1 << 20));
     printf("to restore it, here or on another machine: %s restore %s DIR\n", command_name(),
            target.shown);
-    if (moment == NULL) { /* who asks for the age of the last backup means what it holds */
+    /* The age of the last backup is that of the last complete state. */
+    if (moment == NULL && target.lost_pages == 0) {
         node_ops(cluster)->note_backup(cluster);
     }
 }
@@ -183,6 +201,12 @@ enum outcome backup_cluster(struct cluster *cluster, const char *file, const cha
     unlink(target.partial);
     if (outcome == OUTCOME_OK) {
         tell(cluster, moment);
+    }
+    if (outcome == OUTCOME_OK && target.lost_pages > 0) {
+        outcome = outcome_fail(OUTCOME_DEGRADED,
+                               "the backup is incomplete: it has zeros in place of %u lost page%s "
+                               "of 4 KiB; keep your older backups",
+                               target.lost_pages, target.lost_pages == 1 ? "" : "s");
     }
     explicit_bzero(target.passphrase, sizeof target.passphrase);
     close(target.descriptor);

@@ -31,6 +31,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .timers_fixed = boot->timers_fixed,
         .time_server_port = boot->time_server_port[0] | (uint32_t)boot->time_server_port[1] << 8,
         .page_count = source->pages.sums.pages,
+        .lost_pages = source->lost_count,
         .program_mib = cluster->program_mib,
         .digest = source->digest,
         .world_program = boot->world_program,

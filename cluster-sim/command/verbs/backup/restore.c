@@ -146,6 +146,11 @@ static void tell(const struct heir *heir)
     progress("restored: the cluster `%s` as it was on %s; %u node%s, a world of %u MiB",
              heir->content.facts.name, moment_text(heir->content.facts.made_s, when), nodes,
              nodes == 1 ? "" : "s", heir->content.facts.world_memory_mib);
+    if (heir->content.facts.lost_pages > 0) {
+        progress(
+            "warning: the backup has zeros in place of pages that were lost (%u); check your files",
+            heir->content.facts.lost_pages);
+    }
     progress("its programs resume from that point when it starts; their connections to others have "
              "ended, and what happened since is not in it");
     progress(heir->options->clone

@@ -13,22 +13,27 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/create.h"
+#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
+#include "cluster-sim/command/verbs/history/copy_disk.h"
+
+/* Enough for any world. A node with more would read ahead what nobody asks for. */
+enum { COPY_MEMORY_MIB = 256 };
 
 struct making {
     const struct cluster *from;
     struct create_options options; /* where it stands; the rest is as `from` has it */
     const char *home;              /* the folder from which options.directory is meant */
-    bool is_still;
+    struct copy *copy;             /* NULL: it is a clone */
     struct world_source *source;
     enum status read; /* what the source said last */
-    int folder;       /* that is being filled */
 };
 
 enum outcome copy_turn_to(const struct cluster *cluster)
@@ -44,7 +49,9 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
 {
     const struct making *making = context;
     int error = secrets_draw_history(&secrets->network);
-    if (error == 0 && making->is_still) {
+    if (error == 0 && making->copy != NULL) {
+        memcpy(cluster->id, making->from->id, sizeof cluster->id);
+        memcpy(secrets->sealing_key, making->source->boot.sealing_key, sizeof secrets->sealing_key);
         secrets->network.history = ABI_HISTORY_STILL;
         error = file_write("isolated", "", 0);
     } else if (error == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
@@ -53,18 +60,15 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
     return error == 0 ? ssh_keys_draw(cluster, &secrets->ssh) : error;
 }
 
-/* The source's node is asked from its cluster's folder, the new one is filled from within. */
 static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
     struct making *making = context;
     if (interrupt_waits()) {
         return STATUS_CLOSED;
     }
-    const enum status status = chdir(making->from->directory) == 0
-                                   ? world_source_next(making->source, page, NULL, content)
-                                   : STATUS_IO_ERROR;
+    const enum status status = world_source_next(making->source, page, NULL, content);
     making->read = status == STATUS_EMPTY ? STATUS_OK : status;
-    return fchdir(making->folder) == 0 ? status : STATUS_IO_ERROR;
+    return status;
 }
 
 static int fill_disks(void *context, const struct cluster *cluster,
@@ -77,13 +81,8 @@ static int fill_disks(void *context, const struct cluster *cluster,
                                 .term = 1,
                                 .next = next_page,
                                 .context = making};
-    making->folder = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (making->folder < 0) {
-        return errno;
-    }
     int error = 0;
     enum status status = first_world_put(cluster, secrets, &world, &error);
-    close(making->folder);
     if (status == STATUS_CLOSED) {
         (void)outcome_fail(OUTCOME_FAILED, "interrupted; nothing was left behind");
         return ECANCELED;
@@ -97,13 +96,24 @@ static int fill_disks(void *context, const struct cluster *cluster,
     return status == STATUS_NO_MEMORY ? ENOMEM : status == STATUS_CORRUPT ? EIO : ENOSPC;
 }
 
+static int serve_disk(void *context, const struct cluster *cluster,
+                      const struct cluster_secrets *secrets)
+{
+    const struct making *making = context;
+    (void)cluster;
+    making->copy->node = making->source->boot.node_number;
+    return copy_disk_start(making->source, secrets->incarnations[0], &making->copy->server);
+}
+
 /* For struct world_taker. */
 static enum status make_cluster(void *context, struct world_source *source, bool *failed)
 {
     struct making *making = context;
     const struct boot_config *boot = &source->boot;
-    const struct create_heritage heritage = {
-        .keys = draw_keys, .disks = fill_disks, .context = making};
+    const struct create_heritage heritage = {.keys = draw_keys,
+                                             .disks =
+                                                 making->copy != NULL ? serve_disk : fill_disks,
+                                             .context = making};
     struct create_options options = making->options;
     options.memory_mib = making->from->memory_mib;
     options.world_memory_mib = making->from->world_memory_mib;
@@ -117,7 +127,10 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     options.timers_fixed = boot->timers_fixed != 0;
     options.world_program = boot->world_program;
     options.heritage = &heritage;
-    if (options.hosts.count == 0 && !making->is_still) {
+    if (making->copy != NULL && options.memory_mib > COPY_MEMORY_MIB && kernel_named_pages()) {
+        options.memory_mib = COPY_MEMORY_MIB;
+    }
+    if (options.hosts.count == 0 && making->copy == NULL) {
         options.time_server.port =
             (uint16_t)(boot->time_server_port[0] | boot->time_server_port[1] << 8);
         memcpy(options.time_server.address, boot->time_server, sizeof options.time_server.address);
@@ -136,8 +149,11 @@ static enum status make_cluster(void *context, struct world_source *source, bool
 static enum outcome make(struct cluster *cluster, const struct past_moment *moment,
                          const char *what, struct making *making)
 {
-    const struct world_taker taker = {
-        .what = what, .moment = moment->number, .read = make_cluster, .context = making};
+    const struct world_taker taker = {.what = what,
+                                      .moment = moment->number,
+                                      .read = make_cluster,
+                                      .context = making,
+                                      .after_node = making->copy != NULL ? making->copy->node : 0};
     making->from = cluster;
     return secrets_prepare() == 0
                ? world_take(cluster, &taker)
@@ -233,8 +249,8 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
     struct making making = {
         .options = {.directory = COPY_FOLDER, .nodes = 1, .accel = placement_local_accel(cluster)},
         .home = cluster->directory,
-        .is_still = true};
-    copy->remover = -1;
+        .copy = copy};
+    copy->remover = copy->server = -1;
     copy->alive = -1;
     if (!qemu_is_there()) {
         return outcome_fail(OUTCOME_FAILED, "get failed: a restore point is read by a node on this "
@@ -242,15 +258,35 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
     }
     enum outcome outcome = start_remover(copy, cluster);
     outcome = outcome == OUTCOME_OK ? make(cluster, moment, "get", &making) : outcome;
-    outcome = outcome == OUTCOME_OK ? inner_cluster_start_full(cluster, COPY_FOLDER) : outcome;
+    outcome = outcome == OUTCOME_OK ? inner_cluster_run(cluster, "start", COPY_FOLDER) : outcome;
     outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_FOLDER) : outcome;
     text_copy(copy->cluster.caller, sizeof copy->cluster.caller, cluster->caller);
     text_copy(copy->cluster.shown, sizeof copy->cluster.shown, cluster->shown);
     return outcome;
 }
 
+bool copy_met_damage(const struct copy *copy, const struct cluster *cluster)
+{
+    struct event_list list = {.count = 0};
+    bool met = false;
+    if (copy->server > 0 && chdir(cluster->directory) == 0 && chdir(COPY_FOLDER) == 0) {
+        event_list_load(&list, 1, 0);
+    }
+    for (size_t at = 0; at < list.count; at++) {
+        met = met || (list.events[at].level == EVENT_ERROR &&
+                      strcmp(list.events[at].kind, EVENT_DISK) == 0);
+    }
+    event_list_free(&list);
+    return copy_turn_to(cluster) == OUTCOME_OK && met;
+}
+
 void copy_close(struct copy *copy)
 {
+    if (copy->server > 0) { /* first, as it holds `alive` too */
+        (void)kill(copy->server, SIGKILL);
+        while (waitpid(copy->server, NULL, 0) < 0 && errno == EINTR) {
+        }
+    }
     if (copy->alive >= 0) {
         close(copy->alive);
     }

@@ -21,12 +21,16 @@ MUST_CHECK enum outcome copy_clone(struct cluster *cluster, const struct past_mo
 struct copy {
     struct cluster cluster;
     pid_t remover;
-    int alive; /* while this descriptor is open, the remover waits */
+    pid_t server;  /* of its disk (copy_disk.h) */
+    unsigned node; /* whose disk lies below; begins as 0 */
+    int alive;     /* while this descriptor is open, the remover waits */
 };
 
-/* Make and start it. Close it whatever this returns. */
+/* Make and start it, on the next node's disk that has the restore point. Close it whatever this returns. */
 MUST_CHECK enum outcome copy_open(struct copy *copy, struct cluster *cluster,
                                   const struct past_moment *moment);
+/* Has its node failed to read something from the disk below? */
+MUST_CHECK bool copy_met_damage(const struct copy *copy, const struct cluster *cluster);
 /* Returns when it is gone. */
 void copy_close(struct copy *copy);
 

@@ -130,15 +130,29 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
         return outcome;
     }
     progress("reading %s", past_moment_text(&moment, which));
-    outcome = copy_open(&copy, cluster, &moment);
-    if (outcome == OUTCOME_OK) {
-        const struct thing_way way = {.then = &copy.cluster,
-                                      .now = cluster,
-                                      .from = from,
-                                      .to = to,
-                                      .is_absolute = arguments_word(arguments, 1)[0] == '/'};
-        outcome = into_world ? carry(&way, carry_object) : transfer_get(&copy.cluster, arguments);
+    const struct thing_way way = {.then = &copy.cluster,
+                                  .now = cluster,
+                                  .from = from,
+                                  .to = to,
+                                  .is_absolute = arguments_word(arguments, 1)[0] == '/'};
+    for (;;) {
+        outcome = copy_open(&copy, cluster, &moment);
+        if (outcome == OUTCOME_OK) {
+            outcome =
+                into_world ? carry(&way, carry_object) : transfer_get(&copy.cluster, arguments);
+        }
+        const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
+        copy_close(&copy);
+        if (!is_damaged) {
+            return outcome;
+        }
+        if (copy.node == cluster->nodes) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "get failed: no disk gives all that it needs of this restore "
+                                "point; to repair the disks: %s scrub %s",
+                                command_name(), cluster->shown);
+        }
+        progress("the disk of node %u has it damaged, or cannot be read; trying the next one",
+                 copy.node);
     }
-    copy_close(&copy);
-    return outcome;
 }

@@ -1,0 +1,102 @@
+#include "cluster-sim/command/status/status_storage.h"
+
+#include <stdio.h>
+
+#include "cluster-sim/command/base/amount.h"
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/base/moment.h"
+
+enum { WAITING_PERCENT_ADVICE = 25 };
+
+static void print_size(const struct cluster *cluster, const struct node_status *host)
+{
+    char used[AMOUNT_BYTES], size[AMOUNT_BYTES], resident[AMOUNT_BYTES];
+    const struct node_store *store = &host->store;
+    const unsigned most = COMMAND_NODE_MEMORY_MIB_MAX;
+    printf("size: %s of %s used, %s in memory, %llu miss%s a second\n",
+           amount_of_bytes(host->past.memory_used, used),
+           amount_of_bytes(host->past.memory_bytes, size),
+           amount_of_bytes(store->resident_bytes, resident),
+           (unsigned long long)store->misses_per_s, store->misses_per_s == 1 ? "" : "es");
+    /* A world that fits waits only until it has been read. */
+    if (store->waiting_percent >= WAITING_PERCENT_ADVICE &&
+        host->past.memory_used > store->cache_bytes && cluster->memory_mib < most) {
+        printf("  the world waits for its disk %llu %% of the time; if that lasts, add memory: %s "
+               "resize %s --memory %u\n",
+               (unsigned long long)store->waiting_percent, command_name(), cluster->shown,
+               cluster->memory_mib < most / 2 ? 2 * cluster->memory_mib : most);
+    }
+}
+
+static void print_scrub(const struct cluster *cluster, const struct cluster_status *status)
+{
+    char when[MOMENT_BYTES];
+    unsigned long long oldest_ms = UINT64_MAX, repaired = 0;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_store *store = &status->nodes[node].store;
+        if (store->has_store && store->scrubbed_ms < oldest_ms) {
+            oldest_ms = store->scrubbed_ms;
+        }
+        repaired += store->repaired;
+    }
+    if (oldest_ms != UINT64_MAX) {
+        printf("last scrub: %s; blocks repaired: %llu\n",
+               oldest_ms == 0 ? "none yet" : moment_text(oldest_ms / 1000, when), repaired);
+    }
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (status->nodes[node].store.lost > 0) {
+            printf("  node %u found damaged blocks that it could not repair: %llu; see: %s events "
+                   "%s\n",
+                   node, (unsigned long long)status->nodes[node].store.lost, command_name(),
+                   cluster->shown);
+        }
+    }
+}
+
+void status_print_storage(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const struct world_copies copies = status_store_copies(cluster, status);
+    char time[AMOUNT_BYTES];
+    if (status->nodes[status->host].store.has_paging) {
+        print_size(cluster, &status->nodes[status->host]);
+    }
+    print_scrub(cluster, status);
+    if (copies.known && copies.count < cluster->nodes) {
+        printf("copies: %u of %u", copies.count, cluster->nodes);
+        if (copies.short_ms >= 1000) {
+            printf(", for at least %s now", amount_of_time(copies.short_ms, time));
+        }
+        if (copies.left_known) {
+            printf("; all again in about %s", amount_of_time(copies.left_ms, time));
+        }
+        printf("\n");
+    }
+}
+
+void status_print_store_json(const struct node_store *store)
+{
+    uint64_t left_ms = 0;
+    const bool has_estimate = status_store_left_ms(store, &left_ms);
+    json_number_field("cache_bytes", store->cache_bytes, store->has_paging);
+    json_number_field("resident_bytes", store->resident_bytes, store->has_paging);
+    json_number_field("unsaved_bytes", store->unsaved_bytes, store->has_paging);
+    json_number_field("misses", store->misses, store->has_paging);
+    json_number_field("misses_per_s", store->misses_per_s, store->has_paging);
+    json_number_field("waiting_percent", store->waiting_percent, store->has_paging);
+    json_time_field("last_scrub", store->scrubbed_ms, store->scrubbed_ms != 0);
+    json_number_field("repaired_blocks", store->repaired, store->has_store);
+    json_number_field("lost_blocks", store->lost, store->has_store);
+    json_number_field("catchup_done_bytes", store->catchup_done * ABI_PAGE_BYTES,
+                      store->catchup_left > 0);
+    json_number_field("catchup_left_bytes", store->catchup_left * ABI_PAGE_BYTES,
+                      store->catchup_left > 0);
+    json_number_field("catchup_left_ms", left_ms, has_estimate);
+}
+
+void status_print_copies_json(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const struct world_copies copies = status_store_copies(cluster, status);
+    json_number_field("copies", copies.count, copies.known);
+    json_number_field("copies_short_ms", copies.short_ms, copies.known);
+    json_number_field("copies_left_ms", copies.left_ms, copies.left_known);
+}
