@@ -13,6 +13,7 @@
 #include "drivers/platform.h"
 #include "drivers/timer.h"
 #include "include/check.h"
+#include "include/disk_format.h"
 
 enum {
     WAIT_SPINS = 200,       /* looks before the processor halts: a cached read takes microseconds */
@@ -61,6 +62,14 @@ static unsigned waiting_put, waiting_taken;
 static uint16_t completed[BLOCK_REQUESTS_MAX];
 static unsigned completed_put, completed_taken;
 
+/* Submitted reads wait in a ring of their own, so that the log's writes and flushes pass them. */
+static struct {
+    uint16_t waiting[BLOCK_REQUESTS_MAX];
+    unsigned put, taken;
+    unsigned count, with_device;
+    unsigned passed; /* requests that have passed the first one */
+} reads;
+
 /* The first is for disk_read and disk_write, the others for disk_fetch. */
 enum { BOUNCES = 1 + DISK_FETCHES_MAX };
 static struct bounce bounces[BOUNCES];
@@ -68,7 +77,7 @@ static uint8_t bounce_memory[BOUNCES][MACHINE_REQUEST_BYTES_MAX] __attribute__((
 
 uint64_t disk_bytes(void)
 {
-    return shape.bytes < DISK_USED_BYTES_MAX ? shape.bytes : DISK_USED_BYTES_MAX;
+    return shape.bytes < DISK_BYTES_MAX ? shape.bytes : DISK_BYTES_MAX;
 }
 
 static bool range_valid(uint64_t offset, size_t bytes)
@@ -86,6 +95,11 @@ static size_t part_bytes(const struct slot *slot)
                                                        : shape.transfer_bytes_max;
 }
 
+static bool is_read(const struct block_request *request)
+{
+    return request != NULL && request->operation == BLOCK_READ;
+}
+
 static void give_to_device(unsigned number)
 {
     struct slot *slot = &slots[number];
@@ -93,7 +107,26 @@ static void give_to_device(unsigned number)
     part.bytes = part_bytes(slot);
     slot->state = SLOT_WITH_DEVICE;
     with_device++;
+    reads.with_device += is_read(slot->request);
     kind->put(number, &part);
+}
+
+/* Reads get at most half of the device's queue. */
+static void give_waiting(void)
+{
+    while (with_device < shape.transfers_max) {
+        const bool may_read =
+            reads.taken != reads.put && 2 * reads.with_device < shape.transfers_max;
+        if (waiting_taken != waiting_put && !(may_read && reads.passed >= DISK_READ_PASSED_MAX)) {
+            reads.passed += may_read;
+            give_to_device(waiting[waiting_taken++ % BLOCK_REQUESTS_MAX]);
+        } else if (may_read) {
+            reads.passed = 0;
+            give_to_device(reads.waiting[reads.taken++ % BLOCK_REQUESTS_MAX]);
+        } else {
+            return;
+        }
+    }
 }
 
 static void begin(struct disk_transfer transfer, struct block_request *request,
@@ -103,13 +136,15 @@ static void begin(struct disk_transfer transfer, struct block_request *request,
     uint16_t number = free_slots[--free_count];
     slots[number] =
         (struct slot){.state = SLOT_WAITS, .left = transfer, .request = request, .bounce = bounce};
-    if (with_device < shape.transfers_max) {
-        give_to_device(number);
+    if (is_read(request)) {
+        reads.count++;
+        reads.waiting[reads.put++ % BLOCK_REQUESTS_MAX] = number;
     } else if (request != NULL) {
         waiting[waiting_put++ % BLOCK_REQUESTS_MAX] = number;
     } else {
         waiting[--waiting_taken % BLOCK_REQUESTS_MAX] = number; /* the whole node waits for it */
     }
+    give_waiting();
 }
 
 static void complete(unsigned number, enum status outcome)
@@ -150,6 +185,7 @@ static void take_back(unsigned number, enum status outcome)
     struct slot *slot = &slots[number];
     size_t done = part_bytes(slot);
     with_device--;
+    reads.with_device -= is_read(slot->request);
     if (outcome != STATUS_OK) {
         platform_log(LOG_ERROR, "disk: a %s at byte %llu failed", command_names[slot->left.command],
                      (unsigned long long)slot->left.offset);
@@ -175,9 +211,7 @@ static void collect(void)
             return;
         }
         take_back(number, outcome);
-        if (waiting_taken != waiting_put && with_device < shape.transfers_max) {
-            give_to_device(waiting[waiting_taken++ % BLOCK_REQUESTS_MAX]);
-        }
+        give_waiting();
     }
 }
 
@@ -199,11 +233,11 @@ enum status disk_submit(struct block_request *request)
     if (failed) {
         return STATUS_IO_ERROR;
     }
-    if (request->operation == BLOCK_WRITE && !range_valid(request->offset, request->bytes)) {
+    if (request->operation != BLOCK_FLUSH && !range_valid(request->offset, request->bytes)) {
         return STATUS_INVALID;
     }
     /* A slot stays for each bounce buffer. */
-    if (free_count <= BOUNCES) {
+    if (free_count <= BOUNCES || (is_read(request) && reads.count == DISK_READS_MAX)) {
         return STATUS_FULL;
     }
     struct disk_transfer transfer = {.command = DISK_FLUSH};
@@ -211,6 +245,9 @@ enum status disk_submit(struct block_request *request)
         transfer = (struct disk_transfer){DISK_WRITE, request->offset,
                                           platform_physical(request->buffer), request->bytes};
         outdate(request->offset, request->bytes);
+    } else if (is_read(request)) {
+        transfer = (struct disk_transfer){DISK_READ, request->offset,
+                                          platform_physical(request->buffer), request->bytes};
     }
     begin(transfer, request, NULL);
     return STATUS_OK;
@@ -361,6 +398,7 @@ bool disk_poll(void)
         enum status outcome = slot->outcome;
         slot->state = SLOT_FREE;
         free_slots[free_count++] = (uint16_t)(slot - slots);
+        reads.count -= is_read(request);
         request->done(request, outcome);
     }
     return completed_taken != completed_put;
@@ -381,6 +419,7 @@ static enum status start(const struct disk_kind *of, unsigned n)
     CHECK(shape.transfers_max >= 1);
     CHECK(shape.transfer_bytes_max >= MACHINE_BLOCK_BYTES);
     memset(slots, 0, sizeof slots);
+    memset(&reads, 0, sizeof reads);
     free_count = with_device = 0;
     waiting_put = waiting_taken = completed_put = completed_taken = 0;
     for (unsigned i = 0; i < BLOCK_REQUESTS_MAX; i++) {

@@ -42,6 +42,10 @@ enum {
     DISK_FETCHES_MAX = 3,
     DISK_FETCH_WAIT_US = 2000,
     DISK_FETCHED_MS = 100,
+    /* Submitted reads; the other slots are kept for writes and flushes. */
+    DISK_READS_MAX = 56,
+    /* Where requests wait for the device, a read lets at most so many others pass. */
+    DISK_READ_PASSED_MAX = 4,
     DISKS_MAX = 32,                    /* of one kind, that are looked at to find the node's own */
 
     /* Network device: frames in each direction. 256 frames of 1514 bytes are 3 ms of a gigabit line: more than the longest
@@ -103,11 +107,8 @@ enum {
     WORLD_LIFETIME_SHORT_S = 20,
 };
 
-/* The page store keeps a byte of memory for each block of its disk: so it gets no more than `eidolon
- * create` gives at most, 64 GiB and 16 MiB. */
-#define DISK_USED_BYTES_MAX (64ull << 30)
-
-static_assert(BLOCK_REQUESTS_MAX - 1 - DISK_FETCHES_MAX >= 64, "promised by machine.h");
+static_assert(BLOCK_REQUESTS_MAX - 1 - DISK_FETCHES_MAX - DISK_READS_MAX >= 64,
+              "promised by machine.h");
 static_assert(BLOCK_REQUESTS_MAX <= VIRTQUEUE_ENTRIES_MAX, "each request takes one ring entry");
 static_assert(NET_FRAMES_MAX <= VIRTQUEUE_ENTRIES_MAX, "each frame takes one ring entry");
 static_assert(LINK_PACKETS_MAX >= NET_POLL_FRAMES_MAX, "one poll's packets of one link fit");

@@ -12,7 +12,7 @@
  *
  * Invariants:
  *   1. While `closed` is set, neither the tables nor the TLB in use map a page of the world's own memory.
- *   2. Outside of user_enter, every root has its usual first entry.
+ *   2. Outside of user_enter, every root has its usual entries.
  *
  * kernel/trap.S switches without leaving user_enter, so this file is also included by assembly. */
 #ifndef EIDOLON_KERNEL_ISOLATION_H
@@ -26,10 +26,15 @@
 #define SWITCH_FIRST_ENTRY 8
 #define SWITCH_TO_OPEN 16
 #define SWITCH_TO_CLOSE 24
-#define SWITCH_FRAMES 32
+#define SWITCH_FAR 32
 #define SWITCH_ENTRIES 40
 #define SWITCH_OFFSET_MAX 48
 #define SWITCH_CLOSING_ADDRESS 56
+
+/* Values of `flushes`: which entries of the open root change. */
+#define FLUSHES_NOT 0 /* none; CR3 does */
+#define FLUSHES_NEAR 1
+#define FLUSHES_FAR 2 /* those of the far window, too */
 
 /* Addresses for `invlpg` (cluster-sim/qemu-*.patch). */
 #define TLB_OF_PROGRAMS 0x4549444f00000000
@@ -45,20 +50,21 @@
 /* What kernel/trap.S needs to open and close. */
 struct isolation_switch {
     bool closed;                    /* a program runs */
-    bool flushes;                   /* the method is ABI_ISOLATION_FLUSH */
+    uint8_t flushes;                /* FLUSHES_* */
     bool is_fast;                   /* ABI_CALL_LEAVE may take its fast path */
     bool has_two_tlbs;              /* one of them is filled only while `closed` is set */
     volatile uint64_t *first_entry; /* of the open root */
     uint64_t to_open, to_close;     /* values for that entry if `flushes`, otherwise for CR3 */
-    const uint8_t *frames;          /* struct world_memory_map */
+    const uint64_t *far;            /* struct world_memory_map */
     const volatile uint64_t *entries;
-    uint64_t offset_max;      /* of a struct abi_program in the world's memory */
+    uint64_t offset_max;      /* of a struct abi_program in the pages of `entries` */
     uint64_t closing_address; /* for `invlpg`, if `flushes` */
+    uint8_t flushes_if_possible;
 };
 
 extern struct isolation_switch isolation_switch;
 
-/* Set user_isolation. Once at boot, after world_memory_init_spaces and before any page is added: it
+/* Set user_isolation. Once at boot, after world_memory_init_pool and before any page is added: it
  * runs ring 3 in the world's first pages, and removes them again. (isolation_choose.c) */
 void isolation_choose(void);
 

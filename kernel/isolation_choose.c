@@ -97,15 +97,16 @@ static unsigned try_emulator(const struct world_memory_map *map)
 void isolation_choose(void)
 {
     const struct world_memory_map map = world_memory_map();
-    isolation_switch.frames = map.frames;
+    isolation_switch.far = map.far;
     isolation_switch.entries = map.entries;
-    isolation_switch.offset_max =
-        world_memory_pages_max() * PAGE_BYTES - sizeof(struct abi_program);
+    isolation_switch.offset_max = map.pages * PAGE_BYTES - sizeof(struct abi_program);
     if (!processor_is_emulated()) {
         return;
     }
     user_isolation = try_emulator(&map);
-    if (user_isolation == ABI_ISOLATION_UNSAFE) {
+    if (user_isolation == ABI_ISOLATION_FLUSH) {
+        isolation_switch.flushes_if_possible = map.far[0] != 0 ? FLUSHES_FAR : FLUSHES_NEAR;
+    } else if (user_isolation == ABI_ISOLATION_UNSAFE) {
         log_format(LOG_WARNING, "boot: this QEMU's emulation lets programs read and write the "
                                 "node's memory; use KVM or Eidolon's QEMU");
     } else if (user_isolation == ABI_ISOLATION_ROOTS && map.has_flush_page) {

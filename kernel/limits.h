@@ -10,6 +10,13 @@
 enum {
     /* Free memory: what the boot loader told, and one more for each cut. */
     MEMORY_REGIONS_MAX = 80,
+    /* Not given to the frame pool: page tables for the registers of the network card. */
+    MEMORY_SPARE_BYTES = 96 * 1024,
+    /* The smallest pool for a world that does not fit: several full epochs and a working set. */
+    FRAME_POOL_BYTES_MIN = 32 * 1024 * 1024,
+    /* Cached tables of the world's own memory: enough for all frames if a quarter of each is used. */
+    OWN_TABLES_MIN = 64,
+    OWN_FRAMES_PER_TABLE = 128,
     /* What a boot loader tells of memory, joined: firmware of real machines has some ten pieces. */
     BOOT_RAM_RANGES_MAX = 32,
     /* The information of a Multiboot2 loader: GRUB's is some 2 KiB, most of it the memory map. */
@@ -47,9 +54,9 @@ enum {
      * now and then, and another one costs some faults (kernel/space.h). PostgreSQL has one for each
      * client, a hundred by default, and all take turns. */
     SPACES_MAX = 256,
-    /* Their page tables take what memory a node has left, but for the lists beside them. The smallest
-     * nodes have room for hardly more than the least; a process of PostgreSQL needs some fifty. */
-    SPACE_SPARE_BYTES = 192 * 1024,
+    /* Their page tables take the RAM that the world does not need, or this share if it needs more
+     * than there is. A process of PostgreSQL uses some fifty. */
+    SPACE_MEMORY_SHARE = 24,
     SPACE_TABLES_MIN = 64,
     SPACE_TABLES_MAX = 8192,
     /* Places at which pages of the open epoch can be written to; when all are in use it ends. As many

@@ -5,7 +5,7 @@
 #include "drivers/power.h"
 #include "drivers/serial.h"
 #include "drivers/timer.h"
-#include "include/abi.h"
+#include "include/abi_paging.h"
 #include "kernel/epitaph.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
@@ -20,7 +20,7 @@ enum { SYSCALL_INSTRUCTION_BYTES = 2 };
 
 static bool is_world_address(uint64_t address)
 {
-    return address >= ABI_WORLD_BASE && address - ABI_WORLD_BASE < world_memory_pages_max() * ABI_PAGE_BYTES;
+    return abi_place_of(address) < world_memory_pages_max() * ABI_PAGE_BYTES;
 }
 
 static bool has_programs(const struct node *node)
@@ -50,12 +50,21 @@ static bool is_of_machine(const struct user_exit *exit)
     return exit->vector == TRAP_VECTOR_NMI || exit->vector == TRAP_VECTOR_DOUBLE_FAULT || exit->vector == TRAP_VECTOR_MACHINE_CHECK;
 }
 
+/* True: the fault was only one of the cached page tables. */
+static bool refill(const struct user_exit *exit)
+{
+    return exit->vector == TRAP_VECTOR_PAGE_FAULT && (exit->error & FAULT_PRESENT) == 0 &&
+           is_world_address(exit->address) &&
+           world_memory_refill((uint32_t)(abi_place_of(exit->address) / ABI_PAGE_BYTES));
+}
+
 /* What the world's stay in ring 3 ended with. Interrupts have been handled already. */
 static void handle_exit(struct node *node, struct user_registers *registers, const struct user_exit *exit)
 {
     if (exit->vector == TRAP_VECTOR_SYSCALL) {
         handle_call(node, registers);
-    } else if (has_programs(node) && !is_of_machine(exit) && programs_handle(node, registers, exit)) {
+    } else if (refill(exit) || (has_programs(node) && !is_of_machine(exit) &&
+                                programs_handle(node, registers, exit))) {
         return;
     } else if (exit->vector == TRAP_VECTOR_PAGE_FAULT && is_world_address(exit->address) && (exit->error & FAULT_RESERVED) == 0) {
         node_world_page_fault(node, exit->address, (exit->error & FAULT_WRITE) != 0, (exit->error & FAULT_FETCH) != 0);

@@ -132,7 +132,7 @@ static void choose_world(struct machine *machine, unsigned program)
     }
 }
 
-const struct machine *machine_init(const struct boot_config *boot)
+struct machine *machine_init(const struct boot_config *boot)
 {
     static struct machine machine = {
         .now_ns = now_ns,
@@ -155,6 +155,7 @@ const struct machine *machine_init(const struct boot_config *boot)
         .page_add = world_memory_page_add,
         .page_remove = world_memory_page_remove,
         .page_protect = world_memory_page_protect,
+        .pages_sweep = world_memory_pages_sweep,
         .pages_flush = world_memory_pages_flush,
         .pages_replaced = world_memory_spaces_drop,
         .probe = probe_run,
@@ -163,6 +164,7 @@ const struct machine *machine_init(const struct boot_config *boot)
     };
     machine.disk_bytes = disk_bytes();
     machine.pages_max = world_memory_pages_max();
+    machine.frames_max = world_memory_frames_max();
     machine.lacks_for_programs = user_lacks_for_programs();
     machine.lacks_cpu_v3 = !user_has_cpu_v3();
     choose_world(&machine, boot->world_program);

@@ -7,6 +7,6 @@
 
 /* After all drivers have started and world_memory_init: fill in the seam, with
  * the world program that `boot` names. Returned struct is static and for ever. */
-const struct machine *machine_init(const struct boot_config *boot);
+struct machine *machine_init(const struct boot_config *boot);
 
 #endif

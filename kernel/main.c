@@ -17,7 +17,6 @@
 #include "include/boot_first.h"
 #include "include/boot_network.h"
 #include "include/boot_ssh.h"
-#include "include/q35.h"
 #include "include/release.h"
 #include "kernel/boot_info.h"
 #include "kernel/epitaph.h"
@@ -135,28 +134,20 @@ static void start_devices(const struct boot_config *boot)
     serial_management_start();
 }
 
-/* A world's frames are one piece of memory, and that of a machine may be in two. */
-static void reserve_world(uint64_t bytes)
+static void create_pool(struct machine *machine)
 {
-    unsigned wanted_mib = (unsigned)(bytes >> 20);
-    unsigned left_mib = (unsigned)(memory_left() >> 20);
-    unsigned largest_mib = (unsigned)(memory_largest() >> 20);
-    if (world_memory_init(bytes) == STATUS_OK) {
-        return;
-    }
-    unsigned missing_mib = largest_mib < wanted_mib ? wanted_mib - largest_mib : 1;
-    char sentence[EPITAPH_TEXT_BYTES_MAX];
-    if (left_mib > wanted_mib) {
+    const uint64_t missing = world_memory_init_pool();
+    if (missing != 0) {
+        char sentence[EPITAPH_TEXT_BYTES_MAX];
         snprintf(sentence, sizeof sentence,
-                 "boot: the world's memory: of %u MiB in one piece %u are missing; give the node less than %d MiB, which is one piece, or at least "
-                 "%u, or its world less",
-                 wanted_mib, missing_mib, Q35_MEMORY_MIB_SPLIT, Q35_MEMORY_MIB_LOWER + wanted_mib);
-    } else {
-        snprintf(sentence, sizeof sentence,
-                 "boot: the world's memory: of %u MiB in one piece %u are missing; give the node at least so much more, or its world less",
-                 wanted_mib, missing_mib);
+                 "boot: the world's memory: too little RAM is left for %d MiB of it, or for all of "
+                 "a smaller world; give the node at least %u MiB more",
+                 FRAME_POOL_BYTES_MIN >> 20, (unsigned)((missing + missing / 16) >> 20) + 1);
+        platform_restart(sentence);
     }
-    platform_restart(sentence);
+    machine->frames_max = world_memory_frames_max();
+    log_format(LOG_INFO, "boot: RAM holds %u MiB of the world's %u MiB", machine->frames_max >> 8,
+               machine->pages_max >> 8);
 }
 
 static struct node *create_node(const struct boot *given)
@@ -164,12 +155,15 @@ static struct node *create_node(const struct boot *given)
     const struct boot_config *boot = given->config;
     struct node *node;
     char reason[REASON_BYTES_MAX];
-    reserve_world(boot->world_memory_bytes);
-    if (node_create(&node, machine_init(boot), boot, reason) != STATUS_OK) {
+    uint64_t key;
+    random_fill(&key, sizeof key);
+    require(world_memory_init(boot->world_memory_bytes, key), "the world's page tables",
+            "give the node more memory");
+    struct machine *machine = machine_init(boot);
+    if (node_create(&node, machine, boot, reason) != STATUS_OK) {
         platform_restart(reason);
     }
-    require(world_memory_init_spaces(), "the page tables of the world's programs",
-            "give the node some MiB more, or its world less");
+    create_pool(machine);
     isolation_choose();
     node_set_last_words(node, epitaph_last_words());
     node_set_ssh(node, given->ssh);

@@ -26,7 +26,7 @@ static unsigned free_count;
 static uint64_t *root;
 static uint64_t mapped_end = BOOT_MAP_END; /* until the final tables stand */
 
-static void *direct(uint64_t physical)
+void *memory_direct(uint64_t physical)
 {
     return (void *)(DIRECT_MAP_BASE + physical);
 }
@@ -96,7 +96,7 @@ static uint64_t *table_below(uint64_t *table, uint64_t index)
         table[index] = memory_physical(table_new()) | ENTRY_PRESENT | ENTRY_WRITABLE;
     }
     CHECK((table[index] & ENTRY_LARGE) == 0);
-    return direct(table[index] & ENTRY_ADDRESS);
+    return memory_direct(table[index] & ENTRY_ADDRESS);
 }
 
 /* Map whole pages, large ones where alignment allows and nothing smaller is there yet. */
@@ -188,7 +188,7 @@ void *memory_reserve_raw(size_t bytes, size_t alignment)
     }
     uint64_t start = aligned_start(best, alignment);
     best->start = start + bytes;
-    return direct(start);
+    return memory_direct(start);
 }
 
 static bool is_zero(const uint64_t *words, size_t count)

@@ -27,6 +27,9 @@ size_t memory_largest(void);
 /* The physical address of something in the direct map or in the kernel image; contiguous as far as the object is. */
 uint64_t memory_physical(const void *address);
 
+/* The address of RAM in the direct map. */
+void *memory_direct(uint64_t physical);
+
 /* There is not even enough for the kernel: say so, with what to do, and restart. */
 _Noreturn void memory_too_small(void);
 

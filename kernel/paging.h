@@ -18,4 +18,8 @@
 #define ENTRY_NO_EXECUTE (1ull << 63)
 #define ENTRY_ADDRESS 0x000ffffffffff000ull
 
+/* The entries of a root table for [ABI_FAR_BASE, ABI_FAR_END). */
+#define ROOT_FAR_FIRST 128
+#define ROOT_FAR_ENTRIES 2
+
 #endif

@@ -7,14 +7,16 @@
 #include "include/abi.h"
 #include "include/abi_defects.h"
 #include "include/abi_overlap.h"
+#include "include/abi_paging.h"
 #include "kernel/limits.h"
 #include "kernel/space.h"
 #include "kernel/trap.h"
+#include "kernel/user_access.h"
 #include "kernel/world_memory.h"
 #include "replicate/world/world_rules.h"
 
 enum { ENTRIES = 512, PLACES_AROUND = 16 };
-enum { OPCODE_INT3 = 0xcc, OPCODE_INT1 = 0xf1, INT_N_BYTES = 2 };
+enum { OPCODE_INT3 = 0xcc, OPCODE_INT1 = 0xf1, INT_N_BYTES = 2, SYSCALL_BYTES = 2 };
 
 /* All that a space may show. */
 static struct heap_pages heap_of(const struct node *node)
@@ -24,152 +26,46 @@ static struct heap_pages heap_of(const struct node *node)
     return heap;
 }
 
-static bool is_in_heap(const struct heap_pages *heap, uint64_t place)
-{
-    return place / ABI_PAGE_BYTES >= heap->first && place / ABI_PAGE_BYTES < heap->end;
-}
-
-static uint32_t page_of(uint64_t entry)
-{
-    return (uint32_t)((entry & ABI_ENTRY_PLACE) / ABI_PAGE_BYTES);
-}
-
-/* --- The world's tables --- */
-
-static uint64_t read_word(uint64_t place, uint64_t number)
-{
-    const uint8_t *frame = world_memory_page_frame(NULL, (uint32_t)(place / ABI_PAGE_BYTES));
-    uint64_t word = 0;
-    if (frame != NULL) {
-        memcpy(&word, frame + number * sizeof word, sizeof word);
-    }
-    return word;
-}
-
-/* An entry of the table at `place`, read once; 0: nothing that may be stands there. */
-static uint64_t read_entry(const struct heap_pages *heap, uint64_t place, uint64_t number)
-{
-    const uint64_t entry = read_word(place, number);
-    return world_rules_entry_maps(heap, entry) ? entry : 0;
-}
-
-/* An address that ring 3 has used, as the world's tables know it. */
-struct target {
-    uint64_t address;
-    bool overlaps; /* only an overlapping space can map it */
-};
-
-static struct target target_of(const struct user_registers *registers, uint64_t address)
-{
-    if (registers->keys == 0 && address - ABI_OVERLAP_WINDOW < ABI_OVERLAP_END) {
-        return (struct target){address - ABI_OVERLAP_WINDOW, true};
-    }
-    return (struct target){address, registers->keys != 0 && abi_overlaps(address, 1)};
-}
-
-/* The place of the last table for `target`; 0: there is none. */
-static uint64_t find_last_table(const struct heap_pages *heap,
-                                const struct user_registers *registers, struct target target)
-{
-    const uint64_t root = registers->space - ABI_WORLD_BASE;
-    if (registers->space < ABI_WORLD_BASE || !is_in_heap(heap, root) ||
-        !(target.overlaps || space_is_free(target.address))) {
-        return 0;
-    }
-    uint64_t entry = read_word(root, target.address >> 39);
-    const uint64_t mark = registers->isolated != 0 ? entry & ABI_ENTRY_OVERLAPS : 0;
-    if (!world_rules_entry_maps(heap, entry & ~mark) || (target.overlaps && mark == 0)) {
-        return 0;
-    }
-    for (unsigned shift = 30; shift > 12 && entry != 0; shift -= 9) {
-        entry = read_entry(heap, entry & ABI_ENTRY_PLACE, target.address >> shift & (ENTRIES - 1));
-    }
-    return entry & ABI_ENTRY_PLACE;
-}
-
-static uint64_t number_of(uint64_t address)
-{
-    return address / ABI_PAGE_BYTES % ENTRIES;
-}
-
-/* Where ring 3 finds the page of `address`, as a page of the world. False: nowhere. */
-static bool find_page(const struct heap_pages *heap, const struct user_registers *registers,
-                      uint64_t address, uint32_t *page)
-{
-    uint64_t place = address - ABI_WORLD_BASE;
-    if (registers->keys == 0 && address >= ABI_WORLD_BASE && place / ABI_PAGE_BYTES < heap->end) {
-        *page = (uint32_t)(place / ABI_PAGE_BYTES);
-        return true;
-    }
-    uint64_t table = find_last_table(heap, registers, target_of(registers, address));
-    uint64_t entry = table == 0 ? 0 : read_entry(heap, table, number_of(address));
-    *page = page_of(entry);
-    return entry != 0;
-}
-
-/* Read what ring 3 sees at `address`. */
-static bool take(const struct heap_pages *heap, const struct user_registers *registers,
-                 uint64_t address, void *data, size_t bytes)
-{
-    uint8_t *to = data;
-    while (bytes > 0) {
-        uint32_t page;
-        size_t offset = address % ABI_PAGE_BYTES, part = ABI_PAGE_BYTES - offset;
-        part = part < bytes ? part : bytes;
-        if (!find_page(heap, registers, address, &page)) {
-            return false;
-        }
-        const uint8_t *frame = world_memory_page_frame(NULL, page);
-        if (frame == NULL) {
-            return false;
-        }
-        memcpy(to, frame + offset, part);
-        to += part;
-        address += part;
-        bytes -= part;
-    }
-    return true;
-}
-
 /* --- A page that the processor's tables lack --- */
 
 static void show(const struct space_view *view, uint64_t address, uint64_t entry)
 {
     struct spaces *spaces = world_memory_spaces();
-    bool write = (entry & ABI_ENTRY_WRITABLE) != 0 && world_memory_writable(page_of(entry)) &&
+    bool write = (entry & ABI_ENTRY_WRITABLE) != 0 && world_memory_writable(user_page_of(entry)) &&
                  spaces_have_room(spaces);
     bool execute = (entry & ABI_ENTRY_NO_EXECUTE) == 0 && space_is_free(address);
-    space_show(spaces, view, address, page_of(entry), write, execute);
+    space_show(spaces, view, address, world_memory_frame_of(user_page_of(entry)), write, execute);
 }
 
 /* Programs go on with the pages beside: those that have a frame come along. */
 static void show_around(const struct heap_pages *heap, const struct space_view *view,
-                        uint64_t table, uint64_t address)
+                        uint32_t table, uint64_t address)
 {
+    const uint8_t *entries = world_memory_page_frame(NULL, table);
+    if (entries == NULL) { /* evicted to make room for the page itself */
+        return;
+    }
     uint64_t first = address & ~(PLACES_AROUND * ABI_PAGE_BYTES - 1);
     for (uint64_t at = first; at < first + PLACES_AROUND * ABI_PAGE_BYTES; at += ABI_PAGE_BYTES) {
-        uint64_t entry = at < ABI_PROGRAMS_END && !space_shows(world_memory_spaces(), view, at)
-                             ? read_entry(heap, table, number_of(at))
-                             : 0;
-        if (entry != 0 && world_memory_page_frame(NULL, page_of(entry)) != NULL) {
+        uint64_t entry;
+        memcpy(&entry, entries + at / ABI_PAGE_BYTES % ENTRIES * sizeof entry, sizeof entry);
+        if (at < ABI_PROGRAMS_END && !space_shows(world_memory_spaces(), view, at) &&
+            world_rules_entry_maps(heap, entry) &&
+            world_memory_page_frame(NULL, user_page_of(entry)) != NULL) {
             show(view, at, entry);
         }
     }
 }
 
-/* Make the page present, and such that it can be written to. False: the world has to wait for room, or
- * is stopped. */
-static bool touch(struct node *node, uint32_t page, bool write)
+/* Make the page resident, and writable if need be. False: a miss, or the world cannot go on. */
+static bool touch(struct user_access *access, uint32_t page, bool write)
 {
     if (write && !spaces_have_room(world_memory_spaces())) {
-        node_world_wait_for_room(node);
+        node_world_wait_for_room(access->node);
         return false;
     }
     bool there = write ? world_memory_writable(page) : world_memory_page_frame(NULL, page) != NULL;
-    if (!there) {
-        node_world_page_fault(node, ABI_WORLD_BASE + page * ABI_PAGE_BYTES, write, false);
-    }
-    return node_world_runnable(node);
+    return there || user_access_touch(access, page, write);
 }
 
 /* A page is there, and may not be used as the kernel uses it: only QEMU does that to ring 3. */
@@ -179,24 +75,24 @@ static bool is_by_kernel(const struct user_exit *exit)
 }
 
 /* Do the world's tables allow what faulted? Then it becomes an entry of the processor's. */
-static bool fill(struct node *node, const struct user_registers *registers,
-                 const struct user_exit *exit)
+static bool fill(struct user_access *access, const struct user_exit *exit)
 {
+    const struct user_registers *registers = access->registers;
     bool write = (exit->error & FAULT_WRITE) != 0, execute = (exit->error & FAULT_FETCH) != 0;
-    const struct target target = target_of(registers, exit->address & ~(ABI_PAGE_BYTES - 1));
+    const struct user_target target =
+        user_target_of(registers, exit->address & ~(ABI_PAGE_BYTES - 1));
     const uint64_t address = target.address;
     if (registers->space == 0 || (exit->error & FAULT_RESERVED) != 0 ||
         (execute && target.overlaps)) {
         return false;
     }
-    const struct heap_pages heap = heap_of(node);
-    uint64_t table = find_last_table(&heap, registers, target);
-    uint64_t entry = table == 0 ? 0 : read_entry(&heap, table, number_of(address));
+    uint32_t table = 0;
+    const uint64_t entry = user_access_entry(access, target, &table);
     if (entry == 0 || (write && (entry & ABI_ENTRY_WRITABLE) == 0) ||
         (execute && (entry & ABI_ENTRY_NO_EXECUTE) != 0)) {
         return false;
     }
-    if (!touch(node, page_of(entry), write)) {
+    if (!touch(access, user_page_of(entry), write)) {
         return true;
     }
     const struct space_view view =
@@ -204,12 +100,26 @@ static bool fill(struct node *node, const struct user_registers *registers,
                         : space_look(world_memory_spaces(), registers->space, address);
     show(&view, address, entry);
     if (!write) {
-        show_around(&heap, &view, table, address);
+        show_around(&access->heap, &view, table, address);
     }
     return true;
 }
 
-/* --- Instructions that are done here --- */
+/* A page of the world's own memory is missing. True: the instruction is one of its probes. */
+static bool probe(struct user_access *access, const struct user_exit *exit)
+{
+    const bool write = (exit->error & FAULT_WRITE) != 0;
+    if ((exit->error & (FAULT_PRESENT | FAULT_FETCH)) != 0 || user_is_foreign(access->registers) ||
+        !node_world_takes_miss(access->node, false, access->registers->rip) ||
+        !node_world_allows(access->node, exit->address, write, false)) {
+        return false;
+    }
+    (void)user_access_touch(access, (uint32_t)(abi_place_of(exit->address) / ABI_PAGE_BYTES),
+                            write);
+    return true;
+}
+
+/* --- Instructions that are done here. True: it is done, or is repeated after a miss. --- */
 
 /* Ring 3 has no counter of the node, but programs ask for it from their first instructions on. It is
  * the world's clock, which no takeover sets back. */
@@ -217,16 +127,17 @@ static bool tell_counter(struct node *node, struct user_registers *registers)
 {
     static const uint8_t rdtsc[2] = {0x0f, 0x31}, rdtscp[3] = {0x0f, 0x01, 0xf9};
     const uint64_t nothing[4] = {0};
-    const struct heap_pages heap = heap_of(node);
+    struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
     uint8_t bytes[3] = {0};
     uint64_t clock_ns;
-    if (!take(&heap, registers, registers->rip, bytes, 2)) {
-        return false;
+    if (!user_access_read(&access, registers->rip, bytes, 2)) {
+        return user_access_missed(&access);
     }
     bool with_processor = memcmp(bytes, rdtscp, 2) == 0 &&
-                          take(&heap, registers, registers->rip, bytes, 3) && bytes[2] == rdtscp[2];
+                          user_access_read(&access, registers->rip, bytes, 3) &&
+                          bytes[2] == rdtscp[2];
     if (!with_processor && memcmp(bytes, rdtsc, sizeof rdtsc) != 0) {
-        return false;
+        return user_access_missed(&access);
     }
     if (node_world_call(node, ABI_CALL_CLOCK, nothing, &clock_ns)) {
         registers->rax = (uint32_t)clock_ns;
@@ -242,13 +153,13 @@ static bool tell_counter(struct node *node, struct user_registers *registers)
 static bool return_within(struct node *node, struct user_registers *registers)
 {
     static const uint8_t iretq[2] = {0x48, 0xcf};
-    const struct heap_pages heap = heap_of(node);
+    struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
     uint8_t bytes[2];
     uint64_t frame[5]; /* rip, cs, rflags, rsp, ss */
-    if (!take(&heap, registers, registers->rip, bytes, sizeof bytes) ||
+    if (!user_access_read(&access, registers->rip, bytes, sizeof bytes) ||
         memcmp(bytes, iretq, sizeof iretq) != 0 ||
-        !take(&heap, registers, registers->rsp, frame, sizeof frame)) {
-        return false;
+        !user_access_read(&access, registers->rsp, frame, sizeof frame)) {
+        return user_access_missed(&access);
     }
     registers->rip = frame[0];
     registers->rflags = frame[2];
@@ -258,27 +169,16 @@ static bool return_within(struct node *node, struct user_registers *registers)
 
 /* --- The world's handlers --- */
 
-/* 0 where ring 3 sees nothing. */
-static uint8_t byte_at(const struct node *node, const struct user_registers *registers,
-                       uint64_t address)
+/* A fault comes again by itself, but a trap leaves rip so many bytes behind its instruction. A
+ * single step cannot be repeated: it ends one instruction later. */
+static unsigned trap_bytes(struct node *node, const struct user_registers *registers,
+                           uint64_t vector)
 {
-    const struct heap_pages heap = heap_of(node);
-    uint8_t byte = 0;
-    (void)take(&heap, registers, address, &byte, sizeof byte);
-    return byte;
-}
-
-/* A fault comes again by itself, but a trap leaves rip behind its instruction. A single step
- * cannot be repeated: it ends one instruction later. */
-static void repeat_trap(const struct node *node, struct user_registers *registers, uint64_t vector)
-{
-    uint8_t last = byte_at(node, registers, registers->rip - 1);
     if (vector == TRAP_VECTOR_BREAKPOINT || vector == TRAP_VECTOR_OVERFLOW) {
-        registers->rip -= last == OPCODE_INT3 ? 1 : INT_N_BYTES;
-    } else if (vector == TRAP_VECTOR_DEBUG && last == OPCODE_INT1 &&
-               (registers->rflags & RFLAGS_TRAP) == 0) {
-        registers->rip--;
+        return user_access_last_byte(node, registers) == OPCODE_INT3 ? 1 : INT_N_BYTES;
     }
+    return vector == TRAP_VECTOR_DEBUG && (registers->rflags & RFLAGS_TRAP) == 0 &&
+           user_access_last_byte(node, registers) == OPCODE_INT1;
 }
 
 /* Is this exception the world's handler's to deal with? Whatever a program does is, and where the
@@ -294,8 +194,7 @@ static bool is_for_handler(const struct node *node, const struct user_registers 
         return wanted || exit->vector == TRAP_VECTOR_STACK ||
                exit->vector == TRAP_VECTOR_PROTECTION; /* an address that is none at all */
     }
-    uint64_t place = exit->address - ABI_WORLD_BASE;
-    if (exit->address < ABI_WORLD_BASE || place / ABI_PAGE_BYTES >= heap_of(node).end) {
+    if (abi_place_of(exit->address) / ABI_PAGE_BYTES >= heap_of(node).end) {
         return true;
     }
     return wanted && (registers->keys != 0 ||
@@ -312,42 +211,87 @@ static void stop_in_handler(struct node *node, const struct user_registers *regi
     node_world_faulted(node, reason);
 }
 
-/* Tell the handler what happened, and go on there. If there is no room for that now, it comes again. */
-static void tell_fault(struct node *node, struct user_registers *registers,
-                       const struct user_exit *exit)
+/* Tell the handler what happened, and go on there as from `skipped` bytes behind rip. If the world
+ * has to wait first, the instruction is repeated. False: the handler has not taken the last fault. */
+static bool try_to_tell(struct node *node, struct user_registers *registers,
+                        const struct user_exit *exit, unsigned skipped)
 {
     const bool is_own = registers->watch_at != 0 && !user_is_foreign(registers);
+    const bool has_address = exit->vector == TRAP_VECTOR_PAGE_FAULT ||
+                             exit->vector == ABI_FAULT_MISS || exit->vector == ABI_FAULT_LOST;
     const struct abi_fault fault = {
         .rcx = registers->rcx,
         .r11 = registers->r11,
         .vector = exit->vector,
         .error = exit->error | (is_own ? ABI_FAULT_OWN : 0),
-        .address = exit->vector == TRAP_VECTOR_PAGE_FAULT ? exit->address : 0,
+        .address = has_address ? exit->address : 0,
         .open = 1,
     };
-    const struct user_registers own = {.space = 0};
-    const struct heap_pages heap = heap_of(node);
+    struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
     uint64_t open = 0;
-    /* A page that has no frame yet reads as zero: no fault was told. */
-    (void)take(&heap, &own, registers->fault_at + offsetof(struct abi_fault, open), &open,
-               sizeof open);
-    if (open != 0) {
-        stop_in_handler(node, registers, exit);
-    } else if (node_world_give(node, registers->fault_at, &fault, sizeof fault)) {
+    /* With a bad address, node_world_give stops the world. */
+    (void)user_access_read_own(&access, registers->fault_at + offsetof(struct abi_fault, open),
+                               &open, sizeof open);
+    if (open == 0 && !user_access_missed(&access) &&
+        node_world_give(node, registers->fault_at, &fault, sizeof fault)) {
+        registers->rip += skipped;
         user_divert(registers, registers->fault_handler);
-    } else {
-        repeat_trap(node, registers, exit->vector);
     }
+    return open == 0;
+}
+
+static void tell_fault(struct node *node, struct user_registers *registers,
+                       const struct user_exit *exit, unsigned skipped)
+{
+    if (!try_to_tell(node, registers, exit, skipped)) {
+        stop_in_handler(node, registers, exit);
+    }
+}
+
+/* A miss is no defect: if the handler cannot take it, the world waits for the page. */
+static void tell_miss(const struct user_access *access, struct user_registers *registers,
+                      const struct user_exit *exit)
+{
+    struct user_exit miss = *exit;
+    miss.vector = access->outcome == NODE_TOUCH_LOST ? ABI_FAULT_LOST : ABI_FAULT_MISS;
+    if (!try_to_tell(access->node, registers, &miss, 0)) {
+        (void)node_world_touch(access->node, access->missed_page, access->missed_write, false);
+    }
+}
+
+/* False: the world's tables do not allow the access, or it is to the world's own memory. */
+static bool handle_page_fault(struct node *node, struct user_registers *registers,
+                              const struct user_exit *exit)
+{
+    if (is_by_kernel(exit) && return_within(node, registers)) {
+        return true;
+    }
+    struct user_access access = user_access_begin(node, registers, USER_MISS_MAY_TELL);
+    const bool is_own =
+        registers->keys == 0 && abi_place_of(exit->address) / ABI_PAGE_BYTES < access.heap.end;
+    const bool is_done = is_own ? probe(&access, exit) : fill(&access, exit);
+    if (access.outcome == NODE_TOUCH_MISS || access.outcome == NODE_TOUCH_LOST) {
+        tell_miss(&access, registers, exit);
+    }
+    return is_done || user_access_missed(&access);
+}
+
+/* QEMU 7.2 does not know int1. */
+static bool tell_int1(struct node *node, struct user_registers *registers)
+{
+    struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
+    uint8_t opcode;
+    if (!user_access_read(&access, registers->rip, &opcode, 1) || opcode != OPCODE_INT1) {
+        return user_access_missed(&access);
+    }
+    tell_fault(node, registers, &(struct user_exit){.vector = TRAP_VECTOR_DEBUG}, 1);
+    return true;
 }
 
 bool programs_handle(struct node *node, struct user_registers *registers,
                      const struct user_exit *exit)
 {
-    if (exit->vector == TRAP_VECTOR_PAGE_FAULT && is_by_kernel(exit) &&
-        return_within(node, registers)) {
-        return true;
-    }
-    if (exit->vector == TRAP_VECTOR_PAGE_FAULT && fill(node, registers, exit)) {
+    if (exit->vector == TRAP_VECTOR_PAGE_FAULT && handle_page_fault(node, registers, exit)) {
         return true;
     }
     if (exit->vector == TRAP_VECTOR_PROTECTION && tell_counter(node, registers)) {
@@ -356,14 +300,12 @@ bool programs_handle(struct node *node, struct user_registers *registers,
     if (!is_for_handler(node, registers, exit)) {
         return false;
     }
-    /* QEMU 7.2 does not know int1. */
-    if (exit->vector == TRAP_VECTOR_INVALID &&
-        byte_at(node, registers, registers->rip) == OPCODE_INT1) {
-        registers->rip++;
-        tell_fault(node, registers, &(struct user_exit){.vector = TRAP_VECTOR_DEBUG});
-    } else {
-        tell_fault(node, registers, exit);
+    if (exit->vector == TRAP_VECTOR_INVALID && tell_int1(node, registers)) {
+        return true;
     }
+    const unsigned bytes = trap_bytes(node, registers, exit->vector);
+    registers->rip -= bytes;
+    tell_fault(node, registers, exit, bytes);
     return true;
 }
 
@@ -380,12 +322,13 @@ uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t n
                                                         : TICK_RETRY_NS);
 }
 
-/* `data` stays as it is if the page was never written. */
-static void take_own(const struct node *node, uint64_t address, void *data, size_t bytes)
+/* False: a miss. At a bad address `data` stays as it is. */
+static bool take_own(struct node *node, const struct user_registers *registers, uint64_t address,
+                     void *data, size_t bytes)
 {
-    const struct user_registers own = {.space = 0};
-    const struct heap_pages heap = heap_of(node);
-    (void)take(&heap, &own, address, data, bytes);
+    struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
+    (void)user_access_read_own(&access, address, data, bytes);
+    return !user_access_missed(&access);
 }
 
 /* The watchdog of ABI_CALL_WATCH. */
@@ -406,7 +349,7 @@ static void watch(struct node *node, struct user_registers *registers, uint32_t 
         return;
     }
     if (node_world_runnable(node)) {
-        tell_fault(node, registers, &(struct user_exit){.vector = ABI_FAULT_WATCHDOG});
+        tell_fault(node, registers, &(struct user_exit){.vector = ABI_FAULT_WATCHDOG}, 0);
     }
     if (registers->rip != registers->fault_handler) { /* there was no room: after the next turn */
         registers->watch_used_ns = before_ns;
@@ -414,7 +357,8 @@ static void watch(struct node *node, struct user_registers *registers, uint32_t 
 }
 
 /* A tick costs a program its TLB. */
-static bool tick_is_needed(struct node *node, const struct abi_watch *watched)
+static bool tick_is_needed(struct node *node, const struct user_registers *registers,
+                           const struct abi_watch *watched)
 {
     const uint64_t none[4] = {0};
     struct abi_receive_info receive = {0};
@@ -423,9 +367,9 @@ static bool tick_is_needed(struct node *node, const struct abi_watch *watched)
     if (watched->quiet_until_ns == 0 || !node_world_call(node, ABI_CALL_CLOCK, none, &now_ns)) {
         return true;
     }
-    take_own(node, ABI_RECEIVE_INFO_ADDRESS, &receive, sizeof receive);
-    take_own(node, ABI_RING_STATE_ADDRESS, &rings, sizeof rings);
-    return now_ns >= watched->quiet_until_ns || receive.produced != rings.receive_consumed;
+    return !take_own(node, registers, ABI_RECEIVE_INFO_ADDRESS, &receive, sizeof receive) ||
+           !take_own(node, registers, ABI_RING_STATE_ADDRESS, &rings, sizeof rings) ||
+           now_ns >= watched->quiet_until_ns || receive.produced != rings.receive_consumed;
 }
 
 /* What finds no room in the epoch is tried again after the next turn. */
@@ -440,9 +384,10 @@ static void tick(struct node *node, struct user_registers *registers,
                                   registers->watch_at + offsetof(struct abi_watch, tick_is_due),
                                   &is_due, sizeof is_due);
         }
-    } else if (!tick_is_needed(node, watched)) {
+    } else if (!tick_is_needed(node, registers, watched)) {
         registers->tick_used_ns = 0;
-    } else if (node_world_give(node, registers->tick_at, words, sizeof words)) {
+    } else if (node_world_runnable(node) &&
+               node_world_give(node, registers->tick_at, words, sizeof words)) {
         user_divert(registers, registers->tick_handler);
         registers->tick_used_ns = 0;
     }
@@ -451,8 +396,8 @@ static void tick(struct node *node, struct user_registers *registers,
 void programs_count_time(struct node *node, struct user_registers *registers, uint64_t took_ns)
 {
     struct abi_watch watched = {0};
-    if (registers->watch_at != 0) {
-        take_own(node, registers->watch_at, &watched, sizeof watched);
+    if (registers->watch_at != 0 &&
+        take_own(node, registers, registers->watch_at, &watched, sizeof watched)) {
         watch(node, registers, watched.progress, took_ns);
     }
     if (registers->tick_handler == 0) {
@@ -506,14 +451,19 @@ static bool carry_out(struct user_registers *registers, uint64_t number,
 }
 
 /* Ring 3 goes on as a program. Returns its rax, as each call returns something there. */
-static uint64_t leave(const struct node *node, struct user_registers *registers, uint64_t at)
+static uint64_t leave(struct node *node, struct user_registers *registers, uint64_t at)
 {
-    const struct heap_pages heap = heap_of(node);
+    struct user_access access = user_access_begin(node, registers, USER_MISS_WAITS);
     struct abi_program program;
     if (at == 0) {
         return 1;
     }
-    if (!take(&heap, registers, at, &program, sizeof program)) {
+    registers->rip -= SYSCALL_BYTES; /* after a miss the call is repeated */
+    if (!user_access_read(&access, at, &program, sizeof program)) {
+        if (user_access_missed(&access)) {
+            return ABI_CALL_LEAVE;
+        }
+        registers->rip += SYSCALL_BYTES;
         return (uint64_t)-ABI_EFAULT;
     }
     registers->rbx = program.rbx;

@@ -1,70 +1,10 @@
-/* Invariants (spaces_check):
- *  1. A table belongs to one space, or stands in the list of free ones. A space has those that were
- *     made for it, in a list; they go back together.
- *  2. A present entry of a last table leads to the frame of a page whose bit in `shown` is set.
- *  3. Each entry that is writable has a record in its page's list. A record whose space was dropped
- *     (its `life` is over), or whose entry leads elsewhere now, means nothing.
- *  4. What the processor may believe of the space that it uses is in the entries or in `stale`,
- *     or it is that a page cannot be written to.
- *  5. The three tables on the way to address 0 exist twice. A closed one has the entries of its open
- *     twin, except that it leads to the next closed one, and has none for the world's own memory.
- *  6. Only in an overlapping space does a closed table have entries in that place, and the open
- *     root an entry for the window, which leads to the second closed table. */
 #include "kernel/space.h"
 
 #include <string.h>
 
-#include "include/abi_overlap.h"
 #include "include/check.h"
-#include "kernel/limits.h"
-#include "kernel/paging.h"
+#include "kernel/space_private.h"
 #include "replicate/world/world_rules.h"
-
-enum {
-    ENTRIES = 512,
-    NONE = 0,                  /* in lists: entry 0 is not used */
-    LEVELS = 3,                /* tables above the last one */
-    TABLES_FIXED = 2 * LEVELS, /* that each space begins with */
-    SPACE_HINTS = 1021,
-    WINDOW_ENTRY = ABI_OVERLAP_WINDOW >> 39 & (ENTRIES - 1),
-    /* What one instruction can touch must fit beside the fixed ones: eight pages in eight places. */
-    TABLES_LEAST = 8 * LEVELS + TABLES_FIXED,
-};
-
-static_assert(SPACE_TABLES_MIN >= TABLES_LEAST + 1, "each instruction comes to its end");
-
-struct space {
-    uint64_t root;                         /* in the world; meaningless if `first` is NONE */
-    uint64_t used;                         /* the higher, the later it was entered */
-    uint32_t life;                         /* grows when it is dropped */
-    uint32_t first;                        /* its tables; NONE: there is no such space */
-    uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
-    bool overlaps;
-};
-
-/* A place where a page can be written to. */
-struct record {
-    uint64_t address;
-    uint32_t space, life;
-    uint32_t table; /* that has its entry */
-    uint32_t next;
-};
-
-struct spaces {
-    struct spaces_config config;
-    uint64_t (*tables)[ENTRIES];
-    uint64_t tables_physical;
-    uint32_t *next_table; /* of the same space, or of the free ones */
-    uint32_t table_count, free_table, free_tables;
-    struct record *records;
-    uint32_t *record_of; /* by page: the first of its list */
-    uint32_t free_record, free_records;
-    uint8_t *shown; /* a bit a page: it may stand somewhere */
-    uint64_t clock;
-    struct space *current; /* the processor uses its tables; NULL: the kernel's own */
-    struct space spaces[SPACES_MAX];
-    uint16_t hints[SPACE_HINTS]; /* by a root: where its space was found last */
-};
 
 /* --- Tables --- */
 
@@ -86,12 +26,18 @@ static void list_tables(struct spaces *spaces)
     spaces->free_tables = spaces->table_count - 1;
 }
 
+enum { BYTES_PER_TABLE = PAGE_BYTES + sizeof(uint32_t) + sizeof(struct table_use) };
+
+size_t spaces_bytes_min(uint32_t frames)
+{
+    return sizeof(struct spaces) + (size_t)SPACE_TABLES_MIN * BYTES_PER_TABLE +
+           (SPACE_RECORDS_MAX + 1) * sizeof(struct record) + 2 * sizeof(uint32_t) * frames;
+}
+
 /* As many as fit: with fewer, programs fault more often. */
 static uint32_t wanted_tables(const struct spaces_config *config)
 {
-    size_t others = config->pages * (sizeof(uint32_t) + 1) + SPACE_SPARE_BYTES;
-    size_t fit = config->spare_bytes > others ? (config->spare_bytes - others) / PAGE_BYTES : 0;
-    size_t wanted = fit > SPACE_TABLES_MIN ? fit : SPACE_TABLES_MIN;
+    const size_t wanted = SPACE_TABLES_MIN + config->spare_bytes / BYTES_PER_TABLE;
     return (uint32_t)(wanted < SPACE_TABLES_MAX ? wanted : SPACE_TABLES_MAX);
 }
 
@@ -107,10 +53,12 @@ enum status spaces_create(struct spaces **out, const struct spaces_config *confi
     spaces->tables = config->reserve((size_t)tables * PAGE_BYTES, PAGE_BYTES);
     spaces->next_table = config->reserve(tables * sizeof *spaces->next_table, 64);
     spaces->records = config->reserve((SPACE_RECORDS_MAX + 1) * sizeof *spaces->records, 64);
-    spaces->record_of = config->reserve(config->pages * sizeof *spaces->record_of, 64);
-    spaces->shown = config->reserve(config->pages / 8 + 1, 64);
+    spaces->record_of = config->reserve(config->frames * sizeof *spaces->record_of, 64);
+    spaces->shown = config->reserve(config->frames * sizeof *spaces->shown, 64);
+    spaces->uses = config->reserve(tables * sizeof *spaces->uses, 64);
+    spaces->far_bytes = config->kernel[ROOT_FAR_FIRST] != 0 ? ABI_FAR_END - ABI_FAR_BASE : 0;
     if (spaces->tables == NULL || spaces->next_table == NULL || spaces->records == NULL ||
-        spaces->record_of == NULL || spaces->shown == NULL) {
+        spaces->record_of == NULL || spaces->shown == NULL || spaces->uses == NULL) {
         return STATUS_NO_MEMORY;
     }
     spaces->tables_physical = config->physical(spaces->tables);
@@ -118,12 +66,6 @@ enum status spaces_create(struct spaces **out, const struct spaces_config *confi
     list_records(spaces);
     *out = spaces;
     return STATUS_OK;
-}
-
-static uint64_t entry_for(const struct spaces *spaces, uint32_t table)
-{
-    return (spaces->tables_physical + table * PAGE_BYTES) | ENTRY_PRESENT | ENTRY_WRITABLE |
-           ENTRY_USER | ENTRY_ACCESSED;
 }
 
 static uint32_t table_at(const struct spaces *spaces, uint64_t entry)
@@ -150,6 +92,11 @@ bool space_is_free(uint64_t address)
     return world_rules_is_program_address(address);
 }
 
+bool spaces_is_far(const struct spaces *spaces, uint64_t address)
+{
+    return address - ABI_FAR_BASE < spaces->far_bytes;
+}
+
 static void drop_space(struct spaces *spaces, struct space *space)
 {
     if (space->first == NONE) {
@@ -159,8 +106,10 @@ static void drop_space(struct spaces *spaces, struct space *space)
         spaces->config.leave();
         spaces->current = NULL;
     }
-    uint32_t last = space->first, count = 1;
-    for (; spaces->next_table[last] != NONE; last = spaces->next_table[last]) {
+    uint32_t last = NONE, count = 0;
+    for (uint32_t table = space->first; table != NONE; table = spaces->next_table[table]) {
+        spaces->uses[table].groups = 0;
+        last = table;
         count++;
     }
     spaces->next_table[last] = spaces->free_table;
@@ -205,6 +154,8 @@ static void begin_space(struct spaces *spaces, struct space *space, uint64_t roo
     space->overlaps = false;
     begin_tables(spaces, space, space->open);
     begin_tables(spaces, space, space->closed);
+    memcpy(spaces->tables[space->open[0]] + ROOT_FAR_FIRST, config->kernel + ROOT_FAR_FIRST,
+           ROOT_FAR_ENTRIES * sizeof *config->kernel);
     memcpy(spaces->tables[space->open[1]] + 1, config->own + 1,
            ((ABI_OWN_END >> 30) - 1) * sizeof *config->own);
     memcpy(spaces->tables[space->open[2]] + own_first, config->own_first + own_first,
@@ -259,8 +210,16 @@ static struct space *find_space(struct spaces *spaces, uint64_t root, uint32_t t
     return found;
 }
 
+static void finish_removals(struct spaces *spaces)
+{
+    if (spaces->removed_end != 0) {
+        spaces_sweep(spaces, NULL, NULL);
+    }
+}
+
 uint64_t spaces_enter(struct spaces *spaces, uint64_t root)
 {
+    finish_removals(spaces);
     if (spaces->current == NULL || spaces->current->root != root) {
         spaces->current = find_space(spaces, root, 0);
     }
@@ -290,13 +249,13 @@ void spaces_drop(struct spaces *spaces)
     for (struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
         drop_space(spaces, space);
     }
-    memset(spaces->shown, 0, spaces->config.pages / 8 + 1);
 }
 
 /* --- Entries --- */
 
 static struct space_view look(struct spaces *spaces, struct space *space, uint64_t address)
 {
+    finish_removals(spaces);
     uint32_t table = space->closed[0];
     for (unsigned level = 0; level < LEVELS; level++) {
         const uint64_t number = address >> (39 - 9 * level) & (ENTRIES - 1);
@@ -315,12 +274,8 @@ static struct space_view look(struct spaces *spaces, struct space *space, uint64
 struct space_view space_look(struct spaces *spaces, uint64_t root, uint64_t address)
 {
     CHECK(space_is_free(address));
+    CHECK(!spaces_is_far(spaces, address));
     return look(spaces, find_space(spaces, root, LEVELS), address);
-}
-
-static uint64_t window_entry(const struct spaces *spaces, const struct space *space)
-{
-    return entry_for(spaces, space->closed[1]) | ENTRY_NO_EXECUTE;
 }
 
 struct space_view space_look_overlapping(struct spaces *spaces, uint64_t root, uint64_t address)
@@ -354,9 +309,26 @@ bool space_shows(struct spaces *spaces, const struct space_view *view, uint64_t 
     return (*entry_of(spaces, view->table, address) & ENTRY_PRESENT) != 0;
 }
 
-static uint64_t frame_of(const struct spaces *spaces, uint32_t page)
+/* Does the entry that `shown` names still map the frame at `physical`? */
+static bool still_shows(const struct spaces *spaces, uint32_t shown, uint64_t physical)
 {
-    return spaces->config.frames + page * PAGE_BYTES;
+    return spaces->uses[shown / ENTRIES].groups != 0 &&
+           (spaces->tables[shown / ENTRIES][shown % ENTRIES] & ENTRY_ADDRESS) == physical;
+}
+
+/* Before the entry is written. */
+static void note_shown(struct spaces *spaces, const struct space_view *view, uint64_t address,
+                       uint32_t frame, uint64_t physical)
+{
+    const uint32_t number = address / PAGE_BYTES % ENTRIES, shown = spaces->shown[frame];
+    struct table_use *use = &spaces->uses[view->table];
+    if (shown != SHOWN_OFTEN) {
+        spaces->shown[frame] =
+            still_shows(spaces, shown, physical) ? SHOWN_OFTEN : view->table * ENTRIES + number;
+    }
+    use->address = address & ~(LARGE_PAGE_BYTES - 1);
+    use->space = view->space;
+    use->groups |= 1u << number / GROUP_ENTRIES;
 }
 
 bool spaces_have_room(const struct spaces *spaces)
@@ -365,7 +337,7 @@ bool spaces_have_room(const struct spaces *spaces)
 }
 
 static void add_record(struct spaces *spaces, const struct space_view *view, uint64_t address,
-                       uint32_t page)
+                       uint32_t frame, uint64_t physical)
 {
     uint32_t at = spaces->free_record;
     CHECK(at != NONE); /* spaces_have_room */
@@ -373,22 +345,23 @@ static void add_record(struct spaces *spaces, const struct space_view *view, uin
     spaces->free_records--;
     spaces->records[at] = (struct record){
         .address = address,
+        .physical = physical,
         .table = view->table,
         .space = view->space,
         .life = spaces->spaces[view->space].life,
-        .next = spaces->record_of[page],
+        .next = spaces->record_of[frame],
     };
-    spaces->record_of[page] = at;
+    spaces->record_of[frame] = at;
 }
 
 void space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
-                uint32_t page, bool write, bool execute)
+                uint32_t frame, bool write, bool execute)
 {
-    CHECK(page < spaces->config.pages);
+    const uint64_t physical = frame_physical(spaces->config.pieces, frame);
     volatile uint64_t *entry = entry_of(spaces, view->table, address);
     uint64_t old = *entry & ~(ENTRY_ACCESSED | ENTRY_DIRTY);
-    uint64_t now = frame_of(spaces, page) | ENTRY_PRESENT | ENTRY_USER |
-                   (write ? ENTRY_WRITABLE : 0) | (execute ? 0 : ENTRY_NO_EXECUTE);
+    uint64_t now = physical | ENTRY_PRESENT | ENTRY_USER | (write ? ENTRY_WRITABLE : 0) |
+                   (execute ? 0 : ENTRY_NO_EXECUTE);
     if (old == now) {
         return;
     }
@@ -396,9 +369,11 @@ void space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
         (old & (ENTRY_PRESENT | ENTRY_WRITABLE)) == (ENTRY_PRESENT | ENTRY_WRITABLE) &&
         ((old ^ now) & ENTRY_ADDRESS) == 0;
     if (write && !has_record) {
-        add_record(spaces, view, address, page);
+        add_record(spaces, view, address, frame, physical);
     }
-    spaces->shown[page / 8] |= (uint8_t)(1u << page % 8);
+    if ((old & ENTRY_ADDRESS) != physical) {
+        note_shown(spaces, view, address, frame, physical);
+    }
     *entry = now;
     /* A write that the processor takes for forbidden makes it look again. To tell it would cost an
      * emulated one a part of its translations. */
@@ -420,6 +395,18 @@ static uint32_t find_table(const struct spaces *spaces, const struct space *spac
         table = table_at(spaces, entry);
     }
     return table;
+}
+
+bool space_find(struct spaces *spaces, uint64_t root, uint64_t address, uint32_t *frame)
+{
+    finish_removals(spaces);
+    const struct space *space = address < ABI_PROGRAMS_END ? space_of(spaces, root) : NULL;
+    const uint32_t table = space != NULL ? find_table(spaces, space, address) : NONE;
+    if (table == NONE || (*entry_of(spaces, table, address) & ENTRY_PRESENT) == 0) {
+        return false;
+    }
+    *frame = frame_of_entry(spaces->config.pieces, *entry_of(spaces, table, address));
+    return true;
 }
 
 void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64_t bytes)
@@ -445,15 +432,15 @@ void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64
     }
 }
 
-void spaces_protect(struct spaces *spaces, uint32_t page)
+void spaces_protect(struct spaces *spaces, uint32_t frame)
 {
-    uint32_t at = spaces->record_of[page];
+    uint32_t at = spaces->record_of[frame];
     while (at != NONE) {
         struct record *record = &spaces->records[at];
         const struct space *space = &spaces->spaces[record->space];
         volatile uint64_t *entry = entry_of(spaces, record->table, record->address);
         if (space->life == record->life && (*entry & ENTRY_WRITABLE) != 0 &&
-            (*entry & ENTRY_ADDRESS) == frame_of(spaces, page)) {
+            (*entry & ENTRY_ADDRESS) == record->physical) {
             *entry &= ~ENTRY_WRITABLE;
             note_stale(spaces, space, record->address);
         }
@@ -463,109 +450,70 @@ void spaces_protect(struct spaces *spaces, uint32_t page)
         spaces->free_records++;
         at = next;
     }
-    spaces->record_of[page] = NONE;
+    spaces->record_of[frame] = NONE;
 }
 
-void spaces_remove(struct spaces *spaces, uint32_t page)
+/* --- Eviction --- */
+
+static void clear_entry(struct spaces *spaces, uint32_t table, uint32_t number)
 {
-    spaces_protect(spaces, page);
-    if ((spaces->shown[page / 8] >> page % 8 & 1) != 0) {
-        spaces_drop(spaces);
-    }
+    const struct table_use *use = &spaces->uses[table];
+    spaces->tables[table][number] = 0;
+    note_stale(spaces, &spaces->spaces[use->space], use->address + number * PAGE_BYTES);
 }
 
-/* --- Invariants --- */
-
-static bool has_record(const struct spaces *spaces, uint32_t page, uint32_t table, unsigned number)
+void spaces_remove(struct spaces *spaces, uint32_t frame)
 {
-    for (uint32_t at = spaces->record_of[page]; at != NONE; at = spaces->records[at].next) {
-        const struct record *record = &spaces->records[at];
-        if (record->table == table && record->address / PAGE_BYTES % ENTRIES == number &&
-            spaces->spaces[record->space].life == record->life) {
-            return true;
+    const uint32_t shown = spaces->shown[frame];
+    spaces_protect(spaces, frame);
+    if (shown == SHOWN_OFTEN) {
+        spaces->shown[frame] = SHOWN_REMOVED;
+        if (spaces->removed_end == 0 || frame < spaces->removed_first) {
+            spaces->removed_first = frame;
         }
+        spaces->removed_end = frame < spaces->removed_end ? spaces->removed_end : frame + 1;
+    } else if (shown > SHOWN_REMOVED) {
+        if (still_shows(spaces, shown, frame_physical(spaces->config.pieces, frame))) {
+            clear_entry(spaces, shown / ENTRIES, shown % ENTRIES);
+        }
+        spaces->shown[frame] = SHOWN_NOWHERE;
     }
-    return false;
 }
 
-static void check_last(const struct spaces *spaces, uint32_t table, bool (*writable)(uint32_t page))
+static void sweep_group(struct spaces *spaces, uint32_t table, uint32_t first,
+                        void (*used)(void *context, uint32_t frame), void *context)
 {
-    for (unsigned number = 0; number < ENTRIES; number++) {
-        uint64_t entry = spaces->tables[table][number];
-        if ((entry & ENTRY_PRESENT) == 0) {
+    const uint64_t wanted = spaces->removed_end != 0 ? ENTRY_PRESENT : ENTRY_ACCESSED;
+    for (uint32_t number = first; number < first + GROUP_ENTRIES; number++) {
+        uint64_t *entry = &spaces->tables[table][number];
+        if ((*entry & wanted) == 0) {
             continue;
         }
-        uint64_t page = ((entry & ENTRY_ADDRESS) - spaces->config.frames) / PAGE_BYTES;
-        CHECK(page < spaces->config.pages);
-        CHECK((spaces->shown[page / 8] >> page % 8 & 1) != 0);
-        if ((entry & ENTRY_WRITABLE) != 0) {
-            CHECK(writable((uint32_t)page));
-            CHECK(has_record(spaces, (uint32_t)page, table, number));
+        const uint32_t frame = frame_of_entry(spaces->config.pieces, *entry);
+        if (spaces->shown[frame] == SHOWN_REMOVED) {
+            clear_entry(spaces, table, number);
+        } else if (used != NULL && (*entry & ENTRY_ACCESSED) != 0) {
+            *entry &= ~ENTRY_ACCESSED;
+            used(context, frame);
         }
     }
 }
 
-/* The tables below `table`, which is `level` above the last ones. Returns how many there are. */
-static uint32_t check_tables(const struct spaces *spaces, uint32_t table, unsigned level,
-                             bool (*writable)(uint32_t page))
+/* It also clears the entries of removed frames, and without `used` does only that. */
+void spaces_sweep(struct spaces *spaces, void (*used)(void *context, uint32_t frame), void *context)
 {
-    if (level == 0) {
-        check_last(spaces, table, writable);
-        return 1;
-    }
-    uint32_t count = 1;
-    for (unsigned number = 0; number < ENTRIES; number++) {
-        uint64_t entry = spaces->tables[table][number];
-        uint64_t at = (entry & ENTRY_ADDRESS) - spaces->tables_physical;
-        if ((entry & ENTRY_PRESENT) != 0 && at < spaces->table_count * PAGE_BYTES) {
-            count += check_tables(spaces, (uint32_t)(at / PAGE_BYTES), level - 1, writable);
-        }
-    }
-    return count;
-}
-
-static void check_closed(const struct spaces *spaces, const struct space *space, unsigned level)
-{
-    const uint64_t *open = spaces->tables[space->open[level]];
-    const uint64_t *closed = spaces->tables[space->closed[level]];
-    for (uint64_t number = 0; number < ENTRIES; number++) {
-        const uint64_t address = number << (39 - 9 * level);
-        if (number == 0 && level + 1 < LEVELS) {
-            CHECK(open[0] == entry_for(spaces, space->open[level + 1]));
-            CHECK(closed[0] == entry_for(spaces, space->closed[level + 1]));
-        } else if (space->overlaps && level == 0 && number == WINDOW_ENTRY) {
-            CHECK(open[number] == window_entry(spaces, space));
-            CHECK(closed[number] == spaces->config.kernel[number]);
-        } else if (space->overlaps && abi_overlaps(address, 1)) {
-            CHECK(open[number] ==
-                  (level == 1 ? spaces->config.own : spaces->config.own_first)[number]);
-        } else {
-            bool is_own = address >= ABI_WORLD_BASE && address < ABI_OWN_END;
-            CHECK(closed[number] == (is_own ? 0 : open[number]));
-        }
-    }
-}
-
-void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t page))
-{
-    uint32_t tables = 0, records = 0;
     for (const struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
-        if (space->first == NONE) {
-            continue;
+        for (uint32_t table = space->first; table != NONE; table = spaces->next_table[table]) {
+            for (uint32_t left = spaces->uses[table].groups; left != 0; left &= left - 1) {
+                const uint32_t first = (uint32_t)__builtin_ctz(left) * GROUP_ENTRIES;
+                sweep_group(spaces, table, first, used, context);
+            }
         }
-        uint32_t listed = 0;
-        for (uint32_t at = space->first; at != NONE; at = spaces->next_table[at]) {
-            listed++;
-        }
-        CHECK(check_tables(spaces, space->closed[0], LEVELS, writable) + LEVELS == listed);
-        for (unsigned level = 0; level < LEVELS; level++) {
-            check_closed(spaces, space, level);
-        }
-        tables += listed;
     }
-    CHECK(tables + spaces->free_tables == spaces->table_count - 1);
-    for (uint32_t at = spaces->free_record; at != NONE; at = spaces->records[at].next) {
-        records++;
+    for (uint32_t frame = spaces->removed_first; frame < spaces->removed_end; frame++) {
+        if (spaces->shown[frame] == SHOWN_REMOVED) {
+            spaces->shown[frame] = SHOWN_NOWHERE;
+        }
     }
-    CHECK(records == spaces->free_records);
+    spaces->removed_end = 0;
 }

@@ -11,8 +11,8 @@
  *   - An entry shows a frame of this world and nothing else (RING).
  *   - Only pages that the world may write to now can be written to at any place; when one is
  *     protected, it is at all places (NO-TEAR).
- *   - A page whose frame is taken away is shown nowhere.
- *   - One call takes at most some thousand steps (BOUND).
+ *   - A frame that is taken away is shown nowhere when a space is next entered or looked at.
+ *   - One call takes at most one pass over the cached tables (BOUND).
  * No I/O, and no memory but what is reserved at first, so tests and fuzzers run it on Linux. Called
  * by kernel/world_memory.c and kernel/programs.c; not callable from a trap. */
 #ifndef EIDOLON_KERNEL_SPACE_H
@@ -23,6 +23,7 @@
 #include <stdint.h>
 
 #include "include/status.h"
+#include "kernel/frame_piece.h"
 #include "kernel/stale.h"
 
 struct spaces;
@@ -33,9 +34,9 @@ struct spaces_config {
     uint64_t (*physical)(const void *memory);
     /* The processor uses the kernel's own tables from now on, until spaces_enter. */
     void (*leave)(void);
-    size_t spare_bytes; /* that nobody else will reserve: tables may fill them */
-    uint32_t pages;     /* of the world */
-    uint64_t frames;    /* physical address of page 0; the others follow */
+    size_t spare_bytes;               /* for tables, beyond spaces_bytes_min */
+    uint32_t frames;                  /* at most so many */
+    const struct frame_piece *pieces; /* borrowed for ever */
     const uint64_t
         *kernel;         /* the root of the kernel's tables, with the world's own memory in them */
     const uint64_t *own; /* the table of its first 512 GiB */
@@ -43,18 +44,22 @@ struct spaces_config {
     struct stale *stale;       /* what the processor may still believe; borrowed for ever */
 };
 
+/* What spaces_create reserves without spare bytes. */
+size_t spaces_bytes_min(uint32_t frames);
 /* NO_MEMORY: there is not that much. */
 MUST_CHECK enum status spaces_create(struct spaces **out, const struct spaces_config *config);
 
 /* May a program's pages stand there? Not where the kernel or the world's own memory is or may ever
  * be, nor in the last page before, behind which an instruction would end at no address. */
 bool space_is_free(uint64_t address);
+/* Nor may they in the far window, if the world has one. Is `address` there? */
+bool spaces_is_far(const struct spaces *spaces, uint64_t address);
 
 /* The physical address of the tables for the space whose root is `root`, a place in the world; they
  * are made if they are not there. From now on the processor uses them. */
 uint64_t spaces_enter(struct spaces *spaces, uint64_t root);
-/* The roots of the space that was entered last. They differ only in their first entry, unless it
- * overlaps. */
+/* The roots of the space that was entered last. They differ only in their first entry and the far
+ * window, unless it overlaps. */
 struct space_roots {
     bool overlaps;         /* no TLB entry of one root may be used with the other */
     uint64_t open, closed; /* physical addresses */
@@ -77,23 +82,29 @@ struct space_view space_look(struct spaces *spaces, uint64_t root, uint64_t addr
 struct space_view space_look_overlapping(struct spaces *spaces, uint64_t root, uint64_t address);
 /* Does something stand at `address`, which is in the view? */
 bool space_shows(struct spaces *spaces, const struct space_view *view, uint64_t address);
-/* `page`, which has its frame, stands there from now on. `write` only if the world may write to it
+/* `frame` stands there from now on. `write` only if the world may write to it
  * now, and if spaces_have_room. */
 void space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
-                uint32_t page, bool write, bool execute);
+                uint32_t frame, bool write, bool execute);
 /* Can one more place be written to? If not, the epoch has to end first. */
 bool spaces_have_room(const struct spaces *spaces);
 
 /* The world's entries for these addresses have changed. */
 void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64_t bytes);
-/* Nobody may write to `page` any more, at any place. O(places where it could be written to). */
-void spaces_protect(struct spaces *spaces, uint32_t page);
-/* The frame of `page` goes: it is shown nowhere any more. */
-void spaces_remove(struct spaces *spaces, uint32_t page);
+/* Nobody may write to `frame` any more, at any place. O(places where it could be written to). */
+void spaces_protect(struct spaces *spaces, uint32_t frame);
+/* `frame` is taken away, and may be reused at once. O(1) if it was shown at one place. All others
+ * share one pass over the tables, when a space is next entered or looked at. */
+void spaces_remove(struct spaces *spaces, uint32_t frame);
+/* Calls `used` for each entry whose accessed bit is set, and clears it. The caller flushes the TLB. */
+void spaces_sweep(struct spaces *spaces, void (*used)(void *context, uint32_t frame),
+                  void *context);
+/* The frame that is cached for a program's `address`. False: none. */
+bool space_find(struct spaces *spaces, uint64_t root, uint64_t address, uint32_t *frame);
 /* The world's tables may be others: all is looked up anew. */
 void spaces_drop(struct spaces *spaces);
 
-/* All invariants, O(tables). For tests. `writable`: may the world write to that page now? */
-void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t page));
+/* All invariants, O(tables). For tests. `writable`: may the world write to that frame now? */
+void spaces_check(const struct spaces *spaces, bool (*writable)(uint32_t frame));
 
 #endif

@@ -22,4 +22,9 @@ static inline void stale_add(struct stale *stale, uint64_t address)
     stale->count += stale->count <= STALE_ADDRESSES_MAX;
 }
 
+static inline void stale_add_all(struct stale *stale)
+{
+    stale->count = STALE_ADDRESSES_MAX + 1;
+}
+
 #endif

@@ -3,6 +3,7 @@
 #include "include/abi_isolation.h"
 #include "kernel/isolation.h"
 #include "kernel/layout.h"
+#include "kernel/paging.h"
 
 #define FRAME_VECTOR 120
 #define FRAME_CS 144
@@ -10,7 +11,8 @@
 #define RFLAGS_OF_LINUX 0x240dd5        /* as in kernel/user.c */
 #define WORLD_BASE 0x10000000           /* ABI_WORLD_BASE */
 #define PROGRAMS_END 0x7ffffffff000     /* ABI_PROGRAMS_END */
-#define ENTRY_HAS_FRAME 0x200
+#define FRAME_ADDRESS 0x000ffffffffff000 /* ENTRY_ADDRESS */
+#define FAR_ENTRY (ROOT_FAR_FIRST * 8)
 
 /* struct abi_program, which begins with the general registers */
 #define PROGRAM_RIP 128
@@ -120,12 +122,16 @@ syscall_leave:
     movq %rsi, %rdx
     shrq $12, %rdx
     movq (%r8,%rdx,8), %r9
-    leaq PROGRAM_BYTES - 1(%rsi), %rdx
-    shrq $12, %rdx
-    andq (%r8,%rdx,8), %r9
-    testl $ENTRY_HAS_FRAME, %r9d
+    andl $4095, %esi
+    cmpl $4096 - PROGRAM_BYTES + 1, %esi
+    sbbq %rdx, %rdx                 /* 0 if the registers continue in another frame */
+    andq %rdx, %r9
+    movabsq $FRAME_ADDRESS, %r8
+    andq %r8, %r9
     jz syscall_exit
-    addq SWITCH(FRAMES), %rsi
+    movabsq $DIRECT_MAP_BASE, %r8
+    addq %r9, %rsi
+    addq %r8, %rsi
     movq PROGRAM_RIP(%rsi), %rdx
     movabsq $PROGRAMS_END, %r8
     cmpq %r8, %rdx
@@ -140,14 +146,18 @@ syscall_leave:
     pushq %rdx
     movb $1, SWITCH(CLOSED)
     movq SWITCH(TO_CLOSE), %rdx
-    cmpb $0, SWITCH(FLUSHES)
-    je 1f
     movq SWITCH(FIRST_ENTRY), %rax
-    movq %rdx, (%rax)
+    cmpb $FLUSHES_NEAR, SWITCH(FLUSHES)
+    jne 1f
+4:  movq %rdx, (%rax)
     movq SWITCH(CLOSING_ADDRESS), %rax
     invlpg (%rax)
     jmp 2f
-1:  movq %rdx, %cr3
+5:  movq $0, FAR_ENTRY(%rax)
+    movq $0, FAR_ENTRY + 8(%rax)
+    jmp 4b
+1:  ja 5b
+    movq %rdx, %cr3
 2:  movq 0(%rsi), %r15
     movq 8(%rsi), %r14
     movq 16(%rsi), %r13
@@ -175,9 +185,9 @@ syscall_foreign:
     je 3f
     movb $0, SWITCH(CLOSED)
     pushq %rax
-    cmpb $0, SWITCH(FLUSHES)
-    je 1f
-    movq SWITCH(FIRST_ENTRY), %rax  /* no TLB holds an absent entry, so opening needs no flush */
+    cmpb $FLUSHES_NEAR, SWITCH(FLUSHES)
+    jne 1f
+4:  movq SWITCH(FIRST_ENTRY), %rax  /* no TLB holds an absent entry, so opening needs no flush */
     pushq SWITCH(TO_OPEN)
     popq (%rax)
     cmpb $0, SWITCH(HAS_TWO_TLBS)
@@ -185,7 +195,15 @@ syscall_foreign:
     movabsq $TLB_OF_OWN_CODE, %rax
     invlpg (%rax)
     jmp 2f
-1:  movq SWITCH(TO_OPEN), %rax
+5:  movq SWITCH(FAR), %rax
+    pushq (%rax)
+    pushq 8(%rax)
+    movq SWITCH(FIRST_ENTRY), %rax
+    popq FAR_ENTRY + 8(%rax)
+    popq FAR_ENTRY(%rax)
+    jmp 4b
+1:  ja 5b
+    movq SWITCH(TO_OPEN), %rax
     movq %rax, %cr3
 2:  popq %rax
 3:  pushq $SELECTOR_USER_DATA

@@ -5,30 +5,29 @@
 #include <string.h>
 
 #include "drivers/processor.h"
-#include "include/abi.h"
+#include "include/abi_paging.h"
 #include "include/check.h"
+#include "kernel/frame_pool.h"
+#include "kernel/limits.h"
 #include "kernel/memory.h"
+#include "kernel/own_tables.h"
 #include "kernel/paging.h"
 #include "kernel/space.h"
 
-enum {
-    ENTRIES_PER_TABLE = 512,
-    WORLD_DIRECTORIES = 5, /* of the GiB in which the largest world lies */
-};
+enum { REFILL_PAGES = 16 };
 
-static_assert(ABI_WORLD_BASE % LARGE_PAGE_BYTES == 0, "the world starts with a page table of its own");
-static_assert(ABI_WORLD_BASE + ABI_WORLD_BYTES_MAX <= (uint64_t)WORLD_DIRECTORIES << 30, "these directories reach all of it");
 static_assert(ABI_PAGE_BYTES == PAGE_BYTES, "one page size");
 
-/* What the kernel keeps for a world. */
+/* A resident page's frame and rights are recorded in the format of a table entry. For a page with a
+ * fixed table that is the processor's entry. For another it is in `records`, and a cached table has
+ * a copy or zero. */
 static struct world_memory {
-    uint8_t *frames;
-    uint64_t frames_physical;
-    volatile uint64_t *entries; /* of all pages in order: the tables are contiguous */
-    const uint64_t *pointers, *directories; /* the two levels above them */
+    struct own_tables tables;
+    uint64_t *records; /* by frame */
     uint32_t pages_max;
-    struct spaces *spaces;      /* of its programs */
+    struct spaces *spaces; /* of its programs */
     struct stale stale;
+    struct frame_pool pool;
 } memory;
 
 #define ENTRY_OF_WORLD (ENTRY_PRESENT | ENTRY_USER)
@@ -40,27 +39,7 @@ static const uint64_t entry_rights[] = {
     [PAGE_EXECUTE] = ENTRY_OF_WORLD,
 };
 
-/* The entry of `page` changes. An entry that was absent is in no TLB. */
-static void set_entry(uint32_t page, uint64_t entry)
-{
-    uint64_t old = memory.entries[page];
-    uint64_t lost = old & ~entry & (ENTRY_PRESENT | ENTRY_WRITABLE);
-    uint64_t gained = ~old & entry & ENTRY_NO_EXECUTE;
-    memory.entries[page] = entry; /* before anything has the processor forget the old one */
-    if ((old & ENTRY_PRESENT) != 0 && (lost | gained) != 0) {
-        stale_add(&memory.stale, ABI_WORLD_BASE + page * PAGE_BYTES);
-    }
-    if ((lost & ENTRY_PRESENT) != 0) {
-        spaces_remove(memory.spaces, page);
-    } else if ((lost & ENTRY_WRITABLE) != 0) {
-        spaces_protect(memory.spaces, page);
-    }
-}
-
-static uint64_t entry_of(const void *table)
-{
-    return memory_physical(table) | ENTRY_PRESENT | ENTRY_WRITABLE | ENTRY_USER;
-}
+/* --- Boot --- */
 
 static void use_tables(uint64_t tables)
 {
@@ -73,63 +52,67 @@ static void leave_spaces(void)
     use_tables(memory_physical(memory_root_table()));
 }
 
-enum status world_memory_init_spaces(void)
+enum status world_memory_init(uint64_t bytes, uint64_t key)
 {
-    const struct spaces_config config = {
-        .reserve = memory_reserve,
-        .physical = memory_physical,
-        .leave = leave_spaces,
-        .spare_bytes = memory_largest(),
-        .pages = memory.pages_max,
-        .frames = memory.frames_physical,
-        .kernel = memory_root_table(),
-        .own = memory.pointers,
-        .own_first = memory.directories,
-        .stale = &memory.stale,
-    };
-    return spaces_create(&memory.spaces, &config);
+    CHECK(bytes % PAGE_BYTES == 0);
+    CHECK(bytes <= ABI_WORLD_BYTES_MAX);
+    const uint32_t frames = (uint32_t)((bytes < memory_left() ? bytes : memory_left()) / PAGE_BYTES);
+    memory.pages_max = (uint32_t)(bytes / PAGE_BYTES);
+    if (own_tables_init(&memory.tables, memory.pages_max, frames) != STATUS_OK) {
+        return STATUS_NO_MEMORY;
+    }
+    if (memory.tables.fixed_pages == memory.pages_max) {
+        return frame_pool_init(&memory.pool, frames, FRAME_NONE, key);
+    }
+    memory.records = memory_reserve_raw(frames * sizeof *memory.records, 64);
+    return memory.records == NULL
+               ? STATUS_NO_MEMORY
+               : frame_pool_init(&memory.pool, frames, memory.tables.fixed_pages, key);
 }
 
 /* It shows some of the world's own frames, so that it takes no memory. They are zeroed, because RAM
  * may hold anything after a reset. */
-static void map_flush_page(uint64_t *pointers, uint64_t *directory, uint64_t bytes)
+static void map_flush_page(void)
 {
-    const uint64_t offset = -memory.frames_physical % LARGE_PAGE_BYTES;
-    if (bytes < 2 * LARGE_PAGE_BYTES) {
-        return;
+    const struct frame_piece *largest = memory.pool.pieces;
+    if (largest->count * PAGE_BYTES >= 2 * LARGE_PAGE_BYTES) {
+        const uint64_t physical = largest->physical + -largest->physical % LARGE_PAGE_BYTES;
+        memset(memory_direct(physical), 0, LARGE_PAGE_BYTES);
+        own_tables_map_flush_page(&memory.tables, physical);
     }
-    memset(memory.frames + offset, 0, LARGE_PAGE_BYTES);
-    directory[ABI_FLUSH_PAGE / LARGE_PAGE_BYTES % ENTRIES_PER_TABLE] =
-        (memory.frames_physical + offset) | entry_rights[PAGE_READ] | ENTRY_LARGE | ENTRY_ACCESSED;
-    pointers[ABI_FLUSH_PAGE >> 30] = entry_of(directory);
 }
 
-enum status world_memory_init(uint64_t bytes)
+uint64_t world_memory_init_pool(void)
 {
-    CHECK(bytes % PAGE_BYTES == 0);
-    CHECK(bytes <= ABI_WORLD_BYTES_MAX);
-    uint64_t tables = (bytes + LARGE_PAGE_BYTES - 1) / LARGE_PAGE_BYTES;
-    uint64_t *pointers = memory_reserve(PAGE_BYTES, PAGE_BYTES);
-    uint64_t *directories = memory_reserve((WORLD_DIRECTORIES + 1) * PAGE_BYTES, PAGE_BYTES);
-    uint64_t *page_tables = memory_reserve(tables * PAGE_BYTES, PAGE_BYTES);
-    memory.frames = memory_reserve_raw(bytes, PAGE_BYTES); /* a page is zeroed when it is added */
-    if (pointers == NULL || directories == NULL || page_tables == NULL || memory.frames == NULL) {
-        return STATUS_NO_MEMORY;
+    const uint64_t whole = memory.pages_max * PAGE_BYTES, left = memory_left();
+    const uint64_t least = whole < FRAME_POOL_BYTES_MIN ? whole : FRAME_POOL_BYTES_MIN;
+    /* The spare bytes count twice: alignment loses less than that. */
+    const uint64_t others = spaces_bytes_min(memory.pool.count) + 2ull * MEMORY_SPARE_BYTES;
+    if (left < least + others) {
+        return least + others - left;
     }
-    for (size_t i = 0; i < tables; i++) {
-        directories[ABI_WORLD_BASE / LARGE_PAGE_BYTES + i] = entry_of(page_tables + i * ENTRIES_PER_TABLE);
+    const uint64_t spare = left >= whole + others ? left - others - whole
+                                                  : (left - others - least) / SPACE_MEMORY_SHARE;
+    const uint64_t in_one_piece = memory_largest() > others ? memory_largest() - others : 0;
+    const struct spaces_config config = {
+        .reserve = memory_reserve,
+        .physical = memory_physical,
+        .leave = leave_spaces,
+        .spare_bytes = spare < in_one_piece ? spare : in_one_piece,
+        .frames = memory.pool.count,
+        .pieces = memory.pool.pieces,
+        .kernel = memory_root_table(),
+        .own = memory.tables.pointers,
+        .own_first = memory.tables.directories,
+        .stale = &memory.stale,
+    };
+    if (spaces_create(&memory.spaces, &config) != STATUS_OK) {
+        return others;
     }
-    for (size_t i = 0; i < WORLD_DIRECTORIES; i++) {
-        pointers[i] = entry_of(directories + i * ENTRIES_PER_TABLE);
-    }
-    memory_root_table()[0] = entry_of(pointers);
-    memory.frames_physical = memory_physical(memory.frames);
-    memory.entries = page_tables;
-    memory.pages_max = (uint32_t)(bytes / PAGE_BYTES);
-    memory.pointers = pointers;
-    memory.directories = directories;
-    map_flush_page(pointers, directories + WORLD_DIRECTORIES * ENTRIES_PER_TABLE, bytes);
-    return STATUS_OK;
+    frame_pool_fill(&memory.pool);
+    map_flush_page();
+    const uint64_t bytes = memory.pool.count * PAGE_BYTES;
+    return bytes < least ? least - bytes : 0;
 }
 
 uint32_t world_memory_pages_max(void)
@@ -137,38 +120,170 @@ uint32_t world_memory_pages_max(void)
     return memory.pages_max;
 }
 
+uint32_t world_memory_frames_max(void)
+{
+    return memory.pool.count;
+}
+
+/* --- Pages --- */
+
+static bool is_fixed(uint32_t page)
+{
+    return page < memory.tables.fixed_pages;
+}
+
+static __attribute__((noinline)) volatile uint64_t *find_record(uint32_t page)
+{
+    static uint64_t none;
+    CHECK(page < memory.pages_max);
+    const uint32_t frame = frame_pool_find(&memory.pool, page);
+    return frame != FRAME_NONE ? &memory.records[frame] : &none;
+}
+
+/* It reads as 0 if the page is not resident, and must not be written then. */
+static inline volatile uint64_t *record_of(uint32_t page)
+{
+    return is_fixed(page) ? &memory.tables.fixed[page] : find_record(page);
+}
+
+/* The resident page's record changes. An entry that was absent is in no TLB. */
+static void set_record(uint32_t page, volatile uint64_t *record, uint64_t entry)
+{
+    const uint64_t old = *record;
+    const uint64_t lost = old & ~entry;
+    const uint64_t gained = ~old & entry & ENTRY_NO_EXECUTE;
+    CHECK(old != 0);
+    volatile uint64_t *copy = is_fixed(page) ? NULL : own_tables_find(&memory.tables, page);
+    if (copy != NULL) {
+        *copy = entry != 0 ? entry | (*copy & ENTRY_ACCESSED) : 0;
+    }
+    *record = entry;
+    if (((lost & (ENTRY_PRESENT | ENTRY_WRITABLE)) | gained) != 0 && (old & ENTRY_PRESENT) != 0) {
+        stale_add(&memory.stale, abi_address_of(page * PAGE_BYTES));
+    }
+    if ((lost & (ENTRY_PRESENT | ENTRY_HAS_FRAME)) != 0) {
+        spaces_remove(memory.spaces, frame_of_entry(memory.pool.pieces, old));
+    } else if ((lost & ENTRY_WRITABLE) != 0) {
+        spaces_protect(memory.spaces, frame_of_entry(memory.pool.pieces, old));
+    }
+}
+
 uint8_t *world_memory_page_frame(void *context, uint32_t page)
 {
     (void)context;
-    CHECK(page < memory.pages_max);
-    return (memory.entries[page] & ENTRY_HAS_FRAME) != 0 ? memory.frames + page * PAGE_BYTES : NULL;
+    const uint64_t entry = *record_of(page);
+    return entry != 0 ? memory_direct(entry & ENTRY_ADDRESS) : NULL;
+}
+
+const uint8_t *world_memory_use(uint32_t page)
+{
+    volatile uint64_t *record = record_of(page);
+    const uint64_t entry = *record;
+    if (entry == 0) {
+        return NULL;
+    }
+    *record = entry | ENTRY_ACCESSED;
+    return memory_direct(entry & ENTRY_ADDRESS);
+}
+
+uint32_t world_memory_frame_of(uint32_t page)
+{
+    return frame_of_entry(memory.pool.pieces, *record_of(page));
+}
+
+uint32_t world_memory_page_in(uint32_t frame)
+{
+    return memory.pool.uses[frame].page;
 }
 
 enum status world_memory_page_add(void *context, uint32_t page)
 {
     (void)context;
-    CHECK(page < memory.pages_max);
-    CHECK((memory.entries[page] & ENTRY_HAS_FRAME) == 0);
-    memset(memory.frames + page * PAGE_BYTES, 0, PAGE_BYTES);
-    set_entry(page, ENTRY_HAS_FRAME);
+    CHECK(*record_of(page) == 0);
+    const uint32_t frame = frame_pool_take(&memory.pool, page);
+    if (frame == FRAME_NONE) {
+        return STATUS_NO_MEMORY;
+    }
+    const uint64_t physical = frame_physical(memory.pool.pieces, frame);
+    memset(memory_direct(physical), 0, PAGE_BYTES);
+    *record_of(page) = physical | ENTRY_HAS_FRAME;
     return STATUS_OK;
 }
 
 void world_memory_page_remove(void *context, uint32_t page)
 {
     (void)context;
-    CHECK(page < memory.pages_max);
-    CHECK((memory.entries[page] & ENTRY_HAS_FRAME) != 0);
-    set_entry(page, 0);
+    const uint32_t frame = world_memory_frame_of(page);
+    set_record(page, record_of(page), 0);
+    frame_pool_release(&memory.pool, frame);
 }
 
 void world_memory_page_protect(void *context, uint32_t page, enum page_rights rights)
 {
     (void)context;
-    CHECK(page < memory.pages_max);
-    CHECK((memory.entries[page] & ENTRY_HAS_FRAME) != 0);
     CHECK(rights <= PAGE_EXECUTE);
-    set_entry(page, (memory.frames_physical + page * PAGE_BYTES) | ENTRY_HAS_FRAME | entry_rights[rights]);
+    volatile uint64_t *record = record_of(page);
+    const uint64_t kept = *record & (ENTRY_ADDRESS | ENTRY_HAS_FRAME | ENTRY_ACCESSED);
+    set_record(page, record, kept | entry_rights[rights]);
+}
+
+bool world_memory_refill(uint32_t page)
+{
+    if (is_fixed(page) || (*record_of(page) & ENTRY_PRESENT) == 0) {
+        return false;
+    }
+    volatile uint64_t *copy = own_tables_make(&memory.tables, page, &memory.stale);
+    if (*copy != 0) {
+        return false;
+    }
+    *record_of(page) |= ENTRY_ACCESSED; /* the table may be dropped before the next sweep */
+    const uint32_t first = page - page % REFILL_PAGES;
+    copy -= page - first;
+    for (uint32_t at = 0; at < REFILL_PAGES && first + at < memory.pages_max; at++) {
+        copy[at] = copy[at] != 0 ? copy[at] : *record_of(first + at);
+    }
+    return true;
+}
+
+struct sweep {
+    void (*used)(void *user, uint32_t page, bool by_program);
+    void *user;
+};
+
+static void report_frame(void *context, uint32_t frame)
+{
+    const struct sweep *sweep = context;
+    sweep->used(sweep->user, world_memory_page_in(frame), true);
+}
+
+static bool take_accessed(volatile uint64_t *entry)
+{
+    if (entry == NULL || (*entry & ENTRY_ACCESSED) == 0) {
+        return false;
+    }
+    *entry &= ~ENTRY_ACCESSED;
+    return true;
+}
+
+void world_memory_pages_sweep(void *context,
+                              void (*used)(void *user, uint32_t page, bool by_program), void *user)
+{
+    (void)context;
+    for (uint32_t frame = 0; frame < memory.pool.touched; frame++) {
+        const uint32_t page = world_memory_page_in(frame);
+        bool is_used = false;
+        if (is_fixed(page)) {
+            is_used = take_accessed(&memory.tables.fixed[page]);
+        } else if (page != FRAME_NONE) {
+            is_used = take_accessed(&memory.records[frame]);
+            is_used |= take_accessed(own_tables_find(&memory.tables, page));
+        }
+        if (is_used) {
+            used(user, page, false);
+        }
+    }
+    spaces_sweep(memory.spaces, report_frame, &(struct sweep){used, user});
+    stale_add_all(&memory.stale); /* the processor sets the bit only when it fills its TLB */
 }
 
 /* world_memory_settle does that before each entry. */
@@ -179,8 +294,10 @@ void world_memory_pages_flush(void *context)
 
 bool world_memory_writable(uint32_t page)
 {
-    return page < memory.pages_max && (memory.entries[page] & ENTRY_WRITABLE) != 0;
+    return (*record_of(page) & ENTRY_WRITABLE) != 0;
 }
+
+/* --- Address spaces --- */
 
 struct spaces *world_memory_spaces(void)
 {
@@ -196,9 +313,10 @@ void world_memory_spaces_drop(void *context)
 struct world_memory_map world_memory_map(void)
 {
     return (struct world_memory_map){
-        .frames = memory.frames,
-        .entries = memory.entries,
-        .has_flush_page = memory.pointers[ABI_FLUSH_PAGE >> 30] != 0,
+        .entries = memory.tables.fixed,
+        .pages = memory.tables.fixed_pages,
+        .far = memory_root_table() + ROOT_FAR_FIRST,
+        .has_flush_page = memory.tables.pointers[ABI_FLUSH_PAGE >> 30] != 0,
     };
 }
 

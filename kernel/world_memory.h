@@ -1,7 +1,7 @@
 /* The frames and page tables behind the world's pages: the page functions of struct machine.
  *
- * The frame of page n is the n-th of one contiguous pool, reserved at boot: the world's whole memory has its frames, so adding
- * a page cannot fail for want of one. A page is present (it has its frame) or absent; what ring 3 may do with a present page is in its table entry.
+ * A resident page has a frame of the pool (kernel/frame_pool.h), and rights. The processor's tables
+ * (kernel/own_tables.h, kernel/space.h) give no more than those rights, but may lack the page.
  * The kernel reaches frames through the direct map only, never through the world's addresses, so SMAP stays closed for ever. */
 #ifndef EIDOLON_KERNEL_WORLD_MEMORY_H
 #define EIDOLON_KERNEL_WORLD_MEMORY_H
@@ -13,15 +13,19 @@
 #include "include/status.h"
 #include "kernel/space.h"
 
-/* Reserve frames and tables for `bytes` bytes of world memory (a multiple of 4096, at most ABI_WORLD_BYTES_MAX) and hang them
- * into the kernel's root table. Once. NO_MEMORY: the node has not that much. */
-MUST_CHECK enum status world_memory_init(uint64_t bytes);
-/* The same for the spaces of its programs. Once, before any page is added and when all others have
- * reserved theirs: it takes what is left. NO_MEMORY: that is too little. */
-MUST_CHECK enum status world_memory_init_spaces(void);
+/* Reserves the tables for a world of `bytes` bytes (whole pages, at most ABI_WORLD_BYTES_MAX). `key`
+ * is random. Once. NO_MEMORY: the node has too little. */
+MUST_CHECK enum status world_memory_init(uint64_t bytes, uint64_t key);
+/* Divides the remaining RAM between frames and the page tables of programs. Once, before any page
+ * is added and after all other reservations. Returns how many bytes the node lacks for the whole
+ * world or FRAME_POOL_BYTES_MIN, whichever is less; it can run only if that is 0. */
+MUST_CHECK uint64_t world_memory_init_pool(void);
 
 /* The members of struct machine of these names; `context` is not used. */
 uint32_t world_memory_pages_max(void);
+uint32_t world_memory_frames_max(void);
+void world_memory_pages_sweep(void *context,
+                              void (*used)(void *user, uint32_t page, bool by_program), void *user);
 uint8_t *world_memory_page_frame(void *context, uint32_t page);
 enum status world_memory_page_add(void *context, uint32_t page) MUST_CHECK;
 void world_memory_page_remove(void *context, uint32_t page);
@@ -32,6 +36,15 @@ void world_memory_pages_flush(void *context);
  * than itself. */
 void world_memory_spaces_drop(void *context);
 
+/* The world's own code had a page fault at `page`. True: the page is resident, and was only missing
+ * from the cached tables; repeat the access. */
+bool world_memory_refill(uint32_t page);
+/* As world_memory_page_frame, for a read on behalf of ring 3: the next sweep reports the page. */
+const uint8_t *world_memory_use(uint32_t page);
+/* The number of a resident page's frame, and the reverse. */
+uint32_t world_memory_frame_of(uint32_t page);
+uint32_t world_memory_page_in(uint32_t frame);
+
 /* May the world write to `page` now, without a fault? */
 bool world_memory_writable(uint32_t page);
 /* The address spaces of its programs. */
@@ -39,9 +52,10 @@ struct spaces *world_memory_spaces(void);
 
 /* For code that cannot call the functions above (kernel/isolation.h). Valid for ever. */
 struct world_memory_map {
-    const uint8_t *frames;      /* of page 0; the others follow */
-    volatile uint64_t *entries; /* likewise */
-    bool has_flush_page;        /* ABI_FLUSH_PAGE is mapped: the world has 4 MiB or more */
+    volatile uint64_t *entries; /* of the first `pages` pages */
+    uint32_t pages;
+    const uint64_t *far; /* the root's entries for the far window, or zeros */
+    bool has_flush_page; /* ABI_FLUSH_PAGE is mapped: the pool contains a large page */
 };
 struct world_memory_map world_memory_map(void);
 

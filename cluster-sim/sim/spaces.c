@@ -38,6 +38,21 @@ uint8_t *world_memory_page_frame(void *context, uint32_t page)
     return running->frames[page];
 }
 
+const uint8_t *world_memory_use(uint32_t page)
+{
+    return world_memory_page_frame(NULL, page);
+}
+
+uint32_t world_memory_frame_of(uint32_t page)
+{
+    return page;
+}
+
+uint32_t world_memory_page_in(uint32_t frame)
+{
+    return frame;
+}
+
 bool world_memory_writable(uint32_t page)
 {
     return running->rights[page] == PAGE_WRITE;
@@ -71,12 +86,13 @@ static void pages_replaced(void *context)
 void sim_spaces_attach(struct sim_node *node)
 {
     static const uint64_t none[512];
+    static const struct frame_piece pieces[2] = {{FRAMES, 0, SIM_WORLD_BYTES / 4096}};
     const struct spaces_config config = {
         .reserve = reserve,
         .physical = physical,
         .leave = leave,
-        .pages = SIM_WORLD_BYTES / 4096,
-        .frames = FRAMES,
+        .frames = SIM_WORLD_BYTES / 4096,
+        .pieces = pieces,
         .kernel = none,
         .own = none,
         .own_first = none,

@@ -54,6 +54,21 @@ uint8_t *world_memory_page_frame(void *context, uint32_t page)
     return states[page] == ABSENT ? NULL : frames + page * ABI_PAGE_BYTES;
 }
 
+const uint8_t *world_memory_use(uint32_t page)
+{
+    return world_memory_page_frame(NULL, page);
+}
+
+uint32_t world_memory_frame_of(uint32_t page)
+{
+    return page;
+}
+
+uint32_t world_memory_page_in(uint32_t frame)
+{
+    return frame;
+}
+
 bool world_memory_writable(uint32_t page)
 {
     return page < WORLD_PAGES && states[page] == DIRTY;
@@ -180,12 +195,13 @@ void programs_world_replaced(void)
 static void create(void)
 {
     static uint64_t kernel_root[512], own[512], own_first[512];
+    static const struct frame_piece pieces[2] = {{FRAMES, 0, WORLD_PAGES}};
     frames = reserve(WORLD_PAGES * ABI_PAGE_BYTES, ABI_PAGE_BYTES);
     const struct spaces_config config = {.reserve = reserve,
                                          .physical = physical,
                                          .leave = leave,
-                                         .pages = WORLD_PAGES,
-                                         .frames = FRAMES,
+                                         .frames = WORLD_PAGES,
+                                         .pieces = pieces,
                                          .kernel = kernel_root,
                                          .own = own,
                                          .own_first = own_first,

@@ -1,0 +1,96 @@
+/* The state behind kernel/space.h.
+ *
+ * Invariants (spaces_check):
+ *  1. A table belongs to one space, or stands in the list of free ones. A space has those that were
+ *     made for it, in a list; they go back together.
+ *  2. A present entry of a last table is in one of its `groups`, and `shown` of its frame names
+ *     that entry, or is SHOWN_OFTEN or SHOWN_REMOVED.
+ *  3. Each entry that is writable has a record in its frame's list. A record whose space was dropped
+ *     (its `life` is over), or whose entry leads elsewhere now, means nothing.
+ *  4. What the processor may believe of the space that it uses is in the entries or in `stale`,
+ *     or it is that a page cannot be written to.
+ *  5. The three tables on the way to address 0 exist twice. A closed one has the entries of its open
+ *     twin, except that it leads to the next closed one, and has none for the world's own memory.
+ *  6. Only in an overlapping space does a closed table have entries in that place, and the open
+ *     root an entry for the window, which leads to the second closed table. */
+#ifndef EIDOLON_KERNEL_SPACE_PRIVATE_H
+#define EIDOLON_KERNEL_SPACE_PRIVATE_H
+
+#include "include/abi_overlap.h"
+#include "include/abi_paging.h"
+#include "kernel/limits.h"
+#include "kernel/paging.h"
+#include "kernel/space.h"
+
+enum {
+    ENTRIES = 512,
+    NONE = 0,                  /* in lists: entry 0 is not used */
+    LEVELS = 3,                /* tables above the last one */
+    TABLES_FIXED = 2 * LEVELS, /* that each space begins with */
+    GROUP_ENTRIES = ENTRIES / 32,
+    SPACE_HINTS = 1021,
+    WINDOW_ENTRY = ABI_OVERLAP_WINDOW >> 39 & (ENTRIES - 1),
+    /* What one instruction can touch must fit beside the fixed ones: eight pages in eight places. */
+    TABLES_LEAST = 8 * LEVELS + TABLES_FIXED,
+};
+
+static_assert(SPACE_TABLES_MIN >= TABLES_LEAST + 1, "each instruction comes to its end");
+
+struct space {
+    uint64_t root;                         /* in the world; meaningless if `first` is NONE */
+    uint64_t used;                         /* the higher, the later it was entered */
+    uint32_t life;                         /* grows when it is dropped */
+    uint32_t first;                        /* its tables; NONE: there is no such space */
+    uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
+    bool overlaps;
+};
+
+/* A place where a page can be written to. */
+struct record {
+    uint64_t address, physical;
+    uint32_t space, life;
+    uint32_t table; /* that has its entry */
+    uint32_t next;
+};
+
+/* What a last table maps. */
+struct table_use {
+    uint64_t address; /* of its first entry */
+    uint32_t space;
+    uint32_t groups; /* a bit for each GROUP_ENTRIES that may be present; 0 for all other tables */
+};
+
+/* Where a frame may be shown: one of these, or at the entry table * ENTRIES + number alone. */
+enum { SHOWN_NOWHERE, SHOWN_OFTEN, SHOWN_REMOVED };
+
+struct spaces {
+    struct spaces_config config;
+    uint64_t (*tables)[ENTRIES];
+    uint64_t tables_physical;
+    uint32_t *next_table; /* of the same space, or of the free ones */
+    uint32_t table_count, free_table, free_tables;
+    struct record *records;
+    uint32_t *record_of; /* by frame: the first of its list */
+    uint32_t free_record, free_records;
+    struct table_use *uses;
+    uint32_t *shown;                     /* by frame */
+    uint32_t removed_first, removed_end; /* all that are SHOWN_REMOVED are among these frames */
+    uint64_t far_bytes;                  /* of the far window; 0: the world has none */
+    uint64_t clock;
+    struct space *current; /* the processor uses its tables; NULL: the kernel's own */
+    struct space spaces[SPACES_MAX];
+    uint16_t hints[SPACE_HINTS]; /* by a root: where its space was found last */
+};
+
+static inline uint64_t entry_for(const struct spaces *spaces, uint32_t table)
+{
+    return (spaces->tables_physical + table * PAGE_BYTES) | ENTRY_PRESENT | ENTRY_WRITABLE |
+           ENTRY_USER | ENTRY_ACCESSED;
+}
+
+static inline uint64_t window_entry(const struct spaces *spaces, const struct space *space)
+{
+    return entry_for(spaces, space->closed[1]) | ENTRY_NO_EXECUTE;
+}
+
+#endif
