@@ -7,6 +7,7 @@
 #include "include/check.h"
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/store_repair.h"
 #include "replicate/world/world_internal.h"
 
 enum {
@@ -200,6 +201,16 @@ static void check_modules(struct sim_node *node, const struct world_facts *world
     node->checked_superblock = superblock;
 }
 
+/* A repair from a peer would hide a stale read, or a slot that was freed too early. */
+static void check_damage(struct sim_node *node)
+{
+    struct store_damage damage;
+    if (!node->disk.harmed && !node->disk.error_told && store_damage_next(node->node->store, &damage)) {
+        sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_VERIFY, "VERIFY node %u finds page %u damaged in slot %u of an intact disk",
+                 node->number, damage.page, damage.slot);
+    }
+}
+
 static void note_moments(struct sim_node *node, const struct group_facts *group)
 {
     if (group->last_index > node->checked_last) {
@@ -228,6 +239,7 @@ void sim_check_node(struct sim_node *node)
     check_world(node, &world);
     check_modules(node, &world, &group);
     sim_survey_turn(node);
+    check_damage(node);
     sim_check_promises(node);
     sim_check_raft(node);
     if (group.role == GROUP_LEADER) {

@@ -249,6 +249,7 @@ bool sim_page_rot(struct sim_node *node, uint32_t page)
     node->disk.rotten_at = store_slot_offset(store, found.slot) + sim_below(node->sim, SIM_PAGE_BYTES);
     node->disk.rotten_byte = node->disk.bytes[node->disk.rotten_at];
     sim_disk_flip(node, node->disk.rotten_at);
+    node->disk.harmed = true;
     return true;
 }
 

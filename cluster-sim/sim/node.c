@@ -165,7 +165,7 @@ static void loop(struct sim *sim, void *context, uint64_t generation)
     bool fills = node->node->filling;
     node_tick(node->node);
     sim_clock_turn(node); /* before the program reads it */
-    if (fills) {
+    if (fills && !node->node->fill_waits) {
         node->frozen_until_ns = sim->now_ns + sim->fill_step_ns;
     }
     uint64_t took = LOOP_NS;

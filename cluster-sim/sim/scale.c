@@ -242,6 +242,7 @@ static void measure(struct sim *sim, struct cost costs[OPERATIONS])
 {
     run_pass(sim, SIM_VALUE_ONE);
     save_all(sim);
+    sim->paging.frames = POOL_FRAMES_ENOUGH; /* a world that fits would be read whole */
     for (unsigned i = 0; i < OPERATIONS && sim->failed == 0; i++) {
         const struct cost before = cost_since(sim, (struct cost){0});
         sim_note(sim, 0, "measuring: %s", operations[i].name);

@@ -48,15 +48,15 @@ DEFECTS = [
     own("tables_of_programs_kept_over_a_takeover", "replicate/world/world.c", "        world->machine->pages_replaced(world->machine->context);\n", "", "programs"),
     # -- capture --
     own("busy_page_forgotten", "replicate/world/image.c",
-        "            capture_changes(image, page);\n            image->dirty[",
+        "            capture_changes(image, entry);\n            image->dirty[",
         "            image->dirty[", "programs"),
-    own("frozen_page_written", "replicate/world/image.c", "    } else if (entry->state == PAGE_FROZEN) {\n        capture_page(image, page);\n    }",
-        "    } else if (entry->state == PAGE_FROZEN) {\n        image->frozen_left--;\n    }", "heavy"),
+    own("frozen_page_written", "replicate/world/image.c", "    if (entry->state == PAGE_FROZEN) {\n        capture_page(image, entry);\n    }",
+        "    if (entry->state == PAGE_FROZEN) {\n        image->frozen_left--;\n    }", "heavy"),
     own("shadow_not_renewed", "replicate/world/image.c",
         "            update_shadow(image, frame, item_at, image->delta->items.runs - runs_before, image_shadow_content(image, entry->shadow));\n", "",
         "calm", "one-way"),
     own("frozen_page_stays_writable", "replicate/world/image.c", "        if (entry->rights == PAGE_WRITE) {\n            image->machine->page_protect",
-        "        if (entry->rights == PAGE_WRITE && page % 7 != 0) {\n            image->machine->page_protect", "calm", "busy"),
+        "        if (entry->rights == PAGE_WRITE && entry->number % 7 != 0) {\n            image->machine->page_protect", "calm", "busy"),
     # -- the log --
     own("log_flush_skipped", "consensus/log_write.c", "if (log->machine->block_submit(log->machine->context, &log->flush) == STATUS_OK) {\n            log->round = LOG_ROUND_FLUSHING;",
         "if (true) {\n            log->round = LOG_ROUND_FLUSHING;\n            flush_done(&log->flush, STATUS_OK);", "power"),
@@ -98,17 +98,14 @@ DEFECTS = [
         "busy"),
     own("checkpoint_between_parts", "replicate/node/node_checkpoint.c", "    if (!hosting && node->assembly_next != 0) {", "    if (false) {", "heavy"),
     own("checkpoint_of_a_busy_host", "replicate/node/node_checkpoint.c", "    if (hosting && !world_pipeline_empty(node->world)) {", "    if (false) {", "aimed", "busy"),
-    own("superblock_before_flush", "replicate/store/store_commit.c", "store->writes_under_way == 0 && !store->write_failed && control_submit(store, BLOCK_FLUSH)",
-        "store->writes_under_way == 0 && !store->write_failed", "aimed", "busy"),
-    several("checkpoint_frees_a_live_slot", [
-        ("replicate/store/store_map.c", "    *entry = reference != NULL ? *reference : no_page;",
-         "    uint32_t live = store->current.pages[page].slot;\n    if (reference == NULL && live != 0 && (store->slot_flags[live] & SLOT_CURRENT) != 0) {\n"
-         "        slot_unmark(store, live, SLOT_CURRENT);\n    }\n    *entry = reference != NULL ? *reference : no_page;"),
-        ("replicate/store/store_map.c", "    if (current_slot != 0 && adopt) {", "    if (current_slot != 0 && adopt && (store->slot_flags[current_slot] & SLOT_CURRENT) != 0) {")],
+    own("superblock_before_flush", "replicate/store/store_commit.c", "status = submit(store, PHASE_FLUSH, 0);",
+        "store->phase = PHASE_FLUSH;", "aimed", "busy"),
+    own("checkpoint_frees_a_live_slot", "replicate/store/map_merge.c", "    *old = *fresh;",
+        "    if (old->slot != 0) {\n        slots_free(&store->slots, old->slot);\n    }\n    *old = *fresh;",
         "aimed", "busy"),
     own("installed_image_not_filled", "replicate/node/node.c", "assembly_parts = 0;\n    node_begin_filling(node);\n",
         "assembly_parts = 0;\n", "lost-disks", "busy"),
-    own("epoch_applied_before_its_last_entry", "replicate/node/node_apply.c", "    if (node->assembly_next == node->assembly_parts) {", "    if (true) {", "heavy"),
+    own("epoch_applied_before_its_last_entry", "replicate/node/node_apply.c", "return node->assembly_next == node->assembly_parts ?", "return true ?", "heavy"),
     own("epoch_committed_by_its_first_entry", "replicate/node/node_apply.c", "    } else if (entry->part + 1 == entry->parts) {", "    } else if (entry->part == 0) {", "heavy"),
     own("digest_not_compared", "replicate/world/world.c", "    return is_told(world, &delta.record, delta.digest) ? STATUS_OK : STATUS_REFUSED;", "    return STATUS_OK;", "flips"),
     own("idle_world_makes_epochs", "replicate/world/world_epoch.c", "    if (world->dirty_since_ns == 0) {\n        return UINT64_MAX;\n    }",
@@ -132,15 +129,54 @@ DEFECTS = [
         "    if (rewind->token != request->token) {",
         "    if (rewind->token != request->token || node->keeper.list_index == 0) {", "moments"),
     own("survey_forgets_pages", "replicate/store/store_survey.c",
-        "status = page.slot != 0 ? see(store, page.slot) : STATUS_OK;", "status = STATUS_OK;", "moments"),
-    own("slots_used_before_the_survey", "replicate/store/store_table.c",
-        "    past->surveyed = false;\n    survey_begin(store);\n", "", "moments"),
+        "slots_own(&store->slots, visit->leaf->pages[map_first_child(left)].slot);",
+        "(store->upkeep.surveyed == 0 ? slots_own : slots_take)(&store->slots, visit->leaf->pages[map_first_child(left)].slot);",
+        "bad-moments"),
+    own("slots_used_before_the_bitmap_is_read", "replicate/store/store_upkeep.c",
+        "store->ledger.state == LEDGER_READY && store->dropped_count", "store->dropped_count", "moments"),
     own("checkpoint_travels_without_its_list", "replicate/catchup/catchup_server.c",
         "has_moments ? TRANSFER_LIST : TRANSFER_MANIFEST", "TRANSFER_MANIFEST", "moments"),
     own("node_that_lacks_a_moment_waits", "replicate/node/keeper_apply.c",
         "            catchup_ask(node->catchup, leader, 0);\n", "", "moments"),
     own("images_not_taken_from_peers", "replicate/node/keeper_peers.c",
         "        catchup_ask(node->catchup, offer.peer, offer.moment);\n", "", "moments"),
+    # -- paging --
+    # 1. A frame goes only when a checkpoint that began after its last change is durable.
+    own("page_changed_during_a_checkpoint_is_saved", "replicate/world/image_paging.c",
+        "if (entry->generation != image->generation) {", "if (true) {", "paging"),
+    # 2. A read counts only if its reference is still the page's.
+    own("stale_read_delivered", "replicate/store/block_reads.c",
+        "read->tags[at] == hash64_load(reference->tag)", "true", "paging-moments", "paging"),
+    # 3. A lack of frames begins a checkpoint.
+    own("no_checkpoint_for_frames", "replicate/node/node_checkpoint.c",
+        "pressure >= IMAGE_WANTS_CHECKPOINT;", "node->leading && pressure >= IMAGE_WANTS_CHECKPOINT;", "paging"),
+    # 4. No read, eviction or hint writes into the world.
+    own("sweep_writes_into_the_world", "replicate/node/node_paging.c", "    image_sweep(image);\n",
+        "    image_sweep(image);\n"
+        "    (void)world_give(node->world, ABI_RING_STATE_ADDRESS + 0xf00, &paging->told_ns, 8);\n", "paging"),
+    # 5. Only the map says that a page is zeros.
+    own("page_without_a_frame_is_zeros", "replicate/world/image.c",
+        "*is_zero = sums.hash == 0;", "*is_zero = true;", "paging"),
+    # 6. Each page that is read is verified.
+    own("damaged_page_delivered", "replicate/store/store_pages.c",
+        "    repairs_note(store, page, reference);\n    return STATUS_CORRUPT;",
+        "    *out = (struct page_sums){.hash = reference->hash, .check = reference->check};\n    return STATUS_OK;",
+        "cold-rot"),
+    # 7. A slot is free when no other image has it, and only then.
+    own("slot_of_a_restore_point_freed", "replicate/store/map_walk.c",
+        "family->births[at] > birth ||", "(family->births[at] == birth && other != &store->current.tree) ||",
+        "paging-moments"),
+    own("dropped_images_forgotten_at_a_start", "replicate/store/store_ledger.c",
+        "        store->dropped[store->dropped_count++] = ledger->listed[at];\n", "", "paging"),
+    # 8. The world's size is granted: restore points give way.
+    own("restore_points_keep_their_room", "replicate/store/store_table.c",
+        "    if (least == MOMENTS_MAX) {", "    if (true) {", "full"),
+    # 9. No operation walks all pages or slots.
+    own("start_walks_the_map", "replicate/store/store_ledger.c",
+        "header->magic != LEDGER_MAGIC ||", "true ||", "sizes"),
+    # 10. A thread that was told of a miss tries again.
+    own("parked_thread_not_woken", "replicate/world/world_paging.c",
+        "    world->wake |= world->hosting && world_takes_miss(world, true, 0);\n", "", "paging"),
     # -- nodes that half die --
     own("hold_up_counts_as_silence", "consensus/group_step.c", "    if (group->config.boot->node_count == 1) {\n        return UINT64_MAX;", "    if (true) {\n        return UINT64_MAX;",
         "half-dead"),
