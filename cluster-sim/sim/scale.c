@@ -75,10 +75,15 @@ static bool is_amid_pass(struct sim *sim)
            (worker->cursor > sim->paging.pass_pages / 3 || !sim_worker_has_work(sim, worker));
 }
 
-static bool is_at_rest(struct sim *sim)
+static bool has_ended_pass(struct sim *sim)
 {
     const struct sim_worker *worker = running_worker(sim);
-    return worker != NULL && !sim_worker_has_work(sim, worker) && sim_all_are_voters(sim);
+    return worker != NULL && !sim_worker_has_work(sim, worker);
+}
+
+static bool is_at_rest(struct sim *sim)
+{
+    return has_ended_pass(sim) && sim_all_are_voters(sim);
 }
 
 static void begin_pass(struct sim *sim, enum sim_value value)
@@ -144,9 +149,15 @@ void sim_full_run(struct sim *sim)
     keep_restore_point(sim);
     run_pass(sim, SIM_VALUE_TWO);
     keep_restore_point(sim);
-    run_pass(sim, SIM_VALUE_ONE);
+    begin_pass(sim, SIM_VALUE_DENSE); /* more than the log keeps for a node that is away */
+    if (sim->node_count > 1 && sim->failed == 0) {
+        struct sim_node *away = &sim->nodes[1 + sim_below(sim, sim->node_count)];
+        sim_power_off(away);
+        wait_until(sim, has_ended_pass, "a pass");
+        sim_boot(away);
+    }
+    wait_until(sim, is_at_rest, "a catch-up");
     keep_restore_point(sim);
-    run_pass(sim, SIM_VALUE_TWO);
     run_pass(sim, SIM_VALUE_ZEROS);
 }
 
@@ -264,11 +275,12 @@ void sim_sizes_prepare(struct sim *sim)
     sim->world_bytes = ABI_WORLD_BYTES_MAX;
 }
 
-/* The large map has five levels for two. The slack is half of its leaves, so no walk fits in it. */
+/* The slack is half of the large map's leaves, which no cache holds: a walk exceeds it in reads.
+ * That map has five levels for two, and a lookup descends again after each read. */
 static bool is_comparable(struct cost small, struct cost large)
 {
     const unsigned slack = LARGE_PAGES / SIM_RUN_PAGES / 2;
-    return large.reads <= small.reads + slack && large.visits <= small.visits * 5 / 2 + slack &&
+    return large.reads <= small.reads + slack && large.visits <= small.visits * 25 / 4 + slack &&
            large.turns <= small.turns * 2;
 }
 
