@@ -94,7 +94,7 @@
  *                 (if the disk is ok; not said by release 0.2.0) ms: how long ago the first epoch came
  *                 that this node's image lacks, of those that it knows to be committed; disk_ms: the
  *                 same of its disk; 0: it lacks nothing. start: after its start a node reads its image
- *                 (filling: page numbers), then applies the log behind it (applying: entries)
+ *                 (filling: the fixed pages), then applies the log behind it (applying: entries)
  *   time source none|hardware|server asks ADDRESS:PORT|- answered_s N|- refusal none|denied|too-often
  *                 where this node has real time from; its time server, and how long ago that told it.
  *                 What the server said last instead: denied: nothing ever, so it is asked no more;
