@@ -59,8 +59,10 @@ $(build)/asan/tests/unit/test_sealed_file: test_uses := -lzstd
 # The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
 $(build)/asan/tests/unit/test_stopped_rewind: $(call objects_of,asan, \
 	cluster-sim/command/disks/disk_knowledge.c \
+	cluster-sim/command/disks/page_view.c \
 	cluster-sim/command/disks/store_file.c)
-$(build)/asan/tests/unit/test_stopped_rewind: test_uses := -Wl,--allow-multiple-definition
+$(build)/asan/tests/unit/test_page_view: $(call objects_of,asan, \
+	cluster-sim/command/disks/page_view.c)
 
 # Two boards stand in for the same functions: each test names its own.
 $(addprefix $(build)/asan/tests/unit/test_virtio_,blk net): $(build)/asan/tests/unit/support/fake_virtio.c.o
@@ -86,6 +88,7 @@ $(build)/asan/tests/unit/test_dirtying: $(call objects_of,asan,objects/linux/pro
 
 # What a user types.
 $(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \
+	cluster-sim/command/base/amount.c \
 	cluster-sim/command/base/arguments.c \
 	cluster-sim/command/base/file.c \
 	cluster-sim/command/base/outcome.c)
@@ -109,8 +112,13 @@ $(build)/asan/tests/unit/test_renewal_words: $(call objects_of,asan, \
 status_judgement := \
 	cluster-sim/command/nodes/status_behind.c \
 	cluster-sim/command/nodes/status_judge.c \
+	cluster-sim/command/nodes/status_store.c \
+	cluster-sim/command/base/amount.c \
 	cluster-sim/command/base/file.c
 $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_judgement))
+$(build)/asan/tests/unit/test_status_storage: $(call objects_of,asan,$(status_judgement) \
+	cluster-sim/command/status/status_storage.c \
+	$(addprefix cluster-sim/command/base/,json.c moment.c names.c outcome.c))
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_advice.c \
 	cluster-sim/command/state/hosts.c \
@@ -261,6 +269,7 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@EIDOLON_FAULTS=$(or $(FAULTS),20) tests/qemu/run typing_survives
 	@EIDOLON_REWINDS=$(or $(REWINDS),30) $(long_test) history_long
 	@$(long_test) renewal_long
+	@$(long_test) paging_proof
 	@BUILD=$(abspath $(build)) tests/linux/run earlier_release
 
 # tests/lint/run, with the flags of each variant. Clang does not know two of gcc's options.

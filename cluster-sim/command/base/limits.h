@@ -150,6 +150,7 @@ enum {
     COMMAND_MOMENT_COUNT_MS = 2000,         /* for a node to count what they take; then they are listed without */
     COMMAND_MOMENT_ASK_MS = 20,             /* how often the host is asked whether it has */
     COMMAND_MOMENT_MISSING_MS = 10000,      /* one that is listed is on a disk by then, or was dropped meanwhile */
+    COMMAND_REQUEST_MS_MAX = 6 * 3600000,   /* for a host to unpack the largest bundle */
     COMMAND_BACKUP_ASK_MS = 50,
     COMMAND_BACKUP_KEEP_MS = 15000,         /* well within the minute for which a node keeps it (NODE_KEEP_MS) */
 };

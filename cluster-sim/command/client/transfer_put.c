@@ -126,7 +126,7 @@ static void tell(struct sending *sending, const char *shown, const char *why)
     sending->outcome = outcome_fail(OUTCOME_FAILED, "`%s` was not stored: %s", shown, why);
 }
 
-/* All that the descriptor gives, at most as much as a world may have. Returns 0 or an errno value.
+/* All that the descriptor gives, up to COMMAND_WORLD_MEMORY_MIB_MAX. Returns 0 or an errno value.
  */
 static int read_all(int descriptor, size_t expected, char **data, size_t *bytes)
 {

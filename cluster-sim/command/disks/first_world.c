@@ -245,6 +245,9 @@ int first_world_write(const struct cluster *cluster, const struct cluster_secret
 {
     int error;
     enum status status = first_world_put(cluster, secrets, world, &error);
+    if (status == STATUS_CLOSED) {
+        return ECANCELED;
+    }
     return status == STATUS_OK || error != 0 ? error : status == STATUS_NO_MEMORY ? ENOMEM : EIO;
 }
 

@@ -56,7 +56,8 @@ MUST_CHECK enum status first_world_put(const struct cluster *cluster,
                                        const struct cluster_secrets *secrets,
                                        const struct first_world *world, int *error);
 
-/* The same. Returns 0 or an errno value; EIO: it cannot be read, or its pages do not give its image. */
+/* The same. Returns 0 or an errno value; EIO: it cannot be read, or its pages do not give its image.
+ * ECANCELED: `next` said CLOSED. */
 MUST_CHECK int first_world_write(const struct cluster *cluster,
                                  const struct cluster_secrets *secrets,
                                  const struct first_world *world);

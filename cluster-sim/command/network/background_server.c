@@ -247,7 +247,7 @@ static void serve_manage(struct background *background, struct background_client
     unsigned node, within_ms;
     int used = 0;
     if (sscanf(arguments, "%u %u %n", &node, &within_ms, &used) != 2 || used == 0 || node < 1 || node > background->cluster.nodes ||
-        within_ms > 600000) {
+        within_ms > COMMAND_REQUEST_MS_MAX) {
         answer_status(client, STATUS_INVALID, NULL);
         return;
     }

@@ -6,13 +6,13 @@
 #include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/nodes/status.h"
 
-/* `key` is followed by a space or `=`. 0: the line has no such number. */
+/* The number after `key`; 0 if there is none. */
 static uint64_t number_of(const char *line, const char *key)
 {
     const size_t bytes = strlen(key);
     for (const char *at = strchr(line, ' '); at != NULL; at = strchr(at, ' ')) {
         at++;
-        if (strncmp(at, key, bytes) == 0 && (at[bytes] == ' ' || at[bytes] == '=')) {
+        if (strncmp(at, key, bytes) == 0 && at[bytes] == ' ') {
             const uint64_t number = strtoull(at + bytes + 1, NULL, 10);
             return number <= INT64_MAX ? number : 0;
         }

@@ -351,9 +351,23 @@ enum status world_source_next(struct world_source *source, uint32_t *page, struc
     }
 }
 
-static enum status next_page(void *source, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
+static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
 {
-    return world_source_next(source, page, NULL, content);
+    struct world_source *source = context;
+    if (source->interrupted != NULL && *source->interrupted) {
+        (void)outcome_fail(OUTCOME_FAILED, "interrupted; the cluster is as it was");
+        return STATUS_CLOSED;
+    }
+    const enum status status = world_source_next(source, page, NULL, content);
+    if (status == STATUS_OK || status == STATUS_EMPTY) {
+        return status;
+    }
+    (void)outcome_fail(OUTCOME_FAILED,
+                       "the disk of node %u does not give all of the world (near page %u: %s); "
+                       "nothing was changed; if the disk is damaged, restore a backup",
+                       (unsigned)source->boot.node_number, source->next_page,
+                       status_sentence(status));
+    return STATUS_CLOSED;
 }
 
 int world_source_copy(const struct cluster *cluster, const struct cluster_secrets *secrets,

@@ -6,6 +6,7 @@
 #ifndef EIDOLON_COMMAND_WORLD_SOURCE_H
 #define EIDOLON_COMMAND_WORLD_SOURCE_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -34,9 +35,10 @@ struct world_source {
      * `record`, `digest` and the count of pages then change. */
     bool may_lose;
     uint32_t lost[WORLD_SOURCE_LOST_MAX], lost_count;
-    uint32_t next_page;          /* of world_source_next */
-    int disk;                    /* descriptor; -1: the node is on another host, */
-    struct host_disk *host_disk; /* ... and this is its disk */
+    const volatile sig_atomic_t *interrupted; /* ends world_source_copy; may be NULL */
+    uint32_t next_page;                       /* of world_source_next */
+    int disk;                                 /* descriptor; -1: the node is on another host, */
+    struct host_disk *host_disk;              /* ... and this is its disk */
 };
 
 /* The checkpoint on the disk of `node`, which keeps it. `reason`: what was found. CORRUPT, EMPTY (there
@@ -88,7 +90,7 @@ MUST_CHECK enum status world_source_next(struct world_source *source, uint32_t *
 struct cluster_secrets;
 
 /* As first_world_write, with the whole world of `source`. struct first_world explains `term` and
- * `alone`. */
+ * `alone`. ECANCELED: interrupted, or the source cannot be read; reported. */
 MUST_CHECK int world_source_copy(const struct cluster *cluster,
                                  const struct cluster_secrets *secrets, struct world_source *source,
                                  uint64_t term, unsigned alone);

@@ -74,9 +74,9 @@ const char *scratch_admit(const struct stretch *file, uint64_t bytes)
     const uint64_t most = (uint64_t)BRING_UNPACKED_MIB_MAX << 20;
     return bytes <= most && file->bytes <= most - bytes
                ? NULL
-               : fault("it is too large: unpacked it has more than %d MiB, and a world has %d at "
-                       "most; leave something out",
-                       BRING_UNPACKED_MIB_MAX, COMMAND_WORLD_MEMORY_MIB_MAX);
+               : fault("it is too large: unpacked it has more than %d MiB; leave something out, "
+                       "and add it with `put` later",
+                       BRING_UNPACKED_MIB_MAX);
 }
 
 static bool would_fill_disk(int file, size_t bytes)

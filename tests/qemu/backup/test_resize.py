@@ -71,6 +71,10 @@ class Resize(TestCase):
         for mib, code, words in ((32, USAGE, "only grows"), (5000, USAGE, "not possible"),
                                  (200, FAILED, "cannot grow")):
             self.assertExit(cluster.try_command("resize", "--world-memory", mib), code, words)
+        for options, words in (([], "is missing"), (["--size", "64M"], "only grows"),
+                               (["--memory", 100], "--memory takes"),
+                               (["--disk", 384], "only grow")):
+            self.assertExit(cluster.try_command("resize", *options), USAGE, words)
         cluster.stop()
         self.assertExit(cluster.try_command("resize", "--world-memory", 129), NO_QUORUM, "start")
 

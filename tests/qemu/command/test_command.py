@@ -48,7 +48,7 @@ class TestUsage(lab.TestCase):
                           ["create", "x", "--colour", "red"], ["create", "x", "--nodes"], ["create", "x", "--nodes=1", "--nodes=3"],
                           ["node", "x", "1"], ["node", "fly", "x", "1"], ["fault", "cut", "x", "1"], ["fault"], ["world", "x"],
                           ["capture", "x"], ["capture", "x", "y", "--stop"], ["forward", "x", "http"], ["forward", "x", "0"],
-                          ["forward", "x", "65536"], ["start", "x", "--timeout", "soon"], ["exec", "x"],
+                          ["forward", "x", "1048576"], ["start", "x", "--timeout", "soon"], ["exec", "x"],
                           ["--version", "x"]):
             with self.subTest(arguments=arguments):
                 result = eidolon(*arguments)
@@ -170,9 +170,30 @@ class TestCreate(lab.TestCase):
     def test_who_names_less_than_the_system_needs_gets_that_and_is_told(self):
         target = os.path.join(self.folder(), "c")
         result = eidolon("create", target, "--world-memory", 32, "--memory", 192, "--disk", 128)
-        self.assertExit(result, OK, "--world-memory 32 is too little", "--memory 192 is", "--disk 128 is")
+        self.assertExit(result, OK, "--world-memory 32 is too little", "--disk 128 is")
         with open(os.path.join(target, "cluster")) as file:
-            self.assertIn("memory_mib 256\nworld_memory_mib 128\ndisk_mib 385\n", file.read())
+            self.assertIn("memory_mib 192\nworld_memory_mib 128\ndisk_mib 385\n", file.read())
+
+    def test_size_sets_the_disks_but_not_the_memory(self):
+        for options, programs in ((["200G"], 4096), (["200GiB", "--world-memory", 9000], 9000)):
+            target = os.path.join(self.folder(), "c")
+            result = eidolon("create", target, "--size", *options, environment=lab.UNBORN)
+            self.assertExit(result, OK, "the world has 200 GiB", "256 MiB of memory")
+            with open(os.path.join(target, "cluster")) as file:
+                self.assertIn(f"program_mib {programs}\n", file.read())
+            disk = os.stat(os.path.join(target, "node1", "disk.img"))
+            self.assertEqual(disk.st_size >> 20, (200 << 10) * 4 // 3)
+            self.assertLess(disk.st_blocks * 512, 1 << 20)
+
+    def test_impossible_sizes_are_refused_with_the_possible_ones(self):
+        folder = self.folder()
+        for options, words in ((["701G"], "to 700G"), (["1T"], "to 700G"), (["0"], "takes 128M"),
+                               (["1.5G"], "as in 512M"), (["G"], "as in"), (["4096T"], "as in"),
+                               (["1G", "--world-memory", 1025], "32 to 1024"),
+                               (["8G", "--disk", 8192], "--disk takes 9602")):
+            result = eidolon("create", os.path.join(folder, "c"), "--size", *options)
+            self.assertExit(result, USAGE, words)
+        self.assertEqual(os.listdir(folder), [])
 
     def test_a_file_called_small_is_no_system_of_who_names_none(self):
         folder = self.folder()
@@ -184,7 +205,7 @@ class TestCreate(lab.TestCase):
         target = os.path.join(self.folder(), "c")
         for option, most in (("--memory", "16384"), ("--disk", "65536")):
             with self.subTest(option=option):
-                self.assertExit(eidolon("create", target, option, "99999"), USAGE, "too large", f"to {most} here")
+                self.assertExit(eidolon("create", target, option, "9999999"), USAGE, "too large", f"to {most} here")
 
     def test_an_existing_folder_that_is_no_cluster_is_told_from_one(self):
         folder = self.folder()

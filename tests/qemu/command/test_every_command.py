@@ -224,6 +224,12 @@ class OneNode(Commands):
             self.assertEqual(self.cluster.status()["worlds"][0]["memory"], mib << 20)
             ask(number)
 
+    @covers("scrub")
+    def test_scrub_finds_whole_disks(self):
+        self.assertIn("node 1: scrubbed; blocks repaired: 0, lost: 0",
+                      self.cluster.command("scrub"))
+        self.assertIsNotNone(self.cluster.node(1)["last_scrub"])
+
     @covers("backup", "restore", "destroy")
     def test_a_backup_is_restored_as_a_clone_which_is_destroyed(self):
         secret = "--passphrase-file", self.write("passphrase", "four words of mine\n")

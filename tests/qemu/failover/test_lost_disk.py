@@ -80,10 +80,9 @@ class LostDisk(Scenario):
 
         def under_way():
             log = self.cluster.log(node)[said:]
-            return re.search(r"catch-up: .* (\d+) pages are missing here", log)
+            return re.search(r"catch-up: the checkpoint .* comes from node", log)
 
-        pages = int(wait_until(under_way, f"node {node} begins to catch up", pause_s=0).group(1))
-        self.assertGreater(pages, PAGES_PULLED_MIN)
+        wait_until(under_way, f"node {node} begins to catch up", pause_s=0)
         return machine
 
     def lose_disk_and_stand_still_amid_catch_up(self, node):
@@ -92,15 +91,18 @@ class LostDisk(Scenario):
             incarnation = self.lose_disk(node)
             machine = self.begin_catch_up(node)
             os.kill(machine, signal.SIGSTOP)
-            if "missing here" in re.findall("catch-up: .*", self.cluster.log(node))[-1]:
+            if "comes from node" in re.findall("catch-up: .*", self.cluster.log(node))[-1]:
                 return incarnation, machine
             os.kill(machine, signal.SIGCONT)
             self.cluster.wait_ok()
 
     def lose_disk_then_kill_another(self, victim, other):
         incarnation = self.lose_disk(victim)
+        said = len(self.cluster.log(victim))
         self.begin_catch_up(victim)
         self.assert_is_voter_again(victim, incarnation)
+        pulled = re.findall(r"(\d+) pages were missing", self.cluster.log(victim)[said:])
+        self.assertGreater(sum(map(int, pulled)), PAGES_PULLED_MIN)
         self.cluster.kill(other)
         self.assert_all_there()
 

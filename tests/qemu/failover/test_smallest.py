@@ -5,7 +5,7 @@ import re
 import tempfile
 import unittest
 
-from lab import OK, UNBORN, USAGE, eidolon
+from lab import USAGE, eidolon
 from scenario import WatchedCluster
 
 
@@ -17,13 +17,6 @@ def least(option, *others):
     if result.returncode != USAGE or not found:
         raise AssertionError(f"create {option} 1: exit {result.returncode}, {result.stderr}")
     return int(found.group(1))
-
-
-def create(world, memory):
-    """What `create` answers; what it made is removed."""
-    with tempfile.TemporaryDirectory(prefix="eidolon-") as folder:
-        return eidolon("create", os.path.join(folder, "c"), "--world-memory", world, "--memory", memory, "--disk", 16384,
-                       environment=UNBORN)
 
 
 class Smallest(unittest.TestCase):
@@ -39,24 +32,18 @@ class Smallest(unittest.TestCase):
             cluster.command("move", target)
             self.assertEqual(cluster.evaluate("kept"), 42)
 
-    def test_smallest_node_whose_memory_is_in_two_parts_holds_the_world_in_one_of_them(self):
-        """QEMU puts what a large node has beyond 2 GiB above 4 GiB; a world lies in one piece."""
-        world = 2040
-        refused = create(world, 3000)
-        self.assertEqual(refused.returncode, USAGE, refused)
-        found = re.search(r"neither holds a world of 2040 MiB.*takes (\d+) to (\d+) here, or (\d+) to", refused.stderr)
-        self.assertTrue(found, refused.stderr)
-        least_memory, below_split, above_split = map(int, found.groups())
-        self.assertIn(f"it gets {least_memory}", create(world, least_memory - 1).stderr)
-        for memory, outcome in ((least_memory, OK), (below_split, OK), (below_split + 1, USAGE),
-                                (above_split - 1, USAGE), (above_split, OK)):
-            answer = create(world, memory)
-            self.assertEqual(answer.returncode, outcome, f"{memory} MiB: {answer.stderr}")
-        self.assertEqual(create(1900, 3000).returncode, OK)
+    def test_largest_world_runs_on_its_smallest_node(self):
+        memory = least("--memory", "--size", "700G")
+        self.assertLessEqual(memory, 256)
+        with WatchedCluster(1, size="700G", memory=memory) as cluster:
+            cluster.start()
+            self.assertEqual(cluster.evaluate("6 * 7"), 42)
+            self.assertEqual(cluster.status()["worlds"][0]["memory"], 700 << 30)
+            self.assertGreaterEqual(cluster.node(1)["cache_bytes"], 32 << 20)
 
-    def test_smallest_upper_part_of_memory_that_create_takes_holds_the_largest_world(self):
-        for memory in (2815, 4096):
-            with WatchedCluster(1, world_memory=2048, memory=memory, disk=16384) as cluster:
-                cluster.start()
-                cluster.wait_ok()
-                self.assertEqual(cluster.evaluate("6 * 7"), 42)
+    def test_node_whose_memory_is_in_two_parts_caches_in_both(self):
+        """QEMU puts what a large node has beyond 2 GiB above 4 GiB."""
+        with WatchedCluster(1, world_memory=4096, memory=3000) as cluster:
+            cluster.start()
+            self.assertEqual(cluster.evaluate("6 * 7"), 42)
+            self.assertGreater(cluster.node(1)["cache_bytes"], 2500 << 20)

@@ -25,20 +25,21 @@ PACKAGES = ("postgresql", "nginx-light", "etcd-server", "nodejs", "default-jre-h
 PORTS = {"postgres": 5432, "etcd": 2379, "java": 8001, "node": 8002, "nginx": 8003}
 ANSWERS = 2  # of each client during each fault: the second one was asked for behind it
 PAUSE_S = 0.1
-ANSWER_S = 3 * faults.ANSWER_S  # after a loss of power nodes read all of their world
+ANSWER_S = 3 * faults.ANSWER_S  # after a loss of power nodes apply their logs
 
 
 def encode(text):
     return base64.b64encode(text.encode()).decode()
 
 
-class Servers(TestCase):
-    def start_servers(self, *names):
+class ServersCase(TestCase):
+    def start_servers(self, *names, packages=PACKAGES, **sizes):
         system = os.path.join(self.folder(), "system.tar")
-        debian_system.write_part(system, PACKAGES, names, {
+        debian_system.write_part(system, packages, names, {
             "servers": os.path.join(ROOT, "tests", "programs", "servers"),
             "scripts": os.path.join(ROOT, "tests", "bench", "server_scripts")})
-        self.servers = self.cluster(system=system, world_memory=1024)
+        self.servers = self.cluster(system=system, **(sizes or {"world_memory": 1024}))
+        self.packages = packages
         self.at = {}
         for name in PORTS.keys() & names:
             self.shell("/servers/begin", name)
@@ -107,13 +108,13 @@ class Servers(TestCase):
         return lambda number: self.assertEqual(
             self.query("insert into told default values returning number"), str(number))
 
-    def bank(self):
-        self.pgbench_path = debian_system.pgbench(debian_system.tar(*PACKAGES), self.folder())
-        self.pgbench("-i", "-q")
+    def bank(self, scale=1, seconds=30):
+        self.pgbench_path = debian_system.pgbench(debian_system.tar(*self.packages), self.folder())
+        self.pgbench("-i", "-q", "-s", str(scale))
         self.transactions = 0
 
         def ask(_):
-            said = self.pgbench("-n", "-c", "4", "-R", "10", "-T", "30")
+            said = self.pgbench("-n", "-c", "4", "-R", "10", "-T", str(seconds))
             self.transactions += int(re.search(r"actually processed: (\d+)", said)[1])
         return ask
 
@@ -173,6 +174,8 @@ class Servers(TestCase):
             self.assertEqual(len(self.built), 1, "the same sources gave another program")
         return ask
 
+
+class Servers(ServersCase):
     def test_postgres_and_node(self):
         self.start_servers("postgres", "node")
         self.query = self.database()

@@ -82,7 +82,7 @@ def wait_answers(clients, count):
     return longest_s
 
 
-def strike(cluster, faults, clients, answers, crowds=(), kinds=KINDS):
+def strike(cluster, faults, clients, answers, crowds=(), kinds=KINDS, recovery_s=3 * ANSWER_S):
     """So many faults, each kind in its turn. All clients get `answers` during each, and behind it.
     `crowds`: clients that only must not fail."""
     for number in range(faults):
@@ -92,7 +92,7 @@ def strike(cluster, faults, clients, answers, crowds=(), kinds=KINDS):
         next(fault)
         longest_s = wait_answers(clients, answers)
         next(fault, None)
-        cluster.wait_ok(3 * ANSWER_S)
+        cluster.wait_ok(recovery_s)
         print(f"    {number + 1} {kind.__name__}: the longest answer took {longest_s:.2f} s",
               flush=True)
         for crowd in crowds:

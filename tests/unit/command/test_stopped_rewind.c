@@ -56,15 +56,23 @@ static struct finding read_world(struct nodes_node *node)
     const struct store_source source = {read_disk, node, NODES_DISK_BYTES};
     struct store_file *file;
     struct disk_knowledge knowledge;
-    struct image *image;
     struct world_record record;
     char reason[REASON_BYTES_MAX];
     uint64_t digest;
     assert_int_equal(store_file_read(&file, &source, &node->boot, reason), STATUS_OK);
     assert_int_equal(disk_knowledge_open(&knowledge, file, reason), STATUS_OK);
-    assert_int_equal(disk_knowledge_apply(&knowledge, file, &node->boot, &image, &record, &digest),
-                     STATUS_OK);
-    assert_int_equal(image_digest(image) + world_record_hash(&record), digest);
+    struct page_view pages = {.base = store_pinned_source(store_file_store(file)),
+                              .pages_max = store_file_machine(file)->pages_max};
+    assert_int_equal(disk_knowledge_apply(&knowledge, file, &pages, &record, &digest), STATUS_OK);
+    uint8_t content[STORE_BLOCK_BYTES];
+    struct page_sums sums;
+    uint64_t hashes = 0;
+    for (uint32_t page = 0; page_view_next(&pages, page, &page, &sums) == STATUS_OK; page++) {
+        assert_int_equal(page_view_read(&pages, page, content), STATUS_OK);
+        hashes += image_hash_content(page, content);
+    }
+    page_view_drop_changes(&pages);
+    assert_int_equal(hashes + world_record_hash(&record), digest);
     struct finding found = {record.epoch, digest, store_checkpoint(store_file_store(file))->epoch};
     store_file_free(file);
     return found;

@@ -288,6 +288,7 @@ static enum outcome look_again(const struct cluster *cluster)
 
 static enum outcome replace(const struct cluster *cluster)
 {
+    recovery.source.interrupted = &interrupted;
     enum outcome outcome = recover_make_next(cluster, &recovery);
     if (outcome == OUTCOME_OK && interrupted) {
         outcome = outcome_fail(OUTCOME_FAILED, "interrupted; %s is as it was", cluster->shown);

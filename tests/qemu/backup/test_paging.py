@@ -1,0 +1,145 @@
+"""Worlds that are larger than their nodes' memory: faults, restore points, backups and damage."""
+
+import os
+import re
+
+import compat
+import faults
+import large_files
+from lab import DEGRADED, FAILED, OK, Cluster, TestCase, eidolon, wait_until
+
+SIZES = {"size": "320M", "memory": 152}
+STORE_OFFSET = 129 << 20  # on disks of 512 MiB or more (docs/formats.md)
+BLOCK = 4096
+
+
+class PagingCase(TestCase):
+    def setUp(self):
+        self.place = self.folder()
+        self.secret = "--passphrase-file", f"{self.place}/passphrase"
+        with open(self.secret[1], "w") as file:
+            file.write("four words of mine\n")
+
+    def new_place(self):
+        cluster = Cluster(os.path.join(self.folder(), "c"))
+        self.addCleanup(self.remove_cluster, cluster)
+        return cluster
+
+
+class LargerThanMemory(PagingCase):
+    def test_files_survive_faults_a_rewind_and_a_restore(self):
+        cluster, mib = self.cluster(**SIZES), 180
+        large_files.write(cluster, "/large", mib)
+        self.assertGreater(mib << 20, 3 * cluster.node(1)["cache_bytes"])
+        cluster.command("shell", "--", "sh", "-c", "echo then >/small")
+        for fault in faults.kill, faults.lose_disk, faults.lose_power:
+            cluster.wait_ok(large_files.patience_s(mib))
+            for _ in fault(cluster, cluster.wait_host()):
+                large_files.verify(cluster, "/large", mib, step=30)
+                if fault is faults.kill:
+                    self.assertIn("copies: 2 of 3", cluster.try_command("status").stdout)
+        cluster.wait_ok()
+        large_files.keep(cluster, "full")
+        cluster.command("shell", "--", "rm", "/large", "/small")
+        cluster.command("get", "/small", f"{self.place}/small", "--at", "full")
+        with open(f"{self.place}/small") as file:
+            self.assertEqual(file.read(), "then\n")
+        cluster.command("rewind", "full", "--yes")
+        large_files.write(cluster, "/in-the-log", 2)
+        cluster.wait_equal_digests()
+        self.assertRegex(cluster.try_command("status").stdout,
+                         r"size: 2\d\d MiB of 320 MiB used, \d\d? MiB in memory")
+        cluster.stop()
+
+        heir, backup = self.new_place(), f"{self.place}/backup"
+        for command in ("backup", cluster.directory, backup), ("restore", backup, heir.directory):
+            self.assertExit(eidolon(*command, *self.secret), OK)
+        heir.start()
+        large_files.verify(heir, "/large", mib)
+        large_files.verify(heir, "/in-the-log", 2)
+
+    def test_full_world_gives_enospc_until_it_is_resized(self):
+        cluster = self.cluster(1, **SIZES)
+        large_files.write(cluster, "/first", 4)
+        with self.assertRaisesRegex(AssertionError, "No space left on device"):
+            large_files.write(cluster, "/large", 320)
+        written = int(cluster.execute("import os; print(os.path.getsize('/large'))"))
+        self.assertGreater(written, SIZES["memory"] << 20)
+        cache = cluster.node(1)["cache_bytes"]
+        self.assertIn("the world has 100 GiB", cluster.command("resize", "--size", "100G"))
+        large_files.write(cluster, "/more", 16)
+        cluster.command("resize", "--memory", 256)
+        self.assertGreater(cluster.node(1)["cache_bytes"], cache + (80 << 20))
+        self.assertNotIn("restarts", cluster.try_command("resize", "--memory", 256).stderr)
+        total = int(cluster.execute("import shutil; print(shutil.disk_usage('/').total)"))
+        self.assertAlmostEqual(total / (100 << 30), 1, delta=0.1)
+        large_files.verify(cluster, "/first", 4)
+        large_files.verify(cluster, "/more", 16)
+
+    @compat.needs_compat
+    def test_release_without_paging_is_refused_before_any_change(self):
+        cluster = self.cluster(1, **SIZES)
+        older = compat.older_kernel(self)["EIDOLON_KERNEL"]
+        pid = cluster.node(1)["pid"]
+        self.assertExit(cluster.try_command("upgrade", "--to", older), FAILED,
+                        "does not fit", "--memory 460", "nothing was changed")
+        self.assertEqual(cluster.node(1)["pid"], pid)
+
+
+class Damage(PagingCase):
+    """The disks of a clone are equal and dense, so a test knows where a file's pages are."""
+
+    MIB = 60
+
+    def flip(self, cluster, node, block):
+        with open(f"{cluster.directory}/node{node}/disk.img", "r+b") as disk:
+            byte = os.pread(disk.fileno(), 1, STORE_OFFSET + block * BLOCK)[0]
+            os.pwrite(disk.fileno(), bytes([byte ^ 1]), STORE_OFFSET + block * BLOCK)
+
+    def backup(self, cluster):
+        self.file = os.path.join(self.folder(), "backup")
+        return cluster.try_command("backup", self.file, *self.secret)
+
+    def lose_a_page(self, cluster):
+        """Returns its block, and what `backup` said. Few blocks in a row belong to the map."""
+        first = (self.MIB << 20) // BLOCK
+        for block in range(first, first + 4):
+            for node in 1, 2, 3:
+                self.flip(cluster, node, block)
+            result = self.backup(cluster)
+            if result.returncode != FAILED:
+                return block, result
+            for node in 1, 2, 3:
+                self.flip(cluster, node, block)
+        self.fail(result.stderr)
+
+    def test_damaged_page_comes_from_another_disk_or_is_named(self):
+        first, cluster = self.cluster(**SIZES), self.new_place()
+        large_files.write(first, "/cold", self.MIB)
+        first.command("history", "keep", "written")
+        first.stop()
+        self.assertExit(first.try_command("restore", cluster.directory, "--at", "written"), OK)
+
+        block, result = self.lose_a_page(cluster)
+        self.assertExit(result, DEGRADED, "zeros in place of 1 lost page")
+        page = re.search(r"page (\d+) of the world is damaged on every disk", result.stderr)[1]
+        self.assertExit(eidolon("restore", self.file, self.new_place().directory, *self.secret),
+                        OK, "pages that were lost (1)")
+        self.flip(cluster, 3, block)
+        self.assertExit(self.backup(cluster), OK)
+
+        self.flip(cluster, 2, block)
+        cluster.start()
+        cluster.wait_ok()
+        large_files.keep(cluster, "damaged")
+        self.assertExit(cluster.try_command("get", "/cold", f"{self.place}/cold", "--at",
+                                            "damaged"), OK, "node 1 has it damaged")
+        self.assertEqual(os.path.getsize(f"{self.place}/cold"), self.MIB << 20)
+        incarnation = cluster.node(1)["incarnation"]
+        self.assertIn("node 1: scrubbed; blocks repaired: 1, lost: 0", cluster.command("scrub"))
+        wait_until(lambda: f"node 1 repaired page {page} " in cluster.command("events"), "an event")
+        self.assertEqual(cluster.node(1)["incarnation"], incarnation)
+
+        self.flip(cluster, cluster.wait_host(), block)
+        large_files.verify(cluster, "/cold", self.MIB)
+        self.assertEqual(sum(node["repaired_blocks"] for node in cluster.status()["nodes"]), 2)
