@@ -130,13 +130,16 @@ void sim_damage_review(struct sim_node *node)
         node->disk.rotten_at = 0;
         node->rotten = false;
     }
-    /* Under a new id all that it is said to have was written anew; under the old one it was only a tail that was forgotten, if its checkpoint verifies. */
+    /* Under a new id all that it is said to have was verified or written anew; under the old one it was only a tail that was forgotten, if its checkpoint verifies. */
     bool anew = facts.raft_id != node->damaged_id;
     bool tail_again = !node->rotten && !node->node->filling && facts.commit_index >= node->known_last_index && others_have_all(sim, node) &&
                       all_greeted(sim, node);
     if ((anew || tail_again) && all_call_it_voter(sim, node)) {
         const struct store_holder checkpoint = sim_map_of(store_superblock(node->node->store));
-        if (!anew && node->disk.harmed && !sim_map_verify(node, &checkpoint)) {
+        if (node->disk.harmed && !sim_map_verify(node, &checkpoint)) {
+            if (anew) {
+                sim_fail(sim, SIM_EXIT_INVARIANT + SIM_VERIFY, "VERIFY node %u has rejoined with a damaged checkpoint", node->number);
+            }
             node->rotten = true;
             return;
         }

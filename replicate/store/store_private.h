@@ -162,6 +162,7 @@ struct upkeep {
     struct walk release;
     bool commit_wanted, survey_wanted;
     bool salvages; /* the survey is of a part that store_rejoin has left */
+    uint32_t verified; /* ... whose pages below this have been read */
     struct tally survey;
     uint32_t surveyed; /* holders */
     struct tally measuring;
@@ -335,6 +336,8 @@ struct disk_block_reference salvage_seal(struct store *store);
 /* Write scratch, and wait. IO_ERROR. */
 MUST_CHECK enum status salvage_write(struct store *store, uint32_t slot);
 void salvage_open(struct store *store, const struct ledger_header *header);
+/* Read some pages of the visit. EMPTY: all have verified. OK, BUSY: more to do. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status salvage_verify(struct store *store, const struct visit *visit);
 /* Take the node of that level above `page` out of the part. False: nothing of it is left. */
 MUST_CHECK bool salvage_prune(struct store *store, uint32_t damaged_level, uint32_t page);
 

@@ -193,7 +193,7 @@ enum status store_find_content(struct store *store, uint32_t page, const struct 
 {
     const struct tree *holders[HOLDERS_MAX];
     const uint32_t count = holders_list(store, NULL, holders);
-    for (; *cursor < count; (*cursor)++) {
+    for (; *cursor < count && !store->upkeep.salvages; (*cursor)++) {
         const struct tree *tree = holders[*cursor];
         struct store_page_reference reference;
         struct page_sums found;

@@ -1,4 +1,5 @@
 /* A node that gives its disk up keeps the old map as the part, and so fetches only what differs.
+ * It reads all pages first: a damaged one that stayed would make it give the disk up again.
  *
  * Until its first commit the disk holds nothing else. So blocks are rewritten in place: a power
  * failure meanwhile costs only the saving. */
@@ -46,7 +47,20 @@ void salvage_open(struct store *store, const struct ledger_header *header)
         store->part.tree = *tree;
         store->part_index = 1;
         store->upkeep.salvages = true;
+        store->upkeep.verified = 0;
     }
+}
+
+enum status salvage_verify(struct store *store, const struct visit *visit)
+{
+    uint32_t *cursor = &store->upkeep.verified, count = 0;
+    struct visit left = *visit;
+    if (*cursor > visit->first_page) {
+        left.pages &= map_children_from(*cursor, 1);
+    }
+    const enum status status = pages_verify(store, &left, cursor, &count);
+    store->repairs.count = 0; /* the leaf goes, so its slots will be free */
+    return status;
 }
 
 bool salvage_prune(struct store *store, uint32_t damaged_level, uint32_t page)
@@ -65,7 +79,7 @@ bool salvage_prune(struct store *store, uint32_t damaged_level, uint32_t page)
         reference = path[level].node.nodes[map_index(page, level - 1) % STORE_FANOUT];
     }
     machine_log(store->machine, LOG_WARNING,
-                "page store: the pages below the damaged map node in slot %u are fetched again",
+                "page store: the pages below the map node in slot %u are fetched again",
                 (unsigned)reference.slot);
     reference = (struct disk_block_reference){0};
     for (uint32_t level = damaged_level + 1; level <= tree->levels; level++) {

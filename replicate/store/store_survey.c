@@ -81,7 +81,14 @@ enum status survey_step(struct store *store)
     }
     const struct walk_scope scope = {.tree = holders[upkeep->surveyed], .skips_owned = true};
     struct visit visit;
-    const enum status status = walk_next(store, &tally->walk, &scope, tally->cursor, &visit);
+    enum status status = walk_next(store, &tally->walk, &scope, tally->cursor, &visit);
+    if (status == STATUS_OK && upkeep->salvages) {
+        status = salvage_verify(store, &visit);
+        if (status == STATUS_OK) {
+            return status;
+        }
+        status = status == STATUS_EMPTY ? STATUS_OK : status;
+    }
     if (status == STATUS_OK) {
         own_visit(store, &visit);
         walk_add_totals(&visit, &tally->totals);

@@ -81,6 +81,15 @@ static void test_rejoin_fetches_the_pages_of_a_damaged_inner_node(void **state)
     assert_int_equal(fetched_pages(), PAGES);
 }
 
+static void test_rejoin_keeps_no_damaged_page(void **state)
+{
+    (void)state;
+    bench_flip(taker, bench_slot(taker, 0, 2 * STORE_FANOUT - 1));
+    bench_flip(taker, bench_slot(taker, 0, FAR));
+    rejoin();
+    assert_int_equal(fetched_pages(), STORE_FANOUT + FAR_PAGES);
+}
+
 static void test_rejoin_with_a_damaged_root_fetches_all(void **state)
 {
     (void)state;
@@ -114,6 +123,7 @@ int main(void)
         TEST(test_rejoin_fetches_only_what_changed),
         TEST(test_rejoin_fetches_the_pages_of_damaged_leaves),
         TEST(test_rejoin_fetches_the_pages_of_a_damaged_inner_node),
+        TEST(test_rejoin_keeps_no_damaged_page),
         TEST(test_rejoin_with_a_damaged_root_fetches_all),
         TEST(test_rejoin_survives_a_power_failure_at_each_step),
     };
