@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/abi.h"
+#include "include/abi_paging.h"
 #include "include/check.h"
 #include "kernel/paging.h"
 #include "kernel/programs.h"
@@ -113,10 +113,9 @@ static uint64_t root_of(unsigned space)
 /* Put `entry` in, unless it stands there. */
 static bool put_entry(struct sim_node *node, uint64_t table, uint64_t number, uint64_t entry)
 {
-    const uint8_t *frame = node->frames[(table - ABI_WORLD_BASE) / ABI_PAGE_BYTES];
-    uint64_t there = 0;
-    if (frame != NULL) {
-        memcpy(&there, frame + number * sizeof there, sizeof there);
+    uint64_t there;
+    if (!sim_world_get(node, table + number * sizeof there, &there, sizeof there)) {
+        return false;
     }
     return there == entry ||
            sim_world_put(node, table + number * sizeof entry, &entry, sizeof entry);
@@ -144,16 +143,17 @@ static bool map(struct sim_node *node, unsigned space, uint64_t address, uint64_
 }
 
 /* Do the world's tables have the page of `address` now? */
-static bool is_mapped(const struct sim_node *node, unsigned space, uint64_t address)
+static bool is_mapped(struct sim_node *node, unsigned space, uint64_t address)
 {
     uint64_t last = root_of(space) + (3 + ((address - ABI_WORLD_BASE) >> 21)) * ABI_PAGE_BYTES;
-    const uint8_t *frame = node->frames[(last - ABI_WORLD_BASE) / ABI_PAGE_BYTES];
-    uint64_t entry = 0;
-    if (frame != NULL) {
-        memcpy(&entry, frame + (address - ABI_WORLD_BASE) / 4096 % 512 * sizeof entry,
-               sizeof entry);
+    const uint32_t page = (uint32_t)((last - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
+    uint64_t entries[512];
+    if (node->frames[page] != NULL) {
+        memcpy(entries, node->frames[page], sizeof entries);
+    } else if (!sim_page_peek(node, page, entries, sizeof entries)) {
+        return true; /* its disk is damaged */
     }
-    return (entry & ABI_ENTRY_PRESENT) != 0;
+    return (entries[(address - ABI_WORLD_BASE) / 4096 % 512] & ABI_ENTRY_PRESENT) != 0;
 }
 
 /* --- The processor --- */
@@ -169,11 +169,14 @@ static uint64_t look_up(uint64_t tables, uint64_t address)
     }
 }
 
-/* The world takes what the kernel told it, and maps the page. */
+/* The world takes what the kernel told it, and maps the page. After a miss it tries again later. */
 static bool handle(struct sim_node *node, unsigned space, uint64_t address, bool write)
 {
     const uint64_t taken = 0;
-    return sim_world_put(node, FAULT_AT + offsetof(struct abi_fault, open), &taken, sizeof taken) &&
+    struct abi_fault told;
+    return sim_world_get(node, FAULT_AT, &told, sizeof told) &&
+           sim_world_put(node, FAULT_AT + offsetof(struct abi_fault, open), &taken, sizeof taken) &&
+           told.vector != ABI_FAULT_MISS &&
            map(node, space, address, ABI_ENTRY_OWN | (write ? ABI_ENTRY_WRITABLE : 0));
 }
 
