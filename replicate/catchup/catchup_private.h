@@ -48,6 +48,8 @@ enum {
     CATCHUP_OUTLINES_MAX = 24,      /* asked for and not used yet: more than the store hints at */
     CATCHUP_PACE = 3,               /* a step is followed by the next one after so many times as long: a third of the time */
     CATCHUP_MANIFEST_STEP = 4,      /* messages of a manifest at once */
+    CATCHUP_FREE_TRANSFERS = 2,     /* in a row, before writers get a quota */
+    CATCHUP_QUOTA_PAGES_PER_S = 256, /* that they get in any case: a slow peer does not stop them */
     CATCHUP_KEEPALIVE_MS = 1000,
     CATCHUP_RETRY_MS = 1,           /* when a queue had no room */
     CATCHUP_AGAIN_MS = 500,         /* a peer that has ended well is offered nothing for so long: its group must answer the leader's first; nor one that
@@ -164,6 +166,8 @@ struct transfer {
     uint32_t next_page;             /* HASHES, CHECKS */
     bool tells_checks;              /* the peer understands them */
     bool tells_outlines;
+    uint32_t done_before;           /* transfers in a row that this peer has completed */
+    uint64_t begun_ns, done_ns, pages_sent;
     uint64_t heard_ns;
     struct catchup_want wants[CATCHUP_REQUESTS_MAX]; /* oldest first */
     uint32_t want_count;

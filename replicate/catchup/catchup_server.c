@@ -91,6 +91,18 @@ void catchup_send_snapshot(struct catchup *catchup, uint64_t raft_id)
     }
 }
 
+uint64_t catchup_write_quota(const struct catchup *catchup)
+{
+    for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX && catchup->given_moment == 0; peer++) {
+        const struct transfer *transfer = &catchup->transfers[peer];
+        if (transfer->phase != TRANSFER_NONE && transfer->done_before >= CATCHUP_FREE_TRANSFERS) {
+            const uint64_t ms = (catchup_now_ns(catchup) - transfer->begun_ns) / 1000000 + 1000;
+            return transfer->pages_sent / 4 + ms * CATCHUP_QUOTA_PAGES_PER_S / 1000;
+        }
+    }
+    return 0;
+}
+
 static bool ended_just_now(const struct catchup *catchup, const struct transfer *transfer, uint64_t raft_id)
 {
     return transfer->raft_id == raft_id && transfer->ended_ns != 0 &&
@@ -99,7 +111,14 @@ static bool ended_just_now(const struct catchup *catchup, const struct transfer 
 
 static void begin_transfer(struct catchup *catchup, struct transfer *transfer, const struct peers_hello *hello)
 {
-    *transfer = (struct transfer){.phase = TRANSFER_MANIFEST, .raft_id = hello->raft_id, .heard_ns = catchup_now_ns(catchup)};
+    const uint64_t now_ns = catchup_now_ns(catchup);
+    const bool follows = transfer->raft_id == hello->raft_id && transfer->done_ns != 0 &&
+                         now_ns - transfer->done_ns < CATCHUP_LINGER_MS * 1000000ull;
+    *transfer = (struct transfer){.phase = TRANSFER_MANIFEST,
+                                  .raft_id = hello->raft_id,
+                                  .done_before = follows ? transfer->done_before + 1 : 0,
+                                  .begun_ns = now_ns,
+                                  .heard_ns = now_ns};
     transfer->tells_checks =
         (release_hello_of(hello->flags).capabilities & CAPABILITY_PAGE_CHECKS) != 0;
     transfer->tells_outlines =
@@ -383,6 +402,7 @@ enum status server_ended(struct catchup *catchup, unsigned peer, const struct pe
                                                     : "could not take the checkpoint");
         end_transfer(catchup, peer);
         transfer->ended_ns = note.outcome == CATCHUP_FAILED ? 0 : catchup_now_ns(catchup);
+        transfer->done_ns = note.outcome == CATCHUP_DONE ? transfer->ended_ns : 0;
     }
     return STATUS_OK;
 }
@@ -474,6 +494,7 @@ static bool assemble_step(struct catchup *catchup)
                       (size_t)catchup->answer.count * STORE_BLOCK_BYTES)) {
         return false;
     }
+    transfer->pages_sent += catchup->answer.count;
     catchup->facts.pages_sent += catchup->answer.count;
     catchup->assembling = 0;
     catchup->served = peer;

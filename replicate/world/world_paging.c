@@ -40,6 +40,7 @@ struct world_paging {
     bool was_waiting;
     enum status failure;
     uint32_t failed_page;
+    uint64_t quota, quota_used; /* world_paging_set_quota */
     uint64_t arrivals, throttles, stalls;
     struct sample now, recent, older;
 };
@@ -213,9 +214,23 @@ bool world_takes_miss(const struct world *world, bool of_program, uint64_t rip)
            (of_program || (rip >= wishes.probe_first && rip < wishes.probe_end));
 }
 
+void world_paging_set_quota(struct world *world, uint64_t pages)
+{
+    struct world_paging *paging = world->paging;
+    paging->quota_used = pages >= paging->quota ? paging->quota_used : 0;
+    paging->quota = pages;
+}
+
+static bool throttles(const struct world *world)
+{
+    const struct world_paging *paging = world->paging;
+    return image_pressure(world->image) == IMAGE_THROTTLED ||
+           (paging->quota != 0 && paging->quota_used >= paging->quota);
+}
+
 static bool tell_throttled(struct world *world)
 {
-    const bool is_throttled = image_pressure(world->image) == IMAGE_THROTTLED;
+    const bool is_throttled = throttles(world);
     world->paging->told_throttled |= is_throttled;
     world->paging->throttles += is_throttled;
     return is_throttled;
@@ -250,6 +265,7 @@ enum world_touch world_touch(struct world *world, uint32_t page, bool write, boo
         world_wait_for_room(world);
         return WORLD_TOUCH_WAITS;
     }
+    const bool uses_quota = write && world->paging->quota != 0 && image_is_first_write(image, page);
     const enum status status =
         write ? image_touch_write(image, page) : image_touch_read(image, page);
     if (status != STATUS_OK) {
@@ -257,6 +273,7 @@ enum world_touch world_touch(struct world *world, uint32_t page, bool write, boo
     }
     if (write) {
         world->write_faults++;
+        world->paging->quota_used += uses_quota;
         world_mark_dirty(world);
     }
     return WORLD_TOUCH_READY;
@@ -407,7 +424,7 @@ void world_paging_tick(struct world *world, uint64_t at_ns)
     if (paging->fetch_count > 0) {
         poll_fetches(world);
     }
-    if (paging->told_throttled && image_pressure(world->image) != IMAGE_THROTTLED) {
+    if (paging->told_throttled && !throttles(world)) {
         paging->told_throttled = false;
         note_arrival(world);
     }

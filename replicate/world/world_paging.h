@@ -16,6 +16,8 @@ MUST_CHECK enum status world_paging_hold_fixed(struct world *world);
 enum world_touch { WORLD_TOUCH_READY, WORLD_TOUCH_WAITS, WORLD_TOUCH_MISS, WORLD_TOUCH_LOST };
 enum world_touch world_touch(struct world *world, uint32_t page, bool write, bool may_tell);
 bool world_takes_miss(const struct world *world, bool of_program, uint64_t rip);
+/* Throttle writers after so many first writes to pages; 0: no limit. A lower quota begins a new count. */
+void world_paging_set_quota(struct world *world, uint64_t pages);
 
 /* Take the pages that have come, and end the waits for them. Bounded; also on a follower.
  * `at_ns`: the machine's time. */

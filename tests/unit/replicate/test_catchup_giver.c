@@ -64,6 +64,28 @@ static void test_catchup_moves_only_what_differs(void **state)
     fill_and_compare();
 }
 
+static bool next_transfer_has_a_quota(uint64_t after_ms)
+{
+    write_page(leader, 6, (uint32_t)leader->epoch + 77);
+    make_checkpoint(leader);
+    leader->fake.now_ns += after_ms * MS;
+    catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
+    turn();
+    const bool has_quota = catchup_write_quota(leader->catchup) != 0;
+    assert_true(run(5000) < 5000);
+    assert_int_equal(catchup_write_quota(leader->catchup), 0);
+    return has_quota;
+}
+
+static void test_catchup_that_is_outrun_twice_throttles_writers(void **state)
+{
+    (void)state;
+    assert_false(next_transfer_has_a_quota(CATCHUP_AGAIN_MS));
+    assert_false(next_transfer_has_a_quota(CATCHUP_AGAIN_MS));
+    assert_true(next_transfer_has_a_quota(CATCHUP_AGAIN_MS));
+    assert_false(next_transfer_has_a_quota(CATCHUP_LINGER_MS));
+}
+
 static void test_catchup_repeated_wish_does_nothing(void **state)
 {
     (void)state;
@@ -376,6 +398,7 @@ int main(void)
         TEST(test_catchup_brings_a_blank_node_to_the_checkpoint),
         TEST(test_catchup_of_an_empty_world_works),
         TEST(test_catchup_moves_only_what_differs),
+        TEST(test_catchup_that_is_outrun_twice_throttles_writers),
         TEST(test_catchup_repeated_wish_does_nothing),
         TEST(test_catchup_offers_nothing_just_after_a_transfer_and_again_later),
         TEST(test_catchup_for_another_incarnation_or_absent_peer_starts_nothing),

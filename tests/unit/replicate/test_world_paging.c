@@ -241,6 +241,23 @@ static void test_bulk_writer_is_throttled_but_not_its_neighbour(void **state)
     assert_int_equal(world_touch(leader->world, page, true, true), WORLD_TOUCH_READY);
 }
 
+static void test_writer_waits_at_its_quota_until_that_grows(void **state)
+{
+    (void)state;
+    leader->source.is_slow = false;
+    world_paging_set_quota(leader->world, 5);
+    const uint32_t page = write_until(WORLD_TOUCH_MISS, true);
+    assert_int_equal(image_pressure(world_image(leader->world)), IMAGE_CALM);
+    fall_asleep();
+    world_paging_set_quota(leader->world, 6);
+    end_reads(leader);
+    assert_true(world_runnable(leader->world));
+    assert_int_equal(world_touch(leader->world, page, true, true), WORLD_TOUCH_READY);
+    assert_int_equal(world_touch(leader->world, page + 1, true, true), WORLD_TOUCH_MISS);
+    world_paging_set_quota(leader->world, 0);
+    assert_int_equal(world_touch(leader->world, page + 1, true, true), WORLD_TOUCH_READY);
+}
+
 static void test_world_without_frames_waits_for_a_checkpoint(void **state)
 {
     (void)state;
@@ -342,6 +359,7 @@ int main(void)
         TEST(test_exit_waits_for_its_message),
         TEST(test_fetch_never_waits_and_tells_what_has_come),
         TEST(test_bulk_writer_is_throttled_but_not_its_neighbour),
+        TEST(test_writer_waits_at_its_quota_until_that_grows),
         TEST(test_world_without_frames_waits_for_a_checkpoint),
         TEST(test_follower_reads_the_pages_of_a_delta_together),
         TEST(test_dry_run_ends_at_a_miss_and_the_next_has_the_page),
