@@ -13,7 +13,6 @@
 #include "drivers/platform.h"
 #include "drivers/timer.h"
 #include "include/check.h"
-#include "include/disk_format.h"
 
 enum {
     WAIT_SPINS = 200,       /* looks before the processor halts: a cached read takes microseconds */
@@ -48,6 +47,7 @@ static const char *const command_names[] = {"read", "write", "flush"};
 
 static const struct disk_kind *kind;
 static struct disk_shape shape;
+static uint64_t used_bytes;
 static bool failed;
 
 static struct slot slots[BLOCK_REQUESTS_MAX];
@@ -77,7 +77,7 @@ static uint8_t bounce_memory[BOUNCES][MACHINE_REQUEST_BYTES_MAX] __attribute__((
 
 uint64_t disk_bytes(void)
 {
-    return shape.bytes < DISK_BYTES_MAX ? shape.bytes : DISK_BYTES_MAX;
+    return used_bytes;
 }
 
 static bool range_valid(uint64_t offset, size_t bytes)
@@ -489,6 +489,7 @@ enum status disk_start(const struct boot_config *boot)
             return status;
         }
     }
+    used_bytes = disk_content_used_bytes(boot, shape.bytes, disk_read);
     platform_log(LOG_INFO, "disk: %s, %llu MiB", kind->name,
                  (unsigned long long)(shape.bytes >> 20));
     return STATUS_OK;

@@ -4,7 +4,8 @@
  * Owns the requests under way, their order and the waiting. Requests as in include/machine.h.
  * Completions are told by disk_poll, never from inside another function. Called by the kernel.
  *
- * Bounds: BLOCK_REQUESTS_MAX. What a device does not take at once waits here.
+ * Bounds: BLOCK_REQUESTS_MAX. What a device does not take at once waits here. Writes and flushes
+ * pass submitted reads, which never get more than half of the device's queue.
  *
  * A disk that asks for a reset gets it with the whole node, which restarts at once, as after a power
  * cut: what was under way may be done or not, and what was done but not flushed may be lost. Only
@@ -23,12 +24,13 @@
  * INVALID, IO_ERROR: the device is broken. */
 enum status disk_start(const struct boot_config *boot) MUST_CHECK;
 
-/* How much of it is used: a multiple of MACHINE_BLOCK_BYTES, at most DISK_USED_BYTES_MAX. 0 before
+/* How much of it is used: a multiple of MACHINE_BLOCK_BYTES (disk_content_used_bytes). 0 before
  * disk_start. */
 uint64_t disk_bytes(void);
 
 /* Take `request` until its `done`. FULL: BLOCK_REQUESTS_MAX are under way, but for those that
- * are kept for the functions below.  INVALID: offset or size is not on the disk, not a multiple
+ * are kept for the functions below; or it is a read, and DISK_READS_MAX are.
+ * INVALID: offset or size is not on the disk, not a multiple
  * of MACHINE_BLOCK_BYTES, or too large.  IO_ERROR: the device was given up. */
 enum status disk_submit(struct block_request *request) MUST_CHECK;
 

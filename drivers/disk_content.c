@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "drivers/limits.h"
 #include "include/disk_format.h"
 #include "include/machine.h"
 
@@ -96,4 +97,22 @@ enum disk_content disk_content_look(const struct boot_config *boot, uint64_t byt
         }
     }
     return known ? DISK_DOUBTFUL : look_further(boot, bytes, read);
+}
+
+/* The superblocks are not authenticated yet. A false size costs only RAM. */
+uint64_t disk_content_used_bytes(const struct boot_config *boot, uint64_t bytes, disk_reader *read)
+{
+    uint64_t wanted = DISK_USED_WORLDS * boot->world_memory_bytes;
+    wanted = wanted > DISK_USED_BYTES_PLAIN ? wanted : DISK_USED_BYTES_PLAIN;
+    bytes = bytes < DISK_BYTES_MAX ? bytes : DISK_BYTES_MAX;
+    for (uint64_t block = 0; block < DISK_VOTE_BLOCK_FIRST && wanted < bytes; block++) {
+        struct disk_superblock superblock = {0};
+        if (read(block * DISK_BLOCK_BYTES, piece, DISK_BLOCK_BYTES) == STATUS_OK) {
+            memcpy(&superblock, piece, sizeof superblock);
+        }
+        if (superblock.magic == DISK_MAGIC && superblock.disk_bytes > wanted) {
+            wanted = superblock.disk_bytes / DISK_BLOCK_BYTES * DISK_BLOCK_BYTES;
+        }
+    }
+    return wanted < bytes ? wanted : bytes;
 }

@@ -24,4 +24,8 @@ typedef enum status disk_reader(uint64_t offset, void *buffer, size_t bytes);
 enum disk_content disk_content_look(const struct boot_config *boot, uint64_t bytes,
                                     disk_reader *read);
 
+/* How much of its disk of `bytes` bytes the node uses: up to DISK_USED_BYTES_PLAIN, DISK_USED_WORLDS
+ * times its world, or the size in a superblock, whichever is most; never above DISK_BYTES_MAX. */
+uint64_t disk_content_used_bytes(const struct boot_config *boot, uint64_t bytes, disk_reader *read);
+
 #endif

@@ -107,6 +107,11 @@ enum {
     WORLD_LIFETIME_SHORT_S = 20,
 };
 
+/* The page store needs 64 KiB of RAM for each GiB of its disk, so a small world does not use all of
+ * a large one (disk_content_used_bytes). */
+#define DISK_USED_BYTES_PLAIN (64ull << 30)
+#define DISK_USED_WORLDS 3
+
 static_assert(BLOCK_REQUESTS_MAX - 1 - DISK_FETCHES_MAX - DISK_READS_MAX >= 64,
               "promised by machine.h");
 static_assert(BLOCK_REQUESTS_MAX <= VIRTQUEUE_ENTRIES_MAX, "each request takes one ring entry");

@@ -16,7 +16,7 @@ static_assert(offsetof(struct isolation_switch, closed) == SWITCH_CLOSED &&
                   offsetof(struct isolation_switch, to_open) == SWITCH_TO_OPEN &&
                   offsetof(struct isolation_switch, to_close) == SWITCH_TO_CLOSE &&
                   offsetof(struct isolation_switch, far) == SWITCH_FAR &&
-                  offsetof(struct isolation_switch, entries) == SWITCH_ENTRIES &&
+                  offsetof(struct isolation_switch, directories) == SWITCH_DIRECTORIES &&
                   offsetof(struct isolation_switch, offset_max) == SWITCH_OFFSET_MAX &&
                   offsetof(struct isolation_switch, has_two_tlbs) == SWITCH_HAS_TWO_TLBS &&
                   offsetof(struct isolation_switch, closing_address) == SWITCH_CLOSING_ADDRESS,

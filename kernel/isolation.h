@@ -27,7 +27,7 @@
 #define SWITCH_TO_OPEN 16
 #define SWITCH_TO_CLOSE 24
 #define SWITCH_FAR 32
-#define SWITCH_ENTRIES 40
+#define SWITCH_DIRECTORIES 40
 #define SWITCH_OFFSET_MAX 48
 #define SWITCH_CLOSING_ADDRESS 56
 
@@ -56,8 +56,8 @@ struct isolation_switch {
     volatile uint64_t *first_entry; /* of the open root */
     uint64_t to_open, to_close;     /* values for that entry if `flushes`, otherwise for CR3 */
     const uint64_t *far;            /* struct world_memory_map */
-    const volatile uint64_t *entries;
-    uint64_t offset_max;      /* of a struct abi_program in the pages of `entries` */
+    const uint64_t *directories;
+    uint64_t offset_max;      /* of a struct abi_program in the near window */
     uint64_t closing_address; /* for `invlpg`, if `flushes` */
     uint8_t flushes_if_possible;
 };

@@ -98,8 +98,8 @@ void isolation_choose(void)
 {
     const struct world_memory_map map = world_memory_map();
     isolation_switch.far = map.far;
-    isolation_switch.entries = map.entries;
-    isolation_switch.offset_max = map.pages * PAGE_BYTES - sizeof(struct abi_program);
+    isolation_switch.directories = map.directories;
+    isolation_switch.offset_max = map.near_bytes - sizeof(struct abi_program);
     if (!processor_is_emulated()) {
         return;
     }

@@ -1,6 +1,7 @@
 /* Where things stand in the kernel's address space. Included by C, by assembly and by the linker script.
  *
- *   0x0000000010000000  the world (ABI_WORLD_BASE), user pages, 4 KiB each; nothing else below half
+ *   0x0000000010000000  the world (ABI_WORLD_BASE), user pages, 4 KiB each
+ *   0x0000400000000000  its far window (ABI_FAR_BASE), if it has one
  *   0xffff800000000000  direct map: all RAM except the kernel image; writable, never executable
  *   0xffffbf8000000000  ABI_OVERLAP_WINDOW, user pages
  *   0xffffc00000000000  device registers, uncached, at the same offset as their physical address

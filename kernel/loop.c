@@ -208,6 +208,7 @@ static void heed_power_button(struct node *node)
 
 void loop_run(struct node *node, bool is_emulated)
 {
+    uint64_t missed_ns = 0; /* since when the world has waited for a page; 0: it has not */
     log_defer();
     for (;;) {
         uint64_t interrupts = trap_interrupt_count();
@@ -228,11 +229,15 @@ void loop_run(struct node *node, bool is_emulated)
         if (node_world_runnable(node)) {
             uint64_t least_until_ns = now_ns + WORLD_TURN_NS_MIN;
             if (has_programs(node)) {
-                const void *registers = node_world_registers(node);
+                void *registers = node_world_registers(node);
+                if (missed_ns != 0) {
+                    programs_count_wait(registers, now_ns - missed_ns);
+                }
                 deadline_ns = earliest(deadline_ns, programs_tick_due_ns(registers, now_ns));
             }
             timer_arm(more || deadline_ns < least_until_ns ? least_until_ns : deadline_ns);
             run_world(node, now_ns);
+            missed_ns = node_world_awaits_page(node) ? timer_now_ns() : 0;
         } else if (!more && deadline_ns > now_ns) {
             if (is_emulated && run_dry(node, now_ns)) {
                 continue;

@@ -270,7 +270,7 @@ static bool handle_page_fault(struct node *node, struct user_registers *register
     const bool is_own =
         registers->keys == 0 && abi_place_of(exit->address) / ABI_PAGE_BYTES < access.heap.end;
     const bool is_done = is_own ? probe(&access, exit) : fill(&access, exit);
-    if (access.outcome == NODE_TOUCH_MISS || access.outcome == NODE_TOUCH_LOST) {
+    if (user_access_must_tell(&access)) {
         tell_miss(&access, registers, exit);
     }
     return is_done || user_access_missed(&access);
@@ -407,6 +407,11 @@ void programs_count_time(struct node *node, struct user_registers *registers, ui
     if (registers->tick_used_ns >= registers->tick_ns && node_world_runnable(node)) {
         tick(node, registers, &watched);
     }
+}
+
+void programs_count_wait(struct user_registers *registers, uint64_t waited_ns)
+{
+    registers->tick_used_ns += registers->tick_handler != 0 ? waited_ns : 0;
 }
 
 /* --- Calls --- */

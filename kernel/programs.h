@@ -17,7 +17,7 @@
 bool programs_call(struct node *node, struct user_registers *registers, uint64_t number,
                    const uint64_t arguments[4], uint64_t *result);
 
-/* An exception of ring 3. True: it is dealt with, or comes again when the world has room. False: it is
+/* An exception of ring 3. True: it is dealt with, or comes again after the world has waited. False: it is
  * one of the world's own code, as in any world. */
 bool programs_handle(struct node *node, struct user_registers *registers,
                      const struct user_exit *exit);
@@ -27,5 +27,7 @@ bool programs_handle(struct node *node, struct user_registers *registers,
 uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t now_ns);
 /* Ring 3 has run for `took_ns`: its tick or its watchdog may be due. */
 void programs_count_time(struct node *node, struct user_registers *registers, uint64_t took_ns);
+/* The world has waited for a page. That counts towards its tick, but not its watchdog. */
+void programs_count_wait(struct user_registers *registers, uint64_t waited_ns);
 
 #endif

@@ -118,18 +118,24 @@ syscall_leave:
     leaq -WORLD_BASE(%rdi), %rsi
     cmpq SWITCH(OFFSET_MAX), %rsi
     ja syscall_exit
-    movq SWITCH(ENTRIES), %r8
-    movq %rsi, %rdx
-    shrq $12, %rdx
-    movq (%r8,%rdx,8), %r9
+    movq SWITCH(DIRECTORIES), %r8
+    movq %rdi, %rdx
+    shrq $21, %rdx
+    movabsq $FRAME_ADDRESS, %r9
+    movq (%r8,%rdx,8), %r8
+    andq %r9, %r8
+    jz syscall_exit
+    movl %esi, %edx
+    shrl $9, %edx
+    andl $511 * 8, %edx
+    addq %r8, %rdx
+    movabsq $DIRECT_MAP_BASE, %r8
+    andq (%r8,%rdx), %r9
     andl $4095, %esi
     cmpl $4096 - PROGRAM_BYTES + 1, %esi
     sbbq %rdx, %rdx                 /* 0 if the registers continue in another frame */
     andq %rdx, %r9
-    movabsq $FRAME_ADDRESS, %r8
-    andq %r8, %r9
     jz syscall_exit
-    movabsq $DIRECT_MAP_BASE, %r8
     addq %r9, %rsi
     addq %r8, %rsi
     movq PROGRAM_RIP(%rsi), %rdx

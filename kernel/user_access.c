@@ -9,13 +9,23 @@
 
 enum { ENTRIES = 512 };
 
-bool user_access_touch(struct user_access *access, uint32_t page, bool write)
+static bool takes_miss(const struct user_access *access)
 {
     const struct user_registers *registers = access->registers;
-    const bool may_tell =
-        access->at_miss == USER_MISS_MAY_TELL && registers->fault_handler != 0 &&
-        node_world_takes_miss(access->node, user_is_foreign(registers), registers->rip);
+    return node_world_takes_miss(access->node, user_is_foreign(registers), registers->rip);
+}
+
+/* Most faults are writes to resident pages, so the world's wish is read only for a miss. */
+bool user_access_touch(struct user_access *access, uint32_t page, bool write)
+{
+    const bool may_tell = access->at_miss == USER_MISS_MAY_TELL &&
+                          access->registers->fault_handler != 0 &&
+                          (user_is_foreign(access->registers) ||
+                           (world_memory_page_frame(NULL, page) == NULL && takes_miss(access)));
     access->outcome = node_world_touch(access->node, page, write, may_tell);
+    if (user_access_must_tell(access) && !takes_miss(access)) {
+        access->outcome = node_world_touch(access->node, page, write, false);
+    }
     access->missed_page = page;
     access->missed_write = write;
     return !user_access_missed(access);

@@ -41,6 +41,11 @@ static inline bool user_access_missed(const struct user_access *access)
     return access->outcome != NODE_TOUCH_READY;
 }
 
+static inline bool user_access_must_tell(const struct user_access *access)
+{
+    return access->outcome == NODE_TOUCH_MISS || access->outcome == NODE_TOUCH_LOST;
+}
+
 /* An address that ring 3 has used, as the world's tables know it. */
 struct user_target {
     uint64_t address;

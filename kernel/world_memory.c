@@ -312,9 +312,11 @@ void world_memory_spaces_drop(void *context)
 
 struct world_memory_map world_memory_map(void)
 {
+    const uint64_t bytes = memory.pages_max * PAGE_BYTES;
     return (struct world_memory_map){
         .entries = memory.tables.fixed,
-        .pages = memory.tables.fixed_pages,
+        .directories = memory.tables.directories,
+        .near_bytes = bytes < ABI_NEAR_BYTES ? bytes : ABI_NEAR_BYTES,
         .far = memory_root_table() + ROOT_FAR_FIRST,
         .has_flush_page = memory.tables.pointers[ABI_FLUSH_PAGE >> 30] != 0,
     };

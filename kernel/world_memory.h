@@ -52,8 +52,9 @@ struct spaces *world_memory_spaces(void);
 
 /* For code that cannot call the functions above (kernel/isolation.h). Valid for ever. */
 struct world_memory_map {
-    volatile uint64_t *entries; /* of the first `pages` pages */
-    uint32_t pages;
+    volatile uint64_t *entries; /* of the first pages */
+    const uint64_t *directories; /* of the near window, in a row from address 0 */
+    uint64_t near_bytes;
     const uint64_t *far; /* the root's entries for the far window, or zeros */
     bool has_flush_page; /* ABI_FLUSH_PAGE is mapped: the pool contains a large page */
 };

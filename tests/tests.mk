@@ -28,7 +28,7 @@ $(1:.elf=_image.S.o): kernel/world_image.S $(1)
 $(call kernel_rule,$(1:.elf=_kernel.elf),$(filter-out %/world_image.S.o,$(kernel_objects)) $(1:.elf=_image.S.o))
 test-qemu: $(1:.elf=_kernel.elf)
 endef
-$(foreach world,$(programs_elf) $(refusals_elf) $(linux_moved) $(linux_planted), \
+$(foreach world,$(programs_elf) $(refusals_elf) $(far_window_elf) $(linux_moved) $(linux_planted), \
 	$(eval $(call kernel_with,$(world))))
 
 # The world without a kernel: it runs as a Linux process.
@@ -74,6 +74,10 @@ $(addprefix $(build)/asan/tests/unit/test_catchup_,giver taker): $(build)/asan/t
 # Programs beside a world's own code: the kernel's part of it, over a world that stands in for a node.
 programs_parts := tests/unit/kernel/programs_world.c $(programs_sources)
 $(build)/asan/tests/unit/test_programs: $(call objects_of,asan,$(programs_parts))
+$(build)/asan/tests/unit/test_programs_paging: $(call objects_of,asan,$(programs_parts))
+$(build)/asan/tests/unit/test_space: $(call objects_of,asan,kernel/space_check.c)
+$(build)/asan/tests/unit/test_world_memory: $(call objects_of,asan, \
+	$(addprefix kernel/,frame_pool.c own_tables.c space.c space_check.c))
 $(build)/fuzz/tests/fuzz/fuzz_programs: $(call objects_of,fuzz,$(programs_parts))
 
 # Memory of Linux programs in a world, with a piece of the test as the world's heap.

@@ -611,6 +611,11 @@ enum node_touch node_world_touch(struct node *node, uint32_t page, bool write, b
     return results[world_touch(node->world, page, write, may_tell)];
 }
 
+bool node_world_awaits_page(const struct node *node)
+{
+    return world_awaits_page(node->world);
+}
+
 bool node_world_takes_miss(const struct node *node, bool of_program, uint64_t rip)
 {
     return world_takes_miss(node->world, of_program, rip);

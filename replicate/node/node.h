@@ -117,6 +117,8 @@ enum node_touch {
 /* Ring 3, or the kernel for it, needs `page`, which the world's segments allow. The last two results
  * come only with `may_tell`. */
 enum node_touch node_world_touch(struct node *node, uint32_t page, bool write, bool may_tell);
+/* Is the whole world stopped until a page has been read? */
+bool node_world_awaits_page(const struct node *node);
 /* Does the world want to be told of a miss of a program, or else of its own code at `rip`? */
 bool node_world_takes_miss(const struct node *node, bool of_program, uint64_t rip);
 

@@ -207,6 +207,11 @@ struct abi_paging world_paging_wishes(const struct world *world)
     return wishes;
 }
 
+bool world_awaits_page(const struct world *world)
+{
+    return world->awaits == WORLD_AWAITS_PAGE;
+}
+
 bool world_takes_miss(const struct world *world, bool of_program, uint64_t rip)
 {
     const struct abi_paging wishes = world_paging_wishes(world);

@@ -12,9 +12,10 @@ void world_paging_restart(struct world *world, const struct image_sums *sums);
 /* Read the ABI's fixed pages and keep them: between the restart and world_load. As image_fetch. */
 MUST_CHECK enum status world_paging_hold_fixed(struct world *world);
 
-/* As enum node_touch, node_world_touch and node_world_takes_miss (replicate/node/node.h). */
+/* As enum node_touch and the node_world_* functions (replicate/node/node.h). */
 enum world_touch { WORLD_TOUCH_READY, WORLD_TOUCH_WAITS, WORLD_TOUCH_MISS, WORLD_TOUCH_LOST };
 enum world_touch world_touch(struct world *world, uint32_t page, bool write, bool may_tell);
+bool world_awaits_page(const struct world *world);
 bool world_takes_miss(const struct world *world, bool of_program, uint64_t rip);
 /* Throttle writers after so many first writes to pages; 0: no limit. A lower quota begins a new count. */
 void world_paging_set_quota(struct world *world, uint64_t pages);

@@ -51,6 +51,20 @@ static void call(struct fuzz_input *input)
     CHECK(programs_call(NULL, &world_registers, numbers[fuzz_byte(input) % 8], arguments, &result));
 }
 
+static void change_cache(struct fuzz_input *input, unsigned how)
+{
+    if (how < 8) {
+        programs_world_replaced();
+    } else if (how < 18) {
+        programs_world_evict(TABLES + fuzz_byte(input) % (TABLE_COUNT + 40));
+    } else if (how < 28) {
+        programs_world_arrive();
+    } else {
+        world_probe = how % 2;
+        world_lost_page = TABLES + fuzz_byte(input);
+    }
+}
+
 static void step(struct fuzz_input *input)
 {
     uint8_t what = fuzz_byte(input);
@@ -63,7 +77,7 @@ static void step(struct fuzz_input *input)
         programs_world_freeze();
         break;
     case 2:
-        programs_world_replaced();
+        change_cache(input, what >> 3);
         break;
     case 3:
         call(input);

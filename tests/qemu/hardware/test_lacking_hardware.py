@@ -51,11 +51,14 @@ class LackingHardware(TestCase):
         self.assertIn("by ACPI's timer", cluster.log(1))
 
     def test_lacking_memory_for_the_world_is_said_with_how_much(self):
-        self.first_words([("\n-m\n\\d+\n", "\n-m\n90\n")], r"of 128 MiB in one piece \d+ are missing; give the node at least so much more")
+        self.first_words([("\n-m\n\\d+\n", "\n-m\n130\n")],
+                         r"too little RAM is left for 32 MiB.*give the node at least \d+ MiB more")
 
-    def test_lacking_memory_in_one_piece_for_the_world_is_said_with_what_would_do(self):
-        self.first_words([("\n-m\n\\d+\n", "\n-m\n3000\n")], r"of 2040 MiB in one piece \d+ are missing; give the node less than 2816 MiB.*or at least 4088",
-                         world_memory=2040, memory=2800, disk=16384)
+    def test_lacking_memory_in_one_piece_node_holds_its_world_in_several(self):
+        cluster = self.cluster(nodes=1, world_memory=2048, memory=2800, disk=16384,
+                               environment=altered_hardware(("\n-m\n2800\n", "\n-m\n3000\n")))
+        self.assertIn("RAM holds 2048 MiB of the world's 2048 MiB", cluster.log(1))
+        self.assertEqual(cluster.execute("print(6 * 7)").strip(), "42")
 
     def test_lacking_source_of_entropy_is_said(self):
         self.first_words([("\n-cpu\n[^\n]*\n", "\n-cpu\nqemu64,-rdrand\n")], "no source of entropy: .*give the node one of them")

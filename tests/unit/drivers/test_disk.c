@@ -235,7 +235,15 @@ static void test_disk_of_many_terabytes_is_used_in_part(void **state)
     disk_count = 1;
     disks[0].bytes = 20ull << 40;
     assert_chosen(0);
-    assert_int_equal(disk_bytes(), DISK_USED_BYTES_MAX);
+    assert_int_equal(disk_bytes(), DISK_USED_BYTES_PLAIN);
+    struct boot_config large = boot;
+    large.world_memory_bytes = ABI_WORLD_BYTES_MAX;
+    assert_int_equal(disk_start(&large), STATUS_OK);
+    assert_int_equal(disk_bytes(), DISK_BYTES_MAX);
+    const struct disk_superblock made = {.magic = DISK_MAGIC, .disk_bytes = 200ull << 30};
+    memcpy(disks[0].front + DISK_BLOCK_BYTES, &made, sizeof made);
+    assert_chosen(0);
+    assert_int_equal(disk_bytes(), made.disk_bytes);
 }
 
 /* -- order -- */
@@ -279,6 +287,49 @@ static void test_disk_that_takes_one_at_a_time_gets_them_in_order(void **state)
     while (disk_poll()) {
     }
     assert_int_equal(done_count, SUBMITTED_MAX);
+}
+
+static char order[BLOCK_REQUESTS_MAX + 1];
+
+static void note_order(struct block_request *request, enum status status)
+{
+    assert_int_equal(status, STATUS_OK);
+    order[done_count++] = request->operation == BLOCK_READ ? 'r' : 'w';
+}
+
+/* Submits reads until they are refused, and then 64 writes. */
+static void assert_order(unsigned depth, const char *begins)
+{
+    static uint8_t block[4096];
+    struct block_request requests[DISK_READS_MAX + 1 + 64];
+    transfers_max = depth;
+    assert_chosen(0);
+    done_count = 0;
+    disks[0].front[8192] = (uint8_t)depth;
+    for (unsigned i = 0; i < sizeof requests / sizeof *requests; i++) {
+        requests[i] =
+            (struct block_request){.operation = i <= DISK_READS_MAX ? BLOCK_READ : BLOCK_WRITE,
+                                   .offset = 8192,
+                                   .buffer = block,
+                                   .bytes = sizeof block,
+                                   .done = note_order};
+        assert_int_equal(disk_submit(&requests[i]), i == DISK_READS_MAX ? STATUS_FULL : STATUS_OK);
+    }
+    assert_false(disk_poll());
+    assert_int_equal(done_count, DISK_READS_MAX + 64);
+    assert_memory_equal(order, begins, strlen(begins));
+    assert_int_equal(block[0], depth);
+    assert_int_equal(disk_submit(&requests[0]), STATUS_OK);
+    assert_false(disk_poll());
+    requests[0].offset = disks[0].bytes;
+    assert_int_equal(disk_submit(&requests[0]), STATUS_INVALID);
+}
+
+static void test_disk_writes_pass_reads_without_starving_them(void **state)
+{
+    assert_order(1, "rwwwwrwwwwr");
+    begin(state);
+    assert_order(4, "rrwwwwwwrwwwwr");
 }
 
 /* -- a disk that does not answer -- */
@@ -359,6 +410,7 @@ static void test_disk_has_room_for_others_when_who_fetched_does_not_come_back(vo
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_disk_writes_pass_reads_without_starving_them, begin),
         cmocka_unit_test_setup(test_disk_of_the_node_is_chosen, begin),
         cmocka_unit_test_setup(test_disk_that_is_blank_is_chosen_before_one_of_another_cluster,
                                begin),

@@ -11,18 +11,19 @@
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
 
-enum page_state { ABSENT, CLEAN, DIRTY };
+enum page_state { ABSENT, STORED, CLEAN, DIRTY };
 enum { TURNS_MAX = 20 };
 
 #define FRAMES 0x200000000ull /* "physical" */
 
 struct user_registers world_registers;
 char world_stopped[256];
-uint64_t world_stalled_ns;
+uint64_t world_stalled_ns, world_probe;
+uint32_t world_lost_page;
 
 static uint8_t *frames;
 static uint8_t states[WORLD_PAGES];
-static uint32_t dirty;
+static uint32_t dirty, missed;
 static bool waiting;
 static struct spaces *spaces;
 static struct stale stale;
@@ -51,7 +52,7 @@ uint8_t *world_memory_page_frame(void *context, uint32_t page)
 {
     (void)context;
     CHECK(page < WORLD_PAGES);
-    return states[page] == ABSENT ? NULL : frames + page * ABI_PAGE_BYTES;
+    return states[page] < CLEAN ? NULL : frames + page * ABI_PAGE_BYTES;
 }
 
 const uint8_t *world_memory_use(uint32_t page)
@@ -132,12 +133,33 @@ void node_world_page_fault(struct node *node, uint64_t address, bool write, bool
     uint32_t page = (uint32_t)((address - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
     if (!node_world_allows(node, address, write, execute)) {
         node_world_faulted(node, "it touched what its memory does not allow");
+    } else if (states[page] == STORED) {
+        missed = page;
+        waiting = true;
     } else if (write && dirty == WORLD_DIRTY_MAX) {
         waiting = true;
     } else if (states[page] != DIRTY) {
         states[page] = write ? DIRTY : CLEAN;
         dirty += write;
     }
+}
+
+enum node_touch node_world_touch(struct node *node, uint32_t page, bool write, bool may_tell)
+{
+    const uint64_t address = ABI_WORLD_BASE + page * ABI_PAGE_BYTES;
+    CHECK(node_world_allows(node, address, write, false));
+    if (may_tell && states[page] == STORED) {
+        missed = page;
+        return page == world_lost_page ? NODE_TOUCH_LOST : NODE_TOUCH_MISS;
+    }
+    node_world_page_fault(node, address, write, false);
+    return node_world_runnable(node) ? NODE_TOUCH_READY : NODE_TOUCH_WAITS;
+}
+
+bool node_world_takes_miss(const struct node *node, bool of_program, uint64_t rip)
+{
+    (void)node;
+    return world_probe != 0 && (of_program || rip == world_probe);
 }
 
 bool node_world_give(struct node *node, uint64_t address, const void *data, size_t bytes)
@@ -187,6 +209,21 @@ void programs_world_freeze(void)
     waiting = false;
 }
 
+void programs_world_evict(uint32_t page)
+{
+    dirty -= states[page] == DIRTY;
+    states[page] = STORED;
+    spaces_remove(spaces, page);
+}
+
+void programs_world_arrive(void)
+{
+    if (states[missed] == STORED && missed != world_lost_page) {
+        states[missed] = CLEAN;
+    }
+    waiting = false;
+}
+
 void programs_world_replaced(void)
 {
     spaces_drop(spaces);
@@ -223,6 +260,7 @@ void programs_world_begin(void)
         }
     }
     world_stopped[0] = 0;
+    world_probe = world_lost_page = missed = 0;
     const uint64_t own_base = ABI_WORLD_BASE + WORLD_OWN_FIRST * ABI_PAGE_BYTES;
     const uint64_t words = ABI_WORLD_BASE + WORLD_HEAP * ABI_PAGE_BYTES;
     world_registers = (struct user_registers){
@@ -293,6 +331,7 @@ uint8_t *programs_world_touch(uint64_t address, enum programs_access access)
         const bool is_canonical = (address + (1ull << 47)) >> 48 == 0;
         uint64_t entry = tables == 0 || !is_canonical ? 0 : look_up(tables, address);
         if (allows(entry, access)) {
+            CHECK(states[((entry & ENTRY_ADDRESS) - FRAMES) / ABI_PAGE_BYTES] >= CLEAN);
             return frames + ((entry & ENTRY_ADDRESS) - FRAMES) + address % ABI_PAGE_BYTES;
         }
         world_registers.rcx = 0; /* a handler finds there where it was */

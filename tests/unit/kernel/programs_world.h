@@ -26,6 +26,11 @@ extern char world_stopped[256];
 /* As node_world_stalls was told last. */
 extern uint64_t world_stalled_ns;
 
+/* The instruction whose misses are told, besides those of programs; 0: none are. */
+extern uint64_t world_probe;
+/* Once evicted, this page cannot be read. */
+extern uint32_t world_lost_page;
+
 /* A fresh one, whose registers stand in a program: its handlers are in its own code, the words for
  * them in the heap's first page. */
 void programs_world_begin(void);
@@ -33,6 +38,10 @@ void programs_world_begin(void);
 void *programs_world_page(uint32_t page);
 /* The epoch ends: nothing can be written to without a fault. */
 void programs_world_freeze(void);
+/* `page` loses its frame, and keeps its content. */
+void programs_world_evict(uint32_t page);
+/* The read of the page that was missed last ends. */
+void programs_world_arrive(void);
 /* The memory is another one, as behind a takeover or an undo. */
 void programs_world_replaced(void);
 

@@ -22,6 +22,8 @@ static uint64_t armed_ns;
 static uint64_t world_armed_ns[ROUNDS_MAX + 1];
 static bool world_runs;
 static bool is_emulated;
+static unsigned round_of_miss;     /* the turn of this one ends with a miss, which takes 700 ns */
+static uint64_t counted_wait_ns;
 static unsigned dry_runs_due;
 static unsigned due_ticks;         /* so many ticks of a round leave something due */
 static unsigned ticks[ROUNDS_MAX + 1];
@@ -76,7 +78,7 @@ uint64_t net_next_deadline_ns(void)
 
 uint64_t timer_now_ns(void)
 {
-    return 1000;
+    return round_of_miss != 0 && rounds > round_of_miss ? 1700 : 1000;
 }
 
 void timer_arm(uint64_t deadline_ns)
@@ -111,6 +113,24 @@ void epitaph_write_and_reset(const char *text)
 uint32_t world_memory_pages_max(void)
 {
     return 1;
+}
+
+bool world_memory_refill(uint32_t page)
+{
+    (void)page;
+    return false;
+}
+
+bool node_world_awaits_page(const struct node *node)
+{
+    (void)node;
+    return rounds == round_of_miss;
+}
+
+void programs_count_wait(struct user_registers *registers, uint64_t waited_ns)
+{
+    (void)registers;
+    counted_wait_ns += waited_ns;
 }
 
 uint32_t node_world_abi(const struct node *node)
@@ -351,9 +371,19 @@ static void test_loop_makes_a_dry_run_only_under_emulation_and_then_looks_again(
     assert_int_equal(rounds, 2);
 }
 
+static void test_loop_counts_the_wait_for_a_page_once(void **state)
+{
+    (void)state;
+    round_of_miss = 2;
+    run_until_halt(0, true);
+    round_of_miss = 0;
+    assert_int_equal(counted_wait_ns, 700);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_loop_counts_the_wait_for_a_page_once),
         cmocka_unit_test(test_loop_with_nothing_to_do_halts_after_one_look),
         cmocka_unit_test(test_loop_after_an_interrupt_inside_of_its_work_looks_again_before_it_halts),
         cmocka_unit_test(test_loop_after_an_interrupt_inside_of_its_work_gives_the_world_a_short_turn),

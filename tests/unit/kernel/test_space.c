@@ -19,6 +19,7 @@ enum { PAGES = 2048, ROOTS = 40, STEPS = 200000, RESERVED_MAX = 16 };
 #define HIGH 0x7f0000000000ull
 
 static struct spaces *spaces;
+static const struct frame_piece pieces[3] = {{FRAMES, 0, 20}, {FRAMES / 2, 20, PAGES - 20}};
 static struct stale stale;
 static uint64_t kernel_root[ENTRIES], own[ENTRIES], own_first[ENTRIES];
 static void *reserved[RESERVED_MAX];
@@ -62,8 +63,8 @@ static int set_up(void **state)
     const struct spaces_config config = {.reserve = reserve,
                                          .physical = physical,
                                          .leave = leave,
-                                         .pages = PAGES,
-                                         .frames = FRAMES,
+                                         .frames = PAGES,
+                                         .pieces = pieces,
                                          .kernel = kernel_root,
                                          .own = own,
                                          .own_first = own_first,
@@ -191,6 +192,24 @@ static void test_space_page_whose_frame_goes_is_shown_nowhere(void **state)
     assert_true(walk(spaces_enter(spaces, root_of(2)), 0x400000) == 0);
 }
 
+static void test_space_removal_keeps_other_entries_and_the_frames_next_use(void **state)
+{
+    (void)state;
+    const uint32_t frames[] = {7, 7, 8, 9};
+    for (unsigned at = 0; at < 4; at++) {
+        show_page(1, HIGH + at * PAGE_BYTES, frames[at], false);
+    }
+    spaces_enter(spaces, root_of(1));
+    spaces_remove(spaces, 7);
+    spaces_remove(spaces, 8);
+    show_page(1, HIGH + 4 * PAGE_BYTES, 7, false);
+    for (unsigned at = 0; at < 5; at++) {
+        assert_int_equal(walk(spaces_enter(spaces, root_of(1)), HIGH + at * PAGE_BYTES) != 0,
+                         at > 2);
+    }
+    assert_int_equal(stale.count, 3);
+}
+
 static void test_space_full_records_say_that_the_epoch_has_to_end(void **state)
 {
     (void)state;
@@ -278,7 +297,7 @@ static void do_something(uint64_t *seed)
         stale.count = 0;
         break;
     case 3:
-        if (test_random_below(seed, 500) == 0) {
+        if (test_random_below(seed, 5) == 0) {
             writable[page] = false;
             spaces_remove(spaces, page);
         }
@@ -315,6 +334,7 @@ int main(void)
         TEST(test_space_protected_page_can_be_written_to_nowhere),
         TEST(test_space_processor_is_told_of_all_but_a_right_to_write),
         TEST(test_space_page_whose_frame_goes_is_shown_nowhere),
+        TEST(test_space_removal_keeps_other_entries_and_the_frames_next_use),
         TEST(test_space_full_records_say_that_the_epoch_has_to_end),
         TEST(test_space_forgotten_entries_are_gone_and_others_stay),
         TEST(test_space_given_up_tables_are_left_by_the_processor_first),
