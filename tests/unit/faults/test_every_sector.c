@@ -23,7 +23,7 @@
 #include "tests/unit/support/store_bench.h"
 
 enum { WORLD_PAGES = 70, PAGES_PRESENT = 20, BASE_INDEX = 100, TERM = 3, REGION_BYTES = 256 << 10, ENTRIES_MAX = 1 << 12, KEPT_ENTRIES = 12, SECTOR = MACHINE_SECTOR_BYTES };
-enum { SLOTS_LOOKED_AT = 56, BODY_MAX = 3400, GO_ON_ENTRIES = 50, FRONT_BYTES = 40 };
+enum { SLOTS_LOOKED_AT = 112, BODY_MAX = 3400, GO_ON_ENTRIES = 50, FRONT_BYTES = 40 };
 static const uint64_t raft_id = 0x1101, peer_id = 0x2202;
 
 /* What a sector belongs to. */

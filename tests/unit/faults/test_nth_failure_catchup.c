@@ -124,7 +124,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-NTH_FAILURE_TEST(test_catchup_each_failed_read_of_who_gives_heals, giving_life, FAKE_READ, 10)
+NTH_FAILURE_TEST(test_catchup_each_failed_read_of_who_gives_heals, giving_life, FAKE_READ, 1) /* one read has all pages */
 NTH_FAILURE_TEST(test_catchup_each_failed_write_of_who_gives_heals, giving_life, FAKE_WRITE, 5)
 NTH_FAILURE_TEST(test_catchup_each_failed_flush_of_who_gives_heals, giving_life, FAKE_FLUSH, 5)
 NTH_FAILURE_TEST(test_catchup_each_failed_send_of_who_gives_heals, giving_life, FAKE_SEND, 20)

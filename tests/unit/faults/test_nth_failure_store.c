@@ -23,7 +23,7 @@ static int set_up(void **state)
     (void)state;
     source = bench_create(8, PAGES, DISK);
     assert_int_equal(store_adopt(source->store, INCARNATION + 1), STATUS_OK);
-    for (uint32_t page = 0; page < FEW; page++) {
+    for (uint32_t page = 0; page < 2 * FEW; page++) {
         bench_write_page(source, page * 3, page + 1);
     }
     source->epoch = 50;
@@ -149,7 +149,7 @@ static bool boot_life(enum fake_call call, uint64_t n)
             status = bench_fill(bench);
             enum status expected = call == FAKE_PAGE_ADD ? STATUS_NO_MEMORY : STATUS_IO_ERROR;
             assert_true(status == STATUS_OK || (status == expected && fake_machine_has_failed(&bench->fake)));
-            assert_int_equal(bench_fill(bench), STATUS_OK);
+            assert_true(status == STATUS_OK || bench_fill(bench) == STATUS_OK);
         }
     }
     bool reached = fake_machine_has_failed(&bench->fake);

@@ -389,6 +389,24 @@ static void test_catchup_peers_are_served_in_turn(void **state)
     assert_in_range(answers[OTHER], answers[FOLLOWER] - 1, answers[FOLLOWER] + 1);
 }
 
+static void test_catchup_unreadable_page_ends_the_transfer_and_the_next_one_goes_on(void **state)
+{
+    (void)state;
+    assert_int_equal(fill_restart(&leader->fake, leader->store, leader->image), STATUS_OK);
+    leader->fake.disk.read_error_at = disk_store_offset(DISK) + 400 * PAGE;
+    for (unsigned installs = 0; installs < 2; installs++) {
+        catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
+        assert_true(run(5000) < 5000);
+        assert_int_equal(follower->installed_calls, installs);
+        leader->fake.disk.read_error_at = UINT64_MAX;
+        leader->fake.now_ns += CATCHUP_AGAIN_MS * MS;
+    }
+    struct catchup_facts facts;
+    catchup_facts(follower->catchup, &facts);
+    assert_int_equal(facts.pages_received, 600);
+    fill_and_compare();
+}
+
 int main(void)
 {
 #define BY_OUTLINES(name) cmocka_unit_test_setup_teardown(name, pair_set_up, pair_tear_down)
@@ -414,6 +432,7 @@ int main(void)
         TEST(test_catchup_page_that_is_nowhere_ends_the_transfer),
         TEST(test_catchup_page_that_rotted_and_has_changed_asks_for_a_new_checkpoint_and_waits_for_it),
         TEST(test_catchup_peers_are_served_in_turn),
+        TEST(test_catchup_unreadable_page_ends_the_transfer_and_the_next_one_goes_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

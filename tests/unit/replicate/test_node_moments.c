@@ -328,6 +328,32 @@ static void rot_a_page(struct nodes_node *node, uint32_t moment)
     fake_disk_flip(&node->fake, store_slot_offset(node->node->store, slot), 0);
 }
 
+/* Of the oldest moment. No peer can repair it. */
+static void rot_the_record(struct nodes_node *node)
+{
+    const uint32_t slot = survey_head(node->node->store, STORE_HEAD_MOMENT, 0);
+    fake_disk_flip(&node->fake, store_slot_offset(node->node->store, slot), 0);
+}
+
+static void test_rewind_repairs_a_damaged_page_from_the_only_good_copy(void **state)
+{
+    (void)state;
+    uint64_t then;
+    uint32_t moment = keep_and_go_on("before", &then);
+    (void)keep("later");
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    rot_a_page(nodes_host(nodes), moment);
+    rot_a_page(follower(), moment);
+    (void)go_back(moment);
+    assert_all_count(then);
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        struct survey survey = survey_of(&nodes->node[number]);
+        survey.opens_pages = true;
+        (void)survey_check(survey);
+        assert_false(nodes_said(&nodes->node[number], "which this node lacks"));
+    }
+}
+
 static void test_follower_with_a_rotten_moment_takes_the_leaders_checkpoint(void **state)
 {
     (void)state;
@@ -337,7 +363,7 @@ static void test_follower_with_a_rotten_moment_takes_the_leaders_checkpoint(void
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
     struct nodes_node *node = follower();
     uint64_t raft_id = nodes_raft_id(node);
-    rot_a_page(node, moment);
+    rot_the_record(node);
     (void)go_back(moment);
     assert_all_count(then);
     assert_true(nodes_said(node, "which this node lacks"));
@@ -365,7 +391,7 @@ static void test_node_that_lacks_the_moment_and_must_lead_gives_way(void **state
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
     struct nodes_node *host = nodes_host(nodes), *lacking = follower();
     struct nodes_node *third = &nodes->node[6 - host->number - lacking->number];
-    rot_a_page(lacking, moment);
+    rot_the_record(lacking);
     nodes_power_cut(third); /* its log ends before the rewind: it cannot be elected */
     (void)snprintf(line, sizeof line, "rewind %llu %u", (unsigned long long)++token, moment);
     for (unsigned turn = 0; lacking->node->keeper.back != BACK_LACKING; turn++) {
@@ -617,6 +643,7 @@ int main(void)
         OF_THREE(test_rewind_begins_a_history_once_and_no_clock_goes_back),
         OF_THREE(test_rewind_is_done_once_whenever_the_power_fails),
         OF_THREE(test_rewind_brings_a_stopped_world_back),
+        OF_THREE(test_rewind_repairs_a_damaged_page_from_the_only_good_copy),
         OF_THREE(test_follower_with_a_rotten_moment_takes_the_leaders_checkpoint),
         OF_THREE(test_node_that_lacks_the_moment_and_must_lead_gives_way),
         OF_ONE(test_rewind_to_a_rotten_moment_leaves_the_world_as_it_is),

@@ -303,6 +303,39 @@ static void test_install_with_outlines_that_lie_is_right_or_refused(void **state
     assert_int_equal(image_checks(other->image), image_checks(bench->image));
 }
 
+static void test_rejoin_fetches_only_the_pages_below_a_damaged_leaf(void **state)
+{
+    (void)state;
+    (void)pull_image(other, bench, 0, UINT32_MAX);
+    bench_flip(other, bench_slot(other, 1, 2));
+    assert_int_equal(store_rejoin(other->store, INCARNATION + 2), STATUS_OK);
+    bench_reboot(other);
+    assert_int_equal(store_checkpoint(other->store)->epoch, 0);
+    assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), STORE_FANOUT / 2);
+    bench_assert_filled(other);
+    assert_int_equal(store_owned_slots(other->store), store_owned_slots(bench->store));
+}
+
+static void test_install_that_the_log_overtook_frees_the_old_base(void **state)
+{
+    (void)state;
+    (void)pull_image(other, bench, 0, UINT32_MAX);
+    bench_restart_image(other);
+    bench_write_pages(bench, 0, 100, 2, 7);
+    bench_make_checkpoint(bench);
+    store_pin(bench->store);
+    bench_write_pages(other, 0, 100, 2, 7);
+    bench_write_pages(other, 4, 1, 1, 5); /* as in the old base */
+    assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), 100);
+    store_base_overtaken(other->store);
+    bench_settle(other);
+    bench_settle(bench);
+    assert_int_equal(store_owned_slots(other->store), store_owned_slots(bench->store));
+    bench_make_checkpoint(other);
+    bench_assert_filled(other);
+    assert_int_equal(bench_value_of(other, 4), 5);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -318,6 +351,8 @@ int main(void)
         TEST(test_pinned_page_of_bad_disk_is_told),
         TEST(test_pin_holds_the_old_content_across_checkpoints),
         TEST(test_install_with_outlines_that_lie_is_right_or_refused),
+        TEST(test_rejoin_fetches_only_the_pages_below_a_damaged_leaf),
+        TEST(test_install_that_the_log_overtook_frees_the_old_base),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

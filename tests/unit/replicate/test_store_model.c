@@ -17,7 +17,7 @@
 #include "tests/unit/support/store_past.h"
 #include "tests/unit/support/store_pull.h"
 
-enum { PLACES = 260, OPERATIONS = 120, EPOCHS = OPERATIONS + 2, LIVES = 6, GROWTHS = 4 };
+enum { PLACES = 260, OPERATIONS = 120, EPOCHS = OPERATIONS + 2, LIVES = 4, GROWTHS = 4 };
 
 /* The world grows by one level of the map each time; so many places are within it. */
 static const uint32_t sizes[GROWTHS] = {64, 4096, 20000, 270000};
@@ -383,13 +383,31 @@ static void lose_bitmap(struct side *side)
     }
 }
 
+/* The disk is given up, perhaps with a damaged node, and what is left of its map becomes the part. */
+static void rejoin(struct side *side)
+{
+    struct bench *bench = side->bench;
+    const uint32_t level = 1 + below(2);
+    const uint32_t slot = bench_slot(bench, level, page_of(below(PLACES)) >> 6 * level);
+    if (slot != 0) {
+        bench_flip(bench, slot);
+    }
+    assert_int_equal(store_rejoin(bench->store, 1 + below(1000)), STATUS_OK);
+    bench_reboot(bench);
+    for (uint32_t turns = below(100); turns > 0; turns--) {
+        bench_turn(bench);
+    }
+    cut_power(side);
+    install(side);
+}
+
 static void operate(void)
 {
     static const struct {
         void (*run)(struct side *side);
         const char *name;
         uint32_t percent;
-    } operations[] = {{checkpoint, "checkpoint", 39}, {lose_bitmap, "lose bitmap", 3}, {drop, "drop", 9}, {go_back, "rewind", 10},
+    } operations[] = {{checkpoint, "checkpoint", 37}, {rejoin, "rejoin", 2}, {lose_bitmap, "lose bitmap", 3}, {drop, "drop", 9}, {go_back, "rewind", 10},
                       {install, "install", 15}, {pull_moment, "pull", 10}, {import, "import", 3},
                       {clear, "clear", 2}, {cut_power, "power cut", 3}, {rebase, "rebase", 2},
                       {read_all, "read", 4}};

@@ -243,6 +243,30 @@ static void test_last_moment_before_a_long_rest_stays(void **state)
     assert_int_equal(list.moments[0].number, 2);
 }
 
+/* Without upkeep dropped images pile up until nothing begins. Then all restore points go at once. */
+static void test_longest_list_of_dropped_images_survives_a_power_cut(void **state)
+{
+    (void)state;
+    for (uint32_t round = 0; store_idle(bench->store); round++) {
+        assert_true(round < 1000);
+        write_pages(round % 64 * 64, 1, round + 1);
+        if (round < MOMENTS_MAX) {
+            (void)past_add(bench, &list);
+        } else if (round == MOMENTS_MAX + 66) {
+            moment_list_clear(&list);
+            store_tell_moments(bench->store, &list);
+        }
+        assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
+        while (store_checkpoint_step(bench->store) == STATUS_OK) {
+            fake_disk_drain(&bench->fake);
+        }
+    }
+    assert_int_equal(store_moments(bench->store)->count, 0);
+    bench_reboot(bench);
+    bench_assert_filled(bench);
+    assert_int_equal(store_owned_slots(bench->store), 64 + 64 + 1);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -256,6 +280,7 @@ int main(void)
         TEST(test_image_that_was_cut_short_or_rots_is_taken_on),
         TEST(test_schedule_keeps_minutes_hours_and_days),
         TEST(test_last_moment_before_a_long_rest_stays),
+        TEST(test_longest_list_of_dropped_images_survives_a_power_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
