@@ -321,10 +321,10 @@ static void test_install_that_the_log_overtook_frees_the_old_base(void **state)
     (void)state;
     (void)pull_image(other, bench, 0, UINT32_MAX);
     bench_restart_image(other);
-    bench_write_pages(bench, 0, 100, 2, 7);
+    bench_write_pages(bench, 0, 100, 2, 1007);
     bench_make_checkpoint(bench);
     store_pin(bench->store);
-    bench_write_pages(other, 0, 100, 2, 7);
+    bench_write_pages(other, 0, 100, 2, 1007);
     bench_write_pages(other, 4, 1, 1, 5); /* as in the old base */
     assert_int_equal(pull_image(other, bench, 0, UINT32_MAX), 100);
     store_base_overtaken(other->store);
