@@ -3,7 +3,7 @@
 #include "consensus/group_internal.h"
 #include "replicate/node/node_internal.h"
 
-enum { SERVED_SECONDS = 2, CALM_SECONDS = 4, IDLE_SECONDS = 5, TURNS_MAX = 400 * IDLE_SECONDS };
+enum { SERVED_SECONDS = 2, CALM_SECONDS = 4, UPKEEP_SECONDS = 60, IDLE_SECONDS = 5, TURNS_MAX = 400 * IDLE_SECONDS };
 
 bool sim_check_settled(struct sim *sim)
 {
@@ -79,6 +79,21 @@ static bool flip_unfound(const struct sim *sim)
     return unfound;
 }
 
+/* With the smallest map cache and dozens of restore points, freeing dropped images takes seconds. */
+static void await_upkeep(struct sim *sim)
+{
+    const uint64_t limit_ns = sim->now_ns + UPKEEP_SECONDS * SIM_SECOND;
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        const struct sim_node *node = &sim->nodes[i];
+        while (sim->failed == 0 && sim_serving(node) && store_upkeep_deadline_ns(node->node->store) != UINT64_MAX) {
+            if (sim->now_ns >= limit_ns) {
+                sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS node %u: the upkeep of its store does not end", i);
+            }
+            sim_run_until(sim, sim->now_ns + 100 * SIM_MS);
+        }
+    }
+}
+
 void sim_check_quiet(struct sim *sim)
 {
     struct standing before[SIM_NODES_MAX + 1];
@@ -87,6 +102,7 @@ void sim_check_quiet(struct sim *sim)
         sim->nodes[i].node->keeper.every_ms = UINT32_MAX; /* the last moment of a world at rest may be due at any time */
     }
     sim_run_until(sim, sim->now_ns + CALM_SECONDS * SIM_SECOND);
+    await_upkeep(sim);
     for (unsigned i = 1; i <= sim->node_count; i++) {
         if (sim->failed == 0 && !sim_serving(&sim->nodes[i])) {
             sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS node %u left without a fault", i);

@@ -1,4 +1,5 @@
 """The defects that tests/sim/mutants plants: a name, edits (the file, what stands there once, what stands there instead), the scenarios that look for it.
+A scenario is NAME[:NODES[:SECONDS]].
 
 A file raft/NAME is a source of the raft library: without a replacement the change of our patch that contains the text is taken out (None: all of
 the file's)."""
@@ -146,7 +147,7 @@ DEFECTS = [
         "if (entry->generation != image->generation) {", "if (true) {", "paging"),
     # 2. A read counts only if its reference is still the page's.
     own("stale_read_delivered", "replicate/store/block_reads.c",
-        "read->tags[at] == hash64_load(reference->tag)", "true", "paging-moments", "paging"),
+        "read->tags[at] == hash64_load(reference->tag)", "true", "paging"),
     # 3. A lack of frames begins a checkpoint.
     own("no_checkpoint_for_frames", "replicate/node/node_checkpoint.c",
         "pressure >= IMAGE_WANTS_CHECKPOINT;", "node->leading && pressure >= IMAGE_WANTS_CHECKPOINT;", "paging"),
@@ -161,7 +162,7 @@ DEFECTS = [
     own("damaged_page_delivered", "replicate/store/store_pages.c",
         "    repairs_note(store, page, reference);\n    return STATUS_CORRUPT;",
         "    *out = (struct page_sums){.hash = reference->hash, .check = reference->check};\n    return STATUS_OK;",
-        "cold-rot"),
+        "cold-rot:3:4"),
     # 7. A slot is free when no other image has it, and only then.
     own("slot_of_a_restore_point_freed", "replicate/store/map_walk.c",
         "family->births[at] > birth ||", "(family->births[at] == birth && other != &store->current.tree) ||",
@@ -170,10 +171,10 @@ DEFECTS = [
         "        store->dropped[store->dropped_count++] = ledger->listed[at];\n", "", "paging"),
     # 8. The world's size is granted: restore points give way.
     own("restore_points_keep_their_room", "replicate/store/store_table.c",
-        "    if (least == MOMENTS_MAX) {", "    if (true) {", "full"),
+        "    if (least == MOMENTS_MAX) {", "    if (true) {", "full:3:4"),
     # 9. No operation walks all pages or slots.
     own("start_walks_the_map", "replicate/store/store_ledger.c",
-        "header->magic != LEDGER_MAGIC ||", "true ||", "sizes"),
+        "header->magic != LEDGER_MAGIC ||", "true ||", "sizes:3:1"),
     # 10. A thread that was told of a miss tries again.
     own("parked_thread_not_woken", "replicate/world/world_paging.c",
         "    world->wake |= world->hosting && world_takes_miss(world, true, 0);\n", "", "paging"),
