@@ -419,6 +419,7 @@ static void operate(void)
     if (getenv("EIDOLON_TEST_LOG") != NULL) {
         print_message("store %d: %s\n", (int)(side - sides), operations[at].name);
     }
+    await_idle(side);
     operations[at].run(side);
     for (uint32_t left = below(20); left > 0; left--) {
         turn(side);
@@ -436,7 +437,7 @@ static void assert_all_comes_back(struct side *side)
     store_unpin(side->bench->store);
     moment_list_clear(&list);
     store_tell_moments(side->bench->store, &list);
-    bench_close_epoch(side->bench);
+    side->bench->epoch = last_epoch + 1; /* beyond any part */
     bench_make_checkpoint(side->bench);
     bench_settle(side->bench);
     assert_false(store_leaks(side->bench->store));
