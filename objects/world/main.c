@@ -103,7 +103,7 @@ static uint64_t poll(uint64_t now_ns)
         history_take();
     }
     budget_poll();
-    dropping_poll();
+    uint64_t dropping_due_ns = dropping_poll(now_ns);
     arrival_poll();
     throttle_poll(now_ns);
     network_poll(now_ns);
@@ -124,6 +124,7 @@ static uint64_t poll(uint64_t now_ns)
         return now_ns;
     uint64_t due_ns = earlier(earlier(signals_due_ns, network_due_ns), boot_due_ns);
     due_ns = earlier(due_ns, earlier(throttle_due_ns(now_ns), screens_due_ns));
+    due_ns = earlier(due_ns, dropping_due_ns);
     return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 

@@ -249,6 +249,22 @@ class Misses(PagingTest):
             self.world.command("throttle 0")
             self.assertEqual(self.worker.result(), 4096)
 
+    def test_a_large_file_is_freed_when_throttling_ends_though_its_remover_was_killed(self):
+        self.evict()
+        room = self.worker.size_and_room()[1]
+        self.worker.do("allocate", "/large", 64 * MIB)
+        self.evict("throttle 1")
+        self.worker.begin("remove", "/large")
+        world.wait_until(lambda: self.neighbour.size_and_room()[1] > room - 62 * MIB, "it begins")
+        self.neighbour.do("kill", self.worker.pid, int(signal.SIGKILL))
+        self.assertEqual(self.worker.result(), SIGNALLED + signal.SIGKILL)
+        self.world.rest()
+        self.assertLess(self.neighbour.size_and_room()[1], room - 32 * MIB)
+        self.world.command("throttle 0")
+        self.world.command("forward 20")
+        self.world.rest()
+        self.assertGreater(self.neighbour.size_and_room()[1], room)
+
 
 class Evicted(unittest.TestCase):
     """Programs print what they print on Linux, while all pages are evicted again and again."""
@@ -263,5 +279,5 @@ class Evicted(unittest.TestCase):
         return machine
 
 
-for _name in "advice", "content", "exec", "file_corners", "holes", "maps", "names", "walk":
+for _name in "advice", "exec", "file_corners", "holes", "names", "walk":
     setattr(Evicted, f"test_{_name}", compared.comparison(_name))

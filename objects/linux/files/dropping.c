@@ -9,13 +9,15 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/pause.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/task.h"
 
 struct deferred {
     struct deferred *next;
     struct pages pages;
     const struct task *task; /* that waits for it; NULL: none */
-    uint64_t reserved[2];
+    uint64_t is_attended;    /* that task is at work on it */
+    uint64_t reserved;
 };
 
 STATE_VARIABLE(struct deferred *, deferred_pages);
@@ -34,7 +36,8 @@ bool dropping_defer(struct pages *pages)
     return true;
 }
 
-static void drop_piece(struct deferred **link)
+/* False: that was the last piece. */
+static bool drop_piece(struct deferred **link)
 {
     struct deferred *deferred = *link;
     const uint64_t first = pages_tail(&deferred->pages, DROP_PIECE_PAGES);
@@ -43,28 +46,53 @@ static void drop_piece(struct deferred **link)
         *link = deferred->next;
         free(deferred);
     }
+    return first != 0;
 }
 
+static struct deferred **first_unattended(void)
+{
+    struct deferred **link = &STATE(deferred_pages);
+    while (*link != NULL && (*link)->is_attended)
+        link = &(*link)->next;
+    return link;
+}
+
+/* For the node, a discarded page is a written one. */
 bool dropping_is_due(void)
 {
-    return STATE(deferred_pages) != NULL;
+    return *first_unattended() != NULL && !paging_is_throttled();
 }
 
-void dropping_poll(void)
+uint64_t dropping_poll(uint64_t now_ns)
 {
     if (dropping_is_due())
-        drop_piece(&STATE(deferred_pages));
+        (void)drop_piece(first_unattended());
+    return *first_unattended() != NULL ? now_ns + DROP_RETRY_NS : UINT64_MAX;
+}
+
+/* False: writers are throttled, and the task cannot wait. */
+static bool pause_after_piece(void)
+{
+    pause_if_overdue();
+    return paging_admit_writes(DROP_PIECE_PAGES);
 }
 
 void dropping_finish(void)
 {
-    for (struct deferred **link = &STATE(deferred_pages); *link != NULL && !threads_rest;) {
-        if ((*link)->task != task_current()) {
-            link = &(*link)->next;
+    bool goes_on = true;
+    for (struct deferred **link = &STATE(deferred_pages);
+         *link != NULL && goes_on && !threads_rest;) {
+        struct deferred *deferred = *link;
+        if (deferred->task != task_current()) {
+            link = &deferred->next;
             continue;
         }
-        drop_piece(link);
-        pause_if_overdue();
+        const bool has_more = drop_piece(link);
+        if (has_more)
+            deferred->is_attended = true;
+        goes_on = pause_after_piece();
+        if (has_more)
+            deferred->is_attended = false;
         link = &STATE(deferred_pages);
     }
 }
@@ -80,7 +108,7 @@ void dropping_shrink(struct node *node, uint64_t bytes)
             (void)node_resize(node, first * PAGE_BYTES);
         else
             node_drop_pages(node, first, PAGES_NONE);
-        pause_if_overdue();
+        (void)pause_after_piece();
     }
 }
 
@@ -96,6 +124,6 @@ void dropping_punch(struct node *node, uint64_t first, uint64_t end)
             return;
         node_drop_pages(node, first, behind);
         first = behind;
-        pause_if_overdue();
+        (void)pause_after_piece();
     }
 }

@@ -11,8 +11,9 @@ struct pages;
 /* For a caller that cannot pause: takes all of `pages`, which is empty afterwards. False: they are
  * few, or there is no memory to note them; they stay as they are. */
 bool dropping_defer(struct pages *pages);
-/* In each round of the scheduler: gives back one piece of what was deferred. */
-void dropping_poll(void);
+/* In each round of the scheduler: gives back one piece of what no task is at work on, unless the
+ * node throttles writers. Returns when to call it again at the latest. */
+uint64_t dropping_poll(uint64_t now_ns);
 bool dropping_is_due(void);
 /* From a task that may pause, at the end of a system call or of the task: gives back what it has
  * deferred, so that its next call finds the memory free. A live update leaves that to the scheduler. */

@@ -25,6 +25,7 @@
 #define PIECES_MAX 1024               /* of memory that one call names, likewise */
 #define READ_PIECE_BYTES (1u << 20)   /* between two of them others run; a pipe has no more */
 #define DROP_PIECE_PAGES 1024u        /* of a file, that are given back before others may run */
+#define DROP_RETRY_NS 10000000ull     /* ... when no task does it, and writers are throttled */
 #define LISTED_BYTES_MAX (128u << 10) /* of a directory, that one call returns */
 #define CLOSES_AT_ONCE 64             /* of descriptors, before others may run */
 #define PIPE_BYTES 65536u             /* as Linux has it, */

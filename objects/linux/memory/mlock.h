@@ -1,5 +1,5 @@
-/* Locked memory, as in mlock(2). No page is ever swapped out, so a lock faults its pages in, counts
- * against RLIMIT_MEMLOCK, and keeps madvise(2) from discarding them. */
+/* Locked memory, as in mlock(2). A lock faults its pages in, counts against RLIMIT_MEMLOCK, and
+ * keeps madvise(2) from discarding them. The node may still evict them. */
 #ifndef OBJECTS_LINUX_MEMORY_MLOCK_H
 #define OBJECTS_LINUX_MEMORY_MLOCK_H
 

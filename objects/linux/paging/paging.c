@@ -89,6 +89,11 @@ uint64_t paging_resident_pages(void)
     return ask(ABI_PAGING_RESIDENT);
 }
 
+bool paging_is_throttled(void)
+{
+    return ask(ABI_PAGING_THROTTLED) != 0;
+}
+
 bool paging_world_fits(void)
 {
     return paging.cache_pages == 0 || paging.memory_bytes / PAGE_BYTES <= paging.cache_pages;
@@ -176,10 +181,10 @@ bool paging_admit_writes(uint64_t pages)
     struct task *task = task_current();
     pages += task->unchecked_pages;
     task->unchecked_pages = pages < PAGING_UNCHECKED_PAGES ? (uint8_t)pages : 0;
-    if (pages < PAGING_UNCHECKED_PAGES || ask(ABI_PAGING_THROTTLED) == 0 || is_spared(pages))
+    if (pages < PAGING_UNCHECKED_PAGES || !paging_is_throttled() || is_spared(pages))
         return true;
     while (paging_wait()) {
-        if (ask(ABI_PAGING_THROTTLED) == 0)
+        if (!paging_is_throttled())
             return true;
     }
     return false;

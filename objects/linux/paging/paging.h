@@ -20,8 +20,10 @@ void paging_poll(uint64_t now_ns);
 
 /* Pages that the node's RAM can hold; 0: its kernel does not page. */
 uint64_t paging_cache_pages(void);
-/* Asks the kernel. */
+/* These two ask the kernel. */
 uint64_t paging_resident_pages(void);
+bool paging_is_throttled(void);
+/* Whether the node's RAM could hold all of the world's size. */
 bool paging_world_fits(void);
 /* The owner's bound for programs' memory; UINT64_MAX: none. */
 uint64_t paging_program_pages_max(void);

@@ -209,7 +209,7 @@ static uint64_t poll(uint64_t now_ns)
     }
     budget_poll();
     while (dropping_is_due())
-        dropping_poll();
+        (void)dropping_poll(clock_ns);
     network_poll(now_ns);
     shares_poll(now_ns);
     uint64_t due_ns = signals_poll(now_ns);
@@ -423,7 +423,7 @@ static void remove_all(void)
     remove_files();
     remove_keyed();
     while (dropping_is_due())
-        dropping_poll();
+        (void)dropping_poll(clock_ns);
 }
 
 void hosted_keep(void)
