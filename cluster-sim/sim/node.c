@@ -55,12 +55,33 @@ static void node_entropy(void *context, void *buffer, size_t bytes)
     }
 }
 
+/* What a node survives, and only its log shows. */
+static void judge_line(struct sim_node *node, const char *line)
+{
+    if (strstr(line, "too many pages changed before they were written") != NULL) {
+        sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_BOUND, "BOUND node %u gives up a checkpoint", node->number);
+    }
+    if (strstr(line, "a page in memory was damaged") != NULL) {
+        if (node->flipped_life != node->life) {
+            sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u: a frame has changed without a fault", node->number);
+        }
+        sim_flip_mended(node);
+    }
+    const bool holds_two_images = node->sim->disk_bytes >= disk_bytes_min_unpaged(node->sim->world_bytes);
+    if (strstr(line, "no room for the leader's checkpoint") != NULL && !holds_two_images && !node->sim->paging.roams) {
+        node->damaged = node->rotten = true; /* it has to rejoin */
+        node->damaged_id = node->known_id;
+        node->known_last_index = 0;
+    }
+}
+
 static void node_log_line(void *context, enum log_level level, const char *line)
 {
     struct sim_node *node = context;
     if (level != LOG_DEBUG) {
         sim_note(node->sim, node->number, "%s", line);
         sim_moments_line(node, line);
+        judge_line(node, line);
     }
 }
 
@@ -171,6 +192,9 @@ static void loop(struct sim *sim, void *context, uint64_t generation)
     uint64_t took = LOOP_NS;
     if (!node->restart_asked && node_world_runnable(node->node)) {
         took += sim_world_run(node);
+    } else if (sim->paging.dry_runs && sim_serving(node) && node_dry_run_begin(node->node)) {
+        took += sim_world_dry_run(node);
+        node_dry_run_end(node->node);
     }
     sim_check_node(node);
     if (node->restart_asked) {

@@ -31,6 +31,7 @@ struct sim_paging {
     bool small_pools;
     bool roams;        /* each request gives the worker some random accesses to do */
     bool takes_misses; /* only the worker waits for its pages, and it reads ahead */
+    bool dry_runs;     /* followers run the worker, too, and undo that */
     uint32_t frames;   /* of every pool; 0: each boot chooses */
     /* A script's passes over `pass_pages` pages, by the value that each leaves. */
     uint32_t pass_pages, pass_count;

@@ -14,7 +14,8 @@ enum {
     WAIT_MS_MAX = 120000,
     PASS_PAGES_PER_MINUTE = 100000,
     PASS_PAGES_MAX = 400000, /* the disks are in this process's memory */
-    PASS_FRAMES = 4000,
+    PASS_FRAMES = 4000,        /* the node takes its smallest map cache */
+    PASS_FRAMES_LARGE = 16384, /* a checkpoint has more pages than it can copy */
     ROTTEN_PAGES = 5,
     SMALL_PAGES = 2048,
     LARGE_PAGES = 16384,
@@ -29,6 +30,7 @@ void sim_roaming_prepare(struct sim *sim)
                                       : 2ull * SIM_WORLD_BYTES;
     sim->paging.small_pools = sim->paging.roams = true;
     sim->paging.takes_misses = sim_chance(sim, 60);
+    sim->paging.dry_runs = sim_chance(sim, 25);
     sim->paging.frames = sim_chance(sim, 50) ? POOL_FRAMES_MIN : 0;
 }
 
@@ -46,6 +48,9 @@ void sim_passes_prepare(struct sim *sim)
     const uint64_t wanted = sim->end_ns / SIM_SECOND * PASS_PAGES_PER_MINUTE / 60;
     const uint32_t pages = wanted < PASS_PAGES_MAX ? (uint32_t)wanted : PASS_PAGES_MAX;
     prepare_passes(sim, (pages / SMALL_PAGES + 1) * SMALL_PAGES);
+    if (pages > PASS_FRAMES_LARGE && sim->seed % 4 >= 2) {
+        sim->paging.frames = PASS_FRAMES_LARGE;
+    }
 }
 
 /* --- Steps of scripts. After a violation they do nothing. --- */

@@ -412,6 +412,8 @@ size_t sim_world_elf_bytes(void);
 void sim_world_attach(struct sim_node *node);
 /* Run the program for a bounded number of steps. Returns the virtual time that it took. */
 uint64_t sim_world_run(struct sim_node *node);
+/* The same in a follower's dry run: only the worker runs, and has work in any case. */
+uint64_t sim_world_dry_run(struct sim_node *node);
 uint64_t sim_frame_sum(const struct sim_frame *frame);
 uint64_t sim_request_key(uint64_t client, uint64_t request);
 /* The program's state in the node's image, as captured; zeros before its birth. False: it is on a damaged disk. */

@@ -499,6 +499,18 @@ uint64_t sim_world_run(struct sim_node *node)
     return 1000ull * done;
 }
 
+uint64_t sim_world_dry_run(struct sim_node *node)
+{
+    struct sim_worker worker = *sim_world_worker(node_world_registers(node->node));
+    unsigned done = 0;
+    worker.owed = STEPS_PER_RUN;
+    worker.is_parked = false;
+    while (done < STEPS_PER_RUN && node_world_runnable(node->node) && sim_worker_step(node, &worker, 0)) {
+        done++;
+    }
+    return 1000ull * done;
+}
+
 /* -- the machine -- */
 
 static void frame_send(void *context, const void *frame, size_t bytes)
