@@ -13,7 +13,7 @@ enum {
     LOOK_MS = 10,
     WAIT_MS_MAX = 120000,
     PASS_PAGES_PER_MINUTE = 100000,
-    PASS_PAGES_MAX = 400000, /* the disks are in this process's memory */
+    PASS_PAGES_MAX = 400000,   /* the disks are in this process's memory */
     PASS_FRAMES = 4000,        /* the node takes its smallest map cache */
     PASS_FRAMES_LARGE = 16384, /* a checkpoint has more pages than it can copy */
     ROTTEN_PAGES = 5,
@@ -68,9 +68,8 @@ static void wait_until(struct sim *sim, bool (*condition)(struct sim *), const c
 static const struct sim_worker *running_worker(struct sim *sim)
 {
     const struct sim_node *leader = sim_host(sim);
-    return leader != NULL && leader->was_host
-               ? sim_world_worker(node_world_registers(leader->node))
-               : NULL;
+    return leader != NULL && leader->was_host ? sim_world_worker(node_world_registers(leader->node))
+                                              : NULL;
 }
 
 static bool is_amid_pass(struct sim *sim)
@@ -224,10 +223,8 @@ static const struct {
     const char *name;
     void (*begin)(struct sim *sim);
 } operations[] = {
-    {"start", cut_power},
-    {"failover", fail_over},
-    {"checkpoint", checkpoint_all},
-    {"restore point", keep_restore_point},
+    {"start", cut_power},           {"failover", fail_over},
+    {"checkpoint", checkpoint_all}, {"restore point", keep_restore_point},
     {"rewind", rewind_world},
 };
 

@@ -141,10 +141,9 @@ static bool is_repair(struct sim_node *node, uint32_t page, const uint8_t *ciphe
     const struct store_holder map = sim_map_of(&node->disk.durable);
     const struct seal_context context = seal_context_page(WORLD_NUMBER, page);
     struct store_page_reference found;
-    return page != UINT32_MAX &&
-           (!sim_map_find(node, &map, page, &found) ||
-            seal_verify_body(&node->node->keys, &context, found.nonce, cipher, SIM_PAGE_BYTES,
-                             found.tag) == STATUS_OK);
+    return page != UINT32_MAX && (!sim_map_find(node, &map, page, &found) ||
+                                  seal_verify_body(&node->node->keys, &context, found.nonce, cipher,
+                                                   SIM_PAGE_BYTES, found.tag) == STATUS_OK);
 }
 
 void sim_survey_write(struct sim_node *node, const struct block_request *request)
@@ -158,7 +157,8 @@ void sim_survey_write(struct sim_node *node, const struct block_request *request
     }
     const uint64_t first_offset = store_slot_offset(node->node->store, 1);
     for (size_t at = 0; at < request->bytes; at += SIM_PAGE_BYTES) {
-        const uint32_t slot = (uint32_t)((request->offset + at - first_offset) / SIM_PAGE_BYTES) + 1;
+        const uint32_t slot =
+            (uint32_t)((request->offset + at - first_offset) / SIM_PAGE_BYTES) + 1;
         if (survey->marks[slot].guarded != survey->guard_number) {
             continue;
         }

@@ -161,7 +161,7 @@ struct upkeep {
     struct pace pace;
     struct walk release;
     bool commit_wanted, survey_wanted;
-    bool salvages; /* the survey is of a part that store_rejoin has left */
+    bool salvages;     /* the survey is of a part that store_rejoin has left */
     uint32_t verified; /* ... whose pages below this have been read */
     struct tally survey;
     uint32_t surveyed; /* holders */
