@@ -23,11 +23,14 @@ enum {
     COMMAND_WORLD_MIB_FOR_PROGRAMS = 384,   /* the same, unless users say otherwise */
     COMMAND_WORLD_MIB_STEP = 256,           /* to which that is rounded up */
     /* A node needs memory for its kernel and buffers, for the bitmaps of its disk, and a cache. */
-    COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD = 120,
+    COMMAND_NODE_MEMORY_MIB_KERNEL = 126,
+    COMMAND_NODE_MEMORY_MAP_SHARE = 128,    /* of the world, for cached maps and lists, */
+    COMMAND_NODE_MEMORY_MIB_MAPS_MAX = 18,  /* ... up to this */
     COMMAND_NODE_MEMORY_BITMAP_SHARE = 16384,
     COMMAND_NODE_CACHE_MIB_MIN = 32,
     COMMAND_NODE_MEMORY_MIB_SYSTEM = 512,   /* the default with --size, except for a small system */
     /* Up to release 0.6 it holds the whole world, and tables for all pages and blocks. */
+    COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD = 120,
     COMMAND_NODE_MEMORY_WORLD_SHARE = 16,
     COMMAND_NODE_MEMORY_DISK_SHARE = 4096,
     COMMAND_NODE_MEMORY_MIB_MAX = 16384,

@@ -10,6 +10,11 @@ static unsigned larger(unsigned one, unsigned two)
     return one > two ? one : two;
 }
 
+static unsigned smaller(unsigned one, unsigned two)
+{
+    return one < two ? one : two;
+}
+
 static unsigned mib_of(uint64_t bytes)
 {
     return (unsigned)((bytes + (1u << 20) - 1) >> 20);
@@ -91,15 +96,20 @@ static unsigned disk_mib_least(unsigned world_mib)
     return mib_of(disk_bytes_min((uint64_t)world_mib << 20));
 }
 
-static unsigned memory_mib_least(unsigned disk_mib)
+/* Never more than earlier releases asked for. */
+static unsigned memory_mib_least(const struct cluster *cluster)
 {
-    return COMMAND_NODE_MEMORY_MIB_BESIDE_WORLD + COMMAND_NODE_CACHE_MIB_MIN +
-           disk_mib / COMMAND_NODE_MEMORY_BITMAP_SHARE;
+    const unsigned world = cluster->world_memory_mib, disk = cluster->disk_mib;
+    const unsigned maps =
+        smaller(world / COMMAND_NODE_MEMORY_MAP_SHARE, COMMAND_NODE_MEMORY_MIB_MAPS_MAX);
+    return smaller(COMMAND_NODE_MEMORY_MIB_KERNEL + maps + disk / COMMAND_NODE_MEMORY_BITMAP_SHARE +
+                       COMMAND_NODE_CACHE_MIB_MIN,
+                   unpaged_memory_mib(world, disk));
 }
 
 static unsigned usual_program_mib(unsigned size_mib)
 {
-    return size_mib < COMMAND_PROGRAM_MIB_USUAL_MAX ? size_mib : COMMAND_PROGRAM_MIB_USUAL_MAX;
+    return smaller(size_mib, COMMAND_PROGRAM_MIB_USUAL_MAX);
 }
 
 enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mib)
@@ -117,7 +127,7 @@ enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mib)
     /* Restore points may take a quarter of a disk. */
     cluster->disk_mib =
         larger(cluster->disk_mib, larger(size_mib + size_mib / 3, disk_mib_least(size_mib)));
-    cluster->memory_mib = larger(cluster->memory_mib, memory_mib_least(cluster->disk_mib));
+    cluster->memory_mib = larger(cluster->memory_mib, memory_mib_least(cluster));
     return OUTCOME_OK;
 }
 
@@ -150,7 +160,7 @@ enum outcome sizes_check(const struct cluster *cluster)
                             cluster->disk_mib, cluster->world_memory_mib, disk_least,
                             COMMAND_DISK_MIB_MAX);
     }
-    unsigned memory_least = memory_mib_least(cluster->disk_mib);
+    unsigned memory_least = memory_mib_least(cluster);
     if (cluster->memory_mib < memory_least || cluster->memory_mib > COMMAND_NODE_MEMORY_MIB_MAX) {
         return outcome_fail(
             OUTCOME_USAGE,

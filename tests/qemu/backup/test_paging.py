@@ -8,7 +8,7 @@ import faults
 import large_files
 from lab import DEGRADED, FAILED, OK, Cluster, TestCase, eidolon, wait_until
 
-SIZES = {"size": "320M", "memory": 152}
+SIZES = {"size": "320M", "memory": 160}
 STORE_OFFSET = 129 << 20  # on disks of 512 MiB or more (docs/formats.md)
 BLOCK = 4096
 
@@ -69,7 +69,7 @@ class LargerThanMemory(PagingCase):
         self.assertIn("the world has 100 GiB", cluster.command("resize", "--size", "100G"))
         large_files.write(cluster, "/more", 16)
         cluster.command("resize", "--memory", 256)
-        self.assertGreater(cluster.node(1)["cache_bytes"], cache + (80 << 20))
+        self.assertGreater(cluster.node(1)["cache_bytes"], cache + (40 << 20))
         self.assertNotIn("restarts", cluster.try_command("resize", "--memory", 256).stderr)
         total = int(cluster.execute("import shutil; print(shutil.disk_usage('/').total)"))
         self.assertAlmostEqual(total / (100 << 30), 1, delta=0.1)
