@@ -58,13 +58,17 @@ static void check_leader(struct sim_node *node, const struct group_facts *facts)
     if (*leader != 0 && *leader != facts->raft_id) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_RAFT, "RAFT election safety: two leaders in term %llu", (unsigned long long)facts->term);
     }
+    const bool was_led = *leader != 0;
+    /* A lone node leads before its term is durable. If that is lost, nobody has heard of the term. */
+    if (sim->node_count > 1 || vote_durable(node->node->group->vote)) {
+        *leader = facts->raft_id;
+    }
     if (node->was_leader && node->checked_term == facts->term) {
         return;
     }
-    if (*leader != 0) {
+    if (was_led) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_RAFT, "RAFT node %u leads term %llu for the second time", node->number, (unsigned long long)facts->term);
     }
-    *leader = facts->raft_id;
     if (facts->term < sim->term_led) {
         return; /* its votes came late, when a later term was led already: what was committed in that it need not have */
     }

@@ -50,7 +50,7 @@ DEFECTS = [
     # -- capture --
     own("busy_page_forgotten", "replicate/world/image.c",
         "            capture_changes(image, entry);\n            image->dirty[",
-        "            image->dirty[", "programs"),
+        "            image->dirty[", "defects"),
     own("frozen_page_written", "replicate/world/image.c", "    if (entry->state == PAGE_FROZEN) {\n        capture_page(image, entry);\n    }",
         "    if (entry->state == PAGE_FROZEN) {\n        image->frozen_left--;\n    }", "heavy"),
     own("shadow_not_renewed", "replicate/world/image.c",
