@@ -156,6 +156,25 @@ static bool images_valid(const struct table *table)
     return table->list.count > 0 && memcmp(table->reserved, zeros, sizeof zeros) == 0;
 }
 
+static bool contradicts(const struct table_image *image, const struct disk_block_reference *root,
+                        uint32_t levels)
+{
+    return root->slot != 0 && image->map_root.slot == root->slot &&
+           (image->map_levels != levels || memcmp(&image->map_root, root, sizeof *root) != 0);
+}
+
+/* Maps with the same root slot count as one, so a rewind would copy a wrong reference unread. */
+static bool root_agrees(const struct store *store, const struct table *table, uint32_t row)
+{
+    const struct table_image *images = table->images;
+    for (uint32_t other = 0; other < table->list.count; other++) {
+        if (contradicts(&images[row], &images[other].map_root, images[other].map_levels)) {
+            return false;
+        }
+    }
+    return !contradicts(&images[row], &store->superblock.map_root, store->superblock.map_levels);
+}
+
 static void take_table(struct store *store, const struct table *table)
 {
     struct rows *rows = &store->past.rows;
@@ -164,7 +183,7 @@ static void take_table(struct store *store, const struct table *table)
     for (uint32_t row = 0; row < table->list.count; row++) {
         set_image(rows, row, &table->images[row]);
         if (has_image(rows, row) &&
-            !(map_tree_valid(store, &rows->trees[row]) &&
+            !(map_tree_valid(store, &rows->trees[row]) && root_agrees(store, table, row) &&
               store_has_slot(store, table->images[row].world_record.slot))) {
             table_lose(store, table->list.moments[row].number, STATUS_CORRUPT);
         }

@@ -94,12 +94,16 @@ static void prepare(void)
     CHECK(crypto_init(&machine.fake.machine) == STATUS_OK);
     seal_keys_derive(&keys, key, cluster);
     const struct machine *seam = &machine.fake.machine;
-    const struct store_config config = {
-        .machine = seam, .keys = &keys, .node_number = NODE, .world_pages_max = PAGES, .synchronous = true};
+    const struct store_config config = {.machine = seam,
+                                        .keys = &keys,
+                                        .node_number = NODE,
+                                        .world_pages_max = PAGES,
+                                        .synchronous = true};
     CHECK(store_create(&store, &config) == STATUS_OK);
-    const struct image_config image_config = {
-        .machine = seam, .before_change = changing, .segment_rights = writable,
-        .source = store_source(store)};
+    const struct image_config image_config = {.machine = seam,
+                                              .before_change = changing,
+                                              .segment_rights = writable,
+                                              .source = store_source(store)};
     CHECK(image_create(&image, &image_config) == STATUS_OK);
     CHECK(open_store() == STORE_DISK_BLANK);
     CHECK(store_adopt(store, 7) == STATUS_OK);

@@ -118,6 +118,9 @@ static void test_checkpoint_holds_the_content_of_its_beginning(void **state)
     bench_close_epoch(bench);
     image_clear(bench->image);
     assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
+    const struct page_source base = store_source(bench->store);
+    uint32_t first;
+    assert_int_equal(base.next(base.context, 0, &first), STATUS_EMPTY); /* it stays cleared */
     bench_reboot(bench);
     bench_assert_filled(bench);
     for (uint32_t page = 0; page < PAGES; page++) {

@@ -407,9 +407,17 @@ static void operate(void)
         void (*run)(struct side *side);
         const char *name;
         uint32_t percent;
-    } operations[] = {{checkpoint, "checkpoint", 37}, {rejoin, "rejoin", 2}, {lose_bitmap, "lose bitmap", 3}, {drop, "drop", 9}, {go_back, "rewind", 10},
-                      {install, "install", 15}, {pull_moment, "pull", 10}, {import, "import", 3},
-                      {clear, "clear", 2}, {cut_power, "power cut", 3}, {rebase, "rebase", 2},
+    } operations[] = {{checkpoint, "checkpoint", 37},
+                      {rejoin, "rejoin", 2},
+                      {lose_bitmap, "lose bitmap", 3},
+                      {drop, "drop", 9},
+                      {go_back, "rewind", 10},
+                      {install, "install", 15},
+                      {pull_moment, "pull", 10},
+                      {import, "import", 3},
+                      {clear, "clear", 2},
+                      {cut_power, "power cut", 3},
+                      {rebase, "rebase", 2},
                       {read_all, "read", 4}};
     struct side *side = &sides[below(2)];
     unsigned at = 0;
@@ -454,8 +462,7 @@ static void live(uint64_t seed)
     disk_chance = 1 + below(3);
     moment_list_clear(&list);
     for (unsigned i = 0; i < 2; i++) {
-        struct bench *bench =
-            bench_create(2 * seed + i, pages_max, 3ull << 30);
+        struct bench *bench = bench_create(2 * seed + i, pages_max, 3ull << 30);
         bench->pages = sizes[growth];
         bench->round_pages = 128;
         bench->fake.machine.frames_max = 8192;

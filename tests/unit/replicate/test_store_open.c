@@ -289,8 +289,7 @@ static void test_fill_of_swapped_or_stale_page_is_corrupt(void **state)
     bench_make_checkpoint(bench);
     uint8_t saved[PAGE];
     uint8_t *disk = bench->fake.disk.durable;
-    uint64_t a = slot_offset(bench_slot(bench, 0, 10)),
-             b = slot_offset(bench_slot(bench, 0, 11));
+    uint64_t a = slot_offset(bench_slot(bench, 0, 10)), b = slot_offset(bench_slot(bench, 0, 11));
     memcpy(saved, disk + a, PAGE);
     memcpy(disk + a, disk + b, PAGE);
     memcpy(disk + b, saved, PAGE);

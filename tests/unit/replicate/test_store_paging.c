@@ -126,7 +126,8 @@ static uint64_t cost_with(uint32_t leaves)
     store_tell_moments(world->store, &list);
     bench_make_checkpoint(world);
     bench_settle(world);
-    const uint64_t cost = store_read_blocks(world->store) + store_written_bytes(world->store) / PAGE;
+    const uint64_t cost =
+        store_read_blocks(world->store) + store_written_bytes(world->store) / PAGE;
     bench_destroy(world);
     return cost;
 }
@@ -161,7 +162,8 @@ static void test_bitmap_that_is_damaged_or_unreadable_is_rebuilt(void **state)
 {
     (void)state;
     uint32_t turn = 0;
-    for (uint32_t slot; (slot = survey_head(bench->store, STORE_HEAD_LEDGER, turn / 2)) != 0; turn++) {
+    for (uint32_t slot; (slot = survey_head(bench->store, STORE_HEAD_LEDGER, turn / 2)) != 0;
+         turn++) {
         if (turn % 2 == 0) {
             bench_flip(bench, slot);
         } else {
@@ -185,6 +187,26 @@ static void test_bitmap_is_rebuilt_while_pins_come_and_go(void **state)
         (turn / 5 % 2 == 0 ? store_pin : store_unpin)(bench->store);
         bench_turn(bench);
     }
+    assert_goes_on();
+}
+
+static void test_no_slot_is_released_between_sealing_the_bitmap_and_its_commit(void **state)
+{
+    (void)state;
+    store_pin(bench->store);
+    bench_write_pages(bench, 0, 10, STRIDE, 3);
+    bench_make_checkpoint(bench);
+    assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
+    for (const uint64_t flushes = bench->fake.disk.flushes; bench->fake.disk.flushes == flushes;) {
+        assert_int_equal(store_checkpoint_step(bench->store), STATUS_OK);
+        bench_turn(bench);
+    }
+    const uint32_t owned = store_owned_slots(bench->store);
+    store_unpin(bench->store);
+    assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
+    assert_int_equal(store_owned_slots(bench->store), owned);
+    start(bench);
+    assert_true(store_owned_slots(bench->store) < owned - 10);
     assert_goes_on();
 }
 
@@ -227,7 +249,8 @@ static void age_page(struct store_page_reference *reference, uint32_t page, bool
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as the map */
-static void age_node(struct disk_block_reference *block, uint32_t level, uint32_t index, bool checks)
+static void age_node(struct disk_block_reference *block, uint32_t level, uint32_t index,
+                     bool checks)
 {
     union store_node node;
     open_old(seal_context_map_node(WORLD_NUMBER, level, index), block, &node);
@@ -327,6 +350,7 @@ int main(void)
         TEST(test_disk_without_a_bitmap_gives_takes_and_rewinds),
         TEST(test_disk_without_checks_gives_takes_and_rewinds),
         TEST(test_bitmap_is_rebuilt_while_pins_come_and_go),
+        TEST(test_no_slot_is_released_between_sealing_the_bitmap_and_its_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

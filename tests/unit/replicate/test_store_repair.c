@@ -34,7 +34,8 @@ static int set_up(void **state)
 static void scrub(void)
 {
     enum status status;
-    for (unsigned turn = 0; (status = store_scrub_step(bench->store, NOW_MS)) != STATUS_EMPTY; turn++) {
+    for (unsigned turn = 0; (status = store_scrub_step(bench->store, NOW_MS)) != STATUS_EMPTY;
+         turn++) {
         assert_true(turn < BENCH_TURNS_MAX && (status == STATUS_OK || status == STATUS_BUSY));
         bench_turn(bench);
     }
@@ -180,7 +181,8 @@ static void test_content_is_found_in_any_image(void **state)
         uint32_t cursor = 0;
         enum status status;
         bench_content(OWN, value, content);
-        const struct page_sums sums = {image_hash_content(OWN, content), page_check(OWN, content), 0};
+        const struct page_sums sums = {image_hash_content(OWN, content), page_check(OWN, content),
+                                       0};
         BENCH_AWAIT(bench, status, store_find_content(bench->store, OWN, &sums, &cursor, found));
         assert_int_equal(status, value < 3 ? STATUS_OK : STATUS_NOT_FOUND);
         assert_true(value == 3 || memcmp(content, found, PAGE) == 0);
@@ -230,7 +232,8 @@ static void take_again(uint32_t level, bool unreadable)
     }
     const uint32_t slot = survey_slot(bench_survey(taker), moment, level, SHARED >> 6 * level);
     bench_flip(taker, slot);
-    taker->fake.disk.read_error_at = unreadable ? store_slot_offset(taker->store, slot) : UINT64_MAX;
+    taker->fake.disk.read_error_at =
+        unreadable ? store_slot_offset(taker->store, slot) : UINT64_MAX;
     bench_reboot(taker);
     bench_settle(taker);
     assert_int_equal(verify_moment(taker), STATUS_CORRUPT);

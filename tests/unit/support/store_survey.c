@@ -113,8 +113,10 @@ uint32_t survey_check(struct survey survey)
 {
     static struct meaning meanings[SLOTS_MAX];
     static uint32_t walks;
-    struct walk walk = {
-        .survey = survey, .meanings = meanings, .number = ++walks, .idle = store_idle(survey.store)};
+    struct walk walk = {.survey = survey,
+                        .meanings = meanings,
+                        .number = ++walks,
+                        .idle = store_idle(survey.store)};
     store_check(survey.store);
     for (uint32_t at = 0; store_holder(survey.store, at, &walk.holder); at++) {
         if (walk.holder.levels > 0) {
