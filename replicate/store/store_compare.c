@@ -1,4 +1,5 @@
 /* Finding the pages in which a peer's image differs from the work. Equal summaries end the descent. */
+#include "include/check.h"
 #include "replicate/store/store_private.h"
 
 enum { STEP_NODES = 8, OUTLINE_HINTS = 16 };
@@ -142,6 +143,7 @@ static enum status manifest_outline(void *context, uint32_t level, uint32_t inde
     if (out == NULL) {
         return STATUS_OK;
     }
+    CHECK(level >= 1);
     *out = (struct store_outline){.level = level, .index = index};
     for (uint32_t at = 0; at < STORE_FANOUT; at++) {
         uint64_t page = (index * STORE_FANOUT + at) * map_span(level - 1);
