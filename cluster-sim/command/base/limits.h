@@ -24,8 +24,8 @@ enum {
     COMMAND_WORLD_MIB_STEP = 256,           /* to which that is rounded up */
     /* A node needs memory for its kernel and buffers, for the bitmaps of its disk, and a cache. */
     COMMAND_NODE_MEMORY_MIB_KERNEL = 126,
-    COMMAND_NODE_MEMORY_MAP_SHARE = 128,    /* of the world, for cached maps and lists, */
-    COMMAND_NODE_MEMORY_MIB_MAPS_MAX = 18,  /* ... up to this */
+    COMMAND_NODE_MEMORY_MAP_SHARE = 64,     /* of the world, for cached maps and lists, */
+    COMMAND_NODE_MEMORY_MIB_MAPS_MAX = 24,  /* ... up to this */
     COMMAND_NODE_MEMORY_BITMAP_SHARE = 16384,
     COMMAND_NODE_CACHE_MIB_MIN = 32,
     COMMAND_NODE_MEMORY_MIB_SYSTEM = 512,   /* the default with --size, except for a small system */

@@ -8,7 +8,7 @@ import faults
 import large_files
 from lab import DEGRADED, FAILED, OK, Cluster, TestCase, eidolon, wait_until
 
-SIZES = {"size": "320M", "memory": 160}
+SIZES = {"size": "320M", "memory": 163}
 STORE_OFFSET = 129 << 20  # on disks of 512 MiB or more (docs/formats.md)
 BLOCK = 4096
 
@@ -28,7 +28,7 @@ class PagingCase(TestCase):
 
 class LargerThanMemory(PagingCase):
     def test_files_survive_faults_a_rewind_and_a_restore(self):
-        cluster, mib = self.cluster(**SIZES), 180
+        cluster, mib = self.cluster(**SIZES), 120
         large_files.write(cluster, "/large", mib)
         self.assertGreater(mib << 20, 3 * cluster.node(1)["cache_bytes"])
         cluster.command("shell", "--", "sh", "-c", "echo then >/small")
@@ -48,7 +48,7 @@ class LargerThanMemory(PagingCase):
         large_files.write(cluster, "/in-the-log", 2)
         cluster.wait_equal_digests()
         self.assertRegex(cluster.try_command("status").stdout,
-                         r"size: 2\d\d MiB of 320 MiB used, \d\d? MiB in memory")
+                         r"size: 1\d\d MiB of 320 MiB used, \d\d? MiB in memory")
         cluster.stop()
 
         heir, backup = self.new_place(), f"{self.place}/backup"
@@ -61,11 +61,10 @@ class LargerThanMemory(PagingCase):
     def test_full_world_gives_enospc_until_it_is_resized(self):
         cluster = self.cluster(1, **SIZES)
         large_files.write(cluster, "/first", 4)
-        with self.assertRaisesRegex(AssertionError, "No space left on device"):
-            large_files.write(cluster, "/large", 320)
-        written = int(cluster.execute("import os; print(os.path.getsize('/large'))"))
-        self.assertGreater(written, SIZES["memory"] << 20)
+        full = cluster.try_command("shell", "--", "sh", "-c", "cat " + "/first " * 80 + ">/large")
+        self.assertExit(full, 1, "No space left on device")
         cache = cluster.node(1)["cache_bytes"]
+        self.assertGreater(cluster.status()["worlds"][0]["memory_used"], 3 * cache)
         self.assertIn("the world has 100 GiB", cluster.command("resize", "--size", "100G"))
         large_files.write(cluster, "/more", 16)
         cluster.command("resize", "--memory", 256)
@@ -89,7 +88,7 @@ class LargerThanMemory(PagingCase):
 class Damage(PagingCase):
     """The disks of a clone are equal and dense, so a test knows where a file's pages are."""
 
-    MIB = 60
+    MIB = 45
 
     def flip(self, cluster, node, block):
         with open(f"{cluster.directory}/node{node}/disk.img", "r+b") as disk:
@@ -102,7 +101,7 @@ class Damage(PagingCase):
 
     def lose_a_page(self, cluster):
         """Returns its block, and what `backup` said. Few blocks in a row belong to the map."""
-        first = (self.MIB << 20) // BLOCK
+        first = (70 << 20) // BLOCK  # after the system, and after what a start reads ahead
         for block in range(first, first + 4):
             for node in 1, 2, 3:
                 self.flip(cluster, node, block)

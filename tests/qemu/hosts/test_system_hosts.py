@@ -27,7 +27,7 @@ class SystemOnHosts(test_hosts.Hosts):
         self.assertExit(self.command("resize", "--world-memory", 200), lab.OK)  # on blank disks
         said = self.command("shell", "--", "cat", "/proc/meminfo")
         self.assertRegex(said.stdout, r"MemTotal: +1[6-9]\d{4} kB")
-        self.assertExit(self.command("resize", "--size", "8G", "--memory", 176), lab.OK)
+        self.assertExit(self.command("resize", "--size", "8G", "--memory", 184), lab.OK)
         status = self.status()
         self.assertEqual(status["worlds"][0]["memory"], 8 << 30)
         self.assertLess(max(node["cache_bytes"] for node in status["nodes"]), 80 << 20)

@@ -36,6 +36,6 @@ with open({path!r}, "rb") as file:
 def keep(cluster, name):
     """Takes a restore point, and waits until every disk has it."""
     cluster.command("history", "keep", name)
-    nodes = len(cluster.status()["nodes"])
-    wait_until(lambda: any(moment["name"] == name and len(moment["nodes"]) == nodes
-                           for moment in cluster.moments()), f"all nodes have {name}")
+    nodes = ",".join(str(node["id"]) for node in cluster.status()["nodes"])
+    wait_until(lambda: f"nodes {nodes} name {name}\n" in cluster.command(
+        "node", "manage", 1, "moments"), f"all nodes have {name}")
