@@ -107,7 +107,7 @@ def measure(results, data_mib, memory_mib, seconds, nodes=3):
 
 
 def measure_paging_neighbours(results, quick):
-    measure(results, *((128, 160, 5) if quick else (2 * MEMORY_MIB, MEMORY_MIB, 20)))
+    measure(results, *((128, 192, 5) if quick else (2 * MEMORY_MIB, MEMORY_MIB, 20)))
 
 
 def main():

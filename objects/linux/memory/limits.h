@@ -50,10 +50,10 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits
 /* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */
 #define OWN_HEAP_SHARE 8 /* for the personality itself: names of files, pipes, sockets */
 #define OWN_HEAP_BYTES_MAX (256ull << 20) /* of its arena; it grows on in frames */
-#define OTHER_BYTES_MIN (48ull << 20)    /* beside the threads' stacks */
-#define OTHER_BYTES_AMPLE (320ull << 20) /* ... from which all stacks are set aside at birth */
-#define HEAP_BYTES_MIN (16ull << 20)     /* of one that has no room for all of these */
-#define FEW_THREAD_BYTES (512u << 10)    /* ... for each thread that it has room for */
+#define OTHER_BYTES_MIN (48ull << 20)     /* beside the threads' stacks */
+#define OTHER_BYTES_AMPLE (320ull << 20)  /* ... from which all stacks are set aside at birth */
+#define HEAP_BYTES_MIN (16ull << 20)      /* of one that has no room for all of these */
+#define FEW_THREAD_BYTES (512u << 10)     /* ... for each thread that it has room for */
 #define SESSIONS_HEAP_BYTES_MIN \
     (48ull << 20) /* of such a one that has sessions: their stacks take 3 */
 #define FEW_THREADS_FIRST \

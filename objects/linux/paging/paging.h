@@ -30,10 +30,11 @@ uint64_t paging_program_pages_max(void);
 /* Whether the world has missed a page lately. Otherwise only file content is worth probing. */
 bool paging_is_active(void);
 
-/* What some probes have found. Zeros: all pages were resident. */
+/* What some probes have found. It begins as zeros. */
 struct probe {
     uint64_t missing; /* an address in the world's own memory; 0: none */
     bool is_lost;     /* no node can read one of the pages */
+    bool reads_ahead; /* they belong to a sequential read from the disk */
 };
 
 /* Whether these bytes of the world's own memory, a page's worth at most, are resident. If not,

@@ -89,16 +89,15 @@ uint64_t prefault_probe_file(struct probe *probe, const struct file *file, uint6
     if (!paging_probe(probe, node, sizeof *node))
         return 0;
     position = writes && (file->flags & O_APPEND) != 0 ? node->bytes : position;
-    bytes = less(bytes, READ_PIECE_BYTES);
-    bytes = less(bytes, (writes ? INT64_MAX : node->bytes) -
-                            less(position, writes ? INT64_MAX : node->bytes));
+    const uint64_t most = writes ? INT64_MAX : node->bytes;
+    bytes = less(less(bytes, READ_PIECE_BYTES), most - less(position, most));
     const uint64_t first = position / PAGE_BYTES;
     const uint64_t end = PAGE_UP(less(position + bytes, node->bytes)) / PAGE_BYTES;
     if (bytes == 0 || first >= end)
         return bytes;
     const bool has_missed = !readahead_probe(probe, node, first, end);
     if (paging_is_active())
-        (void)readahead_note(node, first, end, has_missed);
+        probe->reads_ahead = readahead_note(node, first, end, has_missed);
     return bytes;
 }
 

@@ -41,10 +41,10 @@ bool readahead_note(const struct node *node, uint64_t first, uint64_t end, bool 
     if (stream->file != (uint64_t)node || first < stream->first || first > stream->end) {
         if (has_missed)
             *stream = (struct readahead){.file = (uint64_t)node, .first = first, .end = end};
-        return has_missed;
+        return false;
     }
     if (first == stream->first)
-        return true;
+        return stream->window > 0;
     stream->first = first;
     if (end + stream->window / 2 < stream->end) {
         if (has_missed) /* the node had no room for all, or a table was missing */

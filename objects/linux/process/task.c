@@ -121,9 +121,14 @@ void task_leave(struct thread *thread)
     timers_note_computing(task->process);
 }
 
+uint64_t task_turn_ns(void)
+{
+    return abi_clock() - entered_ns;
+}
+
 uint64_t task_cpu_ns(const struct task *task)
 {
-    return task->cpu_ns + (task == task_current() ? abi_clock() - entered_ns : 0);
+    return task->cpu_ns + (task == task_current() ? task_turn_ns() : 0);
 }
 
 void entry_on_tick(struct registers *registers)

@@ -197,9 +197,9 @@ struct task {
     struct abi_fault fault; /* the last one that is a signal's */
     char name[16];
     struct seat seat;
-    uint64_t ticks;        /* how often it was preempted */
-    uint64_t fpu_control;  /* that it begins with: see fpu_control_of */
-    uint8_t memory_policy; /* memory/mempolicy.c */
+    uint64_t ticks;          /* how often it was preempted */
+    uint64_t fpu_control;    /* that it begins with: see fpu_control_of */
+    uint8_t memory_policy;   /* memory/mempolicy.c */
     uint8_t unchecked_pages; /* paging/paging.c */
     uint8_t reserved[6];
     uint32_t left_call;      /* see task_call */

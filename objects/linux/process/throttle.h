@@ -30,6 +30,8 @@ void throttle_note_call(const struct task *task, uint64_t number);
 void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_ns);
 /* As thread_yield; then a heavy writer waits. */
 void throttle_yield(void);
+/* From a task that streams a file from the disk: ends its turn early if a request has arrived. */
+void throttle_bulk_reader(void);
 
 /* The process that waited last, if that was recently. Borrowed. */
 const struct abi_throttled *throttle_last(void);

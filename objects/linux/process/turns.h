@@ -30,6 +30,9 @@ void turns_end(const struct thread *thread, uint64_t entered_ns, uint64_t now_ns
  * deadline or frame, for at most TURN_ALONE_NS. */
 void turns_omit_ticks(void);
 
+/* Since the running task's turn began (task.c). */
+uint64_t task_turn_ns(void);
+
 /* Is the running thread to make way for one that comes first? Cheap. */
 bool turns_is_over(void);
 

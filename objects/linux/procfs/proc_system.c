@@ -85,8 +85,8 @@ static int64_t fill_pages(struct text *text, const struct node *node)
              "nr_shmem %lu\nnr_page_table_pages %lu\npgpgin 0\npgpgout 0\npswpin 0\npswpout 0\n"
              "pgfault %lu\npgmajfault 0\noom_kill %lu\n",
              info.free / page, (info.programs - tables) / page, info.cached / page,
-             info.shared / page, tables / page,
-             load_counters()->faults, load_counters()->oom_kills);
+             info.shared / page, tables / page, load_counters()->faults,
+             load_counters()->oom_kills);
     return 0;
 }
 

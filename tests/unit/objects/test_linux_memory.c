@@ -565,7 +565,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_frames_used_before_read_as_zero, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frames_between_others_are_found, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_frames_of_files_that_grow_side_by_side_are_in_runs, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_frames_of_files_that_grow_side_by_side_are_in_runs,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frames_of_a_world_that_grows_are_all_there_and_zero,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_frame_with_100000_users_is_free_after_the_last, set_up,
