@@ -155,8 +155,9 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
     }
     if (!has_memory) {
         options->memory_mib = needed.memory_mib;
-    } else if (!kernel_named_pages()) {
-        raise_to("--memory", &options->memory_mib, least.memory_mib, needed.memory_mib);
+    } else {
+        raise_to("--memory", &options->memory_mib, least.memory_mib,
+                 kernel_named_pages() ? sizes_memory_mib_least(&needed) : needed.memory_mib);
     }
     return OUTCOME_OK;
 }

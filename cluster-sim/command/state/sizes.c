@@ -96,8 +96,7 @@ static unsigned disk_mib_least(unsigned world_mib)
     return mib_of(disk_bytes_min((uint64_t)world_mib << 20));
 }
 
-/* Never more than earlier releases asked for. */
-static unsigned memory_mib_least(const struct cluster *cluster)
+unsigned sizes_memory_mib_least(const struct cluster *cluster)
 {
     const unsigned world = cluster->world_memory_mib, disk = cluster->disk_mib;
     const unsigned maps =
@@ -127,7 +126,7 @@ enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mib)
     /* Restore points may take a quarter of a disk. */
     cluster->disk_mib =
         larger(cluster->disk_mib, larger(size_mib + size_mib / 3, disk_mib_least(size_mib)));
-    cluster->memory_mib = larger(cluster->memory_mib, memory_mib_least(cluster));
+    cluster->memory_mib = larger(cluster->memory_mib, sizes_memory_mib_least(cluster));
     return OUTCOME_OK;
 }
 
@@ -160,7 +159,7 @@ enum outcome sizes_check(const struct cluster *cluster)
                             cluster->disk_mib, cluster->world_memory_mib, disk_least,
                             COMMAND_DISK_MIB_MAX);
     }
-    unsigned memory_least = memory_mib_least(cluster);
+    unsigned memory_least = sizes_memory_mib_least(cluster);
     if (cluster->memory_mib < memory_least || cluster->memory_mib > COMMAND_NODE_MEMORY_MIB_MAX) {
         return outcome_fail(
             OUTCOME_USAGE,

@@ -15,6 +15,9 @@ MUST_CHECK enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mi
 /* `--world-memory` of a world that has a `--size`. USAGE: out of range; reported. */
 MUST_CHECK enum outcome sizes_bound_programs(struct cluster *cluster, unsigned program_mib);
 
+/* The least memory of a node for this world and disk; never more than earlier releases asked for. */
+unsigned sizes_memory_mib_least(const struct cluster *cluster);
+
 /* A sentence about a cluster that has a `--size`. Returns `text`. */
 enum { SIZES_TEXT_BYTES = 256 };
 const char *sizes_describe(const struct cluster *cluster, char text[SIZES_TEXT_BYTES]);

@@ -48,7 +48,7 @@ class TestUsage(lab.TestCase):
                           ["create", "x", "--colour", "red"], ["create", "x", "--nodes"], ["create", "x", "--nodes=1", "--nodes=3"],
                           ["node", "x", "1"], ["node", "fly", "x", "1"], ["fault", "cut", "x", "1"], ["fault"], ["world", "x"],
                           ["capture", "x"], ["capture", "x", "y", "--stop"], ["forward", "x", "http"], ["forward", "x", "0"],
-                          ["forward", "x", "1048576"], ["start", "x", "--timeout", "soon"], ["exec", "x"],
+                          ["forward", "x", "65536"], ["start", "x", "--timeout", "soon"], ["exec", "x"],
                           ["--version", "x"]):
             with self.subTest(arguments=arguments):
                 result = eidolon(*arguments)
@@ -169,10 +169,10 @@ class TestCreate(lab.TestCase):
 
     def test_who_names_less_than_the_system_needs_gets_that_and_is_told(self):
         target = os.path.join(self.folder(), "c")
-        result = eidolon("create", target, "--world-memory", 32, "--memory", 192, "--disk", 128)
-        self.assertExit(result, OK, "--world-memory 32 is too little", "--disk 128 is")
+        result = eidolon("create", target, "--world-memory", 32, "--memory", 154, "--disk", 128)
+        self.assertExit(result, OK, "--world-memory 32 is too little", "--memory 154 is", "--disk 128 is")
         with open(os.path.join(target, "cluster")) as file:
-            self.assertIn("memory_mib 192\nworld_memory_mib 128\ndisk_mib 385\n", file.read())
+            self.assertIn("memory_mib 160\nworld_memory_mib 128\ndisk_mib 385\n", file.read())
 
     def test_size_sets_the_disks_but_not_the_memory(self):
         for options, programs in ((["200G"], 4096), (["200GiB", "--world-memory", 9000], 9000)):
@@ -203,7 +203,7 @@ class TestCreate(lab.TestCase):
 
     def test_a_number_that_is_too_large_is_not_called_too_small(self):
         target = os.path.join(self.folder(), "c")
-        for option, most in (("--memory", "16384"), ("--disk", "65536")):
+        for option, most in (("--memory", "16384"), ("--disk", "1048576")):
             with self.subTest(option=option):
                 self.assertExit(eidolon("create", target, option, "9999999"), USAGE, "too large", f"to {most} here")
 

@@ -18,6 +18,7 @@ FILES_MIB = int(os.environ.get("EIDOLON_FILES_MIB", "4096"))
 SCALE = int(os.environ.get("EIDOLON_SCALE", "20"))
 KILLS = int(os.environ.get("EIDOLON_KILLS", "50"))
 NODE_MIB = int(os.environ.get("EIDOLON_NODE_MIB", "256"))
+PACKAGES = ("postgresql", "redis-server")  # the Debian that the benchmarks cache, too
 FILES = {f"/data-{at}": min(256, FILES_MIB - at) for at in range(0, FILES_MIB, 256)}
 
 
@@ -58,7 +59,7 @@ class PagingProof(ServersCase):
 
     def test_nothing_is_lost(self):
         self.began = time.monotonic()
-        self.start_servers("postgres", packages=("postgresql",), memory=NODE_MIB,
+        self.start_servers("postgres", packages=PACKAGES, memory=NODE_MIB,
                            size=f"{2 * FILES_MIB + 8192}M")
         cluster = self.servers
         self.query = self.database()
