@@ -80,6 +80,8 @@ class ServersCase(TestCase):
 
     def database(self):
         """Asks by PostgreSQL's own protocol, and returns the value of the last row."""
+        wait_until(lambda: "ready to accept connections" in self.shell("cat", "/tmp/log"),
+                   "PostgreSQL has started", ANSWER_S, pause_s=1)
         connection = self.connect(self.at["postgres"])
 
         def exchange(kind, body):

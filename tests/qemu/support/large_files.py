@@ -3,10 +3,18 @@
 from lab import wait_until
 
 SECONDS_PER_MIB = 3  # at most, for emulated nodes on a busy machine
+# Buffers are small and reused: whatever the program writes to is replicated, too.
 CONTENT = """
-def mebibyte(path, number):
-    return b"".join((b"%24s%8d" % (path.encode()[-24:], page)) * 128
-                    for page in range(256 * number, 256 * number + 256))
+from array import array
+from random import Random
+
+def pieces(path, mib, step=1):
+    piece = bytearray(Random(path).randbytes(64 * 4096))
+    words = memoryview(piece).cast("Q")
+    for number in range(0, mib, step):
+        for page in range(256 * number, 256 * number + 256, 64):
+            words[::512] = words[511::512] = array("Q", range(page, page + 64))
+            yield page * 4096, piece
 """
 
 
@@ -17,8 +25,8 @@ def patience_s(mib):
 def write(cluster, path, mib):
     cluster.execute(CONTENT + f"""
 with open({path!r}, "wb") as file:
-    for number in range({mib}):
-        _ = file.write(mebibyte({path!r}, number))
+    for _, piece in pieces({path!r}, {mib}):
+        _ = file.write(piece)
 """, timeout_s=patience_s(mib))
 
 
@@ -27,9 +35,10 @@ def verify(cluster, path, mib, step=1):
     cluster.execute(CONTENT + f"""
 with open({path!r}, "rb") as file:
     assert file.seek(0, 2) == {mib} << 20, "the length differs"
-    for number in range(0, {mib}, {step}):
-        _ = file.seek(number << 20)
-        assert file.read(1 << 20) == mebibyte({path!r}, number), f"MiB {{number}} differs"
+    found = bytearray(64 * 4096)
+    for offset, piece in pieces({path!r}, {mib}, {step}):
+        _ = file.seek(offset)
+        assert file.readinto(found) == len(piece) and found == piece, f"it differs at {{offset}}"
 """, timeout_s=patience_s(mib))
 
 
