@@ -5,7 +5,7 @@ import argparse
 import contextlib
 import time
 
-from instruments import Metrics, percentile, require_host, started_cluster  # first: it sets the path
+from instruments import Metrics, percentile, require_host, started_cluster  # first: sets the path
 import programs
 from beginning import connect
 from control import WORLD, inner, lateness, missed

@@ -65,8 +65,11 @@ bool dropping_is_due(void)
 
 uint64_t dropping_poll(uint64_t now_ns)
 {
+    struct deferred **link = first_unattended();
+    if (*link == NULL)
+        return UINT64_MAX;
     if (dropping_is_due())
-        (void)drop_piece(first_unattended());
+        (void)drop_piece(link);
     return *first_unattended() != NULL ? now_ns + DROP_RETRY_NS : UINT64_MAX;
 }
 
