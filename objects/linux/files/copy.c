@@ -68,9 +68,11 @@ static int64_t copy(struct file *target, const uint64_t *to_position, struct fil
         if (moved > 0 && !file_pause(target, done, got))
             break;
     }
-    if (done > 0)
+    /* This includes what the call wrote before a live update restarted it. */
+    const int64_t written = (int64_t)task_current()->record.done;
+    if (written > 0)
         inotify_notify(source->node, IN_ACCESS);
-    return done > 0 || moved > 0 ? (int64_t)done : moved;
+    return moved < 0 ? task_part(written, moved) : written;
 }
 
 /* Where to begin: as the program tells it, or at the file's own position. */

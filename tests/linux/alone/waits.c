@@ -18,6 +18,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/msg.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -107,6 +108,35 @@ static void write_much(struct kind *kind)
     const struct iovec pieces[2] = {{data, 90001}, {data + 90001, sizeof data - 90001}};
     expect("writev", writev(kind->ends[1], pieces, 2), sizeof data);
     kind->at += sizeof data;
+}
+
+static void *send_files(void *argument)
+{
+    static uint8_t data[5 * DATA_BYTES];
+    const struct kind *kind = argument;
+    const int file = (int)syscall(SYS_memfd_create, "data", 0);
+    for (size_t at = 0; !over; at += sizeof data) {
+        off_t offset = 0;
+        fill(data, at, sizeof data);
+        expect("pwrite", pwrite(file, data, sizeof data, 0), sizeof data);
+        expect("sendfile", sendfile(kind->ends[1], file, &offset, sizeof data), sizeof data);
+    }
+    return NULL;
+}
+
+/* The reader makes the rounds, so that they end in the middle of a sendfile. */
+static void receive_file(struct kind *kind)
+{
+    uint8_t data[7001];
+    pthread_t sender;
+    if (kind->at == 0) {
+        expect("pair", socketpair(AF_UNIX, SOCK_STREAM, 0, kind->ends), 0);
+        expect("thread", pthread_create(&sender, NULL, send_files, kind), 0);
+    }
+    expect("recv", recv(kind->ends[0], data, sizeof data, MSG_WAITALL), sizeof data);
+    check("byte of a file", data, kind->at, sizeof data);
+    kind->at += sizeof data;
+    pause_us(1000);
 }
 
 /* --- Who waits for all of it --------------------------------------------------------------------- */
@@ -342,7 +372,7 @@ int main(void)
         {.name = "lock", .round = share_lock},     {.name = "child", .round = await_child},
         {.name = "signal", .round = await_signal}, {.name = "sleep", .round = sleep_long_enough},
         {.name = "events", .round = await_events}, {.name = "connection", .round = ask},
-        {.name = "queues", .round = use_queues},
+        {.name = "queues", .round = use_queues},   {.name = "sendfile", .round = receive_file},
     };
     const unsigned count = sizeof kinds / sizeof *kinds;
     const struct sigaction action = {.sa_handler = on_signal};
