@@ -209,7 +209,7 @@ static void lacks_memory(void *context)
 
 static void lacks_room(void *context)
 {
-    node_await_repair(context, "page store: no room for the leader's checkpoint beside its own");
+    node_await_rejoin(context, "page store: no room for the leader's checkpoint beside its own");
 }
 
 /* -- the world's questions -- */

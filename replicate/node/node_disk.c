@@ -68,6 +68,14 @@ void node_await_repair(struct node *node, const char *damage)
     node_stand_aside(node, STORE_DISK_CORRUPT, "%s: the disk is corrupt and stays as it is until a majority of the other nodes runs and repairs it", damage);
 }
 
+void node_await_rejoin(struct node *node, const char *why)
+{
+    node->damaged_id = raft_id_make(node->boot->node_number, fresh_incarnation(node));
+    node_stand_aside(node, STORE_DISK_CORRUPT,
+                     "%s: nothing is damaged; the node rejoins when a majority of the others runs",
+                     why);
+}
+
 void node_repair(struct node *node)
 {
     if (store_rejoin(node->store, fresh_incarnation(node)) != STATUS_OK) {

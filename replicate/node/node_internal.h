@@ -201,6 +201,8 @@ uint32_t node_peer_capabilities(const struct node *node, unsigned peer);
 void node_open_disk(struct node *node);
 /* The disk is damaged, `damage` says where: take no part and leave it as it is, until a leader says that a majority does without this node. */
 void node_await_repair(struct node *node, const char *damage);
+/* The same for an intact disk. */
+void node_await_rejoin(struct node *node, const char *why);
 bool node_awaits_repair(const struct node *node);
 /* A majority that does without this node is there: what its disk still has is needed no more. */
 void node_repair(struct node *node);
