@@ -167,7 +167,7 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
                              struct create_options *options)
 {
     struct cluster sizes = {.disk_mib = options->disk_mib, .world_program = BOOT_WORLD_LINUX};
-    const unsigned size_mib = arguments_mib(arguments, "--size", 0);
+    const unsigned size_mib = arguments_mib(arguments, "--size", BRING_DEBIAN_SIZE_MIB);
     enum outcome outcome =
         size_mib >= needed
             ? sizes_fit_size(&sizes, size_mib)
@@ -202,7 +202,10 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     unsigned mib = (unsigned)(bytes >> 20), *world_mib = &options->world_memory_mib;
     unsigned needed =
         source == SOURCE_SMALL ? BRING_SMALL_WORLD_MIB + BRING_PYTHON_WORLD_MIB : mib + beside;
-    if (arguments_has(arguments, "--size")) {
+    const bool has_default_size = is_debian(source) &&
+                                  !arguments_has(arguments, "--world-memory") &&
+                                  !arguments_has(arguments, "--disk") && kernel_named_pages();
+    if (has_default_size || arguments_has(arguments, "--size")) {
         return fit_size(arguments, source, needed, options);
     }
     if (needed > COMMAND_WORLD_MEMORY_MIB_MAX) {

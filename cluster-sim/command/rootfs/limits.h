@@ -33,6 +33,7 @@ enum {
     BRING_PYTHON_WORLD_MIB =
         64,                     /* that a world has more with Python: 30 of files, 8 when it runs */
     BRING_PYTHON_FREE_MIB = 52, /* of one that runs, to get it: these, and its reserve */
+    BRING_DEBIAN_SIZE_MIB = 16384, /* unless an option sets the size or the disks */
     BRING_DEBIAN_MIB_MORE =
         768, /* for apt's lists and for packages, which is what it is taken for */
 };

@@ -113,6 +113,8 @@ class WithDebian(Readme):
         self.addCleanup(self.remove_cluster, cluster)
         self.output(self.printed("eidolon create d --system debian", self.place))
         cluster.start(DEADLINE_S)
+        self.assertEqual(cluster.status()["worlds"][0]["memory"], 16 << 30)
+        self.assertTrue(256 << 20 < cluster.node(1)["cache_bytes"] < 512 << 20)
         cluster.command("shell", "--", "sh", "-c", "apt update && apt install --yes nginx",
                         timeout_s=2 * DEADLINE_S)
         client = self.connect(cluster.forward(80))
