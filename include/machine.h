@@ -105,7 +105,8 @@ struct machine {
     /* So many pages can have a frame at once. It may shrink between node_create and node_start. */
     uint32_t frames_max;
     /* Calls `used` for the pages that the world has touched since the last sweep, perhaps more than
-     * once; `by_program`: through a program's address space. NULL: the machine cannot tell. */
+     * once; `by_program`: through a program's address space. In a large pool, a later sweep may
+     * report a page instead. NULL: the machine cannot tell. */
     void (*pages_sweep)(void *context, void (*used)(void *user, uint32_t page, bool by_program),
                         void *user);
     /* Kernel address of the page's frame, or NULL if it has none. Valid until page_remove. */

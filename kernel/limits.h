@@ -17,6 +17,10 @@ enum {
     /* Cached tables of the world's own memory: enough for all frames if a quarter of each is used. */
     OWN_TABLES_MIN = 64,
     OWN_FRAMES_PER_TABLE = 128,
+    /* One sweep looks at so many frames for the world's own accesses: 16 for each one evicted, so
+     * that a page is looked at twice before it goes. The image counts sweeps in a byte. */
+    SWEEP_FRAMES = 8192,
+    SWEEPS_PER_POOL_MAX = 250,
     /* What a boot loader tells of memory, joined: firmware of real machines has some ten pieces. */
     BOOT_RAM_RANGES_MAX = 32,
     /* The information of a Multiboot2 loader: GRUB's is some 2 KiB, most of it the memory map. */

@@ -25,6 +25,7 @@ static struct world_memory {
     struct own_tables tables;
     uint64_t *records; /* by frame */
     uint32_t pages_max;
+    uint32_t swept;        /* the frame at which the last sweep ended */
     struct spaces *spaces; /* of its programs */
     struct stale stale;
     struct frame_pool pool;
@@ -269,7 +270,10 @@ void world_memory_pages_sweep(void *context,
                               void (*used)(void *user, uint32_t page, bool by_program), void *user)
 {
     (void)context;
-    for (uint32_t frame = 0; frame < memory.pool.touched; frame++) {
+    const uint32_t frames = memory.pool.touched, share = frames / SWEEPS_PER_POOL_MAX;
+    const uint32_t most = share > SWEEP_FRAMES ? share : SWEEP_FRAMES;
+    for (uint32_t left = frames < most ? frames : most; left > 0; left--) {
+        const uint32_t frame = memory.swept = memory.swept + 1 < frames ? memory.swept + 1 : 0;
         const uint32_t page = world_memory_page_in(frame);
         bool is_used = false;
         if (is_fixed(page)) {

@@ -202,8 +202,8 @@ static bool make_room(struct image *image)
     const uint32_t free = image_free_frames(image);
     if (free == 0) {
         evict_batch(image);
-    } else if (++image->added_since_sweep > EVICTION_PAGES && free < 4 * EVICTION_PAGES &&
-               !image_fits(image)) {
+    } else if (++image->added_since_sweep > EVICTION_PAGES &&
+               free < 4 * EVICTION_PAGES + image_capacity(image) / 8 && !image_fits(image)) {
         image_sweep(image);
     }
     return image_free_frames(image) > 0;

@@ -162,7 +162,7 @@ static void test_world_memory_that_fits_gets_all_frames_from_any_pieces(void **s
     }
     assert_int_equal(touched, LARGE_PAGE_BYTES / PAGE_BYTES); /* the flush page */
     for (uint32_t page = 0; page < world_memory_pages_max(); page++) {
-        assert_int_equal(*(uint32_t *)(access_own(page) & ENTRY_ADDRESS), page);
+        assert_memory_equal((void *)(access_own(page) & ENTRY_ADDRESS), &page, sizeof page);
     }
 }
 
@@ -218,6 +218,27 @@ static void assert_swept(uint64_t own_sum, uint64_t programs_sum)
     world_memory_pages_sweep(NULL, count_use, sums);
     assert_int_equal(sums[0], own_sum);
     assert_int_equal(sums[1], programs_sum);
+}
+
+static void count_page(void *user, uint32_t page, bool by_program)
+{
+    (void)page;
+    *(uint32_t *)user += !by_program;
+}
+
+static void test_world_memory_sweeps_a_large_pool_in_parts(void **state)
+{
+    (void)state;
+    uint32_t used = 0;
+    assert_int_equal(boot(50 * MIB, MIB), 0);
+    for (uint32_t page = 0; page < SWEEP_FRAMES + 100; page++) {
+        add(page);
+        (void)access_own(page);
+    }
+    world_memory_pages_sweep(NULL, count_page, &used);
+    assert_in_range(used, 100, SWEEP_FRAMES);
+    world_memory_pages_sweep(NULL, count_page, &used);
+    assert_int_equal(used, SWEEP_FRAMES + 100);
 }
 
 static void test_world_memory_sweep_reports_each_use_once(void **state)
@@ -308,6 +329,7 @@ int main(void)
         cmocka_unit_test(test_world_memory_below_the_minimum_says_what_is_missing),
         cmocka_unit_test(test_world_memory_full_pool_gives_a_frame_after_a_removal),
         cmocka_unit_test(test_world_memory_far_pages_are_in_open_roots_only),
+        cmocka_unit_test(test_world_memory_sweeps_a_large_pool_in_parts),
         cmocka_unit_test(test_world_memory_sweep_reports_each_use_once),
         cmocka_unit_test(test_world_memory_random_orders_never_give_more_than_the_rights),
     };
