@@ -69,5 +69,6 @@ struct abi_paging {
 #define ABI_PAGING_PROGRAM_MIB 3 /* the owner's bound for the programs' memory; 0: none */
 #define ABI_PAGING_THROTTLED 4   /* 1: bulk writers should wait for a change of ARRIVALS */
 #define ABI_PAGING_MISSES 5      /* on this node since its start */
+#define ABI_PAGING_WHOLE 6       /* 1: all pages are resident, and no writer is throttled */
 
 #endif

@@ -57,6 +57,10 @@ enum {
     WORLD_FETCHES_MAX = 16,
     /* Pages that are read ahead in one step of the loop: about 1 ms under software emulation. */
     FETCH_STEP_PAGES = 16,
+    /* The same for a world's own read-ahead, which delays its replies. Beside a world that computes
+     * it takes one part in so many of the time: the world's ticks do not count the kernel's time. */
+    READ_AHEAD_STEP_PAGES = 6,
+    READ_AHEAD_PACE = 4,
     /* Reading that nobody waits for takes one part in so many of the time: beside a world that
      * computes, and otherwise. */
     PRELOAD_PACE_BUSY = 8,

@@ -34,6 +34,7 @@ struct world_paging {
     struct miss misses[WORLD_MISSES_MAX];
     struct fetch fetches[WORLD_FETCHES_MAX];
     uint32_t miss_count, fetch_count;
+    uint64_t fetch_due_ns;
     uint32_t sequel; /* a miss of this page continues a run */
     bool has_work;   /* the last tick left pages that may have come */
     bool told_throttled;
@@ -320,6 +321,9 @@ uint64_t world_paging_call_ask(struct world *world, uint64_t what)
         return boot_config_program_mib(world->boot);
     case ABI_PAGING_THROTTLED:
         return tell_throttled(world);
+    case ABI_PAGING_WHOLE:
+        return image_is_complete(world->image) && image_fits(world->image) &&
+               world->paging->quota == 0 && image_pressure(world->image) < IMAGE_URGENT;
     default:
         CHECK(what == ABI_PAGING_MISSES); /* world_rules_check_call */
         return world->paging->now.misses;
@@ -369,9 +373,10 @@ static void poll_misses(struct world *world)
 static void poll_fetches(struct world *world)
 {
     struct world_paging *paging = world->paging;
-    const uint64_t reads_max = cache_facts(world).reads + FETCH_STEP_PAGES;
+    const uint64_t reads_max = cache_facts(world).reads + READ_AHEAD_STEP_PAGES;
     uint32_t busy = 0, left = 0;
     bool has_moved = false;
+    paging->has_work = false;
     for (uint32_t i = 0; i < paging->fetch_count; i++) {
         struct fetch fetch = paging->fetches[i];
         for (uint32_t page = fetch.next;
@@ -392,6 +397,15 @@ static void poll_fetches(struct world *world)
     if (has_moved) {
         note_arrival(world);
     }
+}
+
+/* A request, and the epoch with its reply, come first. */
+static bool may_read_ahead(const struct world *world, uint64_t at_ns)
+{
+    if (world->flight_count > 0 && world_newest_flight(world)->state == FLIGHT_CAPTURING) {
+        return false;
+    }
+    return !world_runnable(world) || (at_ns >= world->paging->fetch_due_ns && !world->heard);
 }
 
 static bool is_waiting(const struct world *world)
@@ -424,10 +438,12 @@ static void look_for_frames(struct world *world)
 void world_paging_tick(struct world *world, uint64_t at_ns)
 {
     struct world_paging *paging = world->paging;
-    paging->has_work = false;
     poll_misses(world);
-    if (paging->fetch_count > 0) {
+    if (paging->fetch_count > 0 && may_read_ahead(world, at_ns)) {
         poll_fetches(world);
+        paging->fetch_due_ns = at_ns + READ_AHEAD_PACE * replicate_step_ns(at_ns, now_ns(world));
+    } else {
+        paging->has_work = true;
     }
     if (paging->told_throttled && !throttles(world)) {
         paging->told_throttled = false;
@@ -445,7 +461,7 @@ uint64_t world_paging_deadline_ns(const struct world *world)
     if (paging->failure != STATUS_OK) {
         return 0;
     }
-    if (paging->has_work && !world_runnable(world)) {
+    if (paging->has_work && paging->fetch_count > 0 && !world_runnable(world)) {
         return 0;
     }
     const bool polls = paging->miss_count + paging->fetch_count > 0 || paging->told_throttled ||

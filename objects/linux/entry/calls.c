@@ -10,6 +10,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/paging/paging.h"
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
@@ -60,7 +61,7 @@ static void count(const struct task *task, uint64_t number)
 
 static int64_t answer(linux_call *call, uint64_t number, const struct registers *registers)
 {
-    const int64_t error = prefault_call(number, registers);
+    const int64_t error = paging_is_whole() ? 0 : prefault_call(number, registers);
     if (error != 0)
         return error;
     return call(registers->rdi, registers->rsi, registers->rdx, registers->r10, registers->r8,

@@ -14,6 +14,7 @@ static struct paging {
     uint64_t cache_pages, program_mib; /* 0: none */
     uint64_t misses, checked_ns;
     uint64_t active_until_ns; /* 0: it is not active */
+    bool is_whole;
 } paging;
 
 /* A new task inherits this with its slot, so that many short processes count as one writer. */
@@ -39,6 +40,7 @@ static void meet_node(void)
     paging.program_mib = ask(ABI_PAGING_PROGRAM_MIB);
     paging.misses = ask(ABI_PAGING_MISSES);
     paging.active_until_ns = 0;
+    paging.is_whole = false;
 }
 
 /* The kernel may look between any two stores. The range is empty while its end is 0. */
@@ -70,11 +72,12 @@ void paging_poll(uint64_t now_ns)
         meet_node();
     if (paging.cache_pages == 0 || now_ns - paging.checked_ns < PAGING_CHECK_NS)
         return;
-    const uint64_t misses = ask(ABI_PAGING_MISSES);
     paging.checked_ns = now_ns;
+    paging.is_whole = ask(ABI_PAGING_WHOLE) != 0;
+    const uint64_t misses = paging.is_whole ? paging.misses : ask(ABI_PAGING_MISSES);
     if (misses != paging.misses)
         activate();
-    else if (now_ns >= paging.active_until_ns)
+    else if (paging.is_whole || now_ns >= paging.active_until_ns)
         paging.active_until_ns = 0;
     paging.misses = misses;
 }
@@ -102,6 +105,11 @@ bool paging_world_fits(void)
 uint64_t paging_program_pages_max(void)
 {
     return paging.program_mib == 0 ? UINT64_MAX : (paging.program_mib << 20) / PAGE_BYTES;
+}
+
+bool paging_is_whole(void)
+{
+    return paging.is_whole;
 }
 
 bool paging_is_active(void)

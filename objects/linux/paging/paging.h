@@ -27,6 +27,8 @@ bool paging_is_throttled(void);
 bool paging_world_fits(void);
 /* The owner's bound for programs' memory; UINT64_MAX: none. */
 uint64_t paging_program_pages_max(void);
+/* Whether all of the world was resident a moment ago. Then nothing is worth probing. */
+bool paging_is_whole(void);
 /* Whether the world has missed a page lately. Otherwise only file content is worth probing. */
 bool paging_is_active(void);
 

@@ -130,7 +130,7 @@ static int64_t bring(const struct file *file, uint64_t position, uint64_t buffer
 int64_t prefault_piece(struct file *file, uint64_t position, uint64_t buffer, uint64_t bytes,
                        bool writes)
 {
-    if (paging_cache_pages() == 0 || file->kind != &file_regular)
+    if (paging_cache_pages() == 0 || paging_is_whole() || file->kind != &file_regular)
         return 0;
     file_hold(file);
     if (writes && !paging_admit_writes(prefault_written_pages(file, position, bytes)))

@@ -199,12 +199,39 @@ static void test_fetch_never_waits_and_tells_what_has_come(void **state)
     const uint64_t bytes = 40 * ABI_PAGE_BYTES;
     assert_true(call(ABI_CALL_FETCH, DATA, bytes, 0));
     assert_int_equal(result, 0);
-    for (unsigned i = 0; i < 8; i++) {
+    for (unsigned i = 0; i < 2 * 40 / READ_AHEAD_STEP_PAGES; i++) {
         end_reads(leader);
     }
     assert_true(call(ABI_CALL_FETCH, DATA, 2 * bytes, 0));
     assert_int_equal(result, bytes);
     assert_int_equal(ask(ABI_PAGING_MISSES), 0);
+}
+
+static void test_read_ahead_waits_while_the_world_has_a_request(void **state)
+{
+    (void)state;
+    const uint8_t frame[60] = {0};
+    const uint64_t bytes = 4 * ABI_PAGE_BYTES;
+    leader->source.is_slow = false;
+    world_frame_received(leader->world, frame, sizeof frame);
+    assert_true(call(ABI_CALL_FETCH, DATA, bytes, 0));
+    end_reads(leader);
+    assert_true(call(ABI_CALL_FETCH, DATA, bytes, 0));
+    assert_int_equal(result, 0);
+}
+
+static void test_world_is_whole_once_all_is_read_and_no_quota_is_set(void **state)
+{
+    (void)state;
+    struct image *image = world_image(leader->world);
+    assert_int_equal(ask(ABI_PAGING_WHOLE), 0);
+    leader->source.is_slow = false;
+    for (uint32_t page = 0; page < FREE_PAGE; page++) {
+        assert_int_equal(image_prefetch(image, page, 0), STATUS_OK);
+    }
+    assert_int_equal(ask(ABI_PAGING_WHOLE), 1);
+    world_paging_set_quota(leader->world, 100);
+    assert_int_equal(ask(ABI_PAGING_WHOLE), 0);
 }
 
 /* Returns the first page that could not be written, with all before it committed. */
@@ -358,6 +385,8 @@ int main(void)
         TEST(test_calls_are_repeated_until_their_pages_have_come),
         TEST(test_exit_waits_for_its_message),
         TEST(test_fetch_never_waits_and_tells_what_has_come),
+        TEST(test_read_ahead_waits_while_the_world_has_a_request),
+        TEST(test_world_is_whole_once_all_is_read_and_no_quota_is_set),
         TEST(test_bulk_writer_is_throttled_but_not_its_neighbour),
         TEST(test_writer_waits_at_its_quota_until_that_grows),
         TEST(test_world_without_frames_waits_for_a_checkpoint),
