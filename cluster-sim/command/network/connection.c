@@ -172,6 +172,9 @@ void connection_knock(struct connection *connection)
     if (connection->state == CONNECTION_OPENING) {
         tcp_rexmit_rto(connection->far);
     }
+    if (connection->was_probed) {
+        connection_probe(connection);
+    }
     /* The world would ask for a lost wide window segment by segment, with a commit for each. */
     struct tcp_pcb *far = connection->state == CONNECTION_OPEN ? connection->far : NULL;
     if (far != NULL && far->snd_nxt - far->lastack > QUEUE_BYTES_SURE &&
@@ -184,6 +187,7 @@ void connection_knock(struct connection *connection)
 void connection_probe(struct connection *connection)
 {
     if (connection->state == CONNECTION_OPEN && connection->far != NULL) {
+        connection->was_probed = true;
         (void)tcp_keepalive(connection->far);
     }
 }

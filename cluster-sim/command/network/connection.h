@@ -36,6 +36,7 @@ struct connection {
     bool client_ended; /* it sends no more */
     bool client_told;  /* it knows that no more comes */
     bool far_ended;
+    bool was_probed;
     uint64_t resent_ms;   /* when connection_knock last retransmitted its data */
     uint64_t deadline_ms; /* OPENING, RESET: when waiting ends */
     /* OPEN, the client sends no more: when to see whether it is still there, and the next pause */
@@ -58,7 +59,8 @@ bool connection_send_first(struct connection *connection, const char *text);
  * retransmit a wide window. */
 void connection_knock(struct connection *connection);
 
-/* Ask the far side whether it knows the connection: one that does not resets it. */
+/* Ask the far side whether it knows the connection: one that does not resets it. A rewound world
+ * discards frames until it has announced itself, so connection_knock asks again. */
 void connection_probe(struct connection *connection);
 
 void connection_fill(struct connection *connection, struct poll_set *set, uint64_t now_ms);

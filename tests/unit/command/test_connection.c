@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include <lwip/inet_chksum.h>
 #include <lwip/priv/tcp_priv.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -81,18 +82,41 @@ static void flood(void)
 }
 
 /* A reader that resumes acknowledges the one byte of a window probe. */
-static void test_connection_partly_acknowledged_segment_keeps_it_open(void **state)
+/* Returns the sequence number of the first byte. */
+static uint32_t establish(void)
 {
-    (void)state;
     int pair[2];
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
     client = pair[0];
-    stack_init(note_frame, NULL);
     assert_true(
         connection_open(&connection, 0, pair[1], CLIENT_PORT, private_world_address, WORLD_PORT));
     const uint32_t first = sent_end + 1;
     acknowledge(first, TCP_SYN);
     acknowledge(first, 0);
+    return first;
+}
+
+static void test_connection_probe_is_repeated_when_the_world_announces_itself(void **state)
+{
+    (void)state;
+    const uint32_t first = establish();
+    connection_knock(&connection);
+    assert_int_equal(sent_end, first);
+    connection_probe(&connection);
+    sent_end = first;
+    connection_knock(&connection);
+    assert_int_equal(sent_end, first - 1);
+    acknowledge(first, TCP_RST);
+    assert_int_equal(connection.state, CONNECTION_RESET);
+    free(connection.waiting);
+    close(connection.client);
+    close(client);
+}
+
+static void test_connection_partly_acknowledged_segment_keeps_it_open(void **state)
+{
+    (void)state;
+    const uint32_t first = establish();
     flood();
     assert_int_equal(sent_end - first, TCP_SND_BUF);
 
@@ -107,7 +131,9 @@ static void test_connection_partly_acknowledged_segment_keeps_it_open(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_connection_probe_is_repeated_when_the_world_announces_itself),
         cmocka_unit_test(test_connection_partly_acknowledged_segment_keeps_it_open),
     };
+    stack_init(note_frame, NULL);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

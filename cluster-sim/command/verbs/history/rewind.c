@@ -84,8 +84,8 @@ static enum outcome go_back(const struct cluster *cluster, const struct past_mom
     }
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         tell_memory(cluster);
-        /* The world's code is the restore point's, too. */
-        system_look(status.attach_port, COMMAND_STATUS_DEADLINE_MS, &status.system);
+        /* The world's code is the restore point's, too. It has to read its pages first. */
+        system_look(status.attach_port, COMMAND_MANAGEMENT_DEADLINE_MS, &status.system);
         system_look_warn(cluster, &status.system);
     }
     return OUTCOME_OK;
