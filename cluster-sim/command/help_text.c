@@ -89,7 +89,7 @@ const struct help_topic help_topics[] = {
          {"--size SIZE",
           "size of the world, for files and programs, as in 512M or 200G; at most 700G. It may "
           "exceed the nodes' RAM",
-          "16G for debian and desktop; otherwise --world-memory"},
+          "16G for debian and desktop"},
          {"--memory MIB", "RAM of each node, which caches the world; 256 is enough for any size",
           "256"},
          {"--world-memory MIB",
