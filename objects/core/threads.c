@@ -335,6 +335,7 @@ void thread_yield(void)
 /* Both counts were read before any miss that a thread is parked for, so no wake-up is lost. */
 static struct {
     bool is_awaited;
+    bool has_woken; /* in this round */
     uint64_t resumed;
     int64_t count;
 } arrivals;
@@ -352,7 +353,7 @@ bool thread_awaits_page(const struct thread *thread)
 
 bool threads_await_pages(void)
 {
-    return arrivals.is_awaited;
+    return arrivals.is_awaited || (arrivals.has_woken && threads_first_waiting() != NULL);
 }
 
 bool thread_yield_is_due(void)
@@ -544,6 +545,8 @@ static void wake_committed(void)
 
 static void wake_for_pages(void)
 {
+    if (arrivals.has_woken)
+        arrivals.has_woken = false;
     if (!arrivals.is_awaited)
         return;
     const uint64_t resumed = abi_info()->resumed;
@@ -551,6 +554,7 @@ static void wake_for_pages(void)
     if (count == arrivals.count && resumed == arrivals.resumed)
         return;
     arrivals.is_awaited = false;
+    arrivals.has_woken = true;
     arrivals.resumed = resumed;
     arrivals.count = count;
     threads_wake_all(&arrivals);

@@ -117,7 +117,7 @@ bool thread_park(const void *awaited, uint64_t deadline_ns);
 /* Likewise until ABI_PAGING_ARRIVALS or the resumed count has changed since this turn began. */
 void thread_park_for_page(void);
 bool thread_awaits_page(const struct thread *thread);
-/* Whether any thread may be parked so. */
+/* Whether any thread may be parked so, or has just been woken and waits for its turn. */
 bool threads_await_pages(void);
 
 /* Make a parked thread runnable. No effect on others. */

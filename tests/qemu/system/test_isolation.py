@@ -1,9 +1,10 @@
 """No program reaches the Linux layer's memory, by either method of kernel/isolation.h."""
 
 import os
+import re
 
 import programs
-from lab import FAILED, ROOT, TestCase, altered_hardware
+from lab import FAILED, ROOT, TestCase, altered_hardware, wait_until
 
 STRAYS = os.path.join(ROOT, "build", "tests", "linux-alone", "strays")
 LARGE_ARRAY = os.path.join(os.path.dirname(STRAYS), "large_array")
@@ -28,12 +29,18 @@ class Strays(TestCase):
         self.assertEqual(cluster.command("shell", "--", "sh", "-c", script), "done\n")
 
 
+def is_resident(cluster):
+    pages = dict(re.findall(r"(\w+)_pages (\d+)", cluster.command("node", "manage", 1, "metrics")))
+    return int(pages["paging_resident"]) >= int(pages["world_present"])
+
+
 class OneNode(Strays):
     def test_strays_end_alone_with_each_method(self):
         cluster = self.cluster(nodes=1, system="small")
         cluster.command("put", STRAYS, "--to", "/tmp/strays")
         self.assert_isolated(cluster, "flush")
         cluster.command("put", STRAYS.replace("strays", "shares"), "--to", "/tmp/shares")
+        wait_until(lambda: is_resident(cluster), "no other thread waits for pages any more")
         self.assertEqual(cluster.command("shell", "--", "/tmp/shares", "alone"), "done\n")
         self.start_large_array(cluster)
         self.assertExit(cluster.try_command("world", "isolation", "off"), FAILED, "stop it first")
