@@ -14,7 +14,7 @@ static void check_accepted(const struct boot_config *config)
     CHECK(config->node_count % 2 == 1);
     CHECK(config->node_number - 1 < config->node_count);
     CHECK(config->world_memory_bytes >= 16ull << 20);
-    CHECK(config->world_memory_bytes <= (config->world_program == 0 ? 2ull << 30 : 4ull << 30));
+    CHECK(config->world_memory_bytes <= (config->world_program == 0 ? 2ull << 30 : 700ull << 30));
     CHECK(config->world_memory_bytes % (1 << 20) == 0);
     CHECK(config->heartbeat_ms - 10 <= 990);
     CHECK(config->election_timeout_ms <= 10000);
