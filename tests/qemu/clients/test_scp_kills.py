@@ -26,11 +26,12 @@ class Sftp(Scenario):
             file.write(self.data)
 
     def scp_over_a_death(self, begun, *words):
+        host = self.cluster.wait_host()
+        self.assertFalse(begun())  # also reads Python's pages, which can take as long as the copy
         client = subprocess.Popen(["scp", "-q", "-F", self.config, *words])
         self.addCleanup(client.kill)
         wait_until(begun, "the copy is under way")
         self.assertIsNone(client.poll())
-        host = self.cluster.wait_host()
         self.cluster.kill(host)
         self.assertEqual(client.wait(), 0)
         self.cluster.start_node(host)
