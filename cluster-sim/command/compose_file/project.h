@@ -1,0 +1,63 @@
+/* A Compose file, read as Docker Compose reads it, in one normal form. Nothing here knows a cluster.
+ *
+ * The project is a JSON object. All strings are UTF-8 without NUL. `?` marks what may be absent;
+ * lists and objects without it are always there, perhaps empty. Equal meaning gives equal JSON,
+ * apart from each `at`, which is "FILE:LINE" for messages.
+ *
+ *   name       of the project
+ *   directory  absolute; relative paths in the file start here
+ *   volumes    {NAME: {external: bool, at}}, by the name under which each is stored
+ *   inactive   [SERVICE]: those whose profiles are not enabled
+ *   services   {SERVICE: {...}}; each stands behind all that it depends on
+ *
+ * A service:
+ *
+ *   at, image, image_at
+ *   pull_policy                "missing", "always" or "never"
+ *   entrypoint?, command?      [WORD]
+ *   environment                {NAME: VALUE, or null to unset the image's}, with `env_file`
+ *   user?, working_dir?, hostname?, domainname?
+ *   group_add, dns, dns_search, dns_opt    [TEXT]
+ *   aliases                    [NAME]: container_name, aliases of networks, others' `links`
+ *   extra_hosts                [{name, address}]; the address may be "host-gateway"
+ *   ports                      [{target, published (0: any), protocol, host_ip?, at}], no ranges
+ *   mounts                     [{type, target (absolute, normalized), read_only, at, ...}]:
+ *     "volume"                   source? (absent: anonymous), nocopy, subpath?
+ *     "bind"                     source (absolute), create (a missing one is an empty directory);
+ *                                also secrets and configs from files
+ *     "tmpfs"                    options, as `mount -o` takes them
+ *     "content"                  content, mode, uid, gid: the other secrets and configs
+ *   volumes_from               [{service, read_only}]
+ *   depends_on                 {SERVICE: {condition, required, restart}}, also implied ones;
+ *                              the condition as in the file, such as "service_healthy"
+ *   healthcheck                {test?: ["NONE" | "CMD" | "CMD-SHELL", ...], retries?, interval_ms?,
+ *                              timeout_ms?, start_period_ms?, start_interval_ms?}
+ *   restart, restarts_max      "no", "always", "unless-stopped" or "on-failure"; 0: no bound
+ *   stop_signal?, stop_grace_ms?           numbers
+ *   read_only, init, stdin_open, no_new_privileges     booleans
+ *   capabilities               a mask: Docker's default with cap_add and cap_drop
+ *   ulimits                    [{resource (RLIMIT_...), soft, hard}]; -1: unlimited
+ *   shm_bytes?, memory_bytes_max?, pids_max?, oom_score_adj? */
+#ifndef EIDOLON_COMMAND_COMPOSE_FILE_PROJECT_H
+#define EIDOLON_COMMAND_COMPOSE_FILE_PROJECT_H
+
+#include <jansson.h>
+
+struct project_source {
+    /* A file, or a directory with compose.yaml or one of its other names, and perhaps an override
+     * file. NULL: COMPOSE_FILE, or else the working directory and those above it. */
+    const char *path;
+    const char *env_file;     /* in place of `.env`; or NULL */
+    const char *profiles;     /* with commas, in place of COMPOSE_PROFILES; or NULL */
+    char *const *environment; /* as environ(7) */
+};
+
+/* Appends "FILE:LINE: sentence" to the array `notices` for what is ignored, and to `errors` for
+ * what is refused; both are safe to print on a terminal. Returns the project, which the caller
+ * frees, or NULL if there is an error. It only reads files, and prints nothing. */
+json_t *project_read(const struct project_source *source, json_t *notices, json_t *errors);
+
+/* The number of "SIGTERM", "TERM", "15" or "SIGRTMIN+3". 0: there is no such signal. */
+int project_signal_number(const char *name);
+
+#endif
