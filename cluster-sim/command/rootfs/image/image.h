@@ -1,0 +1,52 @@
+/* Container images by reference: pulled through skopeo into the user's cache, and unpacked for a
+ * world. Called by `up` and `create --system`.
+ *
+ * Functions return NULL or what is wrong (scratch.h); the text does not repeat the reference.
+ * Progress goes to standard error. Call scratch_choose first. */
+#ifndef EIDOLON_COMMAND_ROOTFS_IMAGE_IMAGE_H
+#define EIDOLON_COMMAND_ROOTFS_IMAGE_IMAGE_H
+
+#include <jansson.h>
+
+#include "cluster-sim/command/rootfs/scratch.h"
+#include "include/container_index.h"
+
+/* When a registry is asked. Images of the other transports are always read from their source. */
+enum image_pull {
+    IMAGE_PULL_DEFAULT, /* always; if that fails, the cached image is used with a notice */
+    IMAGE_PULL_ALWAYS,
+    IMAGE_PULL_NEVER,
+};
+
+struct image_layer {
+    char id[CONTAINER_INDEX_ID_BYTES]; /* its diff id in hexadecimal; an image may repeat a layer */
+    struct stretch file;               /* after image_unpack; a part of a file, maybe empty */
+};
+
+struct image {
+    char id[CONTAINER_INDEX_ID_BYTES]; /* the configuration's SHA-256 in hexadecimal */
+    json_t *config;                    /* an object: Env, Cmd, Healthcheck and so on */
+    unsigned layer_count;
+    struct image_layer *layers; /* the lowest first */
+    struct stretch index;       /* after image_unpack */
+    uint64_t file_count;        /* after image_unpack: the entries of the index */
+    struct image_source *source;
+};
+
+/* Find the image for linux/amd64, and download what the cache lacks. `reference` is a name as
+ * Docker takes it, or has one of skopeo's transports; paths are relative to `directory`. `has_v3`:
+ * the world's processor is x86-64-v3. Call image_free in any case. */
+const char *image_fetch(const char *reference, const char *directory, enum image_pull policy,
+                        bool has_v3, struct image *image);
+
+/* Verify the layers, and write the layer files and the index (include/container_index.h). They
+ * last until image_free. A second call does nothing. */
+const char *image_unpack(struct image *image);
+
+/* Verify the layers, and append the root file system to `tar`. */
+const char *image_flatten(struct image *image, struct stretch *tar);
+
+/* Also takes an image that is all zeros. */
+void image_free(struct image *image);
+
+#endif
