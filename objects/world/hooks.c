@@ -1,7 +1,10 @@
 /* What Python, the desktop and the boot add to system calls. */
 #include "objects/linux/entry/hooks.h"
 
+#include <asm-generic/errno.h>
+
 #include "objects/core/limits.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/world/defects.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/python.h"
@@ -12,12 +15,14 @@
 static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *result)
 {
     if (option == SERVICES_CONTROL) {
-        *result = boot_answer(arguments[0]);
+        *result = pid_namespace_current() != NULL ? -EPERM : boot_answer(arguments[0]);
         return true;
     }
     if (option != PYTHON_CONTROL)
         return false;
-    *result = python_answer(arguments[0], arguments[1], arguments[2], arguments[3]);
+    *result = pid_namespace_confines_caller()
+                  ? -EPERM
+                  : python_answer(arguments[0], arguments[1], arguments[2], arguments[3]);
     return true;
 }
 

@@ -19,6 +19,7 @@
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/mounts/options.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 #define SPACES " \t\n"
 
@@ -96,14 +97,14 @@ static const struct process *next_member(const struct cgroup *group, const struc
 static void show_procs(struct text *text, const struct cgroup *group)
 {
     for (const struct process *process = NULL; (process = next_member(group, process)) != NULL;)
-        text_add(text, "%d\n", process->id);
+        text_add(text, "%d\n", pid_of(process->id));
 }
 
 static void show_threads(struct text *text, const struct cgroup *group)
 {
     for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task)) {
         if (cgroup_of(task->process) == group)
-            text_add(text, "%d\n", task->id);
+            text_add(text, "%d\n", pid_of(task->id));
     }
 }
 
@@ -112,8 +113,8 @@ static int64_t move(const struct setting *setting, bool is_whole)
     uint64_t id;
     if (parse_number(setting->text, INT32_MAX, &id) != 0)
         return -EINVAL;
-    const struct task *task = id == 0 ? task_current() : task_of((int)id);
-    struct process *process = task != NULL ? task->process : process_of((int)id);
+    const struct task *task = pid_to_task((int)id);
+    struct process *process = task != NULL ? task->process : process_of(pid_to_id((int)id));
     if (process == NULL)
         return -ESRCH;
     int64_t error = cgroupfs_may_move(setting->opener, cgroup_of(process), setting->group);

@@ -90,7 +90,7 @@ const struct call calls[CALLS] = {
                         "[Sockets](sockets.md#options)."),
     PARTIAL(getsockopt, "`TCP_INFO` has no totals of segments or retransmissions, and no rates. "
                         "No `SO_PEERSEC`."),
-    PARTIAL(clone, "No PID, network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
+    PARTIAL(clone, "No network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
                    "capabilities. `CLONE_SIGHAND` and `CLONE_SYSVSEM` follow `CLONE_THREAD`."),
     FULL(fork),
     FULL(vfork),
@@ -215,9 +215,11 @@ const struct call calls[CALLS] = {
     PARTIAL(sync, "As `fsync`."),
     ABSENT(acct),
     PARTIAL(settimeofday, "A valid call fails with `EPERM`."),
-    PARTIAL(mount, "Only tmpfs, proc, sysfs, devtmpfs, devpts, mqueue and cgroup2; bind, move, "
-                   "remount and propagation. All devpts mounts show the same terminals. A "
-                   "namespace's file cannot be bound."),
+    PARTIAL(
+        mount,
+        "Only tmpfs, proc, sysfs, devtmpfs, devpts, mqueue and cgroup2; bind, move, "
+        "remount and propagation. Without `newinstance`, devpts mounts show the same terminals. A "
+        "namespace's file cannot be bound."),
     PARTIAL(umount2, "No `MNT_EXPIRE`."),
     ABSENT(swapon),
     ABSENT(swapoff),
@@ -325,7 +327,7 @@ const struct call calls[CALLS] = {
     FULL(faccessat),
     FULL(pselect6),
     FULL(ppoll),
-    PARTIAL(unshare, "No PID, network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
+    PARTIAL(unshare, "No network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
                      "capabilities."),
     FULL(set_robust_list),
     FULL(get_robust_list),

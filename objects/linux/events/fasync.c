@@ -11,6 +11,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 enum { LAST_SIGNAL = 64 };
 
@@ -89,12 +90,14 @@ static int64_t set_by_sign(struct file *file, int id)
 {
     if (id == INT32_MIN)
         return -EINVAL;
-    return set_owner(file, id < 0 ? F_OWNER_PGRP : F_OWNER_PID, id < 0 ? -id : id);
+    return set_owner(file, id < 0 ? F_OWNER_PGRP : F_OWNER_PID, pid_to_id(id < 0 ? -id : id));
 }
 
 static int by_sign(const struct listener *listener)
 {
-    return listener == NULL ? 0 : listener->kind == F_OWNER_PGRP ? -listener->id : listener->id;
+    return listener == NULL                 ? 0
+           : listener->kind == F_OWNER_PGRP ? -pid_of(listener->id)
+                                            : pid_of(listener->id);
 }
 
 int64_t listener_control(struct file *file, int command, uint64_t argument)
@@ -111,10 +114,10 @@ int64_t listener_control(struct file *file, int command, uint64_t argument)
             return -EFAULT;
         if (owner.kind < F_OWNER_TID || owner.kind > F_OWNER_PGRP)
             return -EINVAL;
-        return set_owner(file, owner.kind, owner.id);
+        return set_owner(file, owner.kind, pid_to_id(owner.id));
     case F_GETOWN_EX:
         if (listener != NULL)
-            owner = (struct owner){listener->kind, listener->id};
+            owner = (struct owner){listener->kind, pid_of(listener->id)};
         return program_give(argument, &owner, sizeof owner) ? 0 : -EFAULT;
     case F_GETSIG:
         return listener == NULL ? 0 : listener->signal;

@@ -14,6 +14,7 @@
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/mounts/calls.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/terminals/terminal.h"
 
 /* Who waits for it goes on at once. */
@@ -68,6 +69,13 @@ static int64_t write_log(struct file *file, const void *data, size_t bytes)
     return (int64_t)bytes;
 }
 
+/* A container has CAP_MKNOD, and there is no device controller to keep it from the node's log. */
+static int64_t open_log(struct file *file)
+{
+    (void)file;
+    return pid_namespace_confines_caller() ? -EPERM : 0;
+}
+
 static int64_t write_full(struct file *file, const void *data, size_t bytes)
 {
     (void)file, (void)data, (void)bytes;
@@ -90,8 +98,11 @@ static const struct file_kind random_kind = {.seeks = true,
                                              .write = write_away,
                                              .ready = ready};
 KEPT(136)
-const struct file_kind file_terminal = {
-    .mode = S_IFCHR | 0620, .read = read_nothing, .write = write_log, .ready = ready};
+const struct file_kind file_terminal = {.mode = S_IFCHR | 0620,
+                                        .open = open_log,
+                                        .read = read_nothing,
+                                        .write = write_log,
+                                        .ready = ready};
 
 /* By the number that Linux gives such a device. NULL: there is none. */
 const struct file_kind *device_of(uint32_t number)

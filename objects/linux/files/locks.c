@@ -16,6 +16,7 @@
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 #define END INT64_MAX
 
@@ -69,12 +70,15 @@ static void note_change(struct node *node)
 }
 
 static void add_line(struct text *text, uint64_t line, const struct node *node,
-                     const struct lock *lock)
+                     const struct lock *lock, const struct pid_namespace *pids)
 {
+    const int pid = pid_in(pids, lock->whole ? ~lock->process : lock->process);
+    if (pid == 0 && pids != NULL)
+        return;
     const char *kind = lock->whole ? "FLOCK " : lock->process < 0 ? "OFDLCK" : "POSIX ";
     text_add(text, "%lu: %s ADVISORY  %s %d 00:%02x:%lu %ld ", line, kind,
-             lock->writes ? "WRITE" : "READ", lock->whole ? ~lock->process : lock->process,
-             volume_of(node)->number, node->number, lock->first);
+             lock->writes ? "WRITE" : "READ", pid, volume_of(node)->number, node->number,
+             lock->first);
     if (lock->end == END)
         text_add(text, "EOF\n");
     else
@@ -84,12 +88,11 @@ static void add_line(struct text *text, uint64_t line, const struct node *node,
 int64_t proc_fill_locks(struct text *text, const struct node *node, uint64_t *next)
 {
     uint64_t line = 0, first = *next;
-    (void)node;
     for (unsigned i = 0; i < BUCKETS; i++) {
         for (const struct locked_node *at = STATE(locked_nodes)[i]; at != NULL; at = at->next) {
             for (const struct lock *lock = at->node->locks; lock != NULL; lock = lock->next) {
                 if (line++ >= first)
-                    add_line(text, ++*next, at->node, lock);
+                    add_line(text, ++*next, at->node, lock, volume_pid_namespace(node));
                 if (*next == first + PART_LINES)
                     return 1;
             }
@@ -297,7 +300,7 @@ static void tell_lock(const struct lock *lock, struct flock *told)
     told->l_whence = SEEK_SET;
     told->l_start = lock->first;
     told->l_len = lock->end == END ? 0 : lock->end - lock->first;
-    told->l_pid = lock->process;
+    told->l_pid = pid_of(lock->process);
 }
 
 int64_t locks_control(struct file *file, int command, uint64_t at)

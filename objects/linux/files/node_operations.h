@@ -1,6 +1,6 @@
 /* Operations of nodes whose content is generated on demand, like Linux's inode_operations.
  *
- * The file system that makes such nodes defines both functions below. A node holds only a number,
+ * The file system that makes such nodes defines the functions below. A node holds only a number,
  * `made`, because state that outlives a live update must hold no pointer to code. */
 #ifndef OBJECTS_LINUX_FILES_NODE_OPERATIONS_H
 #define OBJECTS_LINUX_FILES_NODE_OPERATIONS_H
@@ -33,5 +33,8 @@ const struct node_operations *node_operations_of(const struct node *node);
 void generated_nodes_init(void);
 /* Adds those that a world of an earlier release lacks. */
 void generated_nodes_update(void);
+/* The root of a new proc for the caller's PID namespace, which is not the first. The caller mounts
+ * it. NULL: there is no memory. */
+struct node *generated_nodes_new_proc(void);
 
 #endif

@@ -21,6 +21,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 #define STATE_BYTES 80 /* of the line that is read there */
 
@@ -56,7 +57,7 @@ static int64_t queue_read(struct file *file, void *buffer, size_t bytes)
     size_t all =
         (size_t)snprintf(line, sizeof line, "QSIZE:%-10lu NOTIFY:%-5d SIGNO:%-5d NOTIFY_PID:%-6d\n",
                          queue->letters.bytes, notice.how,
-                         notice.how == SIGEV_SIGNAL ? notice.signal : 0, queue->noticed);
+                         notice.how == SIGEV_SIGNAL ? notice.signal : 0, pid_of(queue->noticed));
     if (file->position >= all)
         return 0;
     bytes = bytes < all - file->position ? bytes : all - file->position;
@@ -222,12 +223,13 @@ static int64_t await_ready(struct file *file, unsigned wanted, uint64_t deadline
 
 static void give_notice(struct named_queue *queue)
 {
+    struct process *process = process_of(queue->noticed);
+    const int sender = process == NULL ? 0 : pid_seen_by(process, process_current()->id);
     const struct signal_info info = {
         .number = queue->notice.signal,
         .code = SI_MESGQ,
-        .words = {(uint32_t)process_current()->id | (uint64_t)identity_current()->users[REAL] << 32,
+        .words = {(uint32_t)sender | (uint64_t)identity_current()->users[REAL] << 32,
                   queue->notice.value}};
-    struct process *process = process_of(queue->noticed);
     queue->noticed = 0;
     /* A later program has not asked, and may have more rights than the one that did. */
     if (process != NULL && queue->noticed_program != 0 &&

@@ -11,6 +11,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
 
 struct keyed_queue {
@@ -148,8 +149,8 @@ static int64_t tell_queue(const struct keyed_queue *queue, uint64_t to)
                               .msg_cbytes = queue->letters.bytes,
                               .msg_qnum = queue->letters.count,
                               .msg_qbytes = queue->bytes_max,
-                              .msg_lspid = queue->sender,
-                              .msg_lrpid = queue->receiver};
+                              .msg_lspid = pid_of(queue->sender),
+                              .msg_lrpid = pid_of(queue->receiver)};
     keyed_tell(&queue->keyed, &told.msg_perm);
     return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
 }
@@ -247,8 +248,8 @@ int64_t proc_fill_queues(struct text *text, const struct node *node, uint64_t *n
         const struct keyed *keyed = &queue->keyed;
         text_add(text, "%10d %10d  %4o  %10lu %10lu %5d %5d %5u %5u %5u %5u %10lu %10lu %10lu\n",
                  keyed->key, keyed->number, keyed_mode(keyed), queue->letters.bytes,
-                 queue->letters.count, queue->sender, queue->receiver, keyed->user, keyed->group,
-                 keyed->maker, keyed->maker_group, queue->sent_s, queue->received_s,
+                 queue->letters.count, pid_of(queue->sender), pid_of(queue->receiver), keyed->user,
+                 keyed->group, keyed->maker, keyed->maker_group, queue->sent_s, queue->received_s,
                  keyed->changed_s);
     }
     return 1;

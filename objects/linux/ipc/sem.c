@@ -11,6 +11,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 struct semaphore {
     uint16_t value;
@@ -349,7 +350,7 @@ static int64_t control_one(struct set *set, int which, int command, uint64_t arg
     case GETVAL:
         return semaphore->value;
     case GETPID:
-        return semaphore->process;
+        return pid_of(semaphore->process);
     case GETNCNT:
         return semaphore->wait_for_more;
     case GETZCNT:

@@ -20,6 +20,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 /* As linux/shm.h has them, which wants more of a C library than there is. */
 enum { SHM_RDONLY = 010000, SHM_RND = 020000, SHM_REMAP = 040000, SHM_EXEC = 0100000 };
@@ -163,8 +164,8 @@ static int64_t tell_segment(const struct segment *segment, uint64_t to)
                               .shm_atime = (int64_t)segment->attached_s,
                               .shm_dtime = (int64_t)segment->detached_s,
                               .shm_ctime = (int64_t)segment->keyed.changed_s,
-                              .shm_cpid = segment->maker_process,
-                              .shm_lpid = segment->last_process,
+                              .shm_cpid = pid_of(segment->maker_process),
+                              .shm_lpid = pid_of(segment->last_process),
                               .shm_nattch = mappings_of(segment)};
     keyed_tell(&segment->keyed, &told.shm_perm);
     return program_give(to, &told, sizeof told) ? 0 : -EFAULT;
@@ -262,9 +263,10 @@ int64_t proc_fill_segments(struct text *text, const struct node *node, uint64_t 
         text_add(
             text,
             "%10d %10d  %4o %21lu %5d %5d  %5lu %5u %5u %5u %5u %10lu %10lu %10lu %21lu %21d\n",
-            keyed->key, keyed->number, keyed_mode(keyed), segment->bytes, segment->maker_process,
-            segment->last_process, mappings_of(segment), keyed->user, keyed->group, keyed->maker,
-            keyed->maker_group, segment->attached_s, segment->detached_s, keyed->changed_s,
+            keyed->key, keyed->number, keyed_mode(keyed), segment->bytes,
+            pid_of(segment->maker_process), pid_of(segment->last_process), mappings_of(segment),
+            keyed->user, keyed->group, keyed->maker, keyed->maker_group, segment->attached_s,
+            segment->detached_s, keyed->changed_s,
             (uint64_t)(segment->node->pages.count * PAGE_BYTES), 0);
     }
     return 1;

@@ -16,6 +16,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/limits.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 enum {
     SYSLOG_ACTION_CLOSE,
@@ -106,7 +107,7 @@ static bool may_read(void)
 
 static int64_t kmsg_open(struct file *file)
 {
-    if ((file->flags & O_ACCMODE) != O_WRONLY && !may_read())
+    if (((file->flags & O_ACCMODE) != O_WRONLY || pid_namespace_confines_caller()) && !may_read())
         return -EPERM;
     file->position = first_kept(0);
     file_await(file, &STATE(kmsg), NULL);

@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/identity.h"
 
 /* A shortage ends 1/32 of the limit below the users' share, so that it does not come and go with
@@ -12,7 +13,7 @@ static uint32_t exhausted;
 
 bool shortage_is_exempt(void)
 {
-    return identity_current()->users[EFFECTIVE] == 0;
+    return identity_current()->users[EFFECTIVE] == 0 && !pid_namespace_confines_caller();
 }
 
 bool shortage_admits(enum shortage shortage, uint64_t used, uint64_t limit)

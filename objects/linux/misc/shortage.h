@@ -1,7 +1,8 @@
 /* Root's reserve of each resource that all users share, and which resources are exhausted.
  *
  * An ordinary user (effective user id not 0) may fill 7/8 of a resource. The rest is for root and
- * for the Linux layer itself, so that root can log in and remove the cause.
+ * for the Linux layer itself, so that root can log in and remove the cause. Root in a
+ * container (pid_namespace_confines_caller) is an ordinary user.
  *
  * A resource is exhausted from a refusal until its use has fallen clearly below the users' share.
  * Its owner calls shortage_admits before it takes, and shortage_released after it gives back. */

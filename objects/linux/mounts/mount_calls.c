@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/linux/cgroups/cgroupfs.h"
+#include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
@@ -18,7 +19,9 @@
 #include "objects/linux/mounts/peers.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/terminals/terminal.h"
 
 #define TIME_FLAGS (ST_NOATIME | ST_NODIRATIME | ST_RELATIME)
 #define SHARINGS (MS_SHARED | MS_PRIVATE | MS_SLAVE | MS_UNBINDABLE)
@@ -120,6 +123,11 @@ static int64_t add(struct mounting *mounting)
         return error;
     if (type == VOLUME_MEMORY)
         return add_memory(mounting, &options, source, point);
+    if (options.is_new_instance || (type == VOLUME_PROC && pid_namespace_current() != NULL)) {
+        root = type == VOLUME_PROC ? generated_nodes_new_proc() : terminals_new_instance();
+        if (root == NULL)
+            return -ENOMEM;
+    }
     if (is_a_mount(point) && point.mount->volume == root->volume)
         return -EBUSY;
     return mounts_add(root, source, flags_of(mounting->flags), point);

@@ -64,7 +64,7 @@ static bool take_of_memory(const char *name, const char *value, struct volume_op
     return is_among(name, idle);
 }
 
-/* There is one volume of each other type, which stays as it is. What scripts usually say passes. */
+/* Only a tmpfs has settings. For other types, what scripts usually say passes. */
 static bool take_one(const char *name, const char *value, enum volume_type type,
                      struct volume_options *options)
 {
@@ -78,6 +78,7 @@ static bool take_one(const char *name, const char *value, enum volume_type type,
     case VOLUME_DEVICES:
         return take_of_memory(name, value, options);
     case VOLUME_TERMINALS:
+        options->is_new_instance |= strcmp(name, "newinstance") == 0;
         return is_among(name, of_terminals);
     case VOLUME_PROC:
         return strcmp(name, "gid") == 0 || (strcmp(name, "hidepid") == 0 &&

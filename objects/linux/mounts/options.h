@@ -10,6 +10,7 @@
 struct volume_options {
     uint64_t pages_max, nodes_max;
     uint32_t mode, user, group;
+    bool is_new_instance; /* of devpts */
 };
 
 /* What a tmpfs gets of which nothing is said: half of the world's memory. */

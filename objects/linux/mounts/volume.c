@@ -46,6 +46,12 @@ struct volume *volume_of(const struct node *node)
     return node->volume != NULL ? node->volume : &volumes[VOLUME_MEMORY];
 }
 
+const struct pid_namespace *volume_pid_namespace(const struct node *node)
+{
+    const struct node *shown = volume_of(node)->pid_namespace;
+    return shown == NULL ? NULL : shown->bound;
+}
+
 const char *volume_type_name(enum volume_type type)
 {
     static const char *const names[VOLUME_TYPES_ALL] = {
@@ -75,6 +81,18 @@ struct volume *volume_new(void)
     return volume;
 }
 
+struct volume *volume_new_of_type(enum volume_type type)
+{
+    struct volume *volume = malloc(sizeof *volume);
+    struct node *root = volume == NULL ? NULL : malloc(sizeof *root);
+    if (root == NULL) {
+        free(volume);
+        return NULL;
+    }
+    begin(volume, type, root);
+    return volume;
+}
+
 void volume_clear(struct volume *volume)
 {
     struct node *root = volume->root;
@@ -82,6 +100,10 @@ void volume_clear(struct volume *volume)
         return;
     while (root->first != NULL)
         folder_remove(root, root->first->name);
+    if (volume->pid_namespace != NULL)
+        volume->pid_namespace->opened--;
+    node_release(volume->pid_namespace);
+    volume->pid_namespace = NULL;
     volume->root = NULL;
     root->links = 0;
     node_release(root);

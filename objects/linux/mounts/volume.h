@@ -2,8 +2,7 @@
  *
  * The first one has the system, and all nodes without a name; its nodes name no volume and are not
  * counted, so they cost nothing more for there being others. Of each type there is one that
- * stays for ever. Any other tmpfs, or the mqueue of another IPC namespace, loses its files with its
- * last mount, and ends with its last node. */
+ * stays for ever. Any other loses its files with its last mount, and ends with its last node. */
 #ifndef OBJECTS_LINUX_MOUNTS_VOLUME_H
 #define OBJECTS_LINUX_MOUNTS_VOLUME_H
 
@@ -11,6 +10,7 @@
 #include <stdint.h>
 
 struct node;
+struct pid_namespace;
 
 enum volume_type {
     VOLUME_MEMORY,
@@ -33,7 +33,8 @@ struct volume {
     bool read_only;
     uint64_t pages, nodes;
     uint64_t pages_max, nodes_max; /* 0: as many as there is memory for */
-    uint64_t reserved[4];
+    struct node *pid_namespace;    /* that a proc shows; held. NULL: the first */
+    uint64_t reserved[3];
 };
 
 /* The first one, with this root. */
@@ -41,6 +42,8 @@ void volumes_init(struct node *root);
 /* The one of that type; of VOLUME_MEMORY the first. */
 struct volume *volume_of_type(enum volume_type type);
 struct volume *volume_of(const struct node *node);
+/* The PID namespace whose processes the proc of this node shows. */
+const struct pid_namespace *volume_pid_namespace(const struct node *node);
 /* As `mount -t` has it. */
 const char *volume_type_name(enum volume_type type);
 /* Whether programs make names there, or only the personality does. */
@@ -48,6 +51,8 @@ bool volume_is_for_programs(const struct volume *volume);
 
 /* An empty tmpfs without bounds, which the caller mounts or clears. NULL: there is no memory. */
 struct volume *volume_new(void);
+/* Likewise of another type, whose files the caller adds. */
+struct volume *volume_new_of_type(enum volume_type type);
 /* It has no mount any more. */
 void volume_clear(struct volume *volume);
 

@@ -5,4 +5,9 @@
 /* Of all kinds together: four for each process. Only CAP_SYS_ADMIN makes any. */
 #define NAMESPACES_MAX 2048
 
+#define PID_NAMESPACE_DEPTH_MAX 32 /* below the first, as on Linux */
+/* After so many new tasks a PID namespace looks for pids that are no longer in use. Until the sweep
+ * after that, SO_PEERCRED and IPC_STAT can still name a process that is gone. */
+#define PIDS_A_SWEEP 256
+
 #endif

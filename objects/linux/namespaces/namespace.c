@@ -1,6 +1,7 @@
 #include "objects/linux/namespaces/namespace.h"
 
 #include <asm-generic/errno.h>
+#include <linux/fcntl.h>
 #include <linux/nsfs.h>
 #include <linux/sched.h>
 #include <linux/stat.h>
@@ -17,8 +18,9 @@
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/limits.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
-#define ABSENT (CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWTIME)
+#define ABSENT (CLONE_NEWNET | CLONE_NEWTIME)
 #define NUMBERS_FIRST 4026532000u /* of inodes, behind those of the first namespaces */
 
 static const struct {
@@ -47,6 +49,8 @@ static int64_t fill(struct node *node, const struct process *process)
         if (node->bound != NULL)
             return mounts_copy_namespace(namespace_current(NAMESPACE_MOUNT), node->bound);
         break;
+    case NAMESPACE_PID:
+        return pid_namespace_new(node);
     case NAMESPACE_UTS:
         node->bound = uts_namespace_new();
         break;
@@ -69,10 +73,27 @@ static void end(struct node *node)
         mounts_take_off(mount_root_of(node->bound));
     if (node->item == NAMESPACE_CGROUP)
         cgroup_release(node->bound);
+    else if (node->item == NAMESPACE_PID)
+        pid_namespace_free(node->bound);
     else if (node->item == NAMESPACE_IPC)
         ipc_namespace_free(node->bound);
     else
         free(node->bound);
+}
+
+static struct node *first_node(unsigned kind);
+
+static struct node *node_of_pids(const struct pid_namespace *pids)
+{
+    return pids == NULL ? first_node(NAMESPACE_PID) : pid_namespace_node(pids);
+}
+
+static int64_t open_parent(const struct pid_namespace *pids)
+{
+    if (pids == NULL ||
+        !pid_namespace_contains(pid_namespace_current(), pid_namespace_parent(pids)))
+        return -EPERM;
+    return node_open(node_of_pids(pid_namespace_parent(pids)), O_RDONLY | O_CLOEXEC);
 }
 
 static int64_t control(struct file *file, uint64_t request, uint64_t argument)
@@ -80,6 +101,8 @@ static int64_t control(struct file *file, uint64_t request, uint64_t argument)
     (void)argument;
     if (request == NS_GET_NSTYPE)
         return kinds[file->node->item].flag;
+    if (request == NS_GET_PARENT && file->node->item == NAMESPACE_PID)
+        return open_parent(file->node->bound);
     return request == NS_GET_USERNS || request == NS_GET_PARENT ? -EPERM : -ENOTTY;
 }
 
@@ -101,11 +124,8 @@ void namespace_describe_user(struct node *node)
     describe(node, NAMESPACE_USER, kinds[NAMESPACE_USER].first_number);
 }
 
-static struct node *node_of(const struct process *process, unsigned kind)
+static struct node *first_node(unsigned kind)
 {
-    const struct context *context = context_of(process);
-    if (context != NULL && context->namespaces[kind] != NULL)
-        return context->namespaces[kind];
     struct node *first = &STATE(first_namespaces)[kind];
     if (first->opened == 0) {
         describe(first, kind, kinds[kind].first_number);
@@ -114,9 +134,23 @@ static struct node *node_of(const struct process *process, unsigned kind)
     return first;
 }
 
+static struct node *node_for_children(const struct process *process, unsigned kind)
+{
+    const struct context *context = context_of(process);
+    return context != NULL && context->namespaces[kind] != NULL ? context->namespaces[kind]
+                                                                : first_node(kind);
+}
+
+static struct node *node_of(const struct process *process, unsigned kind)
+{
+    return kind == NAMESPACE_PID ? node_of_pids(process->pid_namespace)
+                                 : node_for_children(process, kind);
+}
+
 void *namespace_of(const struct process *process, enum namespace_kind kind)
 {
-    return process == NULL || process->context == NULL ? NULL : node_of(process, kind)->bound;
+    return process == NULL || process->context == NULL ? NULL
+                                                       : node_for_children(process, kind)->bound;
 }
 
 void *namespace_current(enum namespace_kind kind)
@@ -126,6 +160,10 @@ void *namespace_current(enum namespace_kind kind)
 
 struct node *namespace_node(const struct process *process, const char *name)
 {
+    if (strcmp(name, "pid_for_children") == 0) {
+        const struct pid_namespace *pids = namespace_of(process, NAMESPACE_PID);
+        return pids != NULL && pid_namespace_last_pid(pids) == 0 ? NULL : node_of_pids(pids);
+    }
     for (unsigned kind = 0; kind < NAMESPACE_KINDS; kind++) {
         if (strcmp(name, kinds[kind].name) == 0)
             return node_of(process, kind);
@@ -217,6 +255,10 @@ static int64_t enter(uint32_t flags, struct node *node, const struct process *ot
         return -EPERM;
     if ((flags & CLONE_NEWUSER) != 0 || process_current()->is_builtin ||
         (changes_root && context_shares_fs(true)))
+        return -EINVAL;
+    if ((flags & CLONE_NEWPID) != 0 &&
+        !pid_namespace_contains(pid_namespace_current(),
+                                node != NULL ? node->bound : other->pid_namespace))
         return -EINVAL;
     struct context *context = context_unshare(0);
     if (context == NULL)

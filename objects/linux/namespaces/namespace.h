@@ -13,7 +13,7 @@ struct context;
 struct node;
 struct process;
 
-/* Of PID, network and user namespaces there is only the first. */
+/* Of network and user namespaces there is only the first. */
 enum namespace_kind {
     NAMESPACE_MOUNT,
     NAMESPACE_UTS,
@@ -25,14 +25,17 @@ enum namespace_kind {
 };
 
 #define NAMESPACE_KINDS NAMESPACE_USER /* that a task can enter */
-#define NAMESPACES_PRESENT (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP)
+#define NAMESPACES_PRESENT \
+    (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP | CLONE_NEWPID)
 
 /* What the process's namespace contains: a struct mount_namespace, uts_namespace, ipc_namespace or
- * cgroup. NULL: it is the first of its kind, or `process` is NULL. */
+ * cgroup. NULL: it is the first of its kind, or `process` is NULL.
+ * Of NAMESPACE_PID it is the struct pid_namespace for its children. */
 void *namespace_of(const struct process *process, enum namespace_kind kind);
 /* Likewise, of the caller. */
 void *namespace_current(enum namespace_kind kind);
-/* By its name in /proc/PID/ns. NULL: it is the user namespace. */
+/* By its name in /proc/PID/ns. NULL: it is the user namespace, or a PID namespace that has never
+ * had a process. */
 struct node *namespace_node(const struct process *process, const char *name);
 /* Makes a node that is never released the file of the user namespace. */
 void namespace_describe_user(struct node *node);
@@ -41,7 +44,7 @@ void namespace_describe_user(struct node *node);
  * kinds are refused as in a container, where service managers warn and go on. */
 int64_t namespaces_check(uint64_t flags);
 /* Makes them from the caller's, and moves a context of the process there, which shares its root
- * with nobody if CLONE_NEWNS is named. 0, -ENOSPC or -ENOMEM; then nothing has changed. */
+ * with nobody if CLONE_NEWNS is named. 0, or -EINVAL, -ENOSPC or -ENOMEM with no change. */
 int64_t namespaces_create(const struct process *process, struct context *context, uint64_t flags);
 
 int64_t linux_unshare(uint64_t flags);

@@ -8,6 +8,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 #define LOCK_BITS                                                                     \
     (SECBIT_NOROOT_LOCKED | SECBIT_NO_SETUID_FIXUP_LOCKED | SECBIT_KEEP_CAPS_LOCKED | \
@@ -168,8 +169,8 @@ int64_t linux_capget(uint64_t from, uint64_t told)
         return 0;
     if (header.id < 0)
         return -EINVAL;
-    const struct task *task = header.id == 0 ? task_current() : task_of(header.id);
-    const struct process *zombie = task == NULL ? process_of(header.id) : NULL;
+    const struct task *task = pid_to_task(header.id);
+    const struct process *zombie = task == NULL ? process_of(pid_to_id(header.id)) : NULL;
     if (task == NULL && zombie == NULL)
         return -ESRCH;
     const struct identity *identity = task != NULL ? &task->identity : &zombie->identity;
@@ -189,7 +190,7 @@ int64_t linux_capset(uint64_t from, uint64_t wanted)
     int64_t count = take_header(from, &header);
     if (count < 0)
         return count;
-    if (header.id != 0 && header.id != task_current()->id)
+    if (header.id != 0 && header.id != pid_of(task_current()->id))
         return -EPERM;
     if (!program_take(words, wanted, (size_t)count * sizeof *words))
         return -EFAULT;

@@ -11,6 +11,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/tracing/stops.h"
 #include "objects/linux/tracing/tracee.h"
@@ -34,6 +35,10 @@ static int64_t check(const struct birth *birth)
         ((flags & CLONE_NEWIPC) != 0 && (flags & CLONE_SYSVSEM) != 0) ||
         ((flags & CLONE_PARENT) != 0 && process_current()->parent == 0) ||
         ((flags & CLONE_PIDFD) != 0 && (is_thread || (flags & CLONE_DETACHED) != 0)))
+        return -EINVAL;
+    if (((flags & CLONE_PARENT) != 0 && pid_namespace_is_init(process_current())) ||
+        (is_thread && ((flags & CLONE_NEWPID) != 0 ||
+                       namespace_current(NAMESPACE_PID) != pid_namespace_current())))
         return -EINVAL;
     if ((flags & CLONE_SETTLS) != 0 && birth->tls >= PROGRAM_END)
         return -EPERM;
@@ -72,12 +77,12 @@ static struct process *make_process(struct process *from, const struct birth *bi
 /* As Linux does, nobody is told of an address that is none. */
 static void tell_of_child(const struct task *child, const struct birth *birth)
 {
-    uint32_t id = (uint32_t)child->id;
+    const int for_parent = pid_of(child->id), for_child = pid_seen_by(child->process, child->id);
     if ((birth->flags & CLONE_PARENT_SETTID) != 0)
-        (void)program_give(birth->parent_id, &id, sizeof id);
+        (void)program_give(birth->parent_id, &for_parent, sizeof for_parent);
     if ((birth->flags & CLONE_CHILD_SETTID) != 0) {
         space_enter(child->process->space);
-        (void)program_give(birth->child_id, &id, sizeof id);
+        (void)program_give(birth->child_id, &for_child, sizeof for_child);
         space_enter(process_current()->space);
     }
 }
@@ -132,12 +137,13 @@ const void *vfork_awaited(int child)
  * call that is made again goes on with that. */
 static int64_t wait_for_memory(int id)
 {
+    const int pid = pid_of(id);
     task_current()->record.made = id;
     for (const void *awaited; (awaited = vfork_awaited(id)) != NULL;) {
         if (task_wait_deaf(awaited) != 0)
             return -ERESTARTSYS;
     }
-    return id;
+    return pid;
 }
 
 /* Finds the control group of the new task. Nobody else runs from here until the task exists. */
@@ -174,6 +180,9 @@ static int64_t clone(const struct birth *birth)
         error = context_clone(process, birth->flags, &context);
     if (context != NULL)
         error = namespaces_create(process, context, birth->flags);
+    struct pid_namespace *pids = namespace_of(process, NAMESPACE_PID);
+    if (error == 0)
+        error = pid_namespace_reserve(pids);
     if (error == 0 && (birth->flags & CLONE_PIDFD) != 0)
         error = pidfd = tell_pidfd(process, birth->pidfd);
     struct task *child = error < 0 ? NULL : make_task(process, birth);
@@ -188,10 +197,11 @@ static int64_t clone(const struct birth *birth)
     }
     if (is_thread && context != NULL)
         context->task = child;
+    pid_namespace_add(pids, child);
     tell_of_child(child, birth);
     if (stops_note_clone(child, birth->flags, birth->end_signal))
-        return child->id;
-    return (birth->flags & CLONE_VFORK) != 0 ? wait_for_memory(child->id) : child->id;
+        return pid_of(child->id);
+    return (birth->flags & CLONE_VFORK) != 0 ? wait_for_memory(child->id) : pid_of(child->id);
 }
 
 int64_t linux_clone(uint64_t flags, uint64_t stack, uint64_t parent_id, uint64_t child_id,

@@ -6,6 +6,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 #define LISTS 256 /* a thousand threads at most wait: few words share one */
 
@@ -174,6 +175,12 @@ static int64_t change(uint64_t word, uint32_t operation)
 
 /* --- Locks that have an owner ----------------------------------------------------------------- */
 
+/* A lock names its owner as gettid(2) does. */
+static uint32_t tid_of(const struct task *task)
+{
+    return (uint32_t)pid_seen_by(task->process, task->id);
+}
+
 static int64_t lock(uint64_t word, const struct futex_key *key, bool waits, uint64_t deadline_ns)
 {
     const struct task *self = task_current();
@@ -181,13 +188,13 @@ static int64_t lock(uint64_t word, const struct futex_key *key, bool waits, uint
     if (!program_take(&value, word, sizeof value))
         return -EFAULT;
     uint32_t owner = value & FUTEX_TID_MASK;
-    if (owner == (uint32_t)self->id)
+    if (owner == tid_of(self))
         return -EDEADLK;
     if (owner != 0 && !waits)
         return -EAGAIN;
-    if (owner != 0 && task_of((int)owner) == NULL)
+    if (owner != 0 && pid_to_task((int)owner) == NULL)
         return -ESRCH;
-    value = owner == 0 ? value | (uint32_t)self->id : value | FUTEX_WAITERS;
+    value = owner == 0 ? value | tid_of(self) : value | FUTEX_WAITERS;
     if (!program_give(word, &value, sizeof value))
         return -EFAULT;
     return owner == 0 ? 0 : wait(key, deadline_ns, FUTEX_BITSET_MATCH_ANY);
@@ -199,7 +206,7 @@ static int64_t hand_over(uint64_t word, const struct futex_key *key, uint32_t ma
     struct task *next = next_of(NULL, key);
     if (next != NULL && next->record.pi_futex != NULL) /* it waits to be requeued */
         return -EINVAL;
-    uint32_t value = marks | (next == NULL ? 0 : (uint32_t)next->id);
+    uint32_t value = marks | (next == NULL ? 0 : tid_of(next));
     if (next != NULL && next_of(next, key) != NULL)
         value |= FUTEX_WAITERS;
     if (!program_give(word, &value, sizeof value))
@@ -213,8 +220,7 @@ static int64_t unlock(uint64_t word, const struct futex_key *key)
     uint32_t value;
     if (!program_take(&value, word, sizeof value))
         return -EFAULT;
-    return (value & FUTEX_TID_MASK) == (uint32_t)task_current()->id ? hand_over(word, key, 0)
-                                                                    : -EPERM;
+    return (value & FUTEX_TID_MASK) == tid_of(task_current()) ? hand_over(word, key, 0) : -EPERM;
 }
 
 /* 0: the caller was requeued, and owns the lock. */
@@ -237,7 +243,7 @@ static int64_t requeue_to_lock(const struct futex_key *key, uint32_t count, uint
     uint32_t value, moved = 0;
     if (!program_take(&value, word, sizeof value) || !program_give(word, &value, sizeof value))
         return -EFAULT;
-    const int owner = (int)(value & FUTEX_TID_MASK);
+    const int owner = pid_to_id((int)(value & FUTEX_TID_MASK));
     int64_t error = 0;
     if (owner != 0 && next_of(NULL, key) != NULL && task_of(owner) == NULL)
         return -ESRCH;
@@ -279,7 +285,7 @@ static void leave_lock(const struct task *task, uint64_t word, bool has_heir, bo
         return;
     if (pending && !has_heir && value == 0)
         wake_one(word);
-    if ((value & FUTEX_TID_MASK) != (uint32_t)task->id)
+    if ((value & FUTEX_TID_MASK) != tid_of(task))
         return;
     value = (value & FUTEX_WAITERS) | FUTEX_OWNER_DIED;
     struct futex_key key;
@@ -428,7 +434,7 @@ int64_t linux_set_robust_list(uint64_t head, uint64_t bytes)
 
 int64_t linux_get_robust_list(int id, uint64_t head, uint64_t bytes)
 {
-    const struct task *task = id == 0 ? task_current() : task_of(id);
+    const struct task *task = pid_to_task(id);
     const uint64_t told = ROBUST_HEAD_BYTES;
     if (task == NULL)
         return -ESRCH;

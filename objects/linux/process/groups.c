@@ -4,6 +4,7 @@
 #include <asm/signal.h>
 
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 bool group_is_orphaned(int group)
 {
@@ -57,17 +58,19 @@ static struct process *process_named(int id)
 
 int64_t linux_getpgid(int id)
 {
-    const struct process *process = process_named(id);
-    return process == NULL ? -ESRCH : process->group;
+    const struct process *process = process_named(pid_to_id(id));
+    return process == NULL ? -ESRCH : pid_of(process->group);
 }
 
 int64_t linux_getpgrp(void)
 {
-    return process_current()->group;
+    return pid_of(process_current()->group);
 }
 
 int64_t linux_setpgid(int id, int group)
 {
+    id = pid_to_id(id);
+    group = pid_to_id(group);
     struct process *self = process_current();
     struct process *process = process_named(id);
     if ((group == 0 ? id : group) < 0 || (process != NULL && id != 0 && process->id != id))
@@ -89,8 +92,8 @@ int64_t linux_setpgid(int id, int group)
 
 int64_t linux_getsid(int id)
 {
-    const struct process *process = process_named(id);
-    return process == NULL ? -ESRCH : process->session;
+    const struct process *process = process_named(pid_to_id(id));
+    return process == NULL ? -ESRCH : pid_of(process->session);
 }
 
 int64_t linux_setsid(void)
@@ -102,5 +105,6 @@ int64_t linux_setsid(void)
             return -EPERM;
     }
     process->has_left_terminal = false;
-    return process->group = process->session = process->id;
+    process->group = process->session = process->id;
+    return pid_of(process->id);
 }

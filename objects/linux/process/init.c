@@ -7,6 +7,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 
@@ -43,6 +44,7 @@ bool init_take_reservation(const struct process *parent)
         return false;
     STATE(init).is_reserved = STATE(init).has_broadcast = false;
     STATE(init).kind = parent == NULL ? INIT_OF_SYSTEM : INIT_OF_IMAGE;
+    pid_namespaces_forget(INIT_ID);
     return true;
 }
 
@@ -96,12 +98,16 @@ void init_note_end(const struct process *process)
 
 bool init_ignores(const struct process *process, const struct signal_info *info)
 {
-    if (process->id != INIT_ID || STATE(init).kind == INIT_NONE ||
-        process->actions[info->number].handler != HANDLER_DEFAULT)
+    const bool is_nested = process->pid_namespace != NULL;
+    const bool is_init = is_nested ? pid_namespace_is_init(process)
+                                   : process->id == INIT_ID && STATE(init).kind != INIT_NONE;
+    if (!is_init || process->actions[info->number].handler != HANDLER_DEFAULT)
         return false;
+    if (is_nested && (SIGNAL_BIT(info->number) & SIGNALS_ALWAYS) != 0)
+        return false; /* kill.c has dropped those that come from inside */
     if (info->code > 0)
         return (SIGNAL_BIT(info->number) & FORCED) == 0;
-    if (init_is_of_system(process) || info->code == SI_TIMER)
+    if (is_nested || init_is_of_system(process) || info->code == SI_TIMER)
         return true;
     return descends_from(process_of((int)(uint32_t)info->words[0]), INIT_ID);
 }
@@ -156,6 +162,18 @@ static int64_t request_end(enum init_request request)
     return 0;
 }
 
+/* The parent of process 1 learns from the signal what was asked for. */
+static int64_t end_namespace(uint32_t command)
+{
+    const bool restarts =
+        command == LINUX_REBOOT_CMD_RESTART || command == LINUX_REBOOT_CMD_RESTART2;
+    if (!restarts && command != LINUX_REBOOT_CMD_HALT && command != LINUX_REBOOT_CMD_POWER_OFF)
+        return -EINVAL;
+    process_end(pid_namespace_init(pid_namespace_current()), restarts ? SIGHUP : SIGINT);
+    process_end(process_current(), 0);
+    return 0;
+}
+
 int64_t linux_reboot(uint32_t magic, uint32_t second_magic, uint32_t command, uint64_t argument)
 {
     char first_byte;
@@ -165,6 +183,8 @@ int64_t linux_reboot(uint32_t magic, uint32_t second_magic, uint32_t command, ui
         (second_magic != LINUX_REBOOT_MAGIC2 && second_magic != LINUX_REBOOT_MAGIC2A &&
          second_magic != LINUX_REBOOT_MAGIC2B && second_magic != LINUX_REBOOT_MAGIC2C))
         return -EINVAL;
+    if (pid_namespace_current() != NULL)
+        return end_namespace(command);
     switch (command) {
     case LINUX_REBOOT_CMD_CAD_ON:
     case LINUX_REBOOT_CMD_CAD_OFF:

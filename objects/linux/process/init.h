@@ -7,7 +7,10 @@
  *   an image's program   is a child of its supervisor. To its descendants it is the init of a PID
  *                        namespace; other processes signal it like any process
  *
- * Both adopt orphans. A process that an earlier release gave the number 1 is an ordinary one. */
+ * Both adopt orphans. A process that an earlier release gave the number 1 is an ordinary one.
+ *
+ * Process 1 of another PID namespace (namespaces/pid_namespace.h) has an id like any process. Only
+ * init_ignores and reboot(2) concern it here. */
 #ifndef OBJECTS_LINUX_PROCESS_INIT_H
 #define OBJECTS_LINUX_PROCESS_INIT_H
 

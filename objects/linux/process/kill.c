@@ -5,6 +5,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/signal_numbers.h"
 
@@ -13,8 +14,9 @@ enum { PIDFD_SIGNAL_THREAD = 1, PIDFD_SIGNAL_THREAD_GROUP = 2 };
 static struct signal_info from_here(int number, int code)
 {
     uint64_t user = identity_current()->users[REAL];
-    return (struct signal_info){
-        .number = number, .code = code, .words = {(uint32_t)process_current()->id | user << 32}};
+    return (struct signal_info){.number = number,
+                                .code = code,
+                                .words = {(uint32_t)pid_of(process_current()->id) | user << 32}};
 }
 
 static bool may_signal(const struct process *process, int number)
@@ -27,9 +29,28 @@ static bool may_signal(const struct process *process, int number)
            effective == theirs->users[REAL] || effective == theirs->users[SAVED];
 }
 
+/* `info` names the sender as its own PID namespace does. Only a sender outside a namespace can kill
+ * or stop process 1 there. */
+static int64_t send(struct process *process, struct task *task, const struct signal_info *info)
+{
+    const struct process *self = process_current();
+    const int sender = pid_seen_by(process, self->id);
+    if ((info->number == SIGKILL || info->number == SIGSTOP) && sender != 0 &&
+        pid_namespace_is_init(process))
+        return 0;
+    if (process->pid_namespace == self->pid_namespace || info->code == SI_TIMER ||
+        info->code == SI_SIGIO)
+        return signal_send_info(process, task, info);
+    struct signal_info translated = *info;
+    translated.words[0] = info->words[0] >> 32 << 32 | (uint32_t)sender;
+    return signal_send_info(process, task, &translated);
+}
+
 /* For kill(-1). */
 static bool is_among_all(const struct process *process)
 {
+    if (pid_namespace_current() != NULL)
+        return process != process_current() && pid_of(process->id) > INIT_ID;
     return process != process_current() && !process->is_builtin && !init_spares(process);
 }
 
@@ -41,9 +62,9 @@ int64_t linux_kill(int id, int number)
     if (id == INT32_MIN)
         return -ESRCH;
     const struct signal_info info = from_here(number, SI_USER);
-    const struct task *task = id > 0 ? task_of(id) : NULL;
-    struct process *only = task != NULL ? task->process : process_of(id);
-    int group = id == 0 ? process_current()->group : -id, found = 0, sent = 0;
+    const struct task *task = id > 0 ? pid_to_task(id) : NULL;
+    struct process *only = task != NULL ? task->process : process_of(pid_to_id(id));
+    int group = id == 0 ? process_current()->group : pid_to_id(-id), found = 0, sent = 0;
     if (id == -1)
         init_note_broadcast();
     for (struct process *process = processes_next(NULL); process != NULL;
@@ -57,7 +78,7 @@ int64_t linux_kill(int id, int number)
         if (!may_signal(process, number))
             continue;
         sent++;
-        (void)signal_send_info(process, NULL, &info);
+        (void)send(process, NULL, &info);
     }
     if (found == 0)
         return -ESRCH;
@@ -66,14 +87,14 @@ int64_t linux_kill(int id, int number)
 
 static int64_t send_to_task(int group, int id, const struct signal_info *info)
 {
-    struct task *task = task_of(id);
+    struct task *task = task_of(pid_to_id(id));
     if (id <= 0 || group == 0 || group < -1 || info->number < 0 || info->number >= SIGNALS)
         return -EINVAL;
-    if (task == NULL || (group > 0 && task->process->id != group))
+    if (task == NULL || (group > 0 && task->process->id != pid_to_id(group)))
         return -ESRCH;
     if (!may_signal(task->process, info->number))
         return -EPERM;
-    int64_t error = signal_send_info(task->process, task, info);
+    int64_t error = send(task->process, task, info);
     return info->code == SI_TKILL ? 0 : error;
 }
 
@@ -92,20 +113,20 @@ int64_t linux_tkill(int id, int number)
 /* A program may tell others only what cannot be taken for the kernel's word. */
 static bool may_tell(const struct signal_info *info, int id)
 {
-    return (info->code < 0 && info->code != SI_TKILL) || id == process_current()->id;
+    return (info->code < 0 && info->code != SI_TKILL) || id == pid_of(process_current()->id);
 }
 
 static int64_t signal_queue(int id, const struct signal_info *info)
 {
-    const struct task *task = task_of(id);
-    struct process *process = task != NULL ? task->process : process_of(id);
+    const struct task *task = task_of(pid_to_id(id));
+    struct process *process = task != NULL ? task->process : process_of(pid_to_id(id));
     if (info->number < 0 || info->number >= SIGNALS)
         return -EINVAL;
     if (process == NULL || init_overlooks(process))
         return -ESRCH;
     if (!may_signal(process, info->number))
         return -EPERM;
-    return signal_send_info(process, NULL, info);
+    return send(process, NULL, info);
 }
 
 int64_t linux_rt_sigqueueinfo(int id, int number, uint64_t told)
@@ -144,17 +165,19 @@ int64_t linux_pidfd_send_signal(int number, int signal, uint64_t told, uint32_t 
         return id < 0 ? id : -EINVAL;
     if (flags == 0 && file != NULL && (file->flags & PIDFD_THREAD) != 0)
         flags = PIDFD_SIGNAL_THREAD;
-    if (by_folder != 0 && process_of(by_folder) == NULL)
+    if (id == ID_OF_NOBODY || (by_folder != 0 && process_of(by_folder) == NULL))
         return -ESRCH;
+    const int pid = pid_of((int)id);
+    if (pid == 0)
+        return -EINVAL;
     struct signal_info info;
     if (told == 0)
-        return (flags == PIDFD_SIGNAL_THREAD ? linux_tkill : linux_kill)((int)id, signal);
+        return (flags == PIDFD_SIGNAL_THREAD ? linux_tkill : linux_kill)(pid, signal);
     if (!program_take(&info, told, sizeof info))
         return -EFAULT;
     if (info.number != signal)
         return -EINVAL;
-    if (!may_tell(&info, (int)id))
+    if (!may_tell(&info, pid))
         return -EPERM;
-    return flags == PIDFD_SIGNAL_THREAD ? send_to_task(-1, (int)id, &info)
-                                        : signal_queue((int)id, &info);
+    return flags == PIDFD_SIGNAL_THREAD ? send_to_task(-1, pid, &info) : signal_queue(pid, &info);
 }

@@ -37,6 +37,9 @@
 #define TURN_FIRST_NS 1000000ull /* likewise, among those that come first */
 #define TURN_BRIEF_NS 250000ull  /* of a throttled writer, which dirties a small batch in it */
 
+#define PID_MAX 4194303    /* below /proc/sys/kernel/pid_max */
+#define PID_AFTER_WRAP 300 /* the lowest that is used again, as on Linux */
+
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");
 
 #endif

@@ -9,6 +9,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 bool process_may_access(const struct process *process, unsigned by)
 {
@@ -23,7 +24,7 @@ bool process_may_access(const struct process *process, unsigned by)
 
 static int64_t find_other(int id, const struct process **process)
 {
-    const struct task *task = task_of(id);
+    const struct task *task = task_of(pid_to_id(id));
     if (task == NULL)
         return -ESRCH;
     *process = task->process;
@@ -157,7 +158,7 @@ static int64_t order_of(const void *one, const void *other)
 int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t other_number)
 {
     const struct process *one, *other;
-    int64_t error = task_of(other_id) == NULL ? -ESRCH : find_other(id, &one);
+    int64_t error = task_of(pid_to_id(other_id)) == NULL ? -ESRCH : find_other(id, &one);
     if (error == 0)
         error = find_other(other_id, &other);
     if (error != 0)
@@ -169,8 +170,8 @@ int64_t linux_kcmp(int id, int other_id, int what, uint64_t number, uint64_t oth
     }
     if (what == KCMP_VM)
         return order_of(one->space, other->space);
-    const struct context *first = context_of_task(task_of(id));
-    const struct context *second = context_of_task(task_of(other_id));
+    const struct context *first = context_of_task(task_of(pid_to_id(id)));
+    const struct context *second = context_of_task(task_of(pid_to_id(other_id)));
     if (what == KCMP_FILES)
         return order_of(first == NULL ? (const void *)one : first->files,
                         second == NULL ? (const void *)other : second->files);

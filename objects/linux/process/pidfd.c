@@ -7,8 +7,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/misc/text.h"
-
-#define ID_OF_NOBODY INT32_MAX
+#include "objects/linux/namespaces/pid_namespace.h"
 
 /* The process with this id, or, with PIDFD_THREAD, with a thread that has it. */
 static struct process *find(int id, uint32_t flags)
@@ -29,13 +28,21 @@ static struct process *process_at(const struct file *file)
 static unsigned pidfd_ready(struct file *file)
 {
     const struct process *process = process_at(file);
-    return process == NULL ? POLLIN | POLLHUP : process->ended ? POLLIN : 0;
+    if (process == NULL)
+        return POLLIN | POLLHUP;
+    return process->ended && !process->awaits_members ? POLLIN : 0;
 }
 
 static void pidfd_describe(const struct file *file, struct text *text)
 {
-    const int id = process_at(file) == NULL ? -1 : (int)file->position;
-    text_add(text, "Pid:\t%d\nNSpid:\t%d\n", id, id);
+    const struct process *process = process_at(file);
+    const int pid = process == NULL ? -1 : pid_of((int)file->position);
+    text_add(text, "Pid:\t%d\nNSpid:", pid);
+    if (pid > 0)
+        pids_describe(text, pid_namespace_current(), process->pid_namespace, (int)file->position);
+    else
+        text_add(text, "\t%d", pid);
+    text_add(text, "\n");
 }
 
 KEPT(100)
@@ -66,6 +73,7 @@ int64_t linux_pidfd_open(int id, uint32_t flags)
 {
     if (id <= 0 || (flags & ~(uint32_t)(O_NONBLOCK | PIDFD_THREAD)) != 0)
         return -EINVAL;
+    id = pid_to_id(id);
     if (find(id, flags) == NULL)
         return task_of(id) != NULL ? -EINVAL : -ESRCH;
     return pidfd_number(id, flags);

@@ -9,6 +9,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/capabilities.h"
 
 static int64_t tell_number(uint64_t at, int32_t number)
@@ -241,23 +242,26 @@ int64_t linux_arch_prctl(int what, uint64_t value)
 
 int64_t linux_gettid(void)
 {
-    return task_current()->id;
+    const struct task *task = task_current();
+    return pid_seen_by(task->process, task->id);
 }
 
 int64_t linux_getpid(void)
 {
-    return task_current()->process->id;
+    const struct process *process = task_current()->process;
+    return pid_seen_by(process, process->id);
 }
 
 int64_t linux_getppid(void)
 {
-    return task_current()->process->parent;
+    const struct process *process = task_current()->process;
+    return pid_seen_by(process, process->parent);
 }
 
 int64_t linux_set_tid_address(uint64_t word)
 {
     task_current()->cleared_at_end = word;
-    return task_current()->id;
+    return linux_gettid();
 }
 
 int64_t linux_exit(int status)

@@ -4,10 +4,11 @@
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 static int64_t check_task(int id)
 {
-    return id < 0 ? -EINVAL : id != 0 && task_of(id) == NULL ? -ESRCH : 0;
+    return id < 0 ? -EINVAL : pid_to_task(id) == NULL ? -ESRCH : 0;
 }
 
 /* --- The processor ---------------------------------------------------------------------------- */
@@ -57,7 +58,7 @@ int64_t linux_sched_setaffinity(int id, size_t bytes, uint64_t mask)
     int64_t error = check_task(id);
     if (error != 0)
         return -ESRCH;
-    if (id != 0 && !scheduling_may_change(&task_of(id)->identity))
+    if (id != 0 && !scheduling_may_change(&pid_to_task(id)->identity))
         return -EPERM;
     return (first & 1) != 0 ? 0 : -EINVAL;
 }

@@ -14,15 +14,12 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/terminals/terminal.h"
 #include "objects/linux/tracing/tracee.h"
-
-#define ID_MAX \
-    4194303 /* as /proc/sys/kernel/pid_max has it; then from ID_AGAIN on those that are free */
-#define ID_AGAIN 300
 
 static struct process processes[PROCESSES_MAX];
 static unsigned processes_used; /* no process stands behind so many */
@@ -85,8 +82,9 @@ static bool is_used(int id)
 int process_new_id(void)
 {
     do {
-        last_id = last_id >= ID_MAX ? ID_AGAIN : last_id + 1;
+        last_id = last_id >= PID_MAX ? PID_AFTER_WRAP : last_id + 1;
     } while (last_id == INIT_ID || is_used(last_id));
+    pid_namespaces_forget(last_id);
     return last_id;
 }
 
@@ -184,6 +182,7 @@ static bool inherit(struct process *process, const struct process *from)
 {
     *process = *from;
     process->context = NULL;
+    process->pid_namespace = NULL; /* until it has a task */
     if (!fdtable_copy(&process->fdtable, fdtable_of(from)))
         return false;
     process->parent = from->id;
@@ -258,7 +257,7 @@ static void tell_parent(struct process *process, int status)
     struct process *parent = process_of(process->parent);
     process->stop_status = status;
     if (parent != NULL && (parent->actions[SIGCHLD].flags & SA_NOCLDSTOP) == 0) {
-        const struct signal_info info = process_info(process, SIGCHLD, status);
+        const struct signal_info info = process_info(process, parent, SIGCHLD, status);
         signal_send_info(parent, NULL, &info);
     }
     task_event(processes);
@@ -297,27 +296,52 @@ void process_end(struct process *process, int status)
         thread_wake(task->thread);
 }
 
+/* True: nobody will wait for it. */
+static bool notify_parent_of_end(const struct process *process)
+{
+    struct process *parent = init_is_guest(process) ? NULL : process_of(process->parent);
+    bool is_usual = process->end_signal == SIGCHLD;
+    const struct signal_action *action = parent == NULL ? NULL : &parent->actions[SIGCHLD];
+    bool forgotten =
+        parent == NULL || parent->ended ||
+        (is_usual && (action->handler == HANDLER_IGNORE || (action->flags & SA_NOCLDWAIT) != 0));
+    if (parent != NULL && process->end_signal != 0 && process->end_signal < SIGNALS) {
+        const struct signal_info info =
+            process_info(process, parent, process->end_signal, process->status);
+        signal_send_info(parent, NULL, &info);
+    }
+    return forgotten && !process->watched;
+}
+
+/* It may be the last that process 1 of its PID namespace awaited, and that the last for the next. */
 void process_reap(struct process *process, bool counts)
 {
     struct process *parent = process_of(process->parent);
     if (parent != NULL && counts)
         usage_reap(parent, process);
-    cgroup_note_reap(process);
-    *process = (struct process){.id = 0}; /* zeros cost no memory */
-    census_note_free_process();
+    do {
+        struct pid_namespace *pids = process->pid_namespace;
+        cgroup_note_reap(process);
+        *process = (struct process){.id = 0}; /* zeros cost no memory */
+        census_note_free_process();
+        process = pid_namespace_leave(pids);
+    } while (process != NULL && !tracees_hold_end(process) && notify_parent_of_end(process));
     task_event(processes);
 }
 
-/* The nearest subreaper above an ended process and below process 1; 0: there is none. */
+/* The nearest subreaper above an ended process in its PID namespace, or else process 1 there.
+ * 0: that of the first namespace, which may not exist. */
 static int adopter_of(const struct process *process)
 {
     const struct process *parent = process_of(process->parent);
     for (unsigned i = 0; i < PROCESSES_MAX && parent != NULL && parent != init_process(); i++) {
+        if (parent->pid_namespace != process->pid_namespace)
+            break;
         if (parent->adopts && !parent->ended && !parent->ending)
             return parent->id;
         parent = process_of(parent->parent);
     }
-    return 0;
+    return process->pid_namespace == NULL ? 0 : pid_namespace_init(process->pid_namespace)->id;
 }
 
 static void leave_children(const struct process *process)
@@ -358,23 +382,15 @@ void process_finish(struct process *process)
     leave_children(process);
     group_note_separation(process, process_of(process->parent));
     init_note_end(process);
-    if (!tracees_hold_end(process))
+    if (pid_namespace_is_init(process) && pid_namespace_kill_members(process->pid_namespace))
+        process->awaits_members = true;
+    else if (!tracees_hold_end(process))
         process_announce_end(process);
 }
 
 void process_announce_end(struct process *process)
 {
-    struct process *parent = init_is_guest(process) ? NULL : process_of(process->parent);
-    bool is_usual = process->end_signal == SIGCHLD;
-    const struct signal_action *action = parent == NULL ? NULL : &parent->actions[SIGCHLD];
-    bool forgotten =
-        parent == NULL || parent->ended ||
-        (is_usual && (action->handler == HANDLER_IGNORE || (action->flags & SA_NOCLDWAIT) != 0));
-    if (parent != NULL && process->end_signal != 0 && process->end_signal < SIGNALS) {
-        const struct signal_info info = process_info(process, process->end_signal, process->status);
-        signal_send_info(parent, NULL, &info);
-    }
-    if (forgotten && !process->watched)
+    if (!process->awaits_members && notify_parent_of_end(process))
         process_reap(process, false);
     else
         task_event(processes);

@@ -4,6 +4,7 @@
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 /* What no program can raise, whoever runs it: there is no more. */
 static uint64_t bound_of(unsigned resource)
@@ -28,7 +29,7 @@ static int64_t set_limit(uint64_t limits[2], unsigned resource, const uint64_t w
 
 int64_t linux_prlimit64(int id, unsigned resource, uint64_t new, uint64_t old)
 {
-    const struct task *task = id == 0 ? task_current() : task_of(id);
+    const struct task *task = pid_to_task(id);
     uint64_t wanted[2];
     if (resource >= RLIM_NLIMITS)
         return -EINVAL;

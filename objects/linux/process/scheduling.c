@@ -10,6 +10,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 
 enum { NICE_MIN = -20, NICE_MAX = 19, PRIORITY_MAX = 99 };
 
@@ -56,6 +57,7 @@ static bool next_meant(struct meant *meant, int which, int id)
 {
     const struct task *self = task_current();
     const int own[] = {self->id, self->process->group, (int)self->identity.users[REAL]};
+    const int wanted = id == 0 ? own[which] : which == PRIO_USER ? id : pid_to_id(id);
     for (;;) {
         struct task *task = meant->task == NULL ? NULL : meant->task->next;
         struct process *process = task != NULL ? meant->process : processes_next(meant->process);
@@ -67,7 +69,7 @@ static bool next_meant(struct meant *meant, int which, int id)
                      : (struct meant){process, NULL, &process->identity, &process->scheduling};
         const int its[] = {task != NULL ? task->id : process->id, process->group,
                            (int)meant->identity->users[REAL]};
-        if (its[which] == (id == 0 ? own[which] : id))
+        if (its[which] == wanted && (which != PRIO_USER || pid_of(process->id) != 0))
             return true;
     }
 }
@@ -139,7 +141,7 @@ int64_t linux_ioprio_get(int which, int id)
 
 static int64_t find(int id, struct task **task)
 {
-    *task = id == 0 ? task_current() : task_of(id);
+    *task = pid_to_task(id);
     return id < 0 ? -EINVAL : *task == NULL ? -ESRCH : 0;
 }
 

@@ -8,6 +8,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/signal_choice.h"
@@ -283,9 +284,10 @@ void signal_send(struct process *process, struct task *task, int number)
     if (own && task == NULL && (number == SIGPIPE || number == SIGXFSZ))
         task = task_current();
     uint64_t user = own ? identity_current()->users[REAL] : 0;
-    const struct signal_info info = {.number = number,
-                                     .code = own ? SI_USER : SI_KERNEL,
-                                     .words = {own ? (uint32_t)process->id | user << 32 : 0}};
+    const struct signal_info info = {
+        .number = number,
+        .code = own ? SI_USER : SI_KERNEL,
+        .words = {own ? (uint32_t)pid_of(process->id) | user << 32 : 0}};
     (void)signal_send_info(process, task, &info);
 }
 

@@ -122,7 +122,9 @@ struct process {
     bool has_no_cpu_timers;    /* none of its timers that count CPU time is armed */
     struct cgroup *cgroup;     /* NULL: the root group */
     struct context *context;   /* namespaces/context.h; may replace `fdtable`, `root` and others */
-    uint64_t reserved[5];
+    struct pid_namespace *pid_namespace; /* namespaces/pid_namespace.h; NULL: the first */
+    bool awaits_members; /* it was process 1 there: its end is reported when all others are gone */
+    uint64_t reserved[3];
     uint16_t coredump_filter; /* exclusive or CORE_FILTER_DEFAULT */
     uint8_t stop_signal;      /* by which it has stopped */
     bool dumps_core;
@@ -297,8 +299,9 @@ void process_continue(struct process *process);
 /* What wait4 tells as a status, in the words of a signal. */
 #define GOES_ON 0xffff /* the status of one that was stopped */
 #define STATUS_CORE_DUMPED 0x80
-struct signal_info wait_info(int id, uint32_t user, int status);
-struct signal_info process_info(const struct process *process, int number, int status);
+struct signal_info wait_info(int pid, uint32_t user, int status);
+struct signal_info process_info(const struct process *process, const struct process *receiver,
+                                int number, int status);
 /* It is forgotten; `counts`: its parent has waited for it, and has its times now. */
 void process_reap(struct process *process, bool counts);
 /* Computing of all its tasks until now. */

@@ -7,6 +7,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/tracee.h"
@@ -18,7 +19,7 @@ struct change {
     struct tracee *tracee;   /* NULL: the caller learns it as the parent */
 };
 
-struct signal_info wait_info(int id, uint32_t user, int status)
+struct signal_info wait_info(int pid, uint32_t user, int status)
 {
     bool stopped = (status & 255) == 127, exited = (status & 127) == 0;
     return (struct signal_info){.number = SIGCHLD,
@@ -27,15 +28,17 @@ struct signal_info wait_info(int id, uint32_t user, int status)
                                         : exited                             ? CLD_EXITED
                                         : (status & STATUS_CORE_DUMPED) != 0 ? CLD_DUMPED
                                                                              : CLD_KILLED,
-                                .words = {(uint32_t)id | (uint64_t)user << 32,
+                                .words = {(uint32_t)pid | (uint64_t)user << 32,
                                           status == GOES_ON   ? SIGCONT
                                           : stopped || exited ? (uint64_t)(status >> 8 & 255)
                                                               : (uint64_t)(status & 127)}};
 }
 
-struct signal_info process_info(const struct process *process, int number, int status)
+struct signal_info process_info(const struct process *process, const struct process *receiver,
+                                int number, int status)
 {
-    struct signal_info info = wait_info(process->id, process->identity.users[REAL], status);
+    struct signal_info info =
+        wait_info(pid_seen_by(receiver, process->id), process->identity.users[REAL], status);
     info.number = number;
     const struct usage usage = usage_of_process(process);
     info.words[2] = usage.user_ns / NS_A_TICK;
@@ -63,6 +66,8 @@ static bool is_meant(const struct process *process, int id, unsigned options)
 static int status_of(const struct process *process, unsigned options)
 {
     bool goes_on = process->stop_status == GOES_ON;
+    if (process->awaits_members)
+        return -1;
     if (process->ended)
         return (options & WEXITED) != 0 && process->tracer == 0 ? process->status : -1;
     if (process->tracer == process->parent && !goes_on) /* it is reported as a ptrace stop */
@@ -144,19 +149,20 @@ int64_t linux_wait4(int id, uint64_t told, unsigned options, uint64_t usage)
         return -EINVAL;
     if (id == INT32_MIN)
         return -ESRCH;
-    int64_t error = find_change(id, options | WEXITED, &found);
+    int64_t error =
+        find_change(id < -1 ? -pid_to_id(-id) : pid_to_id(id), options | WEXITED, &found);
     if (error != 0 || found.id == 0)
         return error;
     bool is_told = usage_give_of_child(found.process, usage) &&
                    (told == 0 || program_give(told, &found.status, sizeof found.status));
     take_change(&found);
-    return is_told ? found.id : -EFAULT;
+    return is_told ? pid_of(found.id) : -EFAULT;
 }
 
 /* `id` as wait4 has it. */
 static int64_t child_meant(int kind, int id, unsigned *options, int *meant)
 {
-    *meant = kind == P_ALL ? -1 : kind == P_PGID ? -id : id;
+    *meant = kind == P_ALL ? -1 : kind == P_PGID ? -pid_to_id(id) : pid_to_id(id);
     if (kind != P_PIDFD)
         return 0;
     int64_t process = pidfd_process(id);
@@ -188,8 +194,9 @@ int64_t linux_waitid(int kind, int id, uint64_t info, unsigned options, uint64_t
         return error != 0 ? error : otherwise;
     bool is_told = true;
     if (found.id != 0) {
-        told = found.tracee != NULL ? tracee_wait_info(found.tracee)
-                                    : process_info(found.process, SIGCHLD, found.status);
+        told = found.tracee != NULL
+                   ? tracee_wait_info(found.tracee)
+                   : process_info(found.process, process_current(), SIGCHLD, found.status);
         is_told = usage_give_of_child(found.process, usage);
         if ((options & WNOWAIT) == 0)
             take_change(&found);

@@ -18,6 +18,7 @@
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/namespace.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/procfs/limits.h"
 
@@ -53,15 +54,22 @@ const struct proc_file *proc_file_of(const struct node *node)
     return &tables[node->made >> 8][node->made & 255];
 }
 
+int proc_pid(const struct node *node, int id)
+{
+    return pid_in(volume_pid_namespace(node), id);
+}
+
+/* The id may belong to a process outside the namespace by now. */
 struct process *proc_process(const struct node *node)
 {
-    return process_of(node->owner);
+    return proc_pid(node, node->owner) == 0 ? NULL : process_of(node->owner);
 }
 
 struct task *proc_task(const struct node *node)
 {
     struct task *task = task_of(node->item != 0 ? node->item : node->owner);
-    return task != NULL && task->process->id == node->owner ? task : NULL;
+    return task != NULL && task->process->id == node->owner && proc_pid(node, task->id) != 0 ? task
+                                                                                             : NULL;
 }
 
 /* --- Text that is made when it is read -------------------------------------------------------- */
@@ -394,6 +402,8 @@ struct node *proc_make_path(struct node *folder, const char *path, uint32_t mode
         const struct entry *entry = folder_entry(node, name);
         node = entry != NULL ? entry->node
                              : folder_add(node, name, *path == 0 ? mode : S_IFDIR | 0555);
+        if (entry == NULL && node != NULL)
+            node->user = node->group = 0;
     }
     return node != NULL && (node->mode & S_IFMT) == (mode & S_IFMT) ? node : NULL;
 }
@@ -470,15 +480,23 @@ static bool has_task(const struct node *node)
     return proc_task(node) != NULL;
 }
 
+/* `task` is an id; 0: the directory is for the whole process. False: there is no memory. */
+static bool add_task(struct node *folder, enum proc_numbered what, const struct process *process,
+                     int task)
+{
+    const int pid = proc_pid(folder, task != 0 ? task : process->id);
+    return proc_add_number(folder, pid, what, process, task) != NULL;
+}
+
 static void list_tasks(struct node *folder)
 {
     const struct process *process = proc_process(folder);
     unsigned needed = 0;
     if (process != NULL && task_of(process->id) == NULL) /* its first task is a zombie */
-        needed += proc_add_number(folder, process->id, PROC_A_TASK, process, process->id) != NULL;
+        needed += add_task(folder, PROC_A_TASK, process, process->id);
     for (const struct task *task = process == NULL ? NULL : process->first; task != NULL;
          task = task->next)
-        needed += proc_add_number(folder, task->id, PROC_A_TASK, process, task->id) != NULL;
+        needed += add_task(folder, PROC_A_TASK, process, task->id);
     proc_drop_gone(folder, needed, has_task);
 }
 
@@ -493,32 +511,57 @@ static void list_processes(struct node *folder)
     unsigned needed = 0;
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        needed += proc_add_number(folder, process->id, PROC_A_PROCESS, process, 0) != NULL;
+        if (proc_pid(folder, process->id) == 0)
+            continue;
+        needed += add_task(folder, PROC_A_PROCESS, process, 0);
         for (const struct task *task = process->first; task != NULL; task = task->next) {
             if (task->id != process->id)
-                needed +=
-                    proc_add_number(folder, task->id, PROC_A_PROCESS, process, task->id) != NULL;
+                needed += add_task(folder, PROC_A_PROCESS, process, task->id);
         }
     }
     proc_drop_gone(folder, needed, has_task);
 }
 
+/* There is no caller when the world itself looks for a file. */
+static bool shows_caller(const struct node *node)
+{
+    return process_current() != NULL && proc_pid(node, process_current()->id) != 0;
+}
+
 static int64_t fill_self(struct text *text, const struct node *node)
 {
-    (void)node;
-    if (process_current() == NULL)
-        return -ENOENT; /* the personality looks for a file of its own accord */
-    text_add(text, "%d", process_current()->id);
+    if (!shows_caller(node))
+        return -ENOENT;
+    text_add(text, "%d", proc_pid(node, process_current()->id));
     return 0;
 }
 
 static int64_t fill_own_task(struct text *text, const struct node *node)
 {
-    (void)node;
-    if (process_current() == NULL)
+    if (!shows_caller(node))
         return -ENOENT;
-    text_add(text, "%d/task/%d", process_current()->id, task_current()->id);
+    text_add(text, "%d/task/%d", proc_pid(node, process_current()->id),
+             proc_pid(node, task_current()->id));
     return 0;
+}
+
+static void fill_root(struct node *root)
+{
+    proc_add_files(root, PROC_FOLDERS, SELF, OWN_TASK + 1, 0, 0);
+    proc_add_system(root);
+    root->made = PROC_FOLDERS << 8 | ALL; /* from now on nobody else makes anything here */
+}
+
+struct node *generated_nodes_new_proc(void)
+{
+    struct volume *volume = volume_new_of_type(VOLUME_PROC);
+    if (volume == NULL)
+        return NULL;
+    volume->pid_namespace = pid_namespace_node(pid_namespace_current());
+    volume->pid_namespace->opened++;
+    fill_root(volume->root);
+    proc_add_sysctl(volume->root);
+    return volume->root;
 }
 
 void generated_nodes_init(void)
@@ -526,9 +569,7 @@ void generated_nodes_init(void)
     struct node *folder = tree_make("/proc", S_IFDIR | 0555, NULL, 0);
     if (folder == NULL || folder->made != 0)
         return;
-    proc_add_files(folder, PROC_FOLDERS, SELF, OWN_TASK + 1, 0, 0);
-    proc_add_system(folder);
-    folder->made = PROC_FOLDERS << 8 | ALL; /* from now on nobody else makes anything here */
+    fill_root(folder);
     generated_nodes_update();
 }
 

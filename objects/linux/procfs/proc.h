@@ -81,6 +81,8 @@ void proc_drop_gone(struct node *folder, unsigned needed, bool (*exists)(const s
 /* Of what a node tells; NULL: it has gone. Of a node for a whole process the task is its first. */
 struct process *proc_process(const struct node *node);
 struct task *proc_task(const struct node *node);
+/* An id as the proc of this node shows it; 0: it does not. */
+int proc_pid(const struct node *node, int id);
 
 /* numbers.c */
 /* False: what was written is no number. */

@@ -2,6 +2,7 @@
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/stat.h>
+#include <string.h>
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
@@ -130,8 +131,8 @@ int64_t proc_fill_name_space(struct text *text, const struct node *link)
         return process == NULL ? -ESRCH : -ENOENT;
     const struct node *node = proc_target_name_space(link).node;
     if (node == NULL)
-        return -ENOMEM;
-    text_add(text, "%s:[%lu]", name, node->number);
+        return -ENOENT;
+    text_add(text, "%.*s:[%lu]", (int)strcspn(name, "_"), name, node->number);
     return 0;
 }
 
@@ -143,7 +144,7 @@ struct spot proc_target_name_space(const struct node *link)
         if (process == NULL || process->ended)
             return (struct spot){0};
         struct node *node = namespace_node(process, proc_file_of(link)->name);
-        if (node != NULL)
+        if (node != NULL || strcmp(proc_file_of(link)->name, "user") != 0)
             return (struct spot){NULL, node};
     }
     if (all == NULL && (all = node_new(S_IFREG | 0444)) != NULL)

@@ -11,7 +11,9 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/calls.h"
+#include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/procfs/footprint.h"
@@ -188,6 +190,23 @@ static void add_name(struct text *text, const char *name)
     }
 }
 
+static int task_id_of(const struct node *node)
+{
+    return node->item != 0 ? node->item : node->owner;
+}
+
+static void add_nested_pids(struct text *text, const struct node *node,
+                            const struct process *process)
+{
+    static const char *const names[] = {"NStgid", "NSpid", "NSpgid", "NSsid"};
+    const int ids[] = {process->id, task_id_of(node), process->group, process->session};
+    for (unsigned i = 0; i < sizeof ids / sizeof *ids; i++) {
+        text_add(text, "%s:", names[i]);
+        pids_describe(text, volume_pid_namespace(node), process->pid_namespace, ids[i]);
+        text_add(text, "\n");
+    }
+}
+
 static int64_t fill_status(struct text *text, const struct node *node)
 {
     const struct process *process = proc_process(node);
@@ -206,12 +225,12 @@ static int64_t fill_status(struct text *text, const struct node *node)
     text_add(text,
              "\nUmask:\t%04o\nState:\t%c (%s)\nTgid:\t%d\nNgid:\t0\nPid:\t%d\nPPid:\t%d\n"
              "TracerPid:\t%d\n",
-             context != NULL ? *context->mask : process->mask, state, word, process->id,
-             node->item != 0 ? node->item : process->id, process->parent,
-             task == NULL ? process->tracer : tracee_tracer_id(task));
+             context != NULL ? *context->mask : process->mask, state, word,
+             proc_pid(node, process->id), proc_pid(node, task_id_of(node)),
+             proc_pid(node, process->parent),
+             proc_pid(node, task == NULL ? process->tracer : tracee_tracer_id(task)));
     add_identity(text, task == NULL ? &process->identity : &task->identity);
-    text_add(text, "NStgid:\t%d\nNSpid:\t%d\nNSpgid:\t%d\nNSsid:\t%d\n", process->id,
-             node->item != 0 ? node->item : process->id, process->group, process->session);
+    add_nested_pids(text, node, process);
     if (!process->ended)
         add_memory(text, process);
     text_add(text, "Threads:\t%u\n", process->ended ? 1 : process->tasks);
@@ -241,9 +260,10 @@ static int64_t fill_stat(struct text *text, const struct node *node)
     int front = -1;
     uint32_t terminal =
         process->has_left_terminal ? 0 : terminal_of_session(process->session, &front);
-    text_add(text, "%d (%s) %c %d %d %d %u %d 0 ", node->item != 0 ? node->item : process->id,
-             name_of(process, task), state_of(process, task), process->parent, process->group,
-             process->session, terminal, front);
+    text_add(text, "%d (%s) %c %d %d %d %u %d 0 ", proc_pid(node, task_id_of(node)),
+             name_of(process, task), state_of(process, task), proc_pid(node, process->parent),
+             proc_pid(node, process->group), proc_pid(node, process->session), terminal,
+             proc_pid(node, front));
     const struct usage own =
         node->item != 0 && task != NULL ? usage_of_task(task) : usage_of_process(process);
     const struct usage children = usage_of_children(process);
@@ -409,7 +429,7 @@ static int64_t fill_children(struct text *text, const struct node *node)
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
         if (process->parent == node->owner && process->parent_task == node->item)
-            text_add(text, "%d ", process->id);
+            text_add(text, "%d ", proc_pid(node, process->id));
     }
     return 0;
 }
@@ -436,7 +456,7 @@ static int64_t fill_ids(struct text *text, const struct node *node)
 
 static void list_name_spaces(struct node *folder);
 
-enum { CGROUP_NAMESPACE = 34 }; /* belongs to ns/, like the first rows */
+enum { CGROUP_NAMESPACE = 34, PID_FOR_CHILDREN = 42 }; /* belong to ns/, like the first rows */
 
 const struct proc_file proc_process_files[] = {
     {"net", S_IFLNK | 0777, .fill = proc_fill_name_space, .target = proc_target_name_space},
@@ -485,14 +505,20 @@ const struct proc_file proc_process_files[] = {
     {"syscall", S_IFREG | 0400, .fill = fill_syscall, .secret = true},
     {"timerslack_ns", S_IFREG | 0666, .fill = fill_slack, .store = store_slack},
     {"wchan", S_IFREG | 0444, .fill = fill_wchan},
-    {"pagemap", S_IFREG | 0400, .kind = &file_pagemap}};
+    {"pagemap", S_IFREG | 0400, .kind = &file_pagemap},
+    [PID_FOR_CHILDREN] = {"pid_for_children", S_IFLNK | 0777, .fill = proc_fill_name_space,
+                          .target = proc_target_name_space}};
 
 enum { NAME_SPACES = 6, FILES = sizeof proc_process_files / sizeof *proc_process_files };
+
+static_assert(FILES == PID_FOR_CHILDREN + 1, "proc_list_task must add any later row");
 
 static void list_name_spaces(struct node *folder)
 {
     proc_add_files(folder, PROC_PROCESS, 0, NAME_SPACES, folder->owner, folder->item);
     proc_add_files(folder, PROC_PROCESS, CGROUP_NAMESPACE, CGROUP_NAMESPACE + 1, folder->owner,
+                   folder->item);
+    proc_add_files(folder, PROC_PROCESS, PID_FOR_CHILDREN, PID_FOR_CHILDREN + 1, folder->owner,
                    folder->item);
 }
 
@@ -500,5 +526,6 @@ void proc_list_task(struct node *folder)
 {
     proc_add_files(folder, PROC_PROCESS, NAME_SPACES, CGROUP_NAMESPACE, folder->owner,
                    folder->item);
-    proc_add_files(folder, PROC_PROCESS, CGROUP_NAMESPACE + 1, FILES, folder->owner, folder->item);
+    proc_add_files(folder, PROC_PROCESS, CGROUP_NAMESPACE + 1, PID_FOR_CHILDREN, folder->owner,
+                   folder->item);
 }

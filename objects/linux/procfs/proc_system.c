@@ -11,6 +11,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/usage.h"
@@ -139,7 +140,9 @@ static int64_t fill_load(struct text *text, const struct node *node)
         const uint32_t rounded = load_averages()[i] + LOAD_ONE / 200;
         text_add(text, "%u.%02u ", rounded / LOAD_ONE, rounded % LOAD_ONE * 100 / LOAD_ONE);
     }
-    text_add(text, "%u/%u %d\n", runnable, tasks, load_counters()->last_id);
+    const struct pid_namespace *pids = pid_namespace_current();
+    text_add(text, "%u/%u %d\n", runnable, tasks,
+             pids == NULL ? load_counters()->last_id : pid_namespace_last_pid(pids));
     return 0;
 }
 
@@ -290,19 +293,26 @@ static int64_t fill_fixed(struct text *text, const struct node *node)
     return 0;
 }
 
-static void add_to(const char *path, unsigned first, unsigned end)
+static void add_to(struct node *root, const char *path, unsigned first, unsigned end)
 {
-    struct node *folder = tree_make(path, S_IFDIR | 0555, NULL, 0);
+    struct node *folder = proc_make_path(root, path, S_IFDIR | 0555);
     if (folder != NULL)
         proc_add_files(folder, PROC_SYSTEM, first, end, 0, 0);
+}
+
+static void add_link(struct node *root, const char *name, const char *target)
+{
+    struct node *link = proc_make_path(root, name, S_IFLNK | 0777);
+    if (link != NULL)
+        (void)node_set_text(link, target, strlen(target));
 }
 
 void proc_add_system(struct node *folder)
 {
     proc_add_files(folder, PROC_SYSTEM, COMMAND, HOST, 0, 0);
-    add_to("/proc/sysvipc", KEYED, END);
-    add_to("/proc/sys/kernel", HOST, RANDOM);
-    add_to("/proc/sys/kernel/random", RANDOM, KEYED);
-    (void)tree_make("/proc/mounts", S_IFLNK | 0777, "self/mounts", strlen("self/mounts"));
-    (void)tree_make("/proc/net", S_IFLNK | 0777, "self/net", strlen("self/net"));
+    add_to(folder, "sysvipc", KEYED, END);
+    add_to(folder, "sys/kernel", HOST, RANDOM);
+    add_to(folder, "sys/kernel/random", RANDOM, KEYED);
+    add_link(folder, "mounts", "self/mounts");
+    add_link(folder, "net", "self/net");
 }

@@ -9,6 +9,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/socket.h"
@@ -69,6 +70,7 @@ static int64_t take_credentials(const void *data, size_t bytes, struct letter *l
     if (bytes != sizeof *sender)
         return -EINVAL;
     memcpy(sender, data, sizeof *sender);
+    sender->process = pid_to_id(sender->process);
     if (sender->user == UINT32_MAX || sender->group == UINT32_MAX)
         return -EINVAL;
     if ((sender->process != process_current()->id && !identity_can(own, CAP_SYS_ADMIN)) ||
@@ -246,9 +248,11 @@ static bool tell_all(struct control_room *room, struct letter *letter, bool clos
         const struct note *note = &letter->notes[i];
         fits = tell_control(room, note->level, note->type, note->data, note->bytes) && fits;
     }
-    if (letter->has_sender &&
-        !tell_control(room, SOL_SOCKET, SCM_CREDENTIALS, &letter->sender, sizeof letter->sender))
-        fits = false;
+    if (letter->has_sender) {
+        struct credentials sender = letter->sender;
+        sender.process = pid_of(sender.process);
+        fits = tell_control(room, SOL_SOCKET, SCM_CREDENTIALS, &sender, sizeof sender) && fits;
+    }
     if (letter->file_count > 0)
         fits = tell_files(room, letter, closes) && fits;
     return fits;

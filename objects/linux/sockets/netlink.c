@@ -8,6 +8,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/filter.h"
 
 struct told {
@@ -51,7 +52,7 @@ static void take_port(struct socket *socket)
 {
     if (netlink_of(socket)->port != 0)
         return;
-    uint32_t port = (uint32_t)process_current()->id;
+    uint32_t port = (uint32_t)pid_of(process_current()->id);
     while (is_taken(socket, port)) {
         abi_entropy(&port, sizeof port); /* trying them in order would take one step for each */
         port = (uint32_t)-4096 - port % (1u << 30);

@@ -7,6 +7,7 @@
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/interfaces.h"
@@ -435,6 +436,12 @@ static int64_t tell_device(unsigned link, void *value, uint32_t *bytes)
                : tell(interface.name, (uint32_t)strlen(interface.name) + 1, value, bytes);
 }
 
+static int64_t tell_peer(struct credentials peer, void *value, uint32_t *bytes)
+{
+    peer.process = pid_of(peer.process);
+    return tell(&peer, sizeof peer, value, bytes);
+}
+
 static int64_t tell_of_socket(struct socket *socket, int option, void *value, uint32_t *bytes)
 {
     const struct file *file = socket->file;
@@ -450,7 +457,7 @@ static int64_t tell_of_socket(struct socket *socket, int option, void *value, ui
     case SO_LINGER:
         return tell(socket->linger, sizeof socket->linger, value, bytes);
     case SO_PEERCRED:
-        return tell(&socket->peer, sizeof socket->peer, value, bytes);
+        return tell_peer(socket->peer, value, bytes);
     case SO_BINDTODEVICE:
         return tell_device(ip_device(socket), value, bytes);
     case SO_PEEK_OFF:

@@ -9,6 +9,7 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/terminals/pty.h"
 
 /* --- Both ends -------------------------------------------------------------------------------- */
@@ -124,12 +125,13 @@ static int64_t control(const struct file *file, uint64_t request, uint64_t argum
     case TIOCSCTTY:
         return jobs_acquire(file, argument == 1);
     case TIOCGPGRP:
-        return control_tell(argument, terminal->group);
+        return control_tell(argument, pid_of(terminal->group));
     case TIOCSPGRP:
-        return program_take(&value, argument, sizeof value) ? jobs_set_foreground(terminal, value)
-                                                            : -EFAULT;
+        return program_take(&value, argument, sizeof value)
+                   ? jobs_set_foreground(terminal, pid_to_id(value))
+                   : -EFAULT;
     case TIOCGSID:
-        return terminal->session == 0 ? -ENOTTY : control_tell(argument, terminal->session);
+        return terminal->session == 0 ? -ENOTTY : control_tell(argument, pid_of(terminal->session));
     case NUMBER_OF(TIOCGDEV):
         return terminal->node == NULL
                    ? -EIO

@@ -22,6 +22,7 @@
 #include "objects/linux/terminals/pty.h"
 
 #define VTIME_NS 100000000ull
+#define PTMX_DEVICE 0x502
 #define TTY_GROUP 5 /* as Debian mounts devpts: only that group may write to others' terminals */
 
 static struct terminal *terminals;
@@ -222,12 +223,13 @@ struct file *terminal_file(struct terminal *terminal)
 /* --- The user's end --------------------------------------------------------------------------- */
 
 /* There are fewer than TERMINALS_MAX. */
-static int free_number(void)
+static int free_number(const struct volume *devpts)
 {
     bool used[TERMINALS_MAX] = {false};
     int number = 0;
     for (const struct terminal *terminal = terminals; terminal != NULL; terminal = terminal->next) {
-        if (!terminal->user_gone && terminal->number < TERMINALS_MAX)
+        if (!terminal->user_gone && terminal->node->volume == devpts &&
+            terminal->number < TERMINALS_MAX)
             used[terminal->number] = true;
     }
     while (used[number])
@@ -235,12 +237,11 @@ static int free_number(void)
     return number;
 }
 
-static bool add_node(struct terminal *terminal)
+static bool add_node(struct terminal *terminal, struct node *folder)
 {
     char name[16];
     uint32_t number = (uint32_t)terminal->number;
     (void)snprintf(name, sizeof name, "%u", number);
-    struct node *folder = volume_of_type(VOLUME_TERMINALS)->root;
     folder_remove(folder, name); /* an archive may have brought one */
     struct node *node = folder_add(folder, name, S_IFCHR | 0620);
     if (node == NULL)
@@ -254,7 +255,13 @@ static bool add_node(struct terminal *terminal)
     return true;
 }
 
-struct terminal *terminal_new(void)
+static bool is_own_instance(const struct volume *volume)
+{
+    return volume->type == VOLUME_TERMINALS && volume != volume_of_type(VOLUME_TERMINALS);
+}
+
+/* Until terminal_leave, it counts as a mount of an instance that could otherwise end. */
+static struct terminal *new_terminal_in(struct volume *devpts)
 {
     if (!shortage_admits(SHORTAGE_TERMINALS, count_terminals(), TERMINALS_MAX))
         return NULL;
@@ -263,15 +270,21 @@ struct terminal *terminal_new(void)
         return NULL;
     terminal->keys = pipe_new();
     terminal->screen = pipe_new();
-    terminal->number = free_number();
-    if (terminal->keys == NULL || terminal->screen == NULL || !add_node(terminal)) {
+    terminal->number = free_number(devpts);
+    if (terminal->keys == NULL || terminal->screen == NULL || !add_node(terminal, devpts->root)) {
         free_terminal(terminal);
         return NULL;
     }
     line_init(&terminal->line, terminal->keys, terminal->screen);
     terminal->next = terminals;
     terminals = terminal;
+    devpts->mounts += is_own_instance(devpts);
     return terminal;
+}
+
+struct terminal *terminal_new(void)
+{
+    return new_terminal_in(volume_of_type(VOLUME_TERMINALS));
 }
 
 void terminal_get_modes(const struct terminal *terminal, struct termios *modes)
@@ -323,11 +336,14 @@ void terminal_leave(struct terminal *terminal)
     jobs_hang_up(terminal);
     terminal->session = terminal->group = 0;
     struct node *node = terminal->node;
+    struct volume *devpts = volume_of(node);
     terminal->node = NULL;
     node->bound = NULL;
     folder_remove(node->parent, name);
     node->opened--;
     node_release(node);
+    if (is_own_instance(devpts) && --devpts->mounts == 0)
+        volume_clear(devpts);
     task_event(terminal->keys);
     task_event(terminal->screen);
     free_if_unused(terminal);
@@ -373,9 +389,20 @@ static void user_close(struct file *file)
     terminal_leave(file->state);
 }
 
+/* The devpts that a ptmx is in, or that is mounted on `pts` beside it; otherwise the world's. */
+static struct volume *devpts_of(const struct file *ptmx)
+{
+    const struct node *node = ptmx->node;
+    const struct entry *beside =
+        node->names == NULL ? NULL : folder_entry(node->names->folder, "pts");
+    if (beside != NULL)
+        node = spot_top((struct spot){ptmx->mount, beside->node}).node;
+    return is_own_instance(volume_of(node)) ? node->volume : volume_of_type(VOLUME_TERMINALS);
+}
+
 static int64_t user_open(struct file *file)
 {
-    struct terminal *terminal = terminal_new();
+    struct terminal *terminal = new_terminal_in(devpts_of(file));
     if (terminal == NULL)
         return (shortages_now() >> SHORTAGE_TERMINALS & 1) != 0 ? -ENOSPC : -ENOMEM;
     file->state = terminal;
@@ -395,7 +422,22 @@ static const struct file_kind user_kind = {.mode = S_IFCHR | 0666,
 
 const struct file_kind *terminal_device(uint32_t number)
 {
-    return number == 0x500 ? &own_kind : number == 0x502 ? &user_kind : NULL;
+    return number == 0x500 ? &own_kind : number == PTMX_DEVICE ? &user_kind : NULL;
+}
+
+struct node *terminals_new_instance(void)
+{
+    struct volume *devpts = volume_new_of_type(VOLUME_TERMINALS);
+    if (devpts == NULL)
+        return NULL;
+    struct node *ptmx = folder_add(devpts->root, "ptmx", user_kind.mode);
+    if (ptmx == NULL) {
+        volume_clear(devpts);
+        return NULL;
+    }
+    ptmx->device_number = PTMX_DEVICE;
+    ptmx->device = &user_kind;
+    return devpts->root;
 }
 
 void terminals_init(void)
@@ -405,7 +447,7 @@ void terminals_init(void)
         struct node *node = tree_make(paths[i], S_IFCHR | 0666, NULL, 0);
         if (node == NULL)
             continue;
-        node->device_number = i == 0 ? 0x500 : 0x502;
+        node->device_number = i == 0 ? 0x500 : PTMX_DEVICE;
         node->device = terminal_device(node->device_number);
     }
 }

@@ -6,6 +6,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
 
@@ -73,7 +74,7 @@ bool clock_counts_cpu(int clock, int *process, int *task)
     if (clock < 0 ? (clock & CPUCLOCK_CLOCK_MASK) > CPUCLOCK_SCHED
                   : clock != CLOCK_PROCESS_CPUTIME_ID && clock != CLOCK_THREAD_CPUTIME_ID)
         return false;
-    const int id = clock < 0 ? ~(clock >> 3) : 0;
+    const int id = clock < 0 ? pid_to_id(~(clock >> 3)) : 0;
     *process = process_current()->id;
     *task = 0;
     if (clock < 0 ? (clock & CPUCLOCK_PERTHREAD_MASK) != 0 : clock == CLOCK_THREAD_CPUTIME_ID)

@@ -10,6 +10,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
@@ -372,7 +373,7 @@ static int64_t check_event(const struct timer_event *event)
         event->signal < 1 || event->signal >= SIGNALS)
         return -EINVAL;
     const struct task *task =
-        event->notify == SIGEV_THREAD_ID ? task_of(event->task) : task_current();
+        event->notify == SIGEV_THREAD_ID ? task_of(pid_to_id(event->task)) : task_current();
     return task != NULL && task->process == process_current() ? 0 : -EINVAL;
 }
 
@@ -415,7 +416,7 @@ int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
     if (timer == NULL)
         return -EAGAIN;
     timer->signal = event.notify == SIGEV_NONE ? 0 : event.signal;
-    timer->task = event.notify == SIGEV_THREAD_ID ? event.task : 0;
+    timer->task = event.notify == SIGEV_THREAD_ID ? pid_to_id(event.task) : 0;
     timer->value = event_at != 0 ? event.value : (uint64_t)number;
     return 0;
 }

@@ -11,6 +11,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/uname.h"
 #include "objects/linux/namespaces/context.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/tracing/elf_core.h"
@@ -71,11 +72,16 @@ static void expand(char specifier, int signal, char value[VALUE_BYTES])
     static const char numeric[] = "pPiIugsdtc";
     const struct task *task = task_current();
     const struct process *process = task->process;
-    const uint64_t numbers[] = {(uint32_t)process->id,      (uint32_t)process->id,
-                                (uint32_t)task->id,         (uint32_t)task->id,
-                                task->identity.users[REAL], task->identity.groups[REAL],
-                                (uint32_t)signal,           1,
-                                node_now_ns() / 1000000000, process_limit(process, RLIMIT_CORE)};
+    const uint64_t numbers[] = {(uint32_t)pid_of(process->id),
+                                (uint32_t)process->id,
+                                (uint32_t)pid_of(task->id),
+                                (uint32_t)task->id,
+                                task->identity.users[REAL],
+                                task->identity.groups[REAL],
+                                (uint32_t)signal,
+                                1,
+                                node_now_ns() / 1000000000,
+                                process_limit(process, RLIMIT_CORE)};
     const char *found = strchr(numeric, specifier), *slash = strrchr(process->program, '/');
     if (found != NULL)
         (void)snprintf(value, VALUE_BYTES, "%lu", numbers[found - numeric]);
@@ -106,8 +112,8 @@ static bool make_path(int signal, char path[PATH_BYTES_MAX])
         bytes += (size_t)snprintf(path + bytes, PATH_BYTES_MAX - bytes, "%s", value);
     }
     if (needs_pid && bytes < PATH_BYTES_MAX)
-        bytes +=
-            (size_t)snprintf(path + bytes, PATH_BYTES_MAX - bytes, ".%d", process_current()->id);
+        bytes += (size_t)snprintf(path + bytes, PATH_BYTES_MAX - bytes, ".%d",
+                                  pid_of(process_current()->id));
     return bytes < PATH_BYTES_MAX;
 }
 

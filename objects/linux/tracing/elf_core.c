@@ -6,6 +6,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/tracing/core.h"
 #include "objects/linux/tracing/limits.h"
 #include "objects/linux/tracing/regsets.h"
@@ -92,7 +93,8 @@ static void add_thread(struct dump *dump, const struct task *task, int signal)
                               .current_signal = signal,
                               .pending = task->pending.bits,
                               .blocked = task->blocked,
-                              .ids = {task->id, process->parent, process->group, process->session},
+                              .ids = {pid_of(task->id), pid_of(process->parent),
+                                      pid_of(process->group), pid_of(process->session)},
                               .times = {cpu_us / 1000000, cpu_us % 1000000},
                               .has_fpu = 1};
     (void)regset_get(task, NT_PRSTATUS, status.registers);
@@ -112,11 +114,11 @@ static void add_process(struct dump *dump)
 {
     const struct process *process = dump->process;
     uint64_t auxv[128];
-    struct prpsinfo info = {
-        .state = {0, 'R'},
-        .user = process->identity.users[REAL],
-        .group = process->identity.groups[REAL],
-        .ids = {process->id, process->parent, process->group, process->session}};
+    struct prpsinfo info = {.state = {0, 'R'},
+                            .user = process->identity.users[REAL],
+                            .group = process->identity.groups[REAL],
+                            .ids = {pid_of(process->id), pid_of(process->parent),
+                                    pid_of(process->group), pid_of(process->session)}};
     memcpy(info.name, process->first->name, sizeof info.name);
     int64_t bytes =
         read_range(process, process->arguments, info.arguments, sizeof info.arguments - 1);

@@ -8,6 +8,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/regsets.h"
 #include "objects/linux/tracing/tracee.h"
@@ -281,6 +282,7 @@ int64_t linux_ptrace(uint64_t request, int id, uint64_t at, uint64_t data)
 {
     if (request == PTRACE_TRACEME)
         return trace_me();
+    id = pid_to_id(id);
     if (request == PTRACE_ATTACH || request == PTRACE_SEIZE)
         return attach(id, request == PTRACE_SEIZE, at, data);
     struct task *task = task_of(id);

@@ -13,6 +13,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/bpf.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/core.h"
 #include "objects/linux/tracing/limits.h"
@@ -188,7 +189,7 @@ static int diverged_thread(const struct task *task)
                 found = found->previous;
         }
         if (theirs != found || other->seccomp_mode == SECCOMP_MODE_STRICT)
-            return other->id;
+            return pid_of(other->id);
     }
     return 0;
 }

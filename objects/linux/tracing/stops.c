@@ -4,6 +4,7 @@
 #include <linux/ptrace.h>
 #include <linux/sched.h>
 
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/seccomp.h"
 #include "objects/linux/tracing/tracee.h"
@@ -45,7 +46,7 @@ static void begin_stop(struct tracee *tracee, enum tracee_stop stop, int code)
     tracee->info = (struct signal_info){
         .number = code & 127,
         .code = code,
-        .words = {(uint32_t)task->id | (uint64_t)task->identity.users[REAL] << 32}};
+        .words = {(uint32_t)pid_of(task->id) | (uint64_t)task->identity.users[REAL] << 32}};
     task->due_stops &= (uint8_t)~DUE_INTERRUPT;
     tracee_report(tracee, code << 8 | 127);
 }
@@ -139,7 +140,7 @@ bool stops_note_clone(struct task *child, uint64_t flags, int exit_signal)
                       : exit_signal == SIGCHLD   ? PTRACE_EVENT_FORK
                                                  : PTRACE_EVENT_CLONE;
     tracee->event = (flags & CLONE_UNTRACED) == 0 && wants(tracee, event) ? event : 0;
-    tracee->message = (uint32_t)child->id;
+    tracee->message = (uint32_t)pid_seen_by(tracee->tracer->process, child->id);
     tracee->vfork_child = event == PTRACE_EVENT_VFORK ? child->id : 0;
     if (tracee->event != 0 || (flags & CLONE_PTRACE) != 0) {
         tracee_attach_child(tracee, child);
@@ -244,7 +245,8 @@ static bool take_injected_signal(const struct tracee *tracee, struct signal_info
     if (tracee->signal != info->number) {
         *info = (struct signal_info){.number = tracee->signal, .code = SI_USER};
         if (tracer != NULL)
-            info->words[0] = (uint32_t)tracer->id | (uint64_t)tracer->identity.users[REAL] << 32;
+            info->words[0] = (uint32_t)pid_of(tracer->id) | (uint64_t)tracer->identity.users[REAL]
+                                                                << 32;
     }
     if ((tracee->task->blocked & SIGNAL_BIT(info->number)) == 0)
         return true;

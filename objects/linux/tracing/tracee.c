@@ -5,6 +5,7 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/limits.h"
 
@@ -193,7 +194,8 @@ void tracee_ask_to_stop(struct task *task, unsigned why)
 
 struct signal_info tracee_wait_info(const struct tracee *tracee)
 {
-    struct signal_info info = wait_info(tracee->id, tracee->user, tracee->status);
+    const int pid = pid_seen_by(tracee->tracer->process, tracee->id);
+    struct signal_info info = wait_info(pid, tracee->user, tracee->status);
     if (tracee->task != NULL) {
         info.code = CLD_TRAPPED;
         info.words[1] = (uint32_t)tracee->status >> 8;
@@ -289,7 +291,8 @@ void tracees_note_new_id(struct task *task)
         tracee_detach(former, 0);
     if (own == NULL)
         return;
-    own->message = (uint32_t)own->id;
+    if (own->tracer != NULL)
+        own->message = (uint32_t)pid_seen_by(own->tracer->process, own->id);
     own->id = task->id;
     set_tracer(own, own->tracer);
 }

@@ -238,7 +238,7 @@ static void namespace(void)
     REQUIRE(put("cgroup.procs", "0") == 0 && says("/proc/self/cgroup", "0::/..\n"));
     REQUIRE(setns(home, CLONE_NEWCGROUP) == 0 && says("/proc/self/cgroup", "0::/\n"));
     REFUSED(unshare(CLONE_NEWNET), EPERM);
-    REFUSED(unshare(CLONE_NEWPID), EPERM);
+    REFUSED(unshare(CLONE_NEWTIME), EPERM);
 }
 
 static void many_sandboxes(void)

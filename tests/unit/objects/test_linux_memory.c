@@ -18,6 +18,7 @@
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/identity.h"
 
@@ -98,6 +99,11 @@ bool oom_kill_one(const struct space *wanting, bool for_file)
 {
     (void)wanting, (void)for_file;
     shortages++;
+    return false;
+}
+
+bool pid_namespace_confines_caller(void)
+{
     return false;
 }
 
