@@ -132,6 +132,7 @@ $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_jud
 # What happened to a node, from its files.
 $(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan, \
 	cluster-sim/command/rootfs/boot/ready_cache.c \
+	cluster-sim/command/base/user_cache.c \
 	cluster-sim/command/base/file.c \
 	cluster-sim/command/base/outcome.c)
 $(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \
@@ -143,6 +144,18 @@ $(build)/asan/tests/unit/test_agent_link: $(call objects_of,asan, \
 	cluster-sim/command/network/agent_link.c \
 	cluster-sim/command/agent/owner_server.c \
 	cluster-sim/command/base/file.c)
+
+# Container images without a world, for tests/qemu/system/test_container_images.py.
+built-first: $(build)/tests/image_tool
+test-qemu: $(build)/tests/image_tool
+$(build)/tests/image_tool: $(call objects_of,asan,tests/qemu/support/image_tool.c \
+	$(wildcard cluster-sim/command/rootfs/image/*.c) cluster-sim/command/base/tar_head.c \
+	$(addprefix cluster-sim/command/rootfs/,container.c layers.c scratch.c system_file.c) \
+	$(addprefix cluster-sim/command/base/,amount.c file.c outcome.c progress.c user_cache.c) \
+	$(addprefix objects/programs/container/,index_reader.c rootfs.c)) $(build)/host/libsodium.a
+	$(call say,LD,'$@')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) $(asan_flags) $^ -larchive -ljansson -o $@
 
 # A port forward, with the command's lwIP.
 flags_tests/unit/command/test_connection.c.o = $(lwip_flags_host)

@@ -105,7 +105,8 @@ const struct help_topic help_topics[] = {
          {"--ntp ADDRESS", "NTP server of the nodes, as IPV4[:PORT]", "none"},
          {"--system FILE",
           "root file system: small, debian, desktop (a graphical Debian), a directory, a tar "
-          "archive, or a container image from `docker save`; debian and desktop need mmdebstrap",
+          "archive, a container image from `docker save`, or docker://IMAGE, which needs skopeo; "
+          "debian and desktop need mmdebstrap",
           "small"},
          {"--env NAME=VALUE", "environment variable for the world's programs; may be repeated",
           "none"},

@@ -12,6 +12,8 @@
 #include "cluster-sim/command/rootfs/container.h"
 #include "cluster-sim/command/rootfs/debian.h"
 #include "cluster-sim/command/rootfs/folder.h"
+#include "cluster-sim/command/rootfs/image/image.h"
+#include "cluster-sim/command/rootfs/image/reference.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/rootfs/system_file.h"
@@ -22,7 +24,7 @@
 
 #define KINDS                                                                                \
     "--system takes `debian`, `desktop`, `small`, a root file system as a folder or a tar, " \
-    "or what `docker save` writes"
+    "what `docker save` writes, or docker://IMAGE"
 
 enum source { SOURCE_NAMED, SOURCE_DEBIAN, SOURCE_DESKTOP, SOURCE_SMALL };
 
@@ -96,10 +98,25 @@ static const char *open_named(const char *path, struct stretch *tar)
     return wrong == NULL ? folder_write(path, tar) : wrong;
 }
 
+static const char *pull_image(const char *reference, bool has_v3, struct stretch *tar,
+                              json_t **config)
+{
+    struct oci_image image;
+    const char *wrong = oci_image_fetch(reference, ".", IMAGE_PULL_DEFAULT, has_v3, &image);
+    wrong = wrong == NULL ? scratch_new(tar) : wrong;
+    wrong = wrong == NULL ? oci_image_flatten(&image, tar) : wrong;
+    *config = json_incref(image.config);
+    oci_image_free(&image);
+    return wrong;
+}
+
 /* *config: of an image; NULL: it is none. */
 static const char *make_tar(const struct arguments *arguments, enum source source, const char *path,
                             bool has_v3, struct stretch *tar, json_t **config)
 {
+    if (source == SOURCE_NAMED && access(path, F_OK) != 0 && reference_has_transport(path, ".")) {
+        return pull_image(path, has_v3, tar, config);
+    }
     struct stretch flat;
     const char *wrong = is_debian(source) ? scratch_new(tar) : open_named(path, tar);
     if (wrong == NULL && is_debian(source)) {

@@ -173,6 +173,12 @@ static bool fits(struct container *container, const json_t *platform)
     return level <= container->level;
 }
 
+static const char *explain_platform(const json_t *platform)
+{
+    return fault("it is an image for %.40s/%.40s: get that for linux/amd64",
+                 text_at(platform, "os", "linux"), text_at(platform, "architecture", "amd64"));
+}
+
 /* If the image fits, add [configuration, names of layers] to `found`. */
 static const char *offer_image(struct container *container, const char *config, json_t *layers,
                                json_t *found)
@@ -182,9 +188,7 @@ static const char *offer_image(struct container *container, const char *config, 
     if (wrong == NULL && fits(container, told)) {
         json_array_append_new(found, json_pack("[OO?]", told, layers));
     } else if (wrong == NULL) {
-        pass_over(container,
-                  fault("it is an image for %.40s/%.40s: get that for linux/amd64",
-                        text_at(told, "os", "linux"), text_at(told, "architecture", "amd64")));
+        pass_over(container, explain_platform(told));
     }
     json_decref(told);
     return wrong;
@@ -300,6 +304,15 @@ static const char *explain_no_image(const struct container *container)
                : "it holds no image for Linux on x86-64: get that for linux/amd64";
 }
 
+const char *container_check_platform(const json_t *configuration, bool has_v3)
+{
+    struct container container = {.level = has_v3 ? 3 : 2};
+    if (!is_linux_x86_64(configuration)) {
+        return explain_platform(configuration);
+    }
+    return fits(&container, configuration) ? NULL : explain_no_image(&container);
+}
+
 /* Docker's list may name only the build for the machine that saved it, or each build as an image. */
 static const char *choose_image(struct container *container)
 {
@@ -352,8 +365,7 @@ static const char *add_layers(const struct container *container, struct layers *
     return NULL;
 }
 
-/* Those that a runtime makes. */
-static const char *add_folders(json_t *config, struct layers *layers)
+const char *container_add_folders(json_t *config, struct layers *layers)
 {
     json_t *volumes = json_object_get(config, "Volumes");
     const char *wrong = layers_need_folder(layers, "/etc");
@@ -371,9 +383,9 @@ static const char *write_image(const struct container *container, json_t *config
                                struct stretch *tar)
 {
     struct layers *layers;
-    const char *wrong = layers_new(&layers);
+    const char *wrong = layers_new(false, &layers);
     wrong = wrong == NULL ? add_layers(container, layers) : wrong;
-    wrong = wrong == NULL ? add_folders(config, layers) : wrong;
+    wrong = wrong == NULL ? container_add_folders(config, layers) : wrong;
     wrong = wrong == NULL ? layers_write(layers, tar) : wrong;
     layers_free(layers);
     return wrong;

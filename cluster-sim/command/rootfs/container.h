@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "cluster-sim/command/rootfs/scratch.h"
+#include "cluster-sim/command/rootfs/layers.h"
 
 /* Is this tar, which is not packed, such an archive and no root file system? */
 bool container_is_in(struct stretch archive);
@@ -15,5 +15,11 @@ bool container_is_in(struct stretch archive);
  * x86-64-v3; an image for a higher level than the world's is refused. */
 const char *container_flatten(struct stretch archive, bool has_v3, struct stretch *tar,
                               json_t **config);
+
+/* Can a world run the image that has this configuration? */
+const char *container_check_platform(const json_t *configuration, bool has_v3);
+
+/* Add the directories that a runtime creates: /etc, and WorkingDir and Volumes of `config`. */
+const char *container_add_folders(json_t *config, struct layers *layers);
 
 #endif

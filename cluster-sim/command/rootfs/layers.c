@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
+#include "include/container_index.h"
 
 #define WHITEOUT ".wh."       /* before a name: what lower layers have there is gone */
 #define OPAQUE ".wh..wh..opq" /* in a folder: all is gone that lower layers have in it */
@@ -20,8 +21,11 @@
 struct file {
     struct file *next; /* of all that there ever were */
     struct archive_entry *facts;
-    uint64_t at;      /* of its content */
-    char *written_as; /* NULL: it has not been */
+    uint64_t at;    /* of its content */
+    unsigned layer; /* that has its content */
+    bool is_linked; /* it has had several names */
+    unsigned link_group;
+    char *first_path; /* of a linked one, once it was visited */
 };
 
 /* Recursion over names ends as none stands deeper than BRING_DEPTH_MAX. */
@@ -39,6 +43,7 @@ struct layers {
     struct name root, *names;
     struct file *files;
     struct stretch content;
+    bool is_padded;
     unsigned layer;
     unsigned count; /* of files; one that takes much memory here counts as several */
 };
@@ -173,12 +178,18 @@ static struct name *find_place(struct layers *layers, const char *told, bool mak
     return find_folder(layers, &layers->root, path, makes, &links);
 }
 
-const char *layers_new(struct layers **made)
+const char *layers_new(bool is_padded, struct layers **made)
 {
     struct layers *layers = *made = calloc(1, sizeof *layers);
     CHECK(layers != NULL);
     layers->root = (struct name){.text = ".", .file = new_folder(layers)};
+    layers->is_padded = is_padded;
     return scratch_new(&layers->content);
+}
+
+struct stretch *layers_content(struct layers *layers)
+{
+    return &layers->content;
 }
 
 static void keep(void *name)
@@ -197,7 +208,7 @@ void layers_free(struct layers *layers)
     for (struct file *file = layers->files, *next; file != NULL; file = next) {
         next = file->next;
         archive_entry_free(file->facts);
-        free(file->written_as);
+        free(file->first_path);
         free(file);
     }
     if (layers->content.file >= 0) {
@@ -264,6 +275,20 @@ static const char *take_facts(struct layers *layers, struct archive_entry *entry
     return NULL;
 }
 
+static const char *take_content(struct layers *layers, struct archive *tar, uint64_t bytes,
+                                struct file *file)
+{
+    static const char zeros[CONTAINER_INDEX_PAGE_BYTES];
+    struct stretch *content = &layers->content;
+    const char *wrong = scratch_admit(content, bytes);
+    wrong = wrong == NULL ? scratch_add_member(content, tar) : wrong;
+    archive_entry_set_size(file->facts, (la_int64_t)(content->bytes - file->at));
+    file->layer = layers->layer - 1;
+    return wrong == NULL && layers->is_padded
+               ? scratch_add(content, zeros, -content->bytes % sizeof zeros)
+               : wrong;
+}
+
 static const char *take_member(struct layers *layers, struct archive *tar,
                                struct archive_entry *entry)
 {
@@ -290,10 +315,9 @@ static const char *take_member(struct layers *layers, struct archive *tar,
         return wrong;
     }
     if (linked == NULL && archive_entry_filetype(entry) == AE_IFREG) {
-        wrong = scratch_admit(&layers->content, (uint64_t)archive_entry_size(entry));
-        wrong = wrong == NULL ? scratch_add_member(&layers->content, tar) : wrong;
-        archive_entry_set_size(file->facts, (la_int64_t)(layers->content.bytes - file->at));
+        wrong = take_content(layers, tar, (uint64_t)archive_entry_size(entry), file);
     }
+    file->is_linked = linked != NULL;
     put_file(layers, *last == 0 ? folder : need_name(layers, folder, last), file);
     return wrong;
 }
@@ -369,7 +393,53 @@ const char *layers_add(struct layers *layers, struct stretch layer,
 
 /* --- All of them as one --- */
 
-static const char *write_content(const struct layers *layers, const struct file *file,
+struct walk {
+    const char *(*visit)(void *context, const struct layers_entry *entry);
+    void *context;
+    unsigned link_groups;
+    char path[PATH_MAX];
+};
+
+/* The walk's path has that of the name's folder, of so many `bytes`. */
+static const char *walk_name(struct walk *walk, const struct name *name, size_t bytes)
+{
+    struct file *file = name->file;
+    const char *first_path = file->first_path;
+    bytes += (size_t)snprintf(walk->path + bytes, PATH_MAX - bytes, bytes == 0 ? "%s" : "/%s",
+                              name->text);
+    if (bytes + 1 >= PATH_MAX) {
+        return fault("a name in it is longer than Linux takes");
+    }
+    if (file->is_linked && first_path == NULL) {
+        file->link_group = ++walk->link_groups;
+        file->first_path = strdup(walk->path);
+        CHECK(file->first_path != NULL);
+    }
+    const struct layers_entry entry = {.path = walk->path,
+                                       .name = name->text,
+                                       .first_path = first_path,
+                                       .facts = file->facts,
+                                       .depth = name->depth,
+                                       .link_group = file->link_group,
+                                       .layer = file->layer,
+                                       .at = file->at};
+    const char *wrong = walk->visit(walk->context, &entry);
+    for (const struct name *inside = name->first; inside != NULL && wrong == NULL;
+         inside = inside->sibling) {
+        wrong = inside->file == NULL ? NULL : walk_name(walk, inside, bytes);
+    }
+    return wrong;
+}
+
+const char *layers_walk(struct layers *layers,
+                        const char *(*visit)(void *context, const struct layers_entry *entry),
+                        void *context)
+{
+    struct walk walk = {.visit = visit, .context = context};
+    return walk_name(&walk, &layers->root, 0);
+}
+
+static const char *write_content(const struct layers *layers, const struct layers_entry *file,
                                  struct archive *tar)
 {
     static char piece[BRING_PIECE_BYTES];
@@ -384,38 +454,27 @@ static const char *write_content(const struct layers *layers, const struct file 
     return NULL;
 }
 
-/* `path` has that of its folder, of so many `bytes`. */
-static const char *write_name(const struct layers *layers, const struct name *name,
-                              char path[PATH_MAX], size_t bytes, struct archive *tar)
+struct writing {
+    const struct layers *layers;
+    struct archive *tar;
+};
+
+static const char *write_entry(void *context, const struct layers_entry *file)
 {
-    struct file *file = name->file;
-    bytes +=
-        (size_t)snprintf(path + bytes, PATH_MAX - bytes, bytes == 0 ? "%s" : "/%s", name->text);
-    if (bytes + 1 >= PATH_MAX) {
-        return fault("a name in it is longer than Linux takes");
-    }
-    archive_entry_copy_pathname(file->facts, path);
-    if (file->written_as != NULL) {
+    const struct writing *writing = context;
+    archive_entry_copy_pathname(file->facts, file->path);
+    if (file->first_path != NULL) {
         archive_entry_copy_symlink(file->facts, NULL);
-        archive_entry_copy_hardlink(file->facts, file->written_as);
+        archive_entry_copy_hardlink(file->facts, file->first_path);
         archive_entry_set_size(file->facts, 0);
-    } else {
-        file->written_as = strdup(path);
-        CHECK(file->written_as != NULL);
     }
-    const char *wrong = archive_write_header(tar, file->facts) < ARCHIVE_WARN
-                            ? fault_of_archive(tar)
-                            : write_content(layers, file, tar);
-    for (const struct name *inside = name->first; inside != NULL && wrong == NULL;
-         inside = inside->sibling) {
-        wrong = inside->file == NULL ? NULL : write_name(layers, inside, path, bytes, tar);
-    }
-    return wrong;
+    return archive_write_header(writing->tar, file->facts) < ARCHIVE_WARN
+               ? fault_of_archive(writing->tar)
+               : write_content(writing->layers, file, writing->tar);
 }
 
 const char *layers_write(struct layers *layers, struct stretch *to)
 {
-    char path[PATH_MAX];
-    struct archive *tar = scratch_write_tar(to);
-    return scratch_end_tar(tar, write_name(layers, &layers->root, path, 0, tar));
+    struct writing writing = {layers, scratch_write_tar(to)};
+    return scratch_end_tar(writing.tar, layers_walk(layers, write_entry, &writing));
 }

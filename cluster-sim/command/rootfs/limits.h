@@ -21,6 +21,12 @@ enum {
     BRING_JSON_BYTES_MAX = 4 << 20, /* of a manifest, as registries have it */
     BRING_INDEXES_MAX = 64,         /* lists of images that are looked through for the one */
 
+    IMAGE_NAME_BYTES_MAX = 456,   /* Docker's 255, a tag and a digest */
+    IMAGE_CACHE_MIB_MAX = 10240,  /* the compressed images of a dozen applications */
+    IMAGE_CACHE_FILES_MAX = 4096, /* of blobs, and of names: each command lists them */
+    IMAGE_STALL_S = 90,           /* longer than skopeo's own timeouts for connecting */
+    IMAGE_TIMESTAMP_STEP_S = 2,   /* the coarsest of any file system, FAT's */
+
     BRING_PORTS_MAX = 32,          /* that `start` forwards: half of the forwards that there are */
     BRING_WORDS_BYTES_MAX = 60000, /* of all variables, and of the command: quoted they may be four
                                     * times as long, and a world reads 256 KiB of a unit */

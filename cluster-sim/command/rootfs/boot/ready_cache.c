@@ -14,6 +14,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/outcome.h"
+#include "cluster-sim/command/base/user_cache.h"
 #include "cluster-sim/command/rootfs/boot/limits.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
@@ -72,41 +73,12 @@ static bool is_whole(struct ready_world *world, uint64_t key)
 
 /* --- The folder --- */
 
-static bool is_own(int descriptor, mode_t refused)
-{
-    struct stat facts;
-    return fstat(descriptor, &facts) == 0 && facts.st_uid == geteuid() &&
-           (facts.st_mode & refused) == 0;
-}
-
-/* Nothing is made in another user's folder, as root would whom `sudo` has left a HOME. */
-static int open_below(int above, const char *name)
-{
-    if (is_own(above, 0)) {
-        (void)mkdirat(above, name, 0700);
-    }
-    int folder = openat(above, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (above >= 0) {
-        close(above);
-    }
-    return folder;
-}
-
 bool ready_cache_open(struct ready_cache *cache, uint64_t key)
 {
-    const char *named = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
-    bool is_named = named != NULL && named[0] == '/';
-    const char *top = is_named ? named : home != NULL && home[0] == '/' ? home : "";
-    int folder = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    folder = is_named ? folder : open_below(folder, ".cache");
-    folder = open_below(open_below(folder, "eidolon"), "worlds");
+    const int folder = user_cache_open("worlds");
     *cache = (struct ready_cache){.key = key, .folder = folder};
     (void)snprintf(cache->path, sizeof cache->path, "/proc/self/fd/%d/%016" PRIx64, folder, key);
-    if (is_own(folder, S_IWGRP | S_IWOTH) && faccessat(folder, ".", W_OK, AT_EACCESS) == 0) {
-        return true;
-    }
-    ready_cache_close(cache);
-    return false;
+    return folder >= 0;
 }
 
 void ready_cache_close(struct ready_cache *cache)

@@ -1,0 +1,44 @@
+#include "cluster-sim/command/base/user_cache.h"
+
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static bool is_own(int descriptor, mode_t refused)
+{
+    struct stat facts;
+    return fstat(descriptor, &facts) == 0 && facts.st_uid == geteuid() &&
+           (facts.st_mode & refused) == 0;
+}
+
+/* Nothing is made in another user's folder, as root would whom `sudo` has left a HOME. */
+static int open_below(int above, const char *name)
+{
+    if (is_own(above, 0)) {
+        (void)mkdirat(above, name, 0700);
+    }
+    int folder = openat(above, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (above >= 0) {
+        close(above);
+    }
+    return folder;
+}
+
+int user_cache_open(const char *name)
+{
+    const char *named = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
+    bool is_named = named != NULL && named[0] == '/';
+    const char *top = is_named ? named : home != NULL && home[0] == '/' ? home : "";
+    int folder = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    folder = is_named ? folder : open_below(folder, ".cache");
+    folder = open_below(open_below(folder, "eidolon"), name);
+    if (is_own(folder, S_IWGRP | S_IWOTH) && faccessat(folder, ".", W_OK, AT_EACCESS) == 0) {
+        return folder;
+    }
+    if (folder >= 0) {
+        close(folder);
+    }
+    return -1;
+}

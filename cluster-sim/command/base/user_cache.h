@@ -1,0 +1,9 @@
+/* The user's cache directory: ~/.cache/eidolon, or eidolon below XDG_CACHE_HOME. */
+#ifndef EIDOLON_COMMAND_BASE_USER_CACHE_H
+#define EIDOLON_COMMAND_BASE_USER_CACHE_H
+
+/* Open its subdirectory `name`, which is created if necessary. Returns a descriptor, or -1 if there
+ * is no such directory that this user owns and alone can write to. */
+int user_cache_open(const char *name);
+
+#endif

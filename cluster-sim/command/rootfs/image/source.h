@@ -1,0 +1,36 @@
+/* Where an image's configuration and layers come from. A registry's blobs stay in the cache. An
+ * image on this machine is copied only while its layers are read. Texts: scratch.h. */
+#ifndef EIDOLON_COMMAND_ROOTFS_IMAGE_SOURCE_H
+#define EIDOLON_COMMAND_ROOTFS_IMAGE_SOURCE_H
+
+#include "cluster-sim/command/rootfs/image/image.h"
+#include "cluster-sim/command/rootfs/image/skopeo.h"
+
+struct image_source {
+    struct reference reference;
+    char directory[PATH_MAX]; /* absolute: the command may change its working directory */
+    enum image_pull policy;
+    struct cache cache;
+    struct skopeo skopeo;
+    struct digest id, manifest_digest;
+    json_t *configuration, *manifest;
+};
+
+/* Set `id` and `configuration` of a source that is all zeros. Parameters as for oci_image_fetch. Call
+ * source_close in any case. */
+const char *source_open(struct image_source *source, const char *reference, const char *directory,
+                        enum image_pull policy, bool has_v3);
+void source_close(struct image_source *source);
+
+/* Layers are opened between these two calls. The image must have `count` of them. */
+const char *source_begin_layers(struct image_source *source, unsigned count);
+void source_end_layers(struct image_source *source);
+
+/* It may be compressed, and is not verified. On success the caller closes it. */
+const char *source_open_layer(struct image_source *source, unsigned index, struct stretch *layer);
+
+/* Remove damaged layers from the cache. True: some are missing now, which source_begin_layers
+ * downloads again. */
+bool source_discard_damage(struct image_source *source);
+
+#endif
