@@ -12,7 +12,7 @@ import system_files
 from linux_world import LinuxWorld
 
 TOOLS = "mount umount findmnt mountpoint df cp ls tar stat install mkdir ipcmk ipcs grep".split()
-TOOLS += ["unshare", "nsenter", "lsns"]
+TOOLS += ["unshare", "nsenter", "lsns", "ps", "mkfifo"]
 LIST = "system.posix_acl_access"
 # The owner and user 7 may write, the group may read.
 RIGHTS = struct.pack("<I" + "HHi" * 5, 2, 1, 6, -1, 2, 6, 7, 4, 4, -1, 16, 6, -1, 32, 0, -1)
@@ -31,6 +31,16 @@ class Tools(unittest.TestCase):
             client.read_to_end()
             client.close()
         return [" ".join(line.split()) for line in world.run("/bin/sh /script").splitlines()]
+
+    def test_pid_namespace_is_made_entered_and_ended(self):
+        said = self.run_script("""
+            mkfifo /ready /never
+            unshare -pf --mount-proc /bin/sh -c 'echo >/ready; : </never' &
+            read line </ready; read init </proc/$!/task/$!/children
+            nsenter -a -t $init ps -e -o pid=,ppid=,comm=
+            lsns -n -t pid -o NPROCS -p $init
+            : >/never; wait $!; echo $?""")
+        self.assertEqual(said, ["1 0 sh", "2 0 ps", "1", "0"])
 
     def test_mounts_are_made_and_told(self):
         said = self.run_script("""

@@ -215,11 +215,9 @@ const struct call calls[CALLS] = {
     PARTIAL(sync, "As `fsync`."),
     ABSENT(acct),
     PARTIAL(settimeofday, "A valid call fails with `EPERM`."),
-    PARTIAL(
-        mount,
-        "Only tmpfs, proc, sysfs, devtmpfs, devpts, mqueue and cgroup2; bind, move, "
-        "remount and propagation. Without `newinstance`, devpts mounts show the same terminals. A "
-        "namespace's file cannot be bound."),
+    PARTIAL(mount, "Only tmpfs, proc, sysfs, devtmpfs, devpts, mqueue and cgroup2; bind, move, "
+                   "remount and propagation. Without `newinstance`, devpts mounts show the same "
+                   "terminals. A namespace's file cannot be bound."),
     PARTIAL(umount2, "No `MNT_EXPIRE`."),
     ABSENT(swapon),
     ABSENT(swapoff),
