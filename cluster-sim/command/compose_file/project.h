@@ -1,4 +1,4 @@
-/* A Compose file, read as Docker Compose reads it, in one normal form. Nothing here knows a cluster.
+/* A Compose file, read as Docker Compose reads it, in one normal form. It knows no cluster.
  *
  * The project is a JSON object. All strings are UTF-8 without NUL. `?` marks what may be absent;
  * lists and objects without it are always there, perhaps empty. Equal meaning gives equal JSON,
@@ -6,8 +6,8 @@
  *
  *   name       of the project
  *   directory  absolute; relative paths in the file start here
- *   volumes    {NAME: {external: bool, at}}, by the name under which each is stored
- *   inactive   [SERVICE]: those whose profiles are not enabled
+ *   volumes    {NAME: {external: bool, at}}, those in use, by the name under which each is stored
+ *   inactive   [SERVICE]: those whose profiles are not enabled, or that have 0 replicas
  *   services   {SERVICE: {...}}; each stands behind all that it depends on
  *
  * A service:
@@ -21,7 +21,8 @@
  *   aliases                    [NAME]: container_name, aliases of networks, others' `links`
  *   extra_hosts                [{name, address}]; the address may be "host-gateway"
  *   ports                      [{target, published (0: any), protocol, host_ip?, at}], no ranges
- *   mounts                     [{type, target (absolute, normalized), read_only, at, ...}]:
+ *   mounts                     [{type, target (absolute, normalized), read_only, at, ...}],
+ *                              sorted by target, so that a directory precedes what is below it:
  *     "volume"                   source? (absent: anonymous), nocopy, subpath?
  *     "bind"                     source (absolute), create (a missing one is an empty directory);
  *                                also secrets and configs from files

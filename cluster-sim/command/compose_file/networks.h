@@ -1,0 +1,17 @@
+/* Networks, host names and name servers. All services share one network, so only names remain.
+ * The functions are rows of tables (keys.h). */
+#ifndef EIDOLON_COMMAND_COMPOSE_FILE_NETWORKS_H
+#define EIDOLON_COMMAND_COMPOSE_FILE_NETWORKS_H
+
+#include "cluster-sim/command/compose_file/item.h"
+
+json_t *networks_uts_name_value(const struct item *item);
+json_t *networks_server_value(const struct item *item);
+json_t *networks_extra_host_value(const struct item *item);
+
+void networks_parse_alias(const struct item *item, json_t *service);
+/* An entry of a service's `networks`, and one of the top-level `networks`. */
+void networks_parse_entry(const struct item *item, json_t *service);
+void networks_parse_definition(const struct item *item, json_t *project);
+
+#endif

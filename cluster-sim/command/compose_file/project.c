@@ -1,0 +1,162 @@
+#include "cluster-sim/command/compose_file/project.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "cluster-sim/command/compose_file/dependencies.h"
+#include "cluster-sim/command/compose_file/document.h"
+#include "cluster-sim/command/compose_file/interpolate.h"
+#include "cluster-sim/command/compose_file/keys.h"
+#include "cluster-sim/command/compose_file/limits.h"
+#include "cluster-sim/command/compose_file/locate.h"
+#include "cluster-sim/command/compose_file/merge.h"
+#include "cluster-sim/command/compose_file/message.h"
+#include "cluster-sim/command/compose_file/networks.h"
+#include "cluster-sim/command/compose_file/service_keys.h"
+#include "cluster-sim/command/compose_file/text.h"
+#include "cluster-sim/command/compose_file/value.h"
+
+static void note_if_unused(const struct item *definition, json_t *project)
+{
+    (void)project;
+    if (!definition->used) {
+        item_notice(definition, "ignored: no enabled service uses it");
+    }
+}
+
+/* Applied after the services, which read the definitions that they use. */
+static const struct key top_keys[] = {
+    {.name = "name"},
+    {"services", .required = true},
+    {"networks", .entry = networks_parse_definition},
+    {"volumes", .entry = note_if_unused},
+    {"secrets", .entry = note_if_unused},
+    {"configs", .entry = note_if_unused},
+    {"version", .ignored = "it is obsolete"},
+    {"include", .refused = "copy the services into this file, or list the files in COMPOSE_FILE"},
+    {"models", .refused = "there are no Docker plugins; use a service with an image"},
+    {0},
+};
+
+/* Lower case letters, digits, _ and -, but neither of the last two at the start. */
+static const char *normalize_name(struct reader *reader, const char *text)
+{
+    char *name = reader_allocate(reader, PROJECT_NAME_BYTES_MAX + 1);
+    for (size_t bytes = 0; *text != 0 && bytes < PROJECT_NAME_BYTES_MAX; text++) {
+        if (strchr(bytes > 0 ? TEXT_ALPHANUMERIC "_-" : TEXT_ALPHANUMERIC, *text) != NULL) {
+            name[bytes++] = (char)tolower((unsigned char)*text);
+        }
+    }
+    return name[0] != 0 ? name : "default";
+}
+
+static const char *choose_name(const struct item *documents)
+{
+    const char *name = interpolate_lookup(documents, NULL, "COMPOSE_PROJECT_NAME");
+    if (name != NULL && name[0] != 0) {
+        return name;
+    }
+    name = "";
+    for (const struct item *root = item_first(documents); root != NULL; root = item_next(root)) {
+        const struct item *item = item_get(root, "name");
+        if (item != NULL && value_expect(item, ITEM_SCALAR)) {
+            name = interpolate_text(item, NULL, item->text);
+        }
+    }
+    return name[0] != 0 ? name : strrchr(documents->directory, '/') + 1;
+}
+
+/* Returns an object with the enabled profiles as its keys. */
+static json_t *enabled_profiles(const struct item *root, const char *names)
+{
+    json_t *profiles = json_object();
+    names = names != NULL ? names : interpolate_lookup(root, NULL, "COMPOSE_PROFILES");
+    char *rest = names != NULL ? reader_format(root->reader, "%s", names) : NULL;
+    while (rest != NULL) {
+        json_object_set_new(profiles, strsep(&rest, ", "), json_true());
+    }
+    return profiles;
+}
+
+static bool is_enabled(const struct item *service, const json_t *profiles)
+{
+    const struct item *replicas = item_get(item_get(service, "deploy"), "replicas");
+    replicas = replicas != NULL ? replicas : item_get(service, "scale");
+    if (replicas != NULL && strcmp(value_typed(replicas), "0") == 0) {
+        return false;
+    }
+    const struct item *list = item_get(service, "profiles");
+    if (list == NULL || list->kind == ITEM_NULL || !value_expect(list, ITEM_LIST)) {
+        return true;
+    }
+    bool enabled = list->count == 0 || keys_flag(profiles, "*");
+    for (const struct item *item = item_first(list); item != NULL; item = item_next(item)) {
+        /* The empty profile is the one that is enabled while no other is. */
+        enabled |= value_expect(item, ITEM_SCALAR) &&
+                   (keys_flag(profiles, item->text) ||
+                    (item->text[0] == 0 && json_object_size(profiles) == 0));
+    }
+    return enabled;
+}
+
+static void read_services(const struct item *definitions, const char *profile_names,
+                          json_t *project)
+{
+    if (definitions->count > PROJECT_SERVICES_MAX) {
+        item_stop(definitions, "there are more than %d services; split the project",
+                  PROJECT_SERVICES_MAX);
+        return;
+    }
+    json_t *profiles = enabled_profiles(definitions, profile_names), *services = json_object();
+    for (const struct item *item = item_first(definitions); item != NULL; item = item_next(item)) {
+        value_check_name(item, item->key, PROJECT_NAME_BYTES_MAX);
+        if (is_enabled(item, profiles)) {
+            json_object_set_new(services, item->key, service_keys_read(item));
+        } else {
+            json_array_append_new(json_object_get(project, "inactive"), json_string(item->key));
+        }
+    }
+    if (definitions->count > 0 && json_object_size(services) == 0) {
+        item_error(definitions, "no service is enabled; name a profile in COMPOSE_PROFILES");
+    }
+    json_object_set_new(project, "services", dependencies_resolve(definitions, services));
+    json_decref(services);
+    json_decref(profiles);
+}
+
+static json_t *read_files(const struct item *files, const char *profiles)
+{
+    struct reader *reader = files->reader;
+    struct item *documents = item_new(files, ITEM_LIST);
+    for (const struct item *file = item_first(files); file != NULL; file = item_next(file)) {
+        document_load(file, file->file, files->directory, documents);
+    }
+    const char *name = normalize_name(reader, choose_name(documents));
+    json_object_set_new(reader->variables, "COMPOSE_PROJECT_NAME", json_string(name));
+    const struct item *root = merge_documents(documents);
+    if (reader_failed(reader)) {
+        return NULL;
+    }
+    json_t *project = json_pack("{ss ss sO s[]}", "name", name, "directory", files->directory,
+                                "volumes", reader->volumes, "inactive");
+    const struct item *services = item_get(root, "services");
+    if (services != NULL && services->kind != ITEM_NULL && value_expect(services, ITEM_MAPPING)) {
+        read_services(services, profiles, project);
+    }
+    keys_read(root, top_keys, project);
+    return project;
+}
+
+json_t *project_read(const struct project_source *source, json_t *notices, json_t *errors)
+{
+    struct reader reader;
+    reader_open(&reader, source->environment);
+    const struct item *files = locate_files(&reader, source);
+    json_t *project = files != NULL ? read_files(files, source->profiles) : NULL;
+    if (reader_failed(&reader)) {
+        json_decref(project);
+        project = NULL;
+    }
+    reader_close(&reader, notices, errors);
+    return project;
+}
