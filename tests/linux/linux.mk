@@ -7,7 +7,7 @@ $(build)/fuzz/tests/fuzz/fuzz_sftp: $(sftp_fuzzed) $(call objects_of,fuzz,object
 
 # --- Tests of parts: the file tree without a world -------------------------------------------------
 
-tree_sources := $(addprefix objects/linux/files/,acl.c xattr.c directory.c node.c pages.c tree.c) \
+tree_sources := $(addprefix objects/linux/files/,acl.c xattr.c clone_counts.c directory.c node.c pages.c tree.c) \
 	$(addprefix objects/world/tar/,tar_format.c tar_members.c tar_reader.c) \
 	objects/linux/mounts/mount.c objects/linux/mounts/volume.c
 # The host's C library has the modes of files in a header of its own.

@@ -170,6 +170,12 @@ class Misses(PagingTest):
             self.assertGreaterEqual(cost["reads"], 1024, words)
             self.assertLess(cost["stalls"], STALLS_MAX, words)
 
+    def test_cloning_and_shrinking_read_no_content(self):
+        self.evict()
+        self.assertLess(self.cost(0, "clone", "/file", 500)["reads"], 100)
+        self.world.renew()
+        self.assertEqual(self.worker.do("map", "/file", 525), 525)
+
     def test_paths_and_listings_do_not_stop_the_world(self):
         self.worker.do("names", "/none", 4000)
         for verb in "find", "list":

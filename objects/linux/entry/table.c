@@ -44,9 +44,10 @@ const struct call calls[CALLS] = {
     FULL(rt_sigaction),
     FULL(rt_sigprocmask),
     FULL(rt_sigreturn),
-    PARTIAL(ioctl, "Only requests for terminals, the generic `FIO` requests, and reading network "
-                   "interfaces. `TIOCSTI` needs `CAP_SYS_ADMIN`. No `TIOCCONS`, locked "
-                   "termios, `ECHOPRT`, `EXTPROC` or case mapping."),
+    PARTIAL(ioctl, "Only requests for terminals, the generic `FIO` requests, reading network "
+                   "interfaces, and `FICLONE` and `FICLONERANGE` on the root file system. "
+                   "`TIOCSTI` needs `CAP_SYS_ADMIN`. No `TIOCCONS`, locked termios, `ECHOPRT`, "
+                   "`EXTPROC` or case mapping."),
     FULL(pread64),
     FULL(pwrite64),
     FULL(readv),

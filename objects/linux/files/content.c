@@ -52,8 +52,12 @@ static size_t fit(uint64_t position, size_t bytes, bool whole)
     return 0;
 }
 
-/* The content has changed. A program that others may run as its owner, or group, is that no more. */
-static void written(struct node *node)
+size_t file_limit_write(uint64_t position, size_t bytes)
+{
+    return fit(position, bytes, false);
+}
+
+void file_note_write(struct node *node)
 {
     if (node->attributes != NULL)
         (void)attributes_drop(&node->attributes, XATTR_NAME_CAPS);
@@ -69,7 +73,7 @@ static int64_t regular_write(struct file *file, const void *data, size_t bytes)
         return 0;
     if ((file->flags & O_APPEND) != 0)
         file->position = node->bytes;
-    bytes = fit(file->position, bytes, false);
+    bytes = file_limit_write(file->position, bytes);
     if (bytes == 0)
         return -EFBIG;
     if ((node->seals & F_SEAL_GROW) != 0 && file->position + bytes > node->bytes) {
@@ -83,7 +87,7 @@ static int64_t regular_write(struct file *file, const void *data, size_t bytes)
         done = node_write(node, file->position, data, bytes);
     if (done == 0)
         return -ENOSPC;
-    written(node);
+    file_note_write(node);
     file->position += done;
     return (int64_t)done;
 }
@@ -324,8 +328,8 @@ int64_t file_set_bytes(struct node *node, uint64_t bytes)
         (node->seals & (bytes > node->bytes ? F_SEAL_GROW : F_SEAL_SHRINK)) != 0)
         return -EPERM;
     if (!node_resize(node, bytes))
-        return -EFBIG;
-    written(node);
+        return -ENOSPC;
+    file_note_write(node);
     inotify_notify(node, IN_MODIFY | FILE_ITSELF);
     return 0;
 }
@@ -412,30 +416,34 @@ static int64_t reserve(struct node *node, uint64_t first, uint64_t end)
     return number < after ? -ENOSPC : 0;
 }
 
-/* Of the pages that are there. */
-static void zero(struct node *node, uint64_t first, uint64_t end)
+/* Of the pages that are there. False: there is no memory to copy a cloned one. */
+static bool zero(struct node *node, uint64_t first, uint64_t end)
 {
     for (uint64_t at = first, next; at < end; at = next) {
-        uint64_t frame = node_page(node, at / PAGE_BYTES, false);
         next = PAGE_UP(at + 1) < end ? PAGE_UP(at + 1) : end;
-        if (frame != 0)
+        if (pages_find(&node->pages, at / PAGE_BYTES) != 0) {
+            const uint64_t frame = node_page(node, at / PAGE_BYTES, true);
+            if (frame == 0)
+                return false;
             memset((char *)frame + at % PAGE_BYTES, 0, next - at);
+        }
         if (next < end)
             pause_if_overdue();
     }
+    return true;
 }
 
-/* Reads as zeros from now on, and its whole pages are given back. */
-static void punch(struct node *node, uint64_t first, uint64_t end)
+/* Reads as zeros from now on, and its whole pages are given back. False: as for `zero`. */
+static bool punch(struct node *node, uint64_t first, uint64_t end)
 {
     uint64_t from = PAGE_UP(first), to = end & ~(PAGE_BYTES - 1);
-    zero(node, first, from < end ? from : end);
-    if (from <= to)
-        zero(node, to, end);
+    if (!zero(node, first, from < end ? from : end) || (from <= to && !zero(node, to, end)))
+        return false;
     if (from < to) {
         dropping_punch(node, from / PAGE_BYTES, to / PAGE_BYTES);
         node_drop_pages(node, from / PAGE_BYTES, to / PAGE_BYTES);
     }
+    return true;
 }
 
 static int64_t check_allocation(const struct file *file, int mode, int64_t offset, int64_t bytes)
@@ -474,15 +482,12 @@ int64_t linux_fallocate(int number, int mode, int64_t offset, int64_t bytes)
     error = punches ? 0 : reserve(node, first, end);
     if (error != 0)
         return error;
-    if (punches)
-        punch(node, first, end);
-    if (zeroes)
-        zero(node, first, end);
+    bool is_done = punches ? punch(node, first, end) : !zeroes || zero(node, first, end);
     if (grows && end > node->bytes && (node->seals & F_SEAL_GROW) == 0) /* others may have run */
-        (void)node_resize(node, end);
-    written(node);
+        is_done = is_done && node_resize(node, end);
+    file_note_write(node);
     inotify_notify(node, IN_MODIFY);
-    return 0;
+    return is_done ? 0 : -ENOSPC;
 }
 
 /* --- Seals: what nobody can do with a memfd any more --------------------------------------------- */

@@ -5,6 +5,7 @@
 #include <asm/signal.h>
 #include <linux/close_range.h>
 #include <linux/fcntl.h>
+#include <linux/fs.h>
 #include <linux/poll.h>
 #include <linux/sched.h>
 #include <linux/stat.h>
@@ -18,6 +19,7 @@
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/fdtable.h"
+#include "objects/linux/files/ficlone.h"
 #include "objects/linux/files/leases.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/files/locks.h"
@@ -639,6 +641,9 @@ int64_t linux_ioctl(int number, uint64_t request, uint64_t argument)
         return set_flag(file, number, O_NONBLOCK, argument);
     case FIOASYNC:
         return set_flag(file, number, FASYNC, argument);
+    case FICLONE:
+    case FICLONERANGE:
+        return ficlone_ioctl(file, (uint32_t)request, argument);
     case FIONCLEX:
     case FIOCLEX:
         number_set_closes(process_current(), number, (uint32_t)request == FIOCLEX);

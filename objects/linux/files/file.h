@@ -111,6 +111,10 @@ uint64_t file_deadline(uint64_t patience_ns);
 unsigned file_ready(struct file *file);
 uint64_t file_due_ns(const struct file *file);
 
+/* How many of the bytes RLIMIT_FSIZE allows at `position`. If none, the task gets SIGXFSZ. */
+size_t file_limit_write(uint64_t position, size_t bytes);
+/* The content has changed: sets the times, and clears set-ID bits and file capabilities. */
+void file_note_write(struct node *node);
 /* Another length of a file with content. */
 int64_t file_set_bytes(struct node *node, uint64_t bytes);
 /* F_ADD_SEALS and F_GET_SEALS. */

@@ -20,6 +20,10 @@
 #define LOCKS_MAX 65536              /* of all files: a server's with many clients */
 #define CIRCLE_MAX 10 /* processes that wait for each other's locks; Linux looks as far */
 
+/* Of FICLONE. A page that has so many clones is copied instead, so no count overflows. */
+#define PAGE_CLONES_MAX 65535u
+#define CLONE_PIECE_PAGES 1024u /* that are cloned before others may run */
+
 /* Of open files; processes have their numbers in process/limits.h. */
 #define CALL_BYTES_MAX 0x7ffff000u    /* that one call reads or writes, as on Linux */
 #define PIECES_MAX 1024               /* of memory that one call names, likewise */

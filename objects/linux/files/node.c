@@ -12,6 +12,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/rmap.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
@@ -112,29 +113,76 @@ size_t node_write(struct node *node, uint64_t at, const void *from, size_t bytes
     return done;
 }
 
+/* Gives the page a frame of its own if it is cloned. False: there is no memory. */
+static bool unshare_page(struct node *node, uint64_t number)
+{
+    const uint64_t frame = pages_find(&node->pages, number);
+    if (!pages_is_cloned(&node->pages, frame))
+        return true;
+    const uint32_t mappings = pages_mapping_count(&node->pages, frame);
+    if (pages_unshare(&node->pages, number) == 0)
+        return false;
+    if (mappings > 0)
+        rmap_replace(node, number, frame, mappings);
+    return true;
+}
+
+bool node_clear_tail(struct node *node)
+{
+    if (!node->pages.has_stale_tail)
+        return true;
+    const uint64_t number = node->bytes / PAGE_BYTES;
+    const char *page = (const char *)pages_find(&node->pages, number);
+    uint64_t at = page == NULL ? PAGE_BYTES : node->bytes % PAGE_BYTES;
+    while (at < PAGE_BYTES && page[at] == 0)
+        at++;
+    if (at < PAGE_BYTES) {
+        if (!unshare_page(node, number))
+            return false;
+        memset((char *)pages_find(&node->pages, number) + at, 0, PAGE_BYTES - at);
+    }
+    node->pages.has_stale_tail = false;
+    return true;
+}
+
+static void shrink(struct node *node, uint64_t bytes)
+{
+    const uint64_t number = bytes / PAGE_BYTES, end = bytes % PAGE_BYTES;
+    const uint64_t frame = end == 0 ? 0 : pages_find(&node->pages, number);
+    node->bytes = bytes;
+    node->pages.has_stale_tail = pages_is_cloned(&node->pages, frame);
+    if (!node->pages.has_stale_tail && frame != 0)
+        memset((char *)frame + end, 0, PAGE_BYTES - end);
+    if (node->pages.has_stale_tail && pages_mapping_count(&node->pages, frame) > 0)
+        rmap_unmap(node, number, number + 1);
+    spaces_forget_file(node);
+    drop_pages(node, PAGE_UP(bytes) / PAGE_BYTES, PAGES_NONE);
+}
+
 bool node_resize(struct node *node, uint64_t bytes)
 {
-    if (bytes > INT64_MAX)
+    if (bytes > INT64_MAX || (bytes > node->bytes && !node_clear_tail(node)))
         return false;
-    bool is_shorter = bytes < node->bytes;
+    if (bytes < node->bytes)
+        shrink(node, bytes);
     node->bytes = bytes;
-    if (is_shorter) {
-        uint64_t end = bytes % PAGE_BYTES, frame = pages_find(&node->pages, bytes / PAGE_BYTES);
-        if (end > 0 && frame != 0)
-            memset((char *)frame + end, 0, PAGE_BYTES - end);
-        node_drop_pages(node, PAGE_UP(bytes) / PAGE_BYTES, PAGES_NONE);
-    }
     return true;
 }
 
 void node_drop_pages(struct node *node, uint64_t first, uint64_t end)
 {
     spaces_forget_file(node);
+    if (node->pages.may_have_clones)
+        rmap_unmap(node, first, end);
     drop_pages(node, first, end);
 }
 
 uint64_t node_page(struct node *node, uint64_t number, bool make)
 {
+    if (node->pages.has_stale_tail && number >= node->bytes / PAGE_BYTES && !node_clear_tail(node))
+        return 0;
+    if (make && node->pages.may_have_clones && !unshare_page(node, number))
+        return 0;
     if (!make || volume_lacks_pages(node->volume))
         return pages_find(&node->pages, number);
     uint64_t before = node->pages.count, frame = memcg_take_page(node, number);

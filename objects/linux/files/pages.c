@@ -2,7 +2,10 @@
 
 #include <assert.h>
 #include <stddef.h>
+#include <string.h>
 
+#include "objects/linux/files/clone_counts.h"
+#include "objects/linux/files/limits.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/paging/paging.h"
 
@@ -75,26 +78,102 @@ static bool add_level(struct pages *pages)
     return true;
 }
 
-uint64_t pages_take(struct pages *pages, uint64_t number)
+/* Where the page's frame stands. NULL: there is no memory for the tables above it. */
+static inline uint64_t *make_slot(struct pages *pages, uint64_t number)
 {
     if (number >= pages_below(LEVELS_MAX))
-        return 0;
+        return NULL;
     while (number >= pages_below(pages->levels)) {
         if (!add_level(pages))
-            return 0;
+            return NULL;
     }
-    uint32_t level;
-    uint64_t *slot;
-    while (*(slot = find_slot(pages, number, &level)) == 0) {
-        *slot = level > 0 ? frames_take(1)
-                          : frames_take_content(pages_find(pages, number - 1), pages->count);
+    for (;;) {
+        uint32_t level;
+        uint64_t *slot = find_slot(pages, number, &level);
+        if (level == 0)
+            return slot;
+        *slot = frames_take(1);
         if (*slot == 0)
-            return 0; /* tables without a page go when the file ends */
-        pages->count += level == 0;
-        in_all_files += level == 0;
-        all_tables += level > 0;
+            return NULL; /* tables without a page go when the file ends */
+        all_tables++;
+    }
+}
+
+static uint64_t take_content(const struct pages *pages, uint64_t number)
+{
+    const uint64_t frame = frames_take_content(pages_find(pages, number - 1), pages->count);
+    in_all_files += frame != 0;
+    return frame;
+}
+
+uint64_t pages_take(struct pages *pages, uint64_t number)
+{
+    uint64_t *slot = make_slot(pages, number);
+    if (slot == NULL)
+        return 0;
+    if (*slot == 0) {
+        *slot = take_content(pages, number);
+        pages->count += *slot != 0;
     }
     return *slot;
+}
+
+/* A page loses its frame, which the caller releases. */
+static void count_loss(struct pages *pages, uint64_t frame)
+{
+    pages->count--;
+    if (!pages->may_have_clones || !clone_counts_decrement(frame))
+        in_all_files--;
+}
+
+static void replace(struct pages *pages, uint64_t *slot, uint64_t frame)
+{
+    if (*slot != 0) {
+        count_loss(pages, *slot);
+        frames_release(*slot, 1);
+    }
+    *slot = frame;
+    pages->count++;
+}
+
+static uint64_t replace_with_copy(struct pages *pages, uint64_t number, uint64_t frame)
+{
+    uint64_t *slot = make_slot(pages, number);
+    const uint64_t copy = slot == NULL ? 0 : take_content(pages, number);
+    if (copy != 0) {
+        memcpy((void *)copy, (const void *)frame, PAGE_BYTES);
+        replace(pages, slot, copy);
+    }
+    return copy;
+}
+
+bool pages_clone(struct pages *target, uint64_t to, struct pages *source, uint64_t from)
+{
+    const uint64_t frame = pages_find(source, from);
+    if (clone_counts_get(frame) == PAGE_CLONES_MAX)
+        return replace_with_copy(target, to, frame) != 0;
+    uint64_t *slot = make_slot(target, to);
+    if (slot == NULL || !clone_counts_increment(frame))
+        return false;
+    source->may_have_clones = target->may_have_clones = true;
+    frame_share(frame);
+    replace(target, slot, frame);
+    return true;
+}
+
+bool pages_is_cloned(const struct pages *pages, uint64_t frame)
+{
+    return pages->may_have_clones && clone_counts_get(frame) > 0;
+}
+
+uint32_t pages_mapping_count(const struct pages *pages, uint64_t frame)
+{
+    return frame_user_count(frame) - 1 - (pages->may_have_clones ? clone_counts_get(frame) : 0);
+}
+
+uint64_t pages_unshare(struct pages *pages, uint64_t number)
+{
+    return replace_with_copy(pages, number, pages_find(pages, number));
 }
 
 /* Frames in a row that are given back at once. */
@@ -132,8 +211,8 @@ static void drop(struct pages *pages, uint64_t *slot, uint32_t level, uint64_t f
     }
     if (is_used)
         return;
-    pages->count -= level == 0;
-    in_all_files -= level == 0;
+    if (level == 0)
+        count_loss(pages, *slot);
     all_tables -= level > 0 && all_tables > 0;
     give_back(run, *slot);
     *slot = 0;
@@ -147,7 +226,7 @@ void pages_drop(struct pages *pages, uint64_t first, uint64_t end)
     if (run.count > 0)
         frames_release(run.first, run.count);
     if (pages->root == 0)
-        pages->levels = 0;
+        *pages = (struct pages){0};
 }
 
 /* As pages_tail, below `slot`; PAGES_NONE: *count is not used up. It calls itself once a level. */

@@ -2,7 +2,8 @@
  *
  * A page is a frame that stays where it is until the file loses it. So a file grows without a copy,
  * and whoever has mapped it goes on. A page that nobody wrote to is a hole: it costs nothing and
- * reads as zeros. Tables of 512 frames stand above the pages, as many levels as the last one needs. */
+ * reads as zeros. Tables of 512 frames stand above the pages, as many levels as the last one needs.
+ * Cloned pages share a frame until one of them is written (ficlone.h). */
 #ifndef OBJECTS_LINUX_FILES_PAGES_H
 #define OBJECTS_LINUX_FILES_PAGES_H
 
@@ -17,7 +18,10 @@ struct probe;
 struct pages {
     uint64_t root;  /* a table, or the only page; 0: there is nothing */
     uint64_t count; /* of pages that are there */
-    uint32_t levels, reserved;
+    uint32_t levels;
+    bool may_have_clones; /* it was the source or the target of a clone */
+    bool has_stale_tail;  /* the bytes after the end of the file are still to be cleared */
+    uint16_t reserved;
 };
 
 /* The frame with this page; 0: it is a hole. */
@@ -26,6 +30,15 @@ uint64_t pages_find(const struct pages *pages, uint64_t number);
 uint64_t pages_find_resident(const struct pages *pages, uint64_t number, struct probe *probe);
 /* As pages_find, but a hole gets a page of zeros. 0: there is no memory. */
 uint64_t pages_take(struct pages *pages, uint64_t number);
+/* Page `to` gives up its frame for that of page `from`, which is no hole. False: there is no
+ * memory, and no page has changed. */
+bool pages_clone(struct pages *target, uint64_t to, struct pages *source, uint64_t from);
+/* Whether another page, of any file, has this frame of `pages` too. False for frame 0. */
+bool pages_is_cloned(const struct pages *pages, uint64_t frame);
+/* How often this frame of `pages` is mapped, through any file. */
+uint32_t pages_mapping_count(const struct pages *pages, uint64_t frame);
+/* Gives a cloned page a copy of its frame, and returns that. 0: there is no memory. */
+uint64_t pages_unshare(struct pages *pages, uint64_t number);
 /* Pages from `first` to before `end` become holes; `end` PAGES_NONE: all behind `first`. */
 void pages_drop(struct pages *pages, uint64_t first, uint64_t end);
 /* The first page from `number` on that is there. PAGES_NONE: there is none. */
@@ -33,7 +46,7 @@ uint64_t pages_next(const struct pages *pages, uint64_t number);
 /* The number of the `count`th page from the end, where a table counts as a page too. 0: there are
  * no more than that, or all fit one table. */
 uint64_t pages_tail(const struct pages *pages, uint64_t count);
-/* How many are there. */
+/* How many are there. A cloned frame counts once. */
 uint64_t pages_of_all_files(void);
 uint64_t pages_with_tables(void);
 

@@ -175,10 +175,13 @@ uint64_t node_now_ns(void); /* as files have it (stat.c) */
 size_t node_read(const struct node *node, uint64_t at, void *to, size_t bytes);
 /* The file grows if it has to. Returns what was written: less if memory ends. */
 size_t node_write(struct node *node, uint64_t at, const void *from, size_t bytes);
-/* What is new reads as zeros and costs nothing. False: no file is so long. */
+/* What is new reads as zeros and costs nothing. False: no file is so long, or node_clear_tail has
+ * failed. Shrinking never fails. */
 bool node_resize(struct node *node, uint64_t bytes);
-/* The frame of one of its pages, which all share who map it. A hole gets one if `make`. 0: there is
- * none, or no memory. */
+/* Clears stale bytes after the end of a cloned file (ficlone.h). False: there is no memory. */
+bool node_clear_tail(struct node *node);
+/* The frame of one of its pages, which all share who map it. Only with `make` may it be written: a
+ * hole gets a frame, and a cloned page a copy. 0: there is none, or no memory. */
 uint64_t node_page(struct node *node, uint64_t number, bool make);
 /* That page is a hole, and its volume has no room for it. */
 bool node_lacks_room(const struct node *node, uint64_t number);

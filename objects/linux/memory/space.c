@@ -409,15 +409,19 @@ static enum outcome bring_file(struct space *space, const struct region *region,
     uint64_t number = (region->offset + (page - region->first)) / PAGE_BYTES;
     if (space_is_beyond(region, page))
         return REFUSED;
-    if (node_page(region->node, number, true) == 0)
+    const struct pages *pages = &region->node->pages;
+    const bool may_be_cloned = pages->may_have_clones && pages_find(pages, number) != 0;
+    if (node_page(region->node, number, !may_be_cloned) == 0)
         return NO_MEMORY_FOR_FILE;
-    uint64_t left = PAGE_UP(region->node->bytes) / PAGE_BYTES - number;
+    /* A page with a stale tail waits for its own fault. */
+    uint64_t left = PAGE_UP(region->node->bytes) / PAGE_BYTES - number - pages->has_stale_tail;
     for (uint64_t i = 0; i < count && i < left; i++) {
         uint64_t frame = node_page(region->node, number + i, false);
         if (frame == 0)
             continue; /* a hole is filled when somebody looks there */
         frame_share(frame);
-        entry[i] = tables_entry_for(frame, region->rights, region->shared);
+        entry[i] = tables_entry_for(frame, region->rights,
+                                    region->shared && !pages_is_cloned(pages, frame));
         space->tables.held++;
     }
     return DONE;
@@ -428,6 +432,11 @@ static enum outcome make_own(struct space *space, const struct region *region, u
                              uint64_t *entry)
 {
     uint64_t frame = tables_frame(*entry), count = 1;
+    if (region->shared && region->node != NULL && pages_is_cloned(&region->node->pages, frame)) {
+        /* This replaces the frame in all mappings of the page, also in `entry`. */
+        const uint64_t number = (region->offset + (page - region->first)) / PAGE_BYTES;
+        return node_page(region->node, number, true) != 0 ? DONE : NO_MEMORY_FOR_FILE;
+    }
     if (region->shared || !frame_is_shared(frame)) {
         *entry = tables_entry_for(frame, region->rights, true);
         return DONE;

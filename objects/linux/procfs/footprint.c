@@ -18,7 +18,9 @@ static enum page_kind kind_of_page(const struct region *region, uint64_t at, uin
 static void add_page(struct resident *sum, const struct region *region, uint64_t at, uint64_t frame)
 {
     const enum page_kind kind = kind_of_page(region, at, frame);
-    const uint32_t mappings = frame_user_count(frame) - (kind != PAGES_ANONYMOUS);
+    const uint32_t mappings = kind == PAGES_ANONYMOUS
+                                  ? frame_user_count(frame)
+                                  : pages_mapping_count(&region->node->pages, frame);
     sum->all[kind] += PAGE_BYTES;
     sum->shared[kind] += mappings > 1 ? PAGE_BYTES : 0;
     const uint64_t share = mappings > 1 ? PAGE_BYTES / mappings : PAGE_BYTES;

@@ -76,8 +76,9 @@ static uint64_t pagemap_entry(const struct space *space, uint64_t at)
     const uint64_t frame = tables_frame(*entry),
                    page = (region->offset + (at - region->first)) / PAGE_BYTES;
     const bool is_file = region->node != NULL && pages_find(&region->node->pages, page) == frame;
-    return PM_PRESENT | (is_file ? PM_FILE : 0) |
-           (frame_user_count(frame) - is_file == 1 ? PM_MMAP_EXCLUSIVE : 0);
+    const uint32_t mappings =
+        is_file ? pages_mapping_count(&region->node->pages, frame) : frame_user_count(frame);
+    return PM_PRESENT | (is_file ? PM_FILE : 0) | (mappings == 1 ? PM_MMAP_EXCLUSIVE : 0);
 }
 
 static int64_t pagemap_read(struct file *file, void *buffer, size_t bytes)

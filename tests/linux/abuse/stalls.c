@@ -1,10 +1,12 @@
 /* Calls with much to do, and many threads that compute (abuse.h). */
 #include <linux/filter.h>
+#include <linux/fs.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <poll.h>
 #include <stdint.h>
 #include <sys/eventfd.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
@@ -111,6 +113,15 @@ static void allocate_and_truncate(void)
         REQUIRE(fallocate(file, 0, 0, 64 * MIB) == 0 && ftruncate(file, 0) == 0);
     REQUIRE(fallocate(file, 0, 0, 1L << 40) != 0 && errno == ENOSPC);
     REQUIRE(unlink("large") == 0 && close(file) == 0);
+}
+
+static void large_clones(void)
+{
+    int file = open(".", O_RDWR | O_TMPFILE, 0600);
+    REQUIRE(fallocate(file, 0, 0, MIB) == 0);
+    for (__u64 bytes = MIB; bytes < 1ull << 32; bytes *= 2)
+        REQUIRE(ioctl(file, FICLONERANGE, &(struct file_clone_range){file, 0, bytes, bytes}) == 0);
+    REQUIRE(close(file) == 0);
 }
 
 /* Each byte needs a page, and tables of its own. */
@@ -224,6 +235,7 @@ static const struct abuse_case cases[] = {
     ABUSE_CASE(locks_of_one_file), ABUSE_CASE(allocate_and_truncate), ABUSE_CASE(scattered_file),
     ABUSE_CASE(deep_directories),  ABUSE_CASE(long_directory),        ABUSE_CASE(many_arguments),
     ABUSE_CASE(large_reads),       ABUSE_CASE(large_mappings),        ABUSE_CASE(wide_multicast),
+    ABUSE_CASE(large_clones),
 };
 
 ABUSE_MAIN(cases)

@@ -3,10 +3,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -147,6 +149,16 @@ static long allocate(void)
     return fallocate(file, 0, 0, number * PAGE);
 }
 
+/* Replaces the file with a clone, and shrinks that so many times by almost a page. */
+static long clone_file(void)
+{
+    const int target = unlink(path) == 0 ? creat(path, 0600) : -1;
+    long result = ioctl(target, FICLONE, file);
+    for (long i = 0; i < number; i++)
+        result |= ftruncate(target, lseek(target, 0, SEEK_END) - (PAGE - 1));
+    return result | close(target);
+}
+
 static long advise(void)
 {
     return posix_fadvise(file, 0, number * PAGE, POSIX_FADV_WILLNEED);
@@ -178,7 +190,7 @@ static void serve(void)
                  {"check", check_memory}, {"save", save_memory},  {"names", make_names},
                  {"find", find_names},    {"list", list_names},   {"show", show},
                  {"room", show_room},     {"allocate", allocate}, {"advise", advise},
-                 {"remove", remove_file}, {"kill", send_signal}};
+                 {"remove", remove_file}, {"kill", send_signal},  {"clone", clone_file}};
     char verb[20], digits[20];
     sigaction(SIGUSR1, &(struct sigaction){.sa_handler = on_signal}, NULL);
     printf("=%d\n", getpid());

@@ -130,6 +130,18 @@ uint64_t node_page(struct node *node, uint64_t number, bool make)
     return file_first + number * PAGE_BYTES;
 }
 
+uint64_t pages_find(const struct pages *pages, uint64_t number)
+{
+    (void)pages;
+    return file_first + number * PAGE_BYTES;
+}
+
+bool pages_is_cloned(const struct pages *pages, uint64_t frame)
+{
+    (void)pages, (void)frame;
+    return false;
+}
+
 void node_release(struct node *node)
 {
     (void)node;

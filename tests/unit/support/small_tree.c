@@ -14,6 +14,7 @@
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
+#include "objects/linux/memory/rmap.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/paging/paging.h"
 
@@ -95,6 +96,31 @@ uint64_t node_now_ns(void)
 void spaces_forget_file(const struct node *node)
 {
     (void)node;
+}
+
+/* No file of this tree is cloned. */
+void frame_share(uint64_t frame)
+{
+    (void)frame;
+    abort();
+}
+
+uint32_t frame_user_count(uint64_t frame)
+{
+    (void)frame;
+    abort();
+}
+
+void rmap_unmap(const struct node *node, uint64_t first, uint64_t end)
+{
+    (void)node, (void)first, (void)end;
+    abort();
+}
+
+void rmap_replace(const struct node *node, uint64_t number, uint64_t old, uint32_t count_max)
+{
+    (void)node, (void)number, (void)old, (void)count_max;
+    abort();
 }
 
 bool dropping_defer(struct pages *pages)

@@ -1,0 +1,19 @@
+/* Reverse mapping: keeps the mappings of a cloned file coherent when its pages change frames.
+ *
+ * Each function searches the regions of all spaces, and never waits. Pages that a private mapping
+ * has copied are left alone. */
+#ifndef OBJECTS_LINUX_MEMORY_RMAP_H
+#define OBJECTS_LINUX_MEMORY_RMAP_H
+
+#include <stdint.h>
+
+struct node;
+
+/* Unmaps the file's pages from `first` to before `end`; the next access faults. */
+void rmap_unmap(const struct node *node, uint64_t first, uint64_t end);
+/* Mappings of page `number` that show the frame `old` show the file's current frame instead. They
+ * stay present, because the current system call may have a pointer to one. The search ends early
+ * once it has found `count_max`. */
+void rmap_replace(const struct node *node, uint64_t number, uint64_t old, uint32_t count_max);
+
+#endif
