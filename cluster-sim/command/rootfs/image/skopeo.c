@@ -34,6 +34,7 @@ static const struct failure {
     {"authentication required", LOGIN, false},
     {"resource is denied", LOGIN, false},
     {"no image found in", "get the image for linux/amd64", false},
+    {"loading tar component", "decompress the archive, or save the image again", false},
     {"toomanyrequests", "log in with `skopeo login REGISTRY`, or try again later", true},
     {"too many requests", "log in with `skopeo login REGISTRY`, or try again later", true},
     {"pinging container registry", RETRY, true},

@@ -8,7 +8,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/rootfs/limits.h"
 
@@ -63,13 +62,13 @@ static bool load_cached(struct image_source *source)
 
 static const char *pull(struct image_source *source)
 {
-    char amount[AMOUNT_BYTES];
     const uint64_t before = cache_bytes(&source->cache);
     const char *wrong = skopeo_pull(&source->skopeo, &source->manifest_digest);
     cache_clear_work(&source->cache);
     const uint64_t after = cache_bytes(&source->cache);
     if (wrong == NULL && after > before) {
-        progress("pulled %s: %s", source->reference.text, amount_of_bytes(after - before, amount));
+        progress("pulled %s: %.1f MiB", source->reference.text,
+                 (double)(after - before) / (1 << 20));
     }
     return wrong != NULL || load_cached(source)
                ? wrong
