@@ -13,7 +13,8 @@
 enum { BRIDGE_HOST_WORLD = 1, BRIDGE_HOST_FIRST = 2, BRIDGE_HOST_LAST = 254 };
 
 /* Brings `lo` up, and adds `eth0` with this address. EADDRINUSE: another namespace has it.
- * EEXIST: this one has joined already. EINVAL: it is the first namespace, or no such host. */
+ * EEXIST: this one has joined already. EINVAL: it is the first namespace, or no such host.
+ * EADDRNOTAVAIL: the world's own address, gateway or resolver is in the bridge's subnet. */
 #define BRIDGE_JOIN 0x89e0 /* SIOCPROTOPRIVATE */
 struct bridge_join {
     uint32_t host;
@@ -21,7 +22,8 @@ struct bridge_join {
 };
 
 /* What arrives for `world_port` goes to `port` of a namespace that has joined.
- * EADDRINUSE: the world's port is bound or published. ENOSPC: too many are published. */
+ * EADDRINUSE: the world's port is bound or published. ENOSPC: too many are published.
+ * EINVAL: the namespace has not joined, or a port is 0. */
 #define BRIDGE_PUBLISH 0x89e1
 struct bridge_publish {
     uint16_t world_port, port; /* in host byte order */

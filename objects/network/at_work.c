@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/network/netns/bridge.h"
 
 static struct packet_at_work packet_of(const struct tcp_pcb *pcb)
 {
@@ -26,21 +27,20 @@ struct packet_at_work network_packet_at_work(void)
 }
 
 /* The packets of a queue form one chain. */
-static void drop_loopback_packets(void)
+static void drop_loopback_packets(struct netif *netif)
 {
-    for (struct netif *netif = netif_list; netif != NULL; netif = netif->next) {
-        if (netif->loop_first != NULL)
-            (void)pbuf_free(netif->loop_first);
-        netif->loop_first = netif->loop_last = NULL;
-#if LWIP_LOOPBACK_MAX_PBUFS
-        netif->loop_cnt_current = 0;
-#endif
-    }
+    if (netif->loop_first == NULL)
+        return;
+    (void)pbuf_free(netif->loop_first);
+    netif->loop_first = netif->loop_last = NULL;
+    netif->loop_cnt_current = 0;
 }
 
 void network_reject_packet(const struct packet_at_work *packet)
 {
-    drop_loopback_packets();
+    for (struct netif *netif = netif_list; netif != NULL; netif = netif->next)
+        drop_loopback_packets(netif);
+    bridge_visit_ports(drop_loopback_packets);
     abi_ring_state()->receive_consumed = abi_receive_info()->produced;
     for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
         const struct packet_at_work its = packet_of(pcb);

@@ -9,6 +9,7 @@
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/heads.h"
 #include "objects/network/mailbox.h"
+#include "objects/network/netns/udp_nat.h"
 #include "objects/network/stream.h"
 
 #define HEAD_BYTES 8 /* of the message; and so much it has at least of what was sent */
@@ -74,5 +75,7 @@ void complaints_hear(const struct heads *heads)
         return;
     struct endpoint from = endpoint_at(sent.six, sent.source, heads_read16(sent.content));
     complaint.to = endpoint_at(sent.six, sent.target, heads_read16(sent.content + 2));
-    mailboxes_note_complaint(&from, &complaint, sent.content + HEAD_BYTES, sent.bytes - HEAD_BYTES);
+    const unsigned netns = udp_nat_find_sender(&from);
+    mailboxes_note_complaint(netns, &from, &complaint, sent.content + HEAD_BYTES,
+                             sent.bytes - HEAD_BYTES);
 }

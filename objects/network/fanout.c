@@ -105,14 +105,15 @@ bool fanout_datagram(struct pbuf *packet, unsigned link)
         return false;
     const struct endpoint from = endpoint_at(heads.six, heads.source, heads_read16(heads.content));
     if (routes_is_for_many(&from) || !is_intact(packet, &heads) ||
-        (is_from_outside(packet) && (routes_is_own(&from) || routes_is_own(&to))))
+        (is_from_outside(packet) &&
+         (routes_is_own(NETNS_FIRST, &from) || routes_is_own(NETNS_FIRST, &to))))
         return true;
     unsigned only_own = heads.six ? MAILBOX_OWN_GROUPS6 : MAILBOX_OWN_GROUPS4;
     u16_t bytes = (u16_t)heads_read16(heads.content + offsetof(struct udp_hdr, len));
     const bool is_wanted = groups_want(&to, &from, link);
     for (const struct udp_pcb *port = udp_pcbs; port != NULL && to.port != 0; port = port->next) {
         struct mailbox *mailbox = mailbox_of(port);
-        if (mailbox != NULL && mailbox_is_between(port, &to, &from, link) &&
+        if (mailbox != NULL && mailbox_is_between(port, NETNS_FIRST, &to, &from, link) &&
             (routes_is_broadcast(&to) ||
              groups_admit(mailbox, is_wanted && (mailbox->flags & only_own) == 0, &to, &from,
                           link)))
@@ -142,7 +143,7 @@ static bool fanout_message(struct pbuf *packet)
         bool is_raw = mailbox->type == MAILBOX_RAW_ICMP, gets_all = is_raw && !heads.six;
         u16_t offset = gets_all ? 0 : head_bytes;
         if ((is_raw || is_reply) && (gets_all || is_sound) &&
-            mailbox_is_between(port, &to, &from, link))
+            mailbox_is_between(port, netns_of_index(packet->if_idx), &to, &from, link))
             give_copy(mailbox, packet, offset, (u16_t)(packet->tot_len - offset), link);
     }
     return heads.six && !is_from_outside(packet) && heads.content[0] != ICMP6_TYPE_EREQ;

@@ -7,6 +7,7 @@
 #include <lwip/prot/ip6.h>
 
 #include "include/abi.h"
+#include "objects/network/netns/netns.h"
 
 struct heads heads_of_packet(const uint8_t *packet, size_t bytes)
 {
@@ -70,6 +71,7 @@ struct tcp_pcb *heads_connection(const struct heads *heads, struct tcp_pcb *firs
     u16_t local_port = lwip_ntohs(segment->dest), remote_port = lwip_ntohs(segment->src);
     for (struct tcp_pcb *pcb = first; pcb != NULL; pcb = pcb->next) {
         if (pcb->local_port == local_port && pcb->remote_port == remote_port &&
+            netns_of_index(pcb->netif_idx) == heads->netns &&
             heads_names(heads, heads->source, &pcb->remote_ip))
             return pcb;
     }

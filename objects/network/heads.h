@@ -20,6 +20,7 @@ struct heads {
     size_t told_bytes;      /* ... and that the head tells of */
     uint8_t protocol;       /* of the content; 0: it is no packet of IP */
     bool six;
+    uint8_t netns; /* in which it arrives; the first, unless the caller sets it */
 };
 
 static inline unsigned heads_read16(const uint8_t *at)

@@ -1,5 +1,5 @@
-/* What the files behind mailbox.h share: mailbox.c, mailbox_send.c, fanout.c, groups.c and
- * subscription.c. */
+/* What the files behind mailbox.h share: mailbox.c, mailbox_send.c, fanout.c, groups.c,
+ * subscription.c and netns/. */
 #ifndef OBJECTS_NETWORK_MAILBOX_INSIDE_H
 #define OBJECTS_NETWORK_MAILBOX_INSIDE_H
 
@@ -25,19 +25,24 @@ struct mailbox {
     struct kept_complaint *complaints;
 };
 
+/* A pcb that is not one of the resolver's last. NULL: none is left. */
+struct udp_pcb *mailbox_new_port(void);
+unsigned mailbox_netns(const struct mailbox *mailbox);
 /* NULL: the port is not a program's. */
 struct mailbox *mailbox_of(const struct udp_pcb *port);
 /* The list of those with ICMP, like lwIP's udp_pcbs. */
 const struct udp_pcb *mailbox_icmp_ports(void);
 
 /* Whether the port takes datagrams that go between these two on `link`; 0: on any. */
-bool mailbox_is_between(const struct udp_pcb *port, const struct endpoint *local,
+bool mailbox_is_between(const struct udp_pcb *port, unsigned netns, const struct endpoint *local,
                         const struct endpoint *remote, unsigned link);
 /* Whether a datagram in so many buffers may come. */
 bool mailbox_has_room(const struct mailbox *mailbox, unsigned buffers);
 /* Takes `data`, which begins as struct screened says, and queues it if it may. */
 void mailbox_take_in(struct mailbox *mailbox, struct pbuf *data, const uint8_t *head,
                      unsigned link);
+/* Likewise for the mailbox of `netns`, not the first, that the UDP datagram is addressed to. */
+void mailboxes_deliver(unsigned netns, struct pbuf *data, const uint8_t *head);
 /* Whether there is memory for it to send with. */
 bool mailbox_may_send(const struct mailbox *mailbox);
 

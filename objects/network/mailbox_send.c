@@ -7,6 +7,8 @@
 #include "objects/network/fanout.h"
 #include "objects/network/mailbox_inside.h"
 #include "objects/network/mib.h"
+#include "objects/network/netns/bridge.h"
+#include "objects/network/netns/udp_nat.h"
 #include "objects/network/network.h"
 #include "objects/network/pieces.h"
 
@@ -27,11 +29,10 @@ static u16_t checksum_of(struct pbuf *message, u8_t protocol, const struct dispa
                : ip_chksum_pseudo(message, protocol, message->tot_len, &source, &target);
 }
 
-static void write_udp_head(const struct mailbox *mailbox, struct pbuf *message,
-                           const struct dispatch *how)
+static void write_udp_head(struct pbuf *message, const struct dispatch *how)
 {
     struct udp_hdr *head = message->payload;
-    *head = (struct udp_hdr){lwip_htons(mailbox->port->local_port), lwip_htons(how->to.port),
+    *head = (struct udp_hdr){lwip_htons(how->source.port), lwip_htons(how->to.port),
                              lwip_htons(message->tot_len), 0};
     if (how->omits_checksum)
         return;
@@ -91,7 +92,7 @@ static enum network_status send_on(struct netif *netif, const struct mailbox *ma
     if (bytes > 0)
         memcpy((uint8_t *)message->payload + head_bytes, data, bytes);
     if (protocol == IP_PROTO_UDP)
-        write_udp_head(mailbox, message, how);
+        write_udp_head(message, how);
     else
         write_icmp_head(mailbox, message, how);
     bool is_cut = netif == netif_default && how->fragment_bytes_max != 0 &&
@@ -140,6 +141,20 @@ static enum network_status send_to_one(const struct mailbox *mailbox, const void
     return netif == NULL ? NETWORK_UNREACHABLE : send_on(netif, mailbox, data, bytes, how);
 }
 
+static enum network_status route_and_send(const struct mailbox *mailbox, const void *data,
+                                          size_t bytes, struct dispatch how)
+{
+    const unsigned netns = mailbox_netns(mailbox);
+    how.source.port = mailbox->port->local_port;
+    if (netns == NETNS_FIRST)
+        return (routes_is_for_many(&how.to) ? send_to_many : send_to_one)(mailbox, data, bytes,
+                                                                          &how);
+    if (!udp_nat_applies(mailbox, &how.to))
+        return send_on(bridge_netif(netns), mailbox, data, bytes, &how);
+    const enum network_status status = udp_nat_translate(mailbox, &how);
+    return status != NETWORK_OK ? status : send_to_one(mailbox, data, bytes, &how);
+}
+
 enum network_status mailbox_send(struct mailbox *mailbox, const void *data, size_t bytes,
                                  const struct dispatch *how)
 {
@@ -152,8 +167,7 @@ enum network_status mailbox_send(struct mailbox *mailbox, const void *data, size
     unsigned frames = pieces_of(bytes, six);
     if ((frames > 1 && !network_has_room(&how->to, frames)) || !mailbox_may_send(mailbox))
         return NETWORK_WAIT;
-    enum network_status status =
-        (routes_is_for_many(&how->to) ? send_to_many : send_to_one)(mailbox, data, bytes, how);
+    enum network_status status = route_and_send(mailbox, data, bytes, *how);
     if (status == NETWORK_OK && mailbox->type == MAILBOX_UDP)
         mib_counters()->mib2.udpoutdatagrams++;
     return status;

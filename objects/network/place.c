@@ -12,6 +12,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/network/ipv6.h"
+#include "objects/network/netns/bridge.h"
 #include "objects/network/resolver.h"
 
 static uint8_t resolver_told[4]; /* by the kernel; a program may have named another one since */
@@ -21,7 +22,13 @@ static bool stays_within(const struct tcp_pcb *pcb, struct netif *interface)
 {
     const ip_addr_t *remote = &pcb->remote_ip;
     return ip_addr_isloopback(remote) || ip_addr_eq(remote, netif_ip_addr4(interface)) ||
-           ipv6_is_own(interface, remote);
+           ipv6_is_own(interface, remote) || bridge_contains(remote);
+}
+
+static bool survives_a_move(const struct tcp_pcb *pcb)
+{
+    return ip_addr_isloopback(&pcb->remote_ip) ||
+           (bridge_contains(&pcb->remote_ip) && bridge_contains(&pcb->local_ip));
 }
 
 static void forget_connection(struct tcp_pcb *pcb)
@@ -40,7 +47,7 @@ static void forget_connections(struct netif *interface, bool all)
 {
     struct tcp_pcb *pcb = tcp_active_pcbs;
     while (pcb != NULL) {
-        bool kept = all ? ip_addr_isloopback(&pcb->remote_ip) : stays_within(pcb, interface);
+        bool kept = all ? survives_a_move(pcb) : stays_within(pcb, interface);
         if (!kept)
             forget_connection(pcb);
         pcb = kept ? pcb->next : tcp_active_pcbs;

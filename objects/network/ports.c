@@ -29,6 +29,8 @@ u8_t ports_interface(unsigned link, const ip_addr_t *local)
 
 static bool interfaces_overlap(u8_t one, u8_t other)
 {
+    if (netns_of_index(one) != netns_of_index(other))
+        return false;
     return one == NETIF_NO_INDEX || other == NETIF_NO_INDEX || one == other;
 }
 

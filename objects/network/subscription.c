@@ -35,6 +35,7 @@ static uint8_t receives_of(const struct mailbox *mailbox)
 {
     const ip_addr_t *local = &mailbox->port->local_ip;
     if (mailbox->port->local_port == 0 || mailbox->link == LINK_LOOP ||
+        mailbox_netns(mailbox) != NETNS_FIRST ||
         ((mailbox->flags & (MAILBOX_RANDOM_PORT | MAILBOX_BROADCASTS)) == MAILBOX_RANDOM_PORT &&
          !groups_has_any(mailbox)))
         return 0;

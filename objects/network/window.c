@@ -6,6 +6,7 @@
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
 #include "objects/network/heads.h"
+#include "objects/network/netns/bridge.h"
 #include "objects/network/network.h"
 
 /* The one that a connection has (lwipopts.h): network.c keeps a word there, too. */
@@ -14,9 +15,11 @@
 #define WIDE_MAX (PBUF_POOL_SIZE / 2 / (TCP_WND / TCP_MSS)) /* together, half of all buffers */
 #define SLOTS_KEPT (ABI_FRAME_SLOTS - TCP_WND / TCP_MSS) /* of each ring, for other connections */
 
+/* No commit lies between the windows of a connection on the bridge, so they stay narrow. */
 static bool is_scaled(const struct tcp_pcb *connection)
 {
-    return (connection->flags & TF_WND_SCALE) != 0;
+    return (connection->flags & TF_WND_SCALE) != 0 && !bridge_contains(&connection->local_ip) &&
+           !bridge_contains(&connection->remote_ip);
 }
 
 static bool may_be_wide(const struct tcp_pcb *connection)

@@ -91,7 +91,7 @@ const struct call calls[CALLS] = {
                         "[Sockets](sockets.md#options)."),
     PARTIAL(getsockopt, "`TCP_INFO` has no totals of segments or retransmissions, and no rates. "
                         "No `SO_PEERSEC`."),
-    PARTIAL(clone, "No network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
+    PARTIAL(clone, "No time namespaces (EPERM); `CLONE_NEWUSER` only drops "
                    "capabilities. `CLONE_SIGHAND` and `CLONE_SYSVSEM` follow `CLONE_THREAD`."),
     FULL(fork),
     FULL(vfork),
@@ -326,7 +326,7 @@ const struct call calls[CALLS] = {
     FULL(faccessat),
     FULL(pselect6),
     FULL(ppoll),
-    PARTIAL(unshare, "No network or time namespaces (EPERM); `CLONE_NEWUSER` only drops "
+    PARTIAL(unshare, "No time namespaces (EPERM); `CLONE_NEWUSER` only drops "
                      "capabilities."),
     FULL(set_robust_list),
     FULL(get_robust_list),

@@ -19,8 +19,9 @@
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/limits.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/sockets/net_namespace.h"
 
-#define ABSENT (CLONE_NEWNET | CLONE_NEWTIME)
+#define ABSENT CLONE_NEWTIME
 #define NUMBERS_FIRST 4026532000u /* of inodes, behind those of the first namespaces */
 
 static const struct {
@@ -51,6 +52,8 @@ static int64_t fill(struct node *node, const struct process *process)
         break;
     case NAMESPACE_PID:
         return pid_namespace_new(node);
+    case NAMESPACE_NETWORK:
+        return net_namespace_new(&node->bound);
     case NAMESPACE_UTS:
         node->bound = uts_namespace_new();
         break;
@@ -75,6 +78,8 @@ static void end(struct node *node)
         cgroup_release(node->bound);
     else if (node->item == NAMESPACE_PID)
         pid_namespace_free(node->bound);
+    else if (node->item == NAMESPACE_NETWORK)
+        net_namespace_free(node->bound);
     else if (node->item == NAMESPACE_IPC)
         ipc_namespace_free(node->bound);
     else

@@ -13,7 +13,7 @@ struct context;
 struct node;
 struct process;
 
-/* Of network and user namespaces there is only the first. */
+/* Of user namespaces there is only the first. */
 enum namespace_kind {
     NAMESPACE_MOUNT,
     NAMESPACE_UTS,
@@ -26,7 +26,7 @@ enum namespace_kind {
 
 #define NAMESPACE_KINDS NAMESPACE_USER /* that a task can enter */
 #define NAMESPACES_PRESENT \
-    (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP | CLONE_NEWPID)
+    (CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWCGROUP | CLONE_NEWPID | CLONE_NEWNET)
 
 /* What the process's namespace contains: a struct mount_namespace, uts_namespace, ipc_namespace or
  * cgroup. NULL: it is the first of its kind, or `process` is NULL.

@@ -123,6 +123,8 @@ int64_t proc_fill_mountinfo(struct text *text, const struct node *node);
 /* proc_system.c, proc_network.c */
 void proc_add_system(struct node *folder);
 void proc_list_network(struct node *folder);
+/* The network namespace that a file of /proc/PID/net shows: an empty one once PID has ended. */
+unsigned proc_netns(const struct node *node);
 
 /* proc_snmp.c */
 int64_t proc_fill_snmp(struct text *text, const struct node *node);

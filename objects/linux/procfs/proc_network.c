@@ -7,12 +7,20 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/text.h"
+#include "objects/linux/process/task.h"
 #include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"
+#include "objects/linux/sockets/net_namespace.h"
 #include "objects/network/groups.h"
 #include "objects/network/mailbox.h"
+
+unsigned proc_netns(const struct node *node)
+{
+    const struct process *process = proc_process(node);
+    return process == NULL || process->ended ? NETNS_ABSENT : net_namespace_of(process);
+}
 
 static unsigned long inode_of(const struct socket *socket)
 {
@@ -40,13 +48,13 @@ static void add_unix(struct text *text, const struct socket *socket)
 /* *next counts the sockets that were told, here and in fill_ip. */
 static int64_t fill_unix(struct text *text, const struct node *node, uint64_t *next)
 {
-    (void)node;
+    const unsigned netns = proc_netns(node);
     if (*next == 0)
         text_add(text, "Num       RefCount Protocol Flags    Type St Inode Path\n");
     uint64_t line = 0, first = *next;
     for (const struct socket *socket = sockets_next(NULL); socket != NULL;
          socket = sockets_next(socket)) {
-        if (socket->family != AF_UNIX || line++ < first)
+        if (socket->netns != netns || socket->family != AF_UNIX || line++ < first)
             continue;
         add_unix(text, socket);
         if (++*next == first + PROC_PART_LINES)
@@ -112,14 +120,17 @@ static void add_ip_head(struct text *text, int family, int type)
     text_add(text, "%s\n", type == SOCK_STREAM ? "" : " ref pointer drops");
 }
 
-static int64_t fill_ip(struct text *text, int family, int type, uint64_t *next)
+static int64_t fill_ip(struct text *text, const struct node *node, int family, int type,
+                       uint64_t *next)
 {
+    const unsigned netns = proc_netns(node);
     if (*next == 0)
         add_ip_head(text, family, type);
     uint64_t line = 0, first = *next;
     for (const struct socket *socket = sockets_next(NULL); socket != NULL;
          socket = sockets_next(socket)) {
-        if (socket->family != family || socket->type != type || !is_told(socket) || line++ < first)
+        if (socket->netns != netns || socket->family != family || socket->type != type ||
+            !is_told(socket) || line++ < first)
             continue;
         add_ip(text, socket, (unsigned)*next);
         if (++*next == first + PROC_PART_LINES)
@@ -130,36 +141,32 @@ static int64_t fill_ip(struct text *text, int family, int type, uint64_t *next)
 
 static int64_t fill_tcp(struct text *text, const struct node *node, uint64_t *next)
 {
-    (void)node;
-    return fill_ip(text, AF_INET, SOCK_STREAM, next);
+    return fill_ip(text, node, AF_INET, SOCK_STREAM, next);
 }
 
 static int64_t fill_tcp6(struct text *text, const struct node *node, uint64_t *next)
 {
-    (void)node;
-    return fill_ip(text, AF_INET6, SOCK_STREAM, next);
+    return fill_ip(text, node, AF_INET6, SOCK_STREAM, next);
 }
 
 static int64_t fill_udp(struct text *text, const struct node *node, uint64_t *next)
 {
-    (void)node;
-    return fill_ip(text, AF_INET, SOCK_DGRAM, next);
+    return fill_ip(text, node, AF_INET, SOCK_DGRAM, next);
 }
 
 static int64_t fill_udp6(struct text *text, const struct node *node, uint64_t *next)
 {
-    (void)node;
-    return fill_ip(text, AF_INET6, SOCK_DGRAM, next);
+    return fill_ip(text, node, AF_INET6, SOCK_DGRAM, next);
 }
 
 static int64_t fill_interfaces(struct text *text, const struct node *node)
 {
-    (void)node;
+    const unsigned netns = proc_netns(node);
     text_add(text, "Inter-|   Receive                                                |  Transmit\n"
                    " face |bytes    packets errs drop fifo frame compressed multicast|bytes    "
                    "packets errs drop fifo colls carrier compressed\n");
-    for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
-        const struct interface told = interface_of(link);
+    for (unsigned link = LINK_LOOP; interface_exists(netns, link); link++) {
+        const struct interface told = interface_of(netns, link);
         text_add(text,
                  "%6s: %7lu %7lu    0    0    0     0          0         0 %8lu %7lu    0    0    0"
                  "     0       0          0\n",
@@ -170,14 +177,12 @@ static int64_t fill_interfaces(struct text *text, const struct node *node)
 
 static int64_t fill_raw(struct text *text, const struct node *node, uint64_t *next)
 {
-    (void)node;
-    return fill_ip(text, AF_INET, SOCK_RAW, next);
+    return fill_ip(text, node, AF_INET, SOCK_RAW, next);
 }
 
 static int64_t fill_raw6(struct text *text, const struct node *node, uint64_t *next)
 {
-    (void)node;
-    return fill_ip(text, AF_INET6, SOCK_RAW, next);
+    return fill_ip(text, node, AF_INET6, SOCK_RAW, next);
 }
 
 static void add_address6(struct text *text, const struct endpoint *endpoint)
@@ -200,10 +205,10 @@ enum { RTF_UP = 1, RTF_GATEWAY = 2 };
 static int64_t fill_addresses6(struct text *text, const struct node *node)
 {
     struct own_address all[ROUTES_ADDRESSES_MAX];
-    (void)node;
-    for (unsigned i = 0, count = routes_addresses(all); i < count; i++) {
+    const unsigned netns = proc_netns(node);
+    for (unsigned i = 0, count = routes_addresses(netns, all); i < count; i++) {
         const struct own_address *own = &all[i];
-        const struct interface interface = interface_of(own->link);
+        const struct interface interface = interface_of(netns, own->link);
         if (own->address.version != ENDPOINT_IP6)
             continue;
         add_address6(text, &own->address);
@@ -219,12 +224,12 @@ static int64_t fill_addresses6(struct text *text, const struct node *node)
     return 0;
 }
 
-static void add_routes(struct text *text, enum endpoint_version version)
+static void add_routes(struct text *text, unsigned netns, enum endpoint_version version)
 {
     struct route all[ROUTES_MAX];
-    for (unsigned i = 0, count = routes_list(all); i < count; i++) {
+    for (unsigned i = 0, count = routes_list(netns, all); i < count; i++) {
         const struct route *route = &all[i];
-        const struct interface interface = interface_of(route->link);
+        const struct interface interface = interface_of(netns, route->link);
         bool is_near = endpoint_is_any(&route->gateway);
         unsigned flags = RTF_UP | (is_near ? 0 : RTF_GATEWAY);
         if (route->target.version != version)
@@ -245,28 +250,28 @@ static void add_routes(struct text *text, enum endpoint_version version)
 
 static int64_t fill_routes(struct text *text, const struct node *node)
 {
-    (void)node;
+    const unsigned netns = proc_netns(node);
     text_add(
         text,
         "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n");
-    add_routes(text, ENDPOINT_IP4);
+    add_routes(text, netns, ENDPOINT_IP4);
     return 0;
 }
 
 static int64_t fill_routes6(struct text *text, const struct node *node)
 {
-    (void)node;
-    add_routes(text, ENDPOINT_IP6);
+    const unsigned netns = proc_netns(node);
+    add_routes(text, netns, ENDPOINT_IP6);
     return 0;
 }
 
 /* The node sends the reports, so no timer runs here. */
 static int64_t fill_groups(struct text *text, const struct node *node)
 {
-    (void)node;
+    const unsigned netns = proc_netns(node);
     text_add(text, "Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter\n");
-    for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
-        const struct interface interface = interface_of(link);
+    for (unsigned link = LINK_LOOP; netns == NETNS_FIRST && link <= LINK_WIRE; link++) {
+        const struct interface interface = interface_of(netns, link);
         struct endpoint counted = {.version = ENDPOINT_IP4}, group = counted;
         unsigned count = 0, members;
         while (groups_next(link, &counted) > 0)
@@ -284,9 +289,9 @@ static int64_t fill_groups(struct text *text, const struct node *node)
 static int64_t fill_groups6(struct text *text, const struct node *node)
 {
     enum { MAF_LOADED = 4 };
-    (void)node;
-    for (unsigned link = LINK_LOOP, members; link <= LINK_WIRE; link++) {
-        const struct interface interface = interface_of(link);
+    const unsigned netns = proc_netns(node);
+    for (unsigned link = LINK_LOOP, members; netns == NETNS_FIRST && link <= LINK_WIRE; link++) {
+        const struct interface interface = interface_of(netns, link);
         struct endpoint group = {.version = ENDPOINT_IP6};
         while ((members = groups_next(link, &group)) > 0) {
             const size_t line = text->bytes;

@@ -99,9 +99,12 @@ int64_t proc_fill_netstat(struct text *text, const struct node *node)
 int64_t proc_fill_sockstat(struct text *text, const struct node *node)
 {
     const int family = strchr(proc_file_of(node)->name, '6') != NULL ? AF_INET6 : AF_INET;
+    const unsigned netns = proc_netns(node);
     unsigned used = 0, allocated = 0, tcp = 0, udp = 0, raw = 0;
     for (const struct socket *socket = sockets_next(NULL); socket != NULL;
          socket = sockets_next(socket)) {
+        if (socket->netns != netns)
+            continue;
         used++;
         allocated += socket->kind == KIND_TCP;
         if (socket->family != family)
@@ -136,11 +139,11 @@ int64_t proc_fill_softnet(struct text *text, const struct node *node)
 int64_t proc_fill_arp(struct text *text, const struct node *node)
 {
     struct neighbour all[ROUTES_NEIGHBOURS_MAX];
-    const struct interface interface = interface_of(LINK_WIRE);
-    (void)node;
+    const unsigned netns = proc_netns(node);
+    const struct interface interface = interface_of(netns, LINK_WIRE);
     text_add(text,
              "IP address       HW type     Flags       HW address            Mask     Device\n");
-    for (unsigned i = 0, count = routes_neighbours(all); i < count; i++) {
+    for (unsigned i = 0, count = routes_neighbours(netns, all); i < count; i++) {
         const uint8_t *ip = all[i].address.address, *mac = all[i].hardware;
         const size_t line = text->bytes;
         if (all[i].address.version != ENDPOINT_IP4)

@@ -12,6 +12,7 @@
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/procfs/proc.h"
+#include "objects/linux/sockets/net_namespace.h"
 
 /* Nodes have the index of their row, so rows are added at the end. */
 static const struct {
@@ -128,16 +129,24 @@ static int64_t fill_numa(struct text *text, const struct node *node)
     return 0;
 }
 
+static const char *value_of(const struct node *node)
+{
+    if (netns_host(net_namespace_current()) != 0 &&
+        strcmp(constants[node->item].path, "sys/net/ipv4/ip_unprivileged_port_start") == 0)
+        return "0\n";
+    return constants[node->item].text;
+}
+
 static int64_t fill_constant(struct text *text, const struct node *node)
 {
-    text_add(text, "%s", constants[node->item].text);
+    text_add(text, "%s", value_of(node));
     return 0;
 }
 
 /* Only the value that it has is accepted. */
 static int64_t store_constant(const struct node *node, const char *text, size_t bytes)
 {
-    const char *value = constants[node->item].text;
+    const char *value = value_of(node);
     const size_t length = strlen(value);
     bool is_same = bytes == length || bytes + 1 == length;
     for (size_t i = 0; is_same && i < bytes; i++)

@@ -6,6 +6,7 @@
 #include "objects/linux/misc/text.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"
+#include "objects/linux/sockets/net_namespace.h"
 
 #define IFF_RUNNING 0x40u /* like the flags above bit 15, it is not shown here */
 
@@ -81,7 +82,10 @@ static int64_t fill_attribute(struct text *text, const struct node *node)
 {
     const unsigned link = (unsigned)node->item / ATTRIBUTES_MAX;
     const unsigned attribute = (unsigned)node->item % ATTRIBUTES_MAX;
-    const struct interface interface = interface_of(link);
+    const unsigned netns = net_namespace_current(); /* all mounts of sysfs share their nodes */
+    if (!interface_exists(netns, link))
+        return -ENODEV;
+    const struct interface interface = interface_of(netns, link);
     const uint8_t *mac = attribute == ADDRESS ? interface.hardware : interface.broadcast;
     switch (attribute) {
     case ADDRESS:
@@ -93,7 +97,7 @@ static int64_t fill_attribute(struct text *text, const struct node *node)
         text_add(text, "0x%x\n", interface.flags & UINT16_MAX & ~IFF_RUNNING);
         return 0;
     case OPERSTATE:
-        text_add(text, "%s\n", link == LINK_LOOP ? "unknown" : "up");
+        text_add(text, "%s\n", !interface.is_up ? "down" : link == LINK_LOOP ? "unknown" : "up");
         return 0;
     case UEVENT:
         text_add(text, "INTERFACE=%s\nIFINDEX=%u\n", interface.name, link);
@@ -110,7 +114,7 @@ static int64_t fill_attribute(struct text *text, const struct node *node)
 
 static int64_t fill_class_link(struct text *text, const struct node *node)
 {
-    const struct interface interface = interface_of((unsigned)node->item);
+    const struct interface interface = interface_of(NETNS_FIRST, (unsigned)node->item);
     text_add(text, "../../devices/virtual/net/%s", interface.name);
     return 0;
 }
@@ -132,7 +136,7 @@ void sysfs_add(struct node *root)
     struct node *devices = proc_make_path(root, "devices/virtual/net", mode);
     struct node *links = proc_make_path(root, "class/net", mode);
     for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
-        const struct interface interface = interface_of(link);
+        const struct interface interface = interface_of(NETNS_FIRST, link);
         struct node *folder = proc_make_path(devices, interface.name, mode);
         proc_add_path(links, interface.name, PROC_SYSFS, CLASS_LINK, (int)link);
         for (unsigned i = 0; i < sizeof attributes / sizeof *attributes; i++)

@@ -39,6 +39,6 @@ int64_t linux_setsockopt(int number, int level, int option, uint64_t value, uint
 int64_t linux_getsockopt(int number, int level, int option, uint64_t value, uint64_t room_at);
 
 /* interfaces.c: what ioctl asks of them. */
-int64_t interfaces_control(uint64_t request, uint64_t argument);
+int64_t interfaces_control(unsigned netns, uint64_t request, uint64_t argument);
 
 #endif

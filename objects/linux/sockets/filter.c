@@ -126,7 +126,7 @@ static bool load_other(const struct bpf_input *input, int32_t offset, unsigned b
     else if (offset == SKF_AD_OFF + SKF_AD_IFINDEX)
         *value = packet->link;
     else if (offset == SKF_AD_OFF + SKF_AD_HATYPE && packet->head != NULL)
-        *value = interface_of(packet->link).kind;
+        *value = interface_of(NETNS_FIRST, packet->link).kind;
     return offset >= SKF_AD_OFF && offset < 0;
 }
 

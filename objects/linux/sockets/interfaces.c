@@ -6,8 +6,10 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/task.h"
 #include "objects/linux/sockets/address.h"
 #include "objects/linux/sockets/calls.h"
+#include "objects/network/netns/bridge.h"
 
 enum {
     IFF_UP = 1,
@@ -19,35 +21,67 @@ enum {
 };
 enum { ARPHRD_ETHER = 1, ARPHRD_LOOPBACK = 772 };
 
-struct interface interface_of(unsigned link)
+struct interface interface_of(unsigned netns, unsigned link)
 {
-    const struct network_counts *counts = network_counts();
+    const struct network_counts *counts =
+        netns == NETNS_FIRST ? network_counts() : bridge_counts(netns);
+    const uint32_t up = IFF_UP | IFF_RUNNING | IFF_LOWER_UP;
     if (link == LINK_LOOP)
         return (struct interface){.name = "lo",
-                                  .flags = IFF_UP | IFF_RUNNING | IFF_LOWER_UP | IFF_LOOPBACK,
+                                  .flags = (netns_loopback_is_up(netns) ? up : 0) | IFF_LOOPBACK,
+                                  .is_up = netns_loopback_is_up(netns),
                                   .packet_bytes_max = 65536,
                                   .kind = ARPHRD_LOOPBACK,
                                   .came = counts->within,
                                   .left = counts->within};
     struct interface wire = {.name = "eth0",
-                             .flags = IFF_UP | IFF_RUNNING | IFF_LOWER_UP | IFF_BROADCAST |
-                                      IFF_MULTICAST,
+                             .flags =
+                                 up | IFF_BROADCAST | (netns == NETNS_FIRST ? IFF_MULTICAST : 0),
+                             .is_up = true,
                              .packet_bytes_max = 1500,
                              .kind = ARPHRD_ETHER,
                              .came = counts->came,
                              .left = counts->left};
     for (unsigned i = 0; i < sizeof wire.hardware; i++)
         wire.hardware[i] = abi_info()->mac[i];
+    if (netns != NETNS_FIRST) { /* locally administered, and made of the IP address */
+        const struct endpoint own = bridge_endpoint(netns_host(netns), 0);
+        wire.hardware[0] = 0x02;
+        wire.hardware[1] = 0x42;
+        memcpy(wire.hardware + 2, own.address, sizeof own.address);
+    }
     memset(wire.broadcast, 0xff, sizeof wire.broadcast);
     return wire;
 }
 
-unsigned interface_named(const char *name, size_t bytes)
+bool interface_exists(unsigned netns, unsigned link)
+{
+    return link == LINK_LOOP ||
+           (link == LINK_WIRE && (netns == NETNS_FIRST || netns_host(netns) != 0));
+}
+
+bool interfaces_may_change(unsigned netns)
+{
+    return netns != NETNS_FIRST && identity_can(identity_current(), CAP_NET_ADMIN);
+}
+
+int interface_set_flags(unsigned netns, unsigned link, uint32_t flags, uint32_t mask)
+{
+    const uint32_t ignored = IFF_BROADCAST | IFF_LOOPBACK | IFF_RUNNING | IFF_LOWER_UP;
+    const uint32_t changed = (flags ^ interface_of(netns, link).flags) & mask & ~ignored;
+    if (!interfaces_may_change(netns) || (changed != 0 && (changed != IFF_UP || link != LINK_LOOP)))
+        return -EPERM;
+    if (changed != 0)
+        netns_set_loopback(netns, (flags & IFF_UP) != 0);
+    return 0;
+}
+
+unsigned interface_named(unsigned netns, const char *name, size_t bytes)
 {
     const char *end = memchr(name, 0, bytes);
     size_t length = end == NULL ? bytes : (size_t)(end - name);
-    for (unsigned link = LINK_LOOP; link <= LINK_WIRE; link++) {
-        const struct interface interface = interface_of(link);
+    for (unsigned link = LINK_LOOP; interface_exists(netns, link); link++) {
+        const struct interface interface = interface_of(netns, link);
         if (length == strlen(interface.name) && memcmp(name, interface.name, length) == 0)
             return link;
     }
@@ -88,21 +122,25 @@ struct list {
     uint64_t at; /* 0: only how many there would be */
 };
 
-static void set_address(struct question *told, unsigned link, uint32_t request)
+static int64_t set_address(struct question *told, unsigned netns, unsigned link, uint32_t request)
 {
     struct own_address all[ROUTES_ADDRESSES_MAX];
-    (void)routes_addresses(all);
-    const struct own_address *own = &all[link - LINK_LOOP];
+    const struct own_address *own = all, *end = all + routes_addresses(netns, all);
+    while (own < end && own->link != link)
+        own++;
+    if (own == end)
+        return -EADDRNOTAVAIL;
     told->ip.family = AF_INET;
     memcpy(&told->ip.address, own->address.address, sizeof told->ip.address);
     if (request == SIOCGIFNETMASK || request == SIOCGIFBRDADDR)
         told->ip.address =
             request == SIOCGIFNETMASK ? netmask_of(own->prefix_bits) : broadcast_of(own);
+    return 0;
 }
 
-static int64_t answer(uint32_t request, unsigned link, struct question *told)
+static int64_t answer(uint32_t request, unsigned netns, unsigned link, struct question *told)
 {
-    const struct interface interface = interface_of(link);
+    const struct interface interface = interface_of(netns, link);
     memcpy(told->name, interface.name, sizeof told->name);
     memset(told->bytes, 0, sizeof told->bytes);
     switch (request) {
@@ -117,8 +155,7 @@ static int64_t answer(uint32_t request, unsigned link, struct question *told)
     case SIOCGIFDSTADDR:
     case SIOCGIFBRDADDR:
     case SIOCGIFNETMASK:
-        set_address(told, link, request);
-        return 0;
+        return set_address(told, netns, link, request);
     case SIOCGIFMTU:
         told->number = (int32_t)interface.packet_bytes_max;
         return 0;
@@ -139,28 +176,31 @@ static int64_t answer(uint32_t request, unsigned link, struct question *told)
     }
 }
 
-static int64_t tell_list(uint64_t argument)
+static int64_t tell_list(unsigned netns, uint64_t argument)
 {
     struct list list;
     if (!program_take(&list, argument, sizeof list))
         return -EFAULT;
     int32_t fit = list.at == 0 ? 0 : list.bytes / (int32_t)sizeof(struct question), told = 0;
-    for (; told < fit && told < LINK_WIRE; told++) {
+    for (unsigned link = LINK_LOOP; link <= LINK_WIRE && (list.at == 0 || told < fit); link++) {
         struct question question;
-        (void)answer(SIOCGIFADDR, LINK_LOOP + (unsigned)told, &question);
-        if (!program_give(list.at + (uint64_t)told * sizeof question, &question, sizeof question))
+        if (answer(SIOCGIFADDR, netns, link, &question) != 0)
+            continue;
+        if (list.at != 0 &&
+            !program_give(list.at + (uint64_t)told * sizeof question, &question, sizeof question))
             return -EFAULT;
+        told++;
     }
-    list.bytes = (list.at == 0 ? LINK_WIRE : told) * (int32_t)sizeof(struct question);
+    list.bytes = told * (int32_t)sizeof(struct question);
     return program_give(argument, &list, sizeof list) ? 0 : -EFAULT;
 }
 
-int64_t interfaces_control(uint64_t whole_request, uint64_t argument)
+int64_t interfaces_control(unsigned netns, uint64_t whole_request, uint64_t argument)
 {
     uint32_t request = (uint32_t)whole_request;
     struct question told;
     if (request == SIOCGIFCONF)
-        return tell_list(argument);
+        return tell_list(netns, argument);
     if (request == SIOCADDRT || request == SIOCDELRT)
         return -EPERM;
     if ((request < SIOCGIFNAME || request > SIOCETHTOOL) && request != SIOCGIFMAP)
@@ -168,8 +208,12 @@ int64_t interfaces_control(uint64_t whole_request, uint64_t argument)
     if (!program_take(&told, argument, sizeof told))
         return -EFAULT;
     unsigned link = request == SIOCGIFNAME ? (unsigned)told.number
-                                           : interface_named(told.name, sizeof told.name);
-    int64_t error = link != LINK_LOOP && link != LINK_WIRE ? -ENODEV : answer(request, link, &told);
+                                           : interface_named(netns, told.name, sizeof told.name);
+    if (!interface_exists(netns, link))
+        return -ENODEV;
+    if (request == SIOCSIFFLAGS)
+        return interface_set_flags(netns, link, (uint16_t)told.flags, UINT16_MAX);
+    int64_t error = answer(request, netns, link, &told);
     if (error != 0)
         return error;
     return program_give(argument, &told, sizeof told) ? 0 : -EFAULT;

@@ -1,5 +1,6 @@
-/* The machine's two interfaces, as ioctl (interfaces.c), netlink and /proc tell of them. Their
- * addresses and routes are objects/network/ipv6/routes.h's. No program can change any of it. */
+/* A network namespace's interfaces, as ioctl (interfaces.c), netlink and /proc tell of them.
+ * Their addresses and routes are objects/network/ipv6/routes.h's. Programs can change only whether
+ * `lo` of a namespace other than the first is up. */
 #ifndef OBJECTS_LINUX_SOCKETS_INTERFACES_H
 #define OBJECTS_LINUX_SOCKETS_INTERFACES_H
 
@@ -18,14 +19,23 @@ struct interface {
     uint32_t flags, packet_bytes_max; /* IFF_UP, ... */
     uint16_t kind;                    /* ARPHRD_ETHER, ... */
     uint8_t hardware[6], broadcast[6];
+    bool is_up;
     struct network_count came, left;
 };
 
 /* `link`: LINK_LOOP or LINK_WIRE, which are their indexes, too. */
-struct interface interface_of(unsigned link);
+struct interface interface_of(unsigned netns, unsigned link);
+
+/* A new namespace has `eth0` only once it has joined the bridge. */
+bool interface_exists(unsigned netns, unsigned link);
+
+/* Whether it is not the first namespace, and the caller has CAP_NET_ADMIN. */
+bool interfaces_may_change(unsigned netns);
+/* Sets the flags in `mask`. -EPERM: the caller may not, or that flag cannot change. */
+int interface_set_flags(unsigned netns, unsigned link, uint32_t flags, uint32_t mask);
 
 /* The one of this name, which has `bytes` at most; 0: none. */
-unsigned interface_named(const char *name, size_t bytes);
+unsigned interface_named(unsigned netns, const char *name, size_t bytes);
 
 /* Of IPv4, in the order of the wire. */
 uint32_t netmask_of(unsigned prefix_bits);

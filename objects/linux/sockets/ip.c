@@ -71,10 +71,10 @@ static bool is_only6(const struct socket *socket)
            (is_icmp(socket) || option_value(socket, IPPROTO_IPV6, IPV6_V6ONLY) != 0);
 }
 
-static bool is_known(const struct endpoint *endpoint)
+static bool is_known(const struct socket *socket, const struct endpoint *endpoint)
 {
-    return endpoint->version != ENDPOINT_IP4 || !endpoint_is_loopback(endpoint) ||
-           routes_is_broadcast(endpoint) ||
+    return socket->netns != NETNS_FIRST || endpoint->version != ENDPOINT_IP4 ||
+           !endpoint_is_loopback(endpoint) || routes_is_broadcast(endpoint) ||
            network_add_loopback(endpoint->address, !shortage_is_exempt());
 }
 
@@ -145,7 +145,7 @@ bool ip_is_another_users(const struct socket *socket, const struct endpoint *loc
     for (const struct socket *other = sockets_next(NULL); other != NULL;
          other = sockets_next(other)) {
         if (other->kind != socket->kind || other->protocol != socket->protocol ||
-            other->user == socket->user ||
+            other->user == socket->user || other->netns != socket->netns ||
             (other->kind == KIND_TCP && !other->listens && !ip_of(other)->is_bound))
             continue;
         const struct endpoint its = ip_as_bound(other, local_of(other));
@@ -162,19 +162,20 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
                    option_value(socket, IPPROTO_IPV6, IPV6_FREEBIND) != 0;
     if (socket->kind == KIND_TCP && local->version == ENDPOINT_IP6 && endpoint_is_group(local))
         return -EINVAL;
-    if (!is_icmp(socket) && routes_is_for_many(local))
+    if (!is_icmp(socket) && routes_is_for_many(local) && socket->netns == NETNS_FIRST)
         is_free = true;
     if ((ip_has_port(socket) && socket->type != SOCK_RAW) ||
         (local->version == ENDPOINT_IP4 && is_only6(socket)))
         return -EINVAL;
-    if ((!endpoint_is_any(local) && !routes_is_own(local) && !is_free) || !is_known(local))
+    if ((!endpoint_is_any(local) && !routes_is_own(socket->netns, local) && !is_free) ||
+        !is_known(socket, local))
         return -EADDRNOTAVAIL;
     if (is_icmp(socket))
         return 0;
-    if (local->port != 0 && local->port < PORT_OF_ALL_MIN &&
+    if (local->port != 0 && local->port < PORT_OF_ALL_MIN && netns_host(socket->netns) == 0 &&
         !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
-    if (socket->kind == KIND_TCP && local->port == SSH_PORT)
+    if (socket->kind == KIND_TCP && local->port == SSH_PORT && socket->netns == NETNS_FIRST)
         return -EADDRINUSE; /* also of IPv6: clients would meet two servers, with two host keys */
     const struct endpoint wanted = ip_as_bound(socket, *local);
     return ip_is_another_users(socket, &wanted) ? -EADDRINUSE : 0;
@@ -226,15 +227,20 @@ int64_t remote_of(const struct socket *socket, const struct address *address,
     if (remote->version == ENDPOINT_IP6)
         return bound->version == ENDPOINT_IP4 ? -EAFNOSUPPORT : 0;
     bool has_six = bound->version == ENDPOINT_IP6 && (!endpoint_is_any(bound) || is_only6(socket));
-    return has_six || !is_known(remote) ? -ENETUNREACH : 0;
+    return has_six || !is_known(socket, remote) ? -ENETUNREACH : 0;
 }
 
 int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
                     const struct endpoint *source, struct route *route)
 {
-    if (!routes_find(remote, route))
+    if (!routes_find(socket->netns, remote, route))
         return -ENETUNREACH;
     unsigned device = ip_device(socket);
+    const unsigned owner = netns_of_target(socket->netns, remote);
+    if (owner == NETNS_ABSENT)
+        return -EHOSTUNREACH;
+    if (device != 0 && routes_is_on_bridge(remote))
+        return -ENETUNREACH;
     if ((device != 0 && device != routes_link_of(remote)) ||
         (!endpoint_is_any(&route->gateway) && option_value(socket, SOL_SOCKET, SO_DONTROUTE) != 0))
         return -ENETUNREACH;
@@ -243,8 +249,9 @@ int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
     if (endpoint_is_any(source) || routes_is_for_many(source))
         return 0;
     bool loops = endpoint_is_loopback(source);
-    if (source->version != remote->version || !routes_is_own(source) || !is_known(source) ||
-        (loops && route->link != LINK_LOOP))
+    if (source->version != remote->version || !routes_is_own(socket->netns, source) ||
+        !is_known(socket, source) || (loops && route->link != LINK_LOOP) ||
+        (socket->netns == NETNS_FIRST && owner == NETNS_OUTSIDE && routes_is_on_bridge(source)))
         return source->version == ENDPOINT_IP4 ? -EINVAL : -ENETUNREACH;
     if (source->version == ENDPOINT_IP6 && loops != endpoint_is_loopback(remote))
         return -ENETUNREACH; /* lwIP keeps ::1 apart from all other addresses */
@@ -274,7 +281,7 @@ int64_t ip_packet_bytes_max(const struct socket *socket)
 {
     struct endpoint remote;
     struct route route;
-    bool has_route = ip_remote(socket, &remote) && routes_find(&remote, &route);
+    bool has_route = ip_remote(socket, &remote) && routes_find(socket->netns, &remote, &route);
     return has_route ? (int64_t)route.packet_bytes_max : -ENOTCONN;
 }
 
@@ -305,9 +312,14 @@ struct socket *ip_socket_of_stream(struct stream *stream, int family)
     return &ip->socket;
 }
 
-bool ip_admits_connection(uint32_t user, bool is_new)
+bool ip_is_ordinary(uint32_t user, unsigned netns)
 {
-    return user == 0 ||
+    return user != 0 || netns != NETNS_FIRST;
+}
+
+bool ip_admits_connection(bool is_ordinary, bool is_new)
+{
+    return !is_ordinary ||
            (network_ordinary_memory_left() > 0 && (!is_new || network_admits_ordinary()));
 }
 
@@ -339,16 +351,17 @@ static bool may_connect(void)
     return own <= left * NETWORK_CONNECTIONS_SHARE;
 }
 
-struct socket *ip_socket_new(int family, int type, int protocol)
+struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
 {
-    uint32_t user = identity_current()->users[EFFECTIVE];
-    if (!ip_admits_connection(user, type == SOCK_STREAM))
+    const bool is_ordinary = ip_is_ordinary(identity_current()->users[EFFECTIVE], netns);
+    if (!ip_admits_connection(is_ordinary, type == SOCK_STREAM))
         return NULL;
     if (type == SOCK_STREAM) {
         struct stream *stream = may_connect() ? stream_new() : NULL;
         if (stream == NULL)
             return NULL;
-        (void)stream_set_option(stream, STREAM_ORDINARY, user != 0);
+        stream_set_netns(stream, netns);
+        (void)stream_set_option(stream, STREAM_ORDINARY, is_ordinary);
         return ip_socket_of_stream(stream, family);
     }
     if (!shortage_admits(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX))
@@ -357,14 +370,14 @@ struct socket *ip_socket_new(int family, int type, int protocol)
     enum mailbox_type its = protocol == IPPROTO_UDP ? MAILBOX_UDP
                             : type == SOCK_RAW      ? MAILBOX_RAW_ICMP
                                                     : MAILBOX_ECHO;
-    struct mailbox *mailbox = ip == NULL ? NULL : mailbox_new(its);
+    struct mailbox *mailbox = ip == NULL ? NULL : mailbox_new(its, netns);
     if (mailbox == NULL) {
         free(ip);
         return NULL;
     }
     ip_init(ip, KIND_UDP, family, type, protocol);
     ip->mailbox = mailbox;
-    if (user != 0)
+    if (is_ordinary)
         mailbox_set_ordinary(mailbox);
     mailbox_listen(mailbox, MAILBOX_HEARS_PEER);
     if (type == SOCK_RAW)

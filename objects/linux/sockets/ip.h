@@ -23,8 +23,8 @@ struct ip_socket {
     struct udp_annex *annex; /* owned; NULL: it has needed none */
 };
 
-/* NULL: there is no memory, or no port. */
-struct socket *ip_socket_new(int family, int type, int protocol);
+/* socket_set_netns must follow. NULL: there is no memory, or no port. */
+struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns);
 /* Takes the stream. */
 struct socket *ip_socket_of_stream(struct stream *stream, int family);
 /* TCP_INFO. */
@@ -53,8 +53,10 @@ void ip_note_shortages(void);
 
 /* -- for tcp.c and udp.c -- */
 
-/* Whether a socket of `user` may take memory for a connection, and if `is_new` a connection. */
-bool ip_admits_connection(uint32_t user, bool is_new);
+/* Whether a socket must leave root's reserves, which are for the first namespace. */
+bool ip_is_ordinary(uint32_t user, unsigned netns);
+/* Whether a socket may take memory for a connection, and if `is_new` a connection. */
+bool ip_admits_connection(bool is_ordinary, bool is_new);
 /* Whether a socket of another user keeps it from sharing `local` by SO_REUSEPORT. */
 bool ip_is_another_users(const struct socket *socket, const struct endpoint *local);
 
@@ -74,7 +76,7 @@ bool ip_remote(const struct socket *socket, struct endpoint *remote);
 int64_t remote_of(const struct socket *socket, const struct address *address,
                   struct endpoint *remote);
 /* How it gets there: from `source`, unless that is any or NULL, else from the socket's address if it has
- * one. The route's source has no port. -ENETUNREACH, -EINVAL. */
+ * one. The route's source has no port. -ENETUNREACH, -EHOSTUNREACH, -EINVAL. */
 int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
                     const struct endpoint *source, struct route *route);
 

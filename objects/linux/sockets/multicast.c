@@ -63,7 +63,7 @@ static unsigned link_named(int index, uint32_t address)
     const struct endpoint own = endpoint_from(false, &address);
     if (index != 0 || address == 0)
         return (unsigned)index;
-    return routes_is_own(&own) ? routes_link_of(&own) : NO_SUCH_LINK;
+    return routes_is_own(NETNS_FIRST, &own) ? routes_link_of(&own) : NO_SUCH_LINK;
 }
 
 static struct group_request decode(const struct group_option *option, bool six,
@@ -102,7 +102,7 @@ static int64_t change_membership(const struct socket *socket, const struct group
     const struct group_request request = decode(option, six, &told, bytes);
     if (!endpoint_is_group(&request.group) && (six || request.change != GROUP_LEAVE))
         return -EINVAL;
-    if (request.link > LINK_WIRE && request.change != GROUP_LEAVE)
+    if ((request.link > LINK_WIRE || socket->netns != NETNS_FIRST) && request.change != GROUP_LEAVE)
         return -ENODEV;
     enum network_status status = groups_change(ip_of(socket)->mailbox, &request);
     return status == NETWORK_NO_HOST ? -EADDRNOTAVAIL : error_of(status);
@@ -119,7 +119,7 @@ static int64_t choose_interface(struct socket *socket, uint64_t at, uint32_t byt
                       : !program_take(&told, at, whole))
         return -EFAULT;
     unsigned link = link_named(told.imr_ifindex, told.imr_address.s_addr);
-    if (link > LINK_WIRE)
+    if (link > LINK_WIRE || (link != 0 && socket->netns != NETNS_FIRST))
         return -EADDRNOTAVAIL;
     if (link != 0 && ip_device(socket) != 0 && link != ip_device(socket))
         return -EINVAL;

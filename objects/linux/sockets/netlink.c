@@ -42,7 +42,7 @@ static bool is_taken(const struct socket *own, uint32_t port)
 {
     const struct socket *other = sockets_next(NULL);
     while (other != NULL && (other->kind != KIND_NETLINK || other->protocol != own->protocol ||
-                             netlink_of(other)->port != port))
+                             other->netns != own->netns || netlink_of(other)->port != port))
         other = sockets_next(other);
     return other != NULL;
 }
@@ -196,7 +196,7 @@ static void answer_request(struct netlink_request *request)
     unsigned flags = request->head.nlmsg_flags;
     int error = 0;
     if ((flags & NLM_F_REQUEST) != 0 && request->head.nlmsg_type >= NLMSG_MIN_TYPE) {
-        request->wants_all = (flags & NLM_F_DUMP) != 0;
+        request->wants_all = (flags & NLM_F_DUMP) != 0 && netlink_is_query(request);
         error =
             request->socket->protocol == NETLINK_ROUTE ? netlink_answer_routes(request) : -ENOENT;
     }

@@ -2,7 +2,8 @@
  * has the sockets, rtnetlink.c the answers about links, addresses, routes and neighbours.
  *
  * Each request is answered while it is sent, and each message of an answer is a datagram. One that
- * would change something gets EPERM, as in a container. Groups can be joined, and tell nothing.
+ * would change something gets EPERM, as in a container, unless it sets up `lo` of a new network
+ * namespace. Groups can be joined, and tell nothing.
  * Questions about sockets get ENOENT, as from a kernel without those modules: `ss` reads /proc then.
  * NETLINK_KOBJECT_UEVENT is silent, because no device ever comes or goes.
  *
@@ -42,6 +43,9 @@ void netlink_tell(const struct netlink_request *request, unsigned type,
 /* Of those behind the first `fixed_bytes` of the body. NULL: there is none of that type. */
 const uint8_t *netlink_attribute(const struct netlink_request *request, size_t fixed_bytes,
                                  unsigned type, size_t *bytes);
+
+/* Whether it is one of RTM_GET... In other requests the bits of NLM_F_DUMP mean something else. */
+bool netlink_is_query(const struct netlink_request *request);
 
 /* Tell all but the end. 0, or the error that the request gets instead. */
 int netlink_answer_routes(const struct netlink_request *request);

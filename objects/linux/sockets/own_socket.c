@@ -21,7 +21,7 @@ int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct sock
 {
     if (user != 0 && local->port != 0 && local->port < PORT_OF_ALL_MIN)
         return -EACCES;
-    if (!sockets_admit() || !ip_admits_connection(user, true) ||
+    if (!sockets_admit() || !ip_admits_connection(user != 0, true) ||
         (user != 0 && network_listeners_used() >= shortage_share(NETWORK_LISTENERS_MAX)))
         return -ENOBUFS;
     struct stream *stream = stream_new();

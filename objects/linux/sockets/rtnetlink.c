@@ -6,8 +6,8 @@
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/netlink.h"
 
-enum { IF_OPER_UNKNOWN = 0, IF_OPER_UP = 6 };             /* of a link (RFC 2863) */
-enum { VERBS = 4, VERB_GET = RTM_GETLINK - RTM_NEWLINK }; /* of each subject */
+enum { IF_OPER_UNKNOWN = 0, IF_OPER_DOWN = 2, IF_OPER_UP = 6 }; /* of a link (RFC 2863) */
+enum { VERBS = 4, VERB_GET = RTM_GETLINK - RTM_NEWLINK };       /* of each subject */
 
 static uint8_t family_of(const struct endpoint *endpoint)
 {
@@ -41,7 +41,7 @@ static void add_address(struct netlink_answer *answer, unsigned type, const stru
 
 static void tell_link(const struct netlink_request *request, unsigned link)
 {
-    const struct interface interface = interface_of(link);
+    const struct interface interface = interface_of(request->socket->netns, link);
     const struct ifinfomsg head = {
         .ifi_type = interface.kind, .ifi_index = (int)link, .ifi_flags = interface.flags};
     const struct rtnl_link_stats64 counts = {.rx_packets = interface.came.packets,
@@ -52,7 +52,10 @@ static void tell_link(const struct netlink_request *request, unsigned link)
                                                  .tx_packets = (uint32_t)counts.tx_packets,
                                                  .rx_bytes = (uint32_t)counts.rx_bytes,
                                                  .tx_bytes = (uint32_t)counts.tx_bytes};
-    const uint8_t state = link == LINK_LOOP ? IF_OPER_UNKNOWN : IF_OPER_UP, mode = 0, carrier = 1;
+    const uint8_t state = !interface.is_up    ? IF_OPER_DOWN
+                          : link == LINK_LOOP ? IF_OPER_UNKNOWN
+                                              : IF_OPER_UP;
+    const uint8_t mode = 0, carrier = 1;
     struct netlink_answer answer = {.bytes = 0};
     netlink_add(&answer, &head, sizeof head);
     add_text(&answer, IFLA_IFNAME, interface.name);
@@ -70,7 +73,8 @@ static void tell_link(const struct netlink_request *request, unsigned link)
     netlink_tell(request, RTM_NEWLINK, &answer);
 }
 
-static int tell_one_link(const struct netlink_request *request)
+/* The index of the link that the request names, or an error. */
+static int find_link(const struct netlink_request *request)
 {
     struct ifinfomsg head;
     size_t bytes;
@@ -80,12 +84,39 @@ static int tell_one_link(const struct netlink_request *request)
     const uint8_t *name = netlink_attribute(request, sizeof head, IFLA_IFNAME, &bytes);
     if (head.ifi_index <= 0 && name == NULL)
         return -EINVAL;
-    unsigned link =
-        head.ifi_index > 0 ? (unsigned)head.ifi_index : interface_named((const char *)name, bytes);
-    if (link != LINK_LOOP && link != LINK_WIRE)
-        return -ENODEV;
-    tell_link(request, link);
+    unsigned link = head.ifi_index > 0
+                        ? (unsigned)head.ifi_index
+                        : interface_named(request->socket->netns, (const char *)name, bytes);
+    return interface_exists(request->socket->netns, link) ? (int)link : -ENODEV;
+}
+
+static int tell_one_link(const struct netlink_request *request)
+{
+    const int link = find_link(request);
+    if (link < 0)
+        return link;
+    tell_link(request, (unsigned)link);
     return 0;
+}
+
+/* Only flags can change. */
+static int set_link(const struct netlink_request *request)
+{
+    struct ifinfomsg head;
+    size_t name_bytes;
+    if ((request->head.nlmsg_flags & NLM_F_CREATE) != 0)
+        return -EPERM;
+    const int link = find_link(request);
+    if (link < 0) /* `ip` expects ENODEV when it probes with an empty RTM_NEWLINK */
+        return request->bytes < sizeof head ? -EINVAL : -ENODEV;
+    memcpy(&head, request->body, sizeof head);
+    const bool is_named = head.ifi_index <= 0 &&
+                          netlink_attribute(request, sizeof head, IFLA_IFNAME, &name_bytes) != NULL;
+    if (request->bytes > sizeof head + (is_named ? RTA_SPACE(name_bytes) : 0))
+        return -EPERM;
+    const uint32_t mask =
+        head.ifi_change == 0 && head.ifi_flags != 0 ? UINT32_MAX : head.ifi_change;
+    return interface_set_flags(request->socket->netns, (unsigned)link, head.ifi_flags, mask);
 }
 
 /* --- Addresses -------------------------------------------------------------------------------- */
@@ -107,7 +138,7 @@ static void tell_address(const struct netlink_request *request, const struct own
     netlink_add(&answer, &head, sizeof head);
     add_address(&answer, IFA_ADDRESS, &own->address);
     if (head.ifa_family == AF_INET) {
-        const struct interface interface = interface_of(own->link);
+        const struct interface interface = interface_of(request->socket->netns, own->link);
         add_address(&answer, IFA_LOCAL, &own->address);
         if (own->link == LINK_WIRE)
             add_number(&answer, IFA_BROADCAST, broadcast_of(own));
@@ -121,10 +152,28 @@ static void tell_address(const struct netlink_request *request, const struct own
 static void tell_addresses(const struct netlink_request *request)
 {
     struct own_address all[ROUTES_ADDRESSES_MAX];
-    for (unsigned i = 0, count = routes_addresses(all); i < count; i++) {
+    for (unsigned i = 0, count = routes_addresses(request->socket->netns, all); i < count; i++) {
         if (is_asked_for(request, &all[i].address))
             tell_address(request, &all[i]);
     }
+}
+
+/* Accepts only the addresses that `lo` has whenever it is up. systemd adds them first. */
+static int add_loopback_address(const struct netlink_request *request)
+{
+    struct ifaddrmsg head;
+    size_t bytes;
+    const uint8_t *address = netlink_attribute(request, sizeof head, IFA_LOCAL, &bytes);
+    if (address == NULL)
+        return -EINVAL;
+    memcpy(&head, request->body, sizeof head);
+    const bool six = head.ifa_family == AF_INET6;
+    const struct endpoint own = routes_loopback(six ? ENDPOINT_IP6 : ENDPOINT_IP4);
+    if (head.ifa_index != LINK_LOOP || head.ifa_prefixlen != (six ? 128 : 8) ||
+        bytes != endpoint_bytes(&own) || memcmp(address, own.address6, bytes) != 0)
+        return -EPERM;
+    const bool replaces = (request->head.nlmsg_flags & NLM_F_REPLACE) != 0;
+    return netns_loopback_is_up(request->socket->netns) && !replaces ? -EEXIST : 0;
 }
 
 /* --- Routes ----------------------------------------------------------------------------------- */
@@ -159,7 +208,7 @@ static void tell_route(const struct netlink_request *request, const struct route
 static void tell_routes(const struct netlink_request *request)
 {
     struct route all[ROUTES_MAX];
-    for (unsigned i = 0, count = routes_list(all); i < count; i++) {
+    for (unsigned i = 0, count = routes_list(request->socket->netns, all); i < count; i++) {
         if (is_asked_for(request, &all[i].target))
             tell_route(request, &all[i]);
     }
@@ -175,7 +224,7 @@ static int tell_one_route(const struct netlink_request *request)
     if (address == NULL || bytes != endpoint_bytes(&target))
         return -EINVAL;
     memcpy(target.address6, address, bytes);
-    if (!routes_find(&target, &route))
+    if (!routes_find(request->socket->netns, &target, &route))
         return -ENETUNREACH;
     tell_route(request, &route);
     return 0;
@@ -184,7 +233,7 @@ static int tell_one_route(const struct netlink_request *request)
 static void tell_neighbours(const struct netlink_request *request)
 {
     struct neighbour all[ROUTES_NEIGHBOURS_MAX];
-    for (unsigned i = 0, count = routes_neighbours(all); i < count; i++) {
+    for (unsigned i = 0, count = routes_neighbours(request->socket->netns, all); i < count; i++) {
         const struct ndmsg head = {.ndm_family = family_of(&all[i].address),
                                    .ndm_ifindex = LINK_WIRE,
                                    .ndm_state = all[i].is_stale ? NUD_STALE : NUD_REACHABLE,
@@ -199,13 +248,28 @@ static void tell_neighbours(const struct netlink_request *request)
     }
 }
 
+static int change(const struct netlink_request *request)
+{
+    const unsigned type = request->head.nlmsg_type;
+    if (!interfaces_may_change(request->socket->netns))
+        return -EPERM;
+    if (type == RTM_NEWLINK || type == RTM_SETLINK)
+        return set_link(request);
+    return type == RTM_NEWADDR ? add_loopback_address(request) : -EPERM;
+}
+
+bool netlink_is_query(const struct netlink_request *request)
+{
+    return request->head.nlmsg_type % VERBS == VERB_GET;
+}
+
 int netlink_answer_routes(const struct netlink_request *request)
 {
     unsigned type = request->head.nlmsg_type;
     if (type > RTM_MAX)
         return -EOPNOTSUPP;
-    if (type % VERBS != VERB_GET)
-        return -EPERM;
+    if (!netlink_is_query(request))
+        return change(request);
     if (request->bytes == 0)
         return -EINVAL;
     if (!request->wants_all)
@@ -214,8 +278,8 @@ int netlink_answer_routes(const struct netlink_request *request)
                                       : -EOPNOTSUPP;
     switch (type) {
     case RTM_GETLINK:
-        tell_link(request, LINK_LOOP);
-        tell_link(request, LINK_WIRE);
+        for (unsigned link = LINK_LOOP; interface_exists(request->socket->netns, link); link++)
+            tell_link(request, link);
         return 0;
     case RTM_GETADDR:
         tell_addresses(request);

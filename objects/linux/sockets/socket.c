@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/container_network.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/files/calls.h"
@@ -19,6 +20,7 @@
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
+#include "objects/linux/sockets/net_namespace.h"
 #include "objects/linux/sockets/netlink.h"
 #include "objects/linux/sockets/unix.h"
 
@@ -112,8 +114,11 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
                                  (int64_t)(ns % 1000000000u / unit_ns)};
         return ns == 0 ? -ENOENT : give(argument, time, sizeof time);
     }
+    case BRIDGE_JOIN:
+    case BRIDGE_PUBLISH:
+        return net_namespace_control(socket, (uint32_t)request, argument);
     default:
-        return interfaces_control(request, argument);
+        return interfaces_control(socket->netns, request, argument);
     }
 }
 
@@ -154,6 +159,7 @@ void socket_end(struct socket *socket)
 {
     free(socket->peer_groups);
     filter_release(socket);
+    netns_release(socket->netns, socket_is_ip(socket));
     socket_count -= socket_count > 0;
     shortage_released(SHORTAGE_SOCKETS, socket_count, SOCKETS_MAX);
     *socket->link = socket->next;
@@ -216,6 +222,7 @@ struct socket *socket_of_number(int number, int64_t *error)
 
 static int64_t make_socket(int family, uint32_t type, int protocol, struct socket **socket)
 {
+    const unsigned netns = net_namespace_current();
     int kind = (int)(type & SOCK_TYPE_MASK);
     if ((type & ~(uint32_t)(SOCK_TYPE_MASK | O_NONBLOCK | O_CLOEXEC)) != 0 || kind > SOCK_PACKET)
         return -EINVAL;
@@ -240,11 +247,17 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
         if (is_icmp ? kind == SOCK_STREAM
                     : kind == SOCK_RAW || (protocol != 0 && protocol != usual))
             return -EPROTONOSUPPORT;
-        *socket = ip_socket_new(family, kind, is_icmp ? protocol : usual);
+        *socket = ip_socket_new(family, kind, is_icmp ? protocol : usual, netns);
     } else {
-        return family == AF_NETLINK ? netlink_socket_new(kind, protocol, socket) : -EAFNOSUPPORT;
+        int64_t error =
+            family == AF_NETLINK ? netlink_socket_new(kind, protocol, socket) : -EAFNOSUPPORT;
+        if (error != 0)
+            return error;
     }
-    return *socket == NULL ? -ENOBUFS : 0;
+    if (*socket == NULL)
+        return -ENOBUFS;
+    socket_set_netns(*socket, netns);
+    return 0;
 }
 
 int64_t linux_socket(int family, uint32_t type, int protocol)

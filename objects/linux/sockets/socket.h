@@ -144,6 +144,7 @@ struct socket {
     struct file *file;           /* NULL: nobody has accepted it yet */
     int family, type, protocol;
     bool listens, has_filter;
+    uint8_t netns;             /* with a reference (net_namespace.h) */
     unsigned shut, congestion; /* CONGESTION_CUBIC; else it is Reno */
     struct credentials peer;   /* as they were when it was connected */
     int32_t values[OPTIONS_MAX];

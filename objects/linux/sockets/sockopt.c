@@ -254,6 +254,8 @@ static int64_t bound_of_socket(struct socket *socket, int option, int *wanted)
     case SO_BINDTOIFINDEX:
         if (is_set && !identity_can(identity_current(), CAP_NET_RAW))
             return -EPERM;
+        if (*wanted > 0 && socket->netns != NETNS_FIRST)
+            return -EOPNOTSUPP;
         return *wanted > LINK_WIRE ? -ENODEV : 0;
     case SO_RCVLOWAT:
         *wanted = *wanted < 0 ? INT32_MAX : *wanted == 0 ? 1 : *wanted;
@@ -328,7 +330,7 @@ static int64_t may_set(int option, int value)
 
 static int64_t set_device(struct socket *socket, const char name[INTERFACE_NAME_BYTES])
 {
-    const int32_t link = (int32_t)interface_named(name, INTERFACE_NAME_BYTES - 1);
+    const int32_t link = (int32_t)interface_named(socket->netns, name, INTERFACE_NAME_BYTES - 1);
     if (link == 0 && name[0] != 0)
         return -ENODEV;
     return set_known(socket, place_of(socket, SOL_SOCKET, SO_BINDTOIFINDEX), false, &link,
@@ -430,7 +432,7 @@ static int64_t tell_device(unsigned link, void *value, uint32_t *bytes)
 {
     if (link == 0)
         return tell("", 0, value, bytes);
-    const struct interface interface = interface_of(link);
+    const struct interface interface = interface_of(NETNS_FIRST, link);
     return *bytes < sizeof interface.name
                ? -EINVAL
                : tell(interface.name, (uint32_t)strlen(interface.name) + 1, value, bytes);

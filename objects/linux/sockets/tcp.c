@@ -11,6 +11,7 @@
 #include "objects/linux/process/task.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
+#include "objects/linux/sockets/net_namespace.h"
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
 
@@ -79,6 +80,11 @@ static void apply_options(const struct socket *socket, struct stream *stream, bo
                             socket->linger[0] != 0 && socket->linger[1] == 0);
 }
 
+static bool is_ordinary(const struct socket *socket)
+{
+    return ip_is_ordinary(socket->user, socket->netns);
+}
+
 static void limit_connect(struct socket *socket)
 {
     stream_limit_connect(ip_of(socket)->stream,
@@ -91,19 +97,20 @@ static int64_t disconnect(struct socket *socket)
 {
     struct ip_socket *ip = ip_of(socket);
     enum stream_phase phase = stream_phase(ip->stream);
-    struct stream *stream = ip_admits_connection(socket->user, true) ? stream_new() : NULL;
+    struct stream *stream = ip_admits_connection(is_ordinary(socket), true) ? stream_new() : NULL;
     if (stream == NULL)
         return -ENOBUFS;
     (void)stream_set_option(ip->stream, STREAM_RESET_AT_CLOSE, 1);
     stream_close(ip->stream);
     network_deliver();
     ip->stream = stream;
+    stream_set_netns(stream, socket->netns);
     stream_set_owner(stream, socket);
     ip->connecting = ip->was_refused = socket->listens = false;
     socket->shut = 0;
     ip_opened(socket, socket->file);
     (void)stream_set_option(stream, STREAM_AS_LINUX, 1);
-    (void)stream_set_option(stream, STREAM_ORDINARY, socket->user != 0);
+    (void)stream_set_option(stream, STREAM_ORDINARY, is_ordinary(socket));
     (void)stream_set_screener(stream, socket->filter != NULL ? socket : NULL);
     apply_options(socket, stream, true);
     if (phase != STREAM_CLOSED && phase != STREAM_LISTENS)
@@ -164,8 +171,9 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         return error;
     if (socket->listens)
         return -EISCONN;
-    if (syscall_hooks.is_admin_port(remote.port) && routes_is_own(&remote) &&
-        !identity_can(identity_current(), CAP_SYS_ADMIN))
+    if (syscall_hooks.is_admin_port(remote.port) &&
+        netns_of_target(socket->netns, &remote) == NETNS_FIRST &&
+        (socket->netns != NETNS_FIRST || !identity_can(identity_current(), CAP_SYS_ADMIN)))
         return -EACCES;
     enum network_status status;
     if (ip->connecting) {
@@ -184,7 +192,8 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
     error = renew_if_failed(socket);
     if (error != 0)
         return error;
-    if (stream_phase(ip->stream) == STREAM_CLOSED && !ip_admits_connection(socket->user, false))
+    if (stream_phase(ip->stream) == STREAM_CLOSED &&
+        !ip_admits_connection(is_ordinary(socket), false))
         return -ENOBUFS;
     set_head(socket, ip->stream, &remote);
     status = stream_connect_from(ip->stream, &remote, &route.source);
@@ -218,10 +227,12 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
     stream_local(stream, &local);
     set_head(socket, stream, &local);
     apply_options(socket, stream, false);
-    (void)stream_set_option(stream, STREAM_ORDINARY, !shortage_is_exempt());
+    (void)stream_set_option(stream, STREAM_ORDINARY,
+                            !shortage_is_exempt() || socket->netns != NETNS_FIRST);
     *accepted = ip_socket_of_stream(stream, socket->family);
     if (*accepted == NULL)
         return -ENOMEM;
+    socket_set_netns(*accepted, socket->netns);
     filter_inherit(*accepted, socket);
     ip_of(*accepted)->tells_left = ip_of(socket)->tells_left;
     return 0;
@@ -358,8 +369,8 @@ static int64_t tcp_shutdown(struct socket *socket, int directions)
     if (socket->listens) {
         enum network_status status = NETWORK_OK;
         if ((directions & RCV_SHUTDOWN) != 0) {
-            status = ip_admits_connection(socket->user, true) ? stream_unlisten(ip->stream)
-                                                              : NETWORK_FULL;
+            status = ip_admits_connection(is_ordinary(socket), true) ? stream_unlisten(ip->stream)
+                                                                     : NETWORK_FULL;
             socket->listens = status != NETWORK_OK;
         }
         return error_of(status);

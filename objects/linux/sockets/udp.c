@@ -85,7 +85,7 @@ static void add_notes(const struct socket *socket, const struct datagram_facts *
     place[1] = place[2] = place6[3];
     if (is_for_many) { /* the address to answer from */
         struct own_address own[ROUTES_ADDRESSES_MAX];
-        (void)routes_addresses(own);
+        (void)routes_addresses(NETNS_FIRST, own);
         memcpy(&place[1], own[link - LINK_LOOP].address.address, sizeof place[1]);
     }
     address_of_endpoint(&facts->to, AF_INET, &to);
@@ -128,7 +128,7 @@ int64_t udp_receive_error(struct socket *socket, struct cursor *cursor, struct l
     address_of_endpoint(&complaint.by, socket->family, &by);
     if (!is_own)
         memcpy(told.by, by.data, by.bytes);
-    else if (routes_find(&complaint.to, &route))
+    else if (routes_find(socket->netns, &complaint.to, &route))
         told.packet_bytes_max = route.packet_bytes_max;
     letter_add_note(letter, six ? IPPROTO_IPV6 : IPPROTO_IP, six ? IPV6_RECVERR : IP_RECVERR, &told,
                     (uint32_t)(sizeof told - sizeof told.by) + by.bytes);

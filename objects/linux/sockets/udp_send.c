@@ -34,6 +34,8 @@ int64_t udp_route_to(const struct socket *socket, const struct endpoint *remote,
 {
     if (!routes_is_for_many(remote))
         return ip_route_to(socket, remote, source, route);
+    if (socket->netns != NETNS_FIRST)
+        return -ENETUNREACH;
     if (link > LINK_WIRE)
         return -ENODEV;
     if (routes_is_broadcast(remote) && option_value(socket, SOL_SOCKET, SO_BROADCAST) == 0)
@@ -134,12 +136,13 @@ static void complain_if_unheard(const struct socket *socket, struct endpoint fro
     struct endpoint local;
     mailbox_local(ip_of(socket)->mailbox, &local);
     from.port = local.port;
-    if (socket->protocol != IPPROTO_UDP || routes_is_for_many(to) || mailbox_is_heard(to, &from))
+    if (socket->protocol != IPPROTO_UDP || routes_is_for_many(to) ||
+        !mailbox_is_unheard(ip_of(socket)->mailbox, &from, to))
         return;
     bool six = to->version == ENDPOINT_IP6;
     struct complaint complaint = {*to, *to, NETWORK_REFUSED, six ? 1 : 3, six ? 4 : 3};
     complaint.by.port = 0;
-    mailboxes_note_complaint(&from, &complaint, data,
+    mailboxes_note_complaint(socket->netns, &from, &complaint, data,
                              bytes < QUOTED_BYTES_MAX ? bytes : QUOTED_BYTES_MAX);
 }
 
@@ -148,7 +151,8 @@ static int64_t send_one(const struct socket *socket, const void *data, size_t by
 {
     int64_t error = error_of(mailbox_send(ip_of(socket)->mailbox, data, bytes, how));
     network_deliver();
-    if (error == 0 && how->link == LINK_LOOP)
+    if (error == 0 &&
+        (how->link == LINK_LOOP || socket->netns != NETNS_FIRST || routes_is_on_bridge(&how->to)))
         complain_if_unheard(socket, how->source, &how->to, data, bytes);
     return error;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/linux/files/file.h"
+#include "objects/linux/sockets/net_namespace.h"
 #include "objects/linux/sockets/unix.h"
 
 struct end *end_of(const struct socket *socket)
@@ -118,7 +119,7 @@ static int64_t connect_datagrams(struct end *end, const struct address *address)
 {
     struct end *other = NULL;
     bool leaves = address->bytes >= sizeof address->family && address->family == AF_UNSPEC;
-    int64_t error = leaves ? 0 : find_end(address, SOCK_DGRAM, &other);
+    int64_t error = leaves ? 0 : find_end(address, &end->socket, &other);
     if (error != 0)
         return error;
     if (other != NULL && other->peer != NULL && other->peer != end)
@@ -156,7 +157,7 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
     unix_autobind(socket);
     if (socket->type == SOCK_DGRAM)
         return connect_datagrams(end, address);
-    int64_t error = find_end(address, socket->type, &listener);
+    int64_t error = find_end(address, socket, &listener);
     if (error != 0)
         return error;
     if (!listener->socket.listens || (listener->socket.shut & RCV_SHUTDOWN) != 0)
@@ -174,6 +175,7 @@ static int64_t unix_connect(struct socket *socket, const struct address *address
         unix_kind.close(other);
         return -ENOMEM;
     }
+    socket_set_netns(other, listener->socket.netns);
     unix_queue_connection(listener, socket, other);
     return 0;
 }

@@ -67,9 +67,9 @@ int64_t unix_bind(struct socket *socket, const struct address *address);
 /* With SO_PASSCRED a socket gets a name when it connects or sends a datagram. */
 void unix_autobind(struct socket *socket);
 int64_t unix_name(const struct socket *socket, bool peer, struct address *address);
-/* Who has a name. -EINVAL, -ENOENT, -EACCES and the like;
+/* Who has a name, as `socket` sees it. -EINVAL, -ENOENT, -EACCES and the like;
  * -ECONNREFUSED: nobody; -EPROTOTYPE: another type. */
-int64_t find_end(const struct address *address, int type, struct end **found);
+int64_t find_end(const struct address *address, const struct socket *socket, struct end **found);
 void drop_name(struct end *end);
 
 int64_t unix_send(struct socket *socket, const void *data, size_t bytes, struct letter *letter);

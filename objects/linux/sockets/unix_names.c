@@ -70,25 +70,26 @@ static bool is_own_name(const struct address *address)
     return address->data[UNIX_PATH_FIRST] == 0;
 }
 
-/* Each type of socket has its own abstract names. */
-static struct end *find_named(const struct address *address, int type)
+/* Each type of socket has its own abstract names in each network namespace. */
+static struct end *find_named(const struct address *address, const struct socket *socket)
 {
     for (struct end *end = *bucket_of(address); end != NULL; end = end->next_named) {
-        if (end->socket.type == type && end->name.bytes == address->bytes &&
+        if (end->socket.type == socket->type && end->socket.netns == socket->netns &&
+            end->name.bytes == address->bytes &&
             memcmp(end->name.data, address->data, address->bytes) == 0)
             return end;
     }
     return NULL;
 }
 
-int64_t find_end(const struct address *address, int type, struct end **found)
+int64_t find_end(const struct address *address, const struct socket *socket, struct end **found)
 {
     struct place place;
     int64_t error = check(address);
     if (error != 0 || address->bytes == UNIX_PATH_FIRST)
         return -EINVAL;
     if (is_own_name(address)) {
-        *found = find_named(address, type);
+        *found = find_named(address, socket);
     } else {
         error = find_path(address, true, &place);
         if (error != 0 || place.node == NULL)
@@ -100,11 +101,11 @@ int64_t find_end(const struct address *address, int type, struct end **found)
     }
     if (*found == NULL)
         return -ECONNREFUSED;
-    return (*found)->socket.type == type ? 0 : -EPROTOTYPE;
+    return (*found)->socket.type == socket->type ? 0 : -EPROTOTYPE;
 }
 
 /* The world finds one: five random digits, as Linux does. Most are free (SOCKETS_MAX). */
-static void invent_name(struct address *address, int type)
+static void invent_name(struct address *address, const struct socket *socket)
 {
     static uint32_t last;
     do {
@@ -113,7 +114,7 @@ static void invent_name(struct address *address, int type)
         for (unsigned i = 0; i < 5; i++)
             address->data[UNIX_PATH_FIRST + 1 + i] =
                 (uint8_t) "0123456789abcdef"[last >> (4 * (4 - i)) & 15];
-    } while (find_named(address, type) != NULL);
+    } while (find_named(address, socket) != NULL);
 }
 
 int64_t unix_bind(struct socket *socket, const struct address *told)
@@ -124,9 +125,9 @@ int64_t unix_bind(struct socket *socket, const struct address *told)
     if (error != 0 || (end->name.bytes != 0 && is_own_name(&address)))
         return address.bytes == UNIX_PATH_FIRST && error == 0 ? 0 : -EINVAL;
     if (address.bytes == UNIX_PATH_FIRST)
-        invent_name(&address, socket->type);
+        invent_name(&address, socket);
     if (is_own_name(&address)) {
-        if (find_named(&address, socket->type) != NULL)
+        if (find_named(&address, socket) != NULL)
             return -EADDRINUSE;
         add_named(end, bucket_of(&address));
         end->name = address;

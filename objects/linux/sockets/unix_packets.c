@@ -157,7 +157,7 @@ static void add_packet(struct end *to, struct packet *packet)
 static int64_t find_receiver(struct end *end, const struct letter *letter, struct end **receiver)
 {
     if (letter != NULL && letter->address.bytes > 0 && end->socket.type == SOCK_DGRAM) {
-        int64_t error = find_end(&letter->address, SOCK_DGRAM, receiver);
+        int64_t error = find_end(&letter->address, &end->socket, receiver);
         if (error != 0)
             return error;
     } else if (end->peer == NULL) {

@@ -6,9 +6,11 @@
 #include <lwip/netif.h>
 #include <lwip/priv/nd6_priv.h>
 
+#include "include/container_network.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/ipv6.h"
 #include "objects/network/ipv6/link.h"
+#include "objects/network/netns/bridge.h"
 
 #define PREFIX_BITS 64 /* of all that lwIP takes from routers */
 
@@ -39,8 +41,40 @@ static uint8_t netmask_bits(void)
     return bits;
 }
 
-unsigned routes_addresses(struct own_address all[ROUTES_ADDRESSES_MAX])
+static unsigned namespace_addresses(unsigned netns, struct own_address *all)
 {
+    const uint32_t ever = ROUTES_FOR_EVER;
+    const struct endpoint own = bridge_endpoint(netns_host(netns), 0);
+    unsigned count = 0;
+    if (netns_loopback_is_up(netns))
+        all[count++] = (struct own_address){loopback, LINK_LOOP, 8, false, ever, ever};
+    if (netns_host(netns) != 0)
+        all[count++] = (struct own_address){own, LINK_WIRE, BRIDGE_PREFIX_BITS, false, ever, ever};
+    if (netns_loopback_is_up(netns))
+        all[count++] = (struct own_address){loopback6, LINK_LOOP, 128, false, ever, ever};
+    return count;
+}
+
+static unsigned namespace_routes(unsigned netns, struct route *all)
+{
+    unsigned count = 0;
+    if (netns_host(netns) != 0 && bridge_is_up()) {
+        all[count++] = (struct route){.target = bridge_endpoint(0, 0),
+                                      .source = bridge_endpoint(netns_host(netns), 0),
+                                      .link = LINK_WIRE,
+                                      .prefix_bits = BRIDGE_PREFIX_BITS};
+        all[count++] =
+            (struct route){.gateway = bridge_endpoint(BRIDGE_HOST_WORLD, 0), .link = LINK_WIRE};
+    }
+    if (netns_loopback_is_up(netns))
+        all[count++] = (struct route){loopback6, any6, any6, .link = LINK_LOOP, .prefix_bits = 128};
+    return count;
+}
+
+unsigned routes_addresses(unsigned netns, struct own_address all[ROUTES_ADDRESSES_MAX])
+{
+    if (netns != NETNS_FIRST)
+        return namespace_addresses(netns, all);
     const struct netif *wire = netif_default;
     const uint32_t ever = ROUTES_FOR_EVER;
     unsigned count = 0;
@@ -63,8 +97,10 @@ unsigned routes_addresses(struct own_address all[ROUTES_ADDRESSES_MAX])
 }
 
 /* Each kind ends with those that lead everywhere. */
-unsigned routes_list(struct route all[ROUTES_MAX])
+unsigned routes_list(unsigned netns, struct route all[ROUTES_MAX])
 {
+    if (netns != NETNS_FIRST)
+        return namespace_routes(netns, all);
     const struct netif *wire = netif_default;
     u32_t own = netif_ip4_addr(wire)->addr, gateway = netif_ip4_gw(wire)->addr;
     const struct route six = {any6, any6, any6, .link = LINK_WIRE};
@@ -96,8 +132,10 @@ unsigned routes_list(struct route all[ROUTES_MAX])
     return count;
 }
 
-unsigned routes_neighbours(struct neighbour all[ROUTES_NEIGHBOURS_MAX])
+unsigned routes_neighbours(unsigned netns, struct neighbour all[ROUTES_NEIGHBOURS_MAX])
 {
+    if (netns != NETNS_FIRST)
+        return 0;
     unsigned count = 0;
     for (size_t i = 0; i < ARP_TABLE_SIZE; i++) {
         ip4_addr_t *address;
@@ -120,11 +158,26 @@ unsigned routes_neighbours(struct neighbour all[ROUTES_NEIGHBOURS_MAX])
     return count;
 }
 
-bool routes_is_own(const struct endpoint *address)
+static unsigned host_of(unsigned netns)
+{
+    return netns == NETNS_FIRST ? BRIDGE_HOST_WORLD : netns_host(netns);
+}
+
+bool routes_is_own(unsigned netns, const struct endpoint *address)
 {
     ip_addr_t asked = endpoint_address(address);
-    return ip_addr_isloopback(&asked) || ip_addr_eq(&asked, netif_ip_addr4(netif_default)) ||
-           ipv6_is_own(netif_default, &asked);
+    if (ip_addr_isloopback(&asked))
+        return netns == NETNS_FIRST || netns_loopback_is_up(netns);
+    if (bridge_contains(&asked))
+        return host_of(netns) != 0 && address->address[3] == host_of(netns);
+    return netns == NETNS_FIRST && (ip_addr_eq(&asked, netif_ip_addr4(netif_default)) ||
+                                    ipv6_is_own(netif_default, &asked));
+}
+
+bool routes_is_on_bridge(const struct endpoint *address)
+{
+    const ip_addr_t asked = endpoint_address(address);
+    return bridge_contains(&asked);
 }
 
 bool routes_is_broadcast(const struct endpoint *address)
@@ -174,7 +227,37 @@ static bool choose_source6(const ip6_addr_t *target, struct route *found)
     return true;
 }
 
-bool routes_find(const struct endpoint *target, struct route *found)
+/* By the world's routes. False: none leads there. */
+static bool find_gateway(const struct endpoint *target, struct endpoint *gateway)
+{
+    struct route all[ROUTES_MAX];
+    unsigned count = routes_list(NETNS_FIRST, all), i = 0;
+    while (i < count && !leads_to(&all[i], target))
+        i++;
+    if (i < count)
+        *gateway = all[i].gateway;
+    return i < count;
+}
+
+/* The bridge carries only IPv4 to one host. */
+static bool find_on_bridge(unsigned netns, const struct endpoint *target, struct route *found)
+{
+    const ip_addr_t address = endpoint_address(target);
+    if (host_of(netns) == 0 || !bridge_is_up() || target->version != ENDPOINT_IP4 ||
+        ip_addr_isloopback(&address) || routes_is_for_many(target))
+        return false;
+    if (!bridge_contains(&address)) {
+        if (!find_gateway(target, &found->gateway))
+            return false;
+        found->gateway = bridge_endpoint(BRIDGE_HOST_WORLD, 0);
+    }
+    found->link = LINK_WIRE;
+    found->source = bridge_endpoint(host_of(netns), 0);
+    found->packet_bytes_max = BRIDGE_MTU;
+    return true;
+}
+
+bool routes_find(unsigned netns, const struct endpoint *target, struct route *found)
 {
     ip_addr_t address = endpoint_address(target);
     bool six = target->version == ENDPOINT_IP6;
@@ -183,19 +266,14 @@ bool routes_find(const struct endpoint *target, struct route *found)
                             .link = LINK_LOOP,
                             .prefix_bits = six ? 128 : 32,
                             .packet_bytes_max = UINT16_MAX + six /* as Linux has it */};
-    if (routes_is_own(target)) {
+    if (routes_is_own(netns, target)) {
         found->source = !six && ip_addr_isloopback(&address) ? loopback : found->target;
         return true;
     }
-    if (!routes_is_for_many(target)) {
-        struct route all[ROUTES_MAX];
-        unsigned count = routes_list(all), i = 0;
-        while (i < count && !leads_to(&all[i], target))
-            i++;
-        if (i == count)
-            return false;
-        found->gateway = all[i].gateway;
-    }
+    if (netns != NETNS_FIRST || bridge_contains(&address))
+        return find_on_bridge(netns, target, found);
+    if (!routes_is_for_many(target) && !find_gateway(target, &found->gateway))
+        return false;
     found->link = LINK_WIRE;
     found->source = endpoint_of(netif_ip_addr4(netif_default), 0);
     found->packet_bytes_max = netif_default->mtu;

@@ -1,6 +1,6 @@
 /* The addresses, routes and neighbours of a world that has both IPv4 and IPv6, as they are now: for
  * programs that ask, and for the choice of the address from which something leaves. Nothing here
- * changes anything. Ports of endpoints are 0. */
+ * changes anything. Ports of endpoints are 0. `netns` is the network namespace that asks. */
 #ifndef OBJECTS_NETWORK_IPV6_ROUTES_H
 #define OBJECTS_NETWORK_IPV6_ROUTES_H
 
@@ -9,6 +9,7 @@
 
 #include "objects/core/limits.h"
 #include "objects/network/endpoint.h"
+#include "objects/network/netns/netns.h"
 
 enum { LINK_LOOP = 1, LINK_WIRE = 2 };
 
@@ -37,13 +38,16 @@ struct neighbour {
     bool is_router, is_stale;
 };
 
-/* Each returns how many there are; those of IPv4 come first, and of addresses one for each link. */
-unsigned routes_addresses(struct own_address all[ROUTES_ADDRESSES_MAX]);
-unsigned routes_list(struct route all[ROUTES_MAX]);
-unsigned routes_neighbours(struct neighbour all[ROUTES_NEIGHBOURS_MAX]);
+/* Each returns how many there are. Those of IPv4 come first, in the order of their links. */
+unsigned routes_addresses(unsigned netns, struct own_address all[ROUTES_ADDRESSES_MAX]);
+unsigned routes_list(unsigned netns, struct route all[ROUTES_MAX]);
+unsigned routes_neighbours(unsigned netns, struct neighbour all[ROUTES_NEIGHBOURS_MAX]);
 
-/* Whether what is sent there stays in the world. */
-bool routes_is_own(const struct endpoint *address);
+/* Whether what is sent there stays in the namespace. */
+bool routes_is_own(unsigned netns, const struct endpoint *address);
+
+/* As bridge_contains (../netns/bridge.h). */
+bool routes_is_on_bridge(const struct endpoint *address);
 
 /* Whether it goes to all on a link, by IPv4. */
 bool routes_is_broadcast(const struct endpoint *address);
@@ -58,6 +62,6 @@ unsigned routes_link_of(const struct endpoint *address);
 struct endpoint routes_loopback(enum endpoint_version version);
 
 /* The way to one address. False: there is none, or no address to send from. */
-bool routes_find(const struct endpoint *target, struct route *found);
+bool routes_find(unsigned netns, const struct endpoint *target, struct route *found);
 
 #endif

@@ -51,7 +51,8 @@ void stream_open(struct stream *stream)
     struct tcp_pcb *connection = stream->connection;
     stream->state = STREAM_OPEN;
     stream->short_end = connection->lastack;
-    stream->local = endpoint_of(&connection->local_ip, connection->local_port);
+    if (!stream_is_translated(stream))
+        stream->local = endpoint_of(&connection->local_ip, connection->local_port);
     stream->remote = endpoint_of(&connection->remote_ip, connection->remote_port);
     stream->has_remote = true;
     if (stream->segment_bytes_max != 0)
@@ -111,6 +112,8 @@ static void on_failed(void *argument, err_t error)
         bool connecting = stream->state == STREAM_CONNECTING;
         if (connecting || stream->state == STREAM_NEW) /* then its address is no more */
             stream->state = STREAM_FAILED;
+        if (connecting)
+            stream->local = (struct endpoint){0};
         if (connecting && error == ERR_RST)
             stream->failure = NETWORK_REFUSED;
         else if (stream->peer_ended && error == ERR_RST)
@@ -281,6 +284,7 @@ enum network_status stream_connect(struct stream *stream, const struct endpoint 
 enum network_status stream_connect_from(struct stream *stream, const struct endpoint *remote,
                                         const struct endpoint *source)
 {
+    const unsigned netns = stream_netns(stream);
     if (stream->state == STREAM_FAILED) {
         struct tcp_pcb *connection = network_new_connection();
         if (connection == NULL)
@@ -290,6 +294,7 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
         stream->has_remote = false;
         stream->failure = NETWORK_OK;
         stream->peer_ended = stream->writing_ended = false;
+        stream_set_netns(stream, netns);
         stream_take_calls(stream);
     }
     if (stream->state != STREAM_NEW)
@@ -301,12 +306,14 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
     ip_addr_t bound = connection->local_ip;
     if (source != NULL)
         connection->local_ip = endpoint_address(source);
-    if (ip_addr_isloopback(&address))
+    if (netns == NETNS_FIRST && ip_addr_isloopback(&address))
         connection->netif_idx = NETIF_NO_INDEX; /* see ports_interface */
     u8_t options = connection->so_options;
     if (stream->shares_port) /* only then lwIP looks for another one with the same two ends */
         ip_set_option(connection, SOF_REUSEADDR);
-    err_t error = tcp_connect(connection, &address, remote->port, gate_on_connected);
+    err_t error = netns != NETNS_FIRST && netns_of_target(netns, remote) == NETNS_OUTSIDE
+                      ? stream_connect_outside(stream, &address, remote->port, gate_on_connected)
+                      : tcp_connect(connection, &address, remote->port, gate_on_connected);
     connection->so_options = options;
     if (error != ERR_OK) {
         connection->local_ip = bound;

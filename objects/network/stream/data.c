@@ -3,6 +3,7 @@
 
 #include "objects/network/chain.h"
 #include "objects/network/endpoint_lwip.h"
+#include "objects/network/netns/bridge.h"
 #include "objects/network/network.h"
 #include "objects/network/stream/inside.h"
 #include "objects/network/window.h"
@@ -104,6 +105,8 @@ static bool may_send(const struct stream *stream)
 {
     const struct tcp_pcb *connection = stream->connection;
     bool leaves = !ip_addr_isloopback(&connection->remote_ip) &&
+                  !bridge_contains(&connection->local_ip) &&
+                  !bridge_contains(&connection->remote_ip) &&
                   !ip_addr_eq(&connection->remote_ip, &connection->local_ip);
     return network_may_send_for(connection->so_options, held_bytes(stream), leaves);
 }

@@ -5,6 +5,7 @@
 #include <lwip/priv/tcp_priv.h>
 
 #include "objects/core/limits.h"
+#include "objects/network/netns/netns.h"
 #include "objects/network/stream.h"
 
 /* clang-format off */
@@ -77,7 +78,9 @@ struct stream_annex {
     uint64_t received_ns, written_ns, acknowledged_ns; /* the last time */
     uint64_t timed_ns;                                 /* a round trip began; 0: none is timed */
     uint32_t rtt_us, rtt_variation_us, rtt_us_min;
-    uint32_t reserved[1];
+    uint8_t netns;
+    bool is_translated; /* `local` is not the connection's own end (namespace.c) */
+    uint16_t reserved[1];
     struct stream_extras *extras; /* owned; NULL: it has needed none */
 };
 
@@ -119,6 +122,17 @@ void stream_note_arrival(const struct stream *stream);
 /* Its connection, if it has one, is left to lwIP. */
 void stream_free(struct stream *stream);
 
+/* --- namespace.c --- */
+
+unsigned stream_netns(const struct stream *stream);
+bool stream_is_translated(const struct stream *stream);
+/* After stream_open, of a connection that came to `listener`. */
+void stream_inherit_netns(struct stream *stream, const struct stream *listener);
+/* As tcp_connect, from the world's address and a free port. After an error the caller restores the
+ * local address. */
+err_t stream_connect_outside(struct stream *stream, const ip_addr_t *address, u16_t port,
+                             tcp_connected_fn connected);
+
 /* --- syn_timer.c --- */
 
 /* The first SYN has left: take its retransmission over from lwIP. */
@@ -130,7 +144,7 @@ void stream_end_syn_timer(struct tcp_pcb *connection);
 
 void stream_share_port(struct stream *stream, bool shares_port);
 /* Who gets the next peer that connects to `local`; NULL: no program. */
-const struct stream *stream_listener(const struct endpoint *local);
+const struct stream *stream_listener(unsigned netns, const struct endpoint *local);
 /* Would stream_accept give one now? */
 bool stream_has_peer(const struct stream *listener);
 /* Reset the peers that wait, and leave the port. `connection` must not be used after that. */

@@ -2,6 +2,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/network/endpoint_lwip.h"
+#include "objects/network/netns/publish.h"
 #include "objects/network/network.h"
 #include "objects/network/ports.h"
 #include "objects/network/stream/inside.h"
@@ -31,16 +32,18 @@ static struct stream *find_listener(const struct tcp_pcb *own)
     return NULL;
 }
 
-const struct stream *stream_listener(const struct endpoint *local)
+const struct stream *stream_listener(unsigned netns, const struct endpoint *local)
 {
     const ip_addr_t address = endpoint_address(local);
     for (const struct tcp_pcb_listen *pcb = tcp_listen_pcbs.listen_pcbs; pcb != NULL;
          pcb = pcb->next) {
         if (pcb->accept == gate_on_accepted && pcb->local_port == local->port &&
-            ports_overlap(&pcb->local_ip, &address))
+            netns_of_index(pcb->netif_idx) == netns && ports_overlap(&pcb->local_ip, &address))
             return pcb->callback_arg;
     }
-    return NULL;
+    const struct tcp_pcb_listen *published =
+        netns == NETNS_FIRST ? publish_find_listener(&address, local->port) : NULL;
+    return published == NULL ? NULL : published->callback_arg;
 }
 
 void stream_share_port(struct stream *stream, bool shares_port)
@@ -154,6 +157,7 @@ static err_t on_accepted(void *argument, struct tcp_pcb *connection, err_t error
     stream_take_calls(stream);
     stream->segment_bytes_max = listener->segment_bytes_max;
     stream_open(stream);
+    stream_inherit_netns(stream, listener);
     tcp_backlog_delayed(connection);
     connection->so_options |= connection->listener->so_options & (SOF_SHARES | SOF_ORDINARY);
     stream->listener = listener;
@@ -261,6 +265,7 @@ enum network_status stream_unlisten(struct stream *stream)
     stream->connection = anew;
     stream->state = STREAM_NEW;
     anew->so_options = options;
+    stream_set_netns(stream, stream_netns(stream));
     stream_take_calls(stream);
     (void)bind_connection(stream, &address, port);
     network_event(stream);

@@ -70,7 +70,9 @@ static enum network_status set_of_connection(struct tcp_pcb *connection, enum st
     else if (flag != 0)
         ip_reset_option(connection, flag);
     else if (option == STREAM_LINK)
-        connection->netif_idx = ports_interface(value, &connection->local_ip);
+        connection->netif_idx = netns_of_index(connection->netif_idx) != NETNS_FIRST
+                                    ? connection->netif_idx
+                                    : ports_interface(value, &connection->local_ip);
     else if (option == STREAM_SERVICE)
         connection->tos = (u8_t)value;
     else if (option == STREAM_HOPS)
@@ -135,7 +137,7 @@ bool stream_has_failed(const struct stream *stream)
 
 void stream_local(const struct stream *stream, struct endpoint *local)
 {
-    *local = stream->connection == NULL
+    *local = stream->connection == NULL || stream_is_translated(stream)
                  ? stream->local
                  : endpoint_of(&stream->connection->local_ip, stream->connection->local_port);
 }

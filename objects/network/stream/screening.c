@@ -28,7 +28,8 @@ bool streams_refuse(struct pbuf *packet, const struct heads *heads)
         return false;
     const struct endpoint to = endpoint_at(heads->six, heads->target, lwip_ntohs(segment.dest));
     const struct tcp_pcb *connection = heads_connection(heads, tcp_active_pcbs, &segment);
-    const struct stream *stream = connection != NULL ? stream_of(connection) : stream_listener(&to);
+    const struct stream *stream =
+        connection != NULL ? stream_of(connection) : stream_listener(heads->netns, &to);
     const struct stream_annex *annex = stream == NULL ? NULL : stream_annex(stream);
     return annex != NULL && annex->screener != NULL &&
            screen_packet(annex->screener, packet, packet->len - heads->bytes, packet->payload,

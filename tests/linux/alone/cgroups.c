@@ -237,7 +237,6 @@ static void namespace(void)
     REQUIRE(put("/root/b/cgroup.procs", "0") == 0 && says("/proc/self/cgroup", "0::/b\n"));
     REQUIRE(put("cgroup.procs", "0") == 0 && says("/proc/self/cgroup", "0::/..\n"));
     REQUIRE(setns(home, CLONE_NEWCGROUP) == 0 && says("/proc/self/cgroup", "0::/\n"));
-    REFUSED(unshare(CLONE_NEWNET), EPERM);
     REFUSED(unshare(CLONE_NEWTIME), EPERM);
 }
 

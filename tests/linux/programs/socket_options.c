@@ -67,14 +67,15 @@ static int is_readable(int number, int timeout_ms)
     return poll(&(struct pollfd){number, POLLIN, 0}, 1, timeout_ms);
 }
 
-/* A world has no network namespaces, and needs none. */
+/* Not in a world, which lacks the setting and has multicast only in its first namespace. */
 static void enter_own_network(void)
 {
     struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
-    if (unshare(CLONE_NEWNET) != 0)
+    const char *setting = "/proc/sys/net/ipv4/ping_group_range";
+    if (access(setting, F_OK) != 0 || unshare(CLONE_NEWNET) != 0)
         return;
     must(ioctl(socket(AF_INET, SOCK_DGRAM, 0), SIOCSIFFLAGS, &loopback));
-    must(write(open("/proc/sys/net/ipv4/ping_group_range", O_WRONLY), "0 0", 3));
+    must(write(open(setting, O_WRONLY), "0 0", 3));
 }
 
 /* Here and below, a datagram's length says which one has come. */

@@ -1,0 +1,54 @@
+/* Network namespaces on the one lwIP stack: their numbers, state and lifetime.
+ *
+ * 1. The number of a namespace is an interface index of lwIP, and its pcbs are bound to that
+ *    interface. All other pcbs belong to the first namespace, which is the world's own network.
+ * 2. Packets of a namespace pass only through bridge.h, and never reach the wire.
+ * 3. No packet is rewritten. Traffic with the outside, or through a published port, uses a pcb of
+ *    the first namespace, and only the addresses that the program sees are translated
+ *    (../stream/namespace.c, udp_nat.h).
+ * 4. A number is free only when no pcb and no queued packet has it. */
+#ifndef OBJECTS_NETWORK_NETNS_NETNS_H
+#define OBJECTS_NETWORK_NETNS_NETNS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "objects/network/endpoint.h"
+#include "objects/network/netns/limits.h"
+
+#define NETNS_FIRST 0u
+/* Stands for all bridge addresses that no namespace has. It finishes the closed connections of
+ * former members, and resets all others. The numbers of namespaces follow it. */
+#define NETNS_ABSENT (UINT8_MAX - NETNS_MAX)
+#define NETNS_OUTSIDE (UINT8_MAX + 1u) /* beyond the wire */
+
+/* Of a pcb's netif_idx, or a packet's if_idx. */
+static inline unsigned netns_of_index(unsigned index)
+{
+    return index < NETNS_ABSENT ? NETNS_FIRST : index;
+}
+
+/* A new namespace with `lo` down, and one reference that `uses_ip`. FULL. */
+enum network_status netns_new(unsigned *netns);
+
+/* The bridge address and the published ports end with the last reference that `uses_ip`; others
+ * keep only the number. Nothing happens for NETNS_FIRST. Not from within a callback of lwIP. */
+void netns_hold(unsigned netns, bool uses_ip);
+void netns_release(unsigned netns, bool uses_ip);
+
+/* BRIDGE_JOIN. INVALID: it is the first, or `host` is out of range; CONNECTED: it has joined;
+ * IN_USE; UNREACHABLE: the world's own network needs the bridge's addresses. */
+enum network_status netns_join(unsigned netns, unsigned host);
+
+/* The last byte of its bridge address. 0: it has not joined, or is the first. */
+unsigned netns_host(unsigned netns);
+
+/* The first namespace's is always up, and must not be set. */
+void netns_set_loopback(unsigned netns, bool is_up);
+bool netns_loopback_is_up(unsigned netns);
+
+/* Who has `target` as seen from `netns`: a namespace, NETNS_ABSENT or NETNS_OUTSIDE. This does not
+ * say that there is a route. */
+unsigned netns_of_target(unsigned netns, const struct endpoint *target);
+
+#endif
