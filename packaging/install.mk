@@ -7,6 +7,7 @@
 #   lib/eidolon/python.tar         the Python of worlds with a system
 #   lib/eidolon/small.tar          the system of `create --system small`
 #   lib/eidolon/desktop.deb        what `create --system desktop` adds to a Debian
+#   lib/eidolon/container          the runtime that `up` sends into a world
 #   lib/eidolon/demo/              `eidolon demo`
 #   share/man, share/bash-completion, share/zsh     made of `eidolon help`
 #   share/doc/eidolon/             manual, licences, and how our QEMU is built
@@ -46,7 +47,7 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 	$(quiet)install -s $(build)/eidolon "$(prefix)/bin/eidolon"
 	$(quiet)install $(qemu) "$(prefix)/lib/eidolon"
 	$(quiet)install -m 644 $(build)/kernel.elf "$(prefix)/lib/eidolon/kernel.elf"
-	$(quiet)install -m 644 $(build)/python.tar $(build)/desktop.deb "$(prefix)/lib/eidolon"
+	$(quiet)install -m 644 $(build)/{python.tar,desktop.deb,container} "$(prefix)/lib/eidolon"
 	$(quiet)[ ! -f $(build)/small.tar ] || install -m 644 $(build)/small.tar "$(prefix)/lib/eidolon/small.tar"
 	$(quiet)install -m 644 $(demo_files) "$(prefix)/lib/eidolon/demo"
 	$(quiet)install -m 644 $(build)/packaging/eidolon.1 "$(prefix)/share/man/man1/eidolon.1"

@@ -9,9 +9,9 @@ const char help_overview[] =
     "  upgrade, resize, ntp          rolling upgrade; change sizes; set a time server\n"
     "  deploy, image                 install nodes on hosts; write a bootable ISO\n"
     "Programs and files in the world, the replicated Linux machine\n"
-    "  shell, ssh                    open a shell or run a command\n"
+    "  up, down, ps                  run the application of a Compose file\n"
+    "  shell, ssh, put, get          open a shell or run a command; copy files\n"
     "  run, exec, attach, session    run a local file or Python code; manage sessions\n"
-    "  put, get                      copy files into or out of the world\n"
     "  forward, desktop, screen      port forwards; web interface; graphical session\n"
     "Monitoring\n"
     "  status, events, log           show health, past events or a log\n"
@@ -149,13 +149,45 @@ const struct help_topic help_topics[] = {
          "and `log`, and for nothing else. Without FOLDER, only sends the key to the hosts again.",
      .options = OPTIONS({"--new", "generate another key and revoke the previous one", NULL}),
      .example = "monitor-key demo demo-monitor"},
+    {.name = "up",
+     .details = "Creates and starts the cluster if needed, pulls the images, starts the services "
+                "in order, waits for their health checks, and prints their ports. FILE defaults to "
+                "compose.yaml. After a change, it keeps a restore point and replaces only the "
+                "containers that differ; volumes stay.",
+     .options = OPTIONS(
+         {"--env-file FILE", "variables for the Compose file", ".env beside it"},
+         {"--profile LIST", "also start the services of these profiles, as in a,b",
+          "COMPOSE_PROFILES"},
+         {"--pull always|never", "fail if a registry is down, or use only cached images",
+          "ask the registry, and use the cache if it is down"},
+         {"--timeout S", "seconds to wait for the services", "as their health checks allow"},
+         {"--nodes N", "of a new cluster: 1, 3 or 5", "3"},
+         {"--size SIZE", "of a new cluster's world", "16G"},
+         {"--memory MIB", "of each node of a new cluster", "1024"},
+         {"--cpu LEVEL", "of a new cluster: x86-64-v2 or x86-64-v3", "x86-64-v2"},
+         {"--accel tcg|kvm|auto", "of a new cluster, as for create", "auto"}),
+     .example = "up shop compose.yaml"},
+    {.name = "down",
+     .details = "Volumes and images stay for the next `up`, and the nodes keep running. A cluster "
+                "has one application, so FILE is not read.",
+     .options =
+         OPTIONS({"--volumes", "also delete all volumes, after keeping a restore point", NULL}),
+     .example = "down shop"},
+    {.name = "ps",
+     .details = "Runs each health check once.",
+     .options = OPTIONS(OUTPUT_OPTION),
+     .example = "ps shop"},
     {.name = "shell",
      .details = "PROGRAM runs as root, with this command's standard input and output. The exit "
                 "code is the program's, or 255 if the world was not reached.",
-     .options = OPTIONS({"--session NAME",
-                         "run in this session, or attach to it if it exists; Ctrl-] detaches and "
-                         "leaves it running",
-                         "no session"}),
+     .options = OPTIONS(
+         {"--session NAME",
+          "run in this session, or attach to it if it exists; Ctrl-] detaches and "
+          "leaves it running",
+          "no session"},
+         {"--service NAME", "run in the container of this Compose service", "in the world itself"},
+         {"--user USER", "with --service: a name or number, also as USER:GROUP",
+          "the service's user"}),
      .example = "shell demo -- ls -l /etc"},
     {.name = "attach",
      .details = "Ctrl-] detaches and leaves the session running.",

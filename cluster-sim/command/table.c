@@ -25,6 +25,8 @@
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/backup/recover.h"
+#include "cluster-sim/command/verbs/compose/services.h"
+#include "cluster-sim/command/verbs/compose/up.h"
 #include "cluster-sim/command/verbs/create_command.h"
 #include "cluster-sim/command/verbs/demo.h"
 #include "cluster-sim/command/verbs/deploy.h"
@@ -57,6 +59,23 @@
 #define PLACE_FORM                                                                         \
     "[--accel tcg|kvm|auto] [--hosts LIST] [--world-address ADDRESS] [--gateway ADDRESS] " \
     "[--resolver ADDRESS] [--mtu BYTES] [--node-macs-only] [--agent-port PORT]"
+
+#define CREATE_FORM                                                                   \
+    "DIR [--nodes N] [--size SIZE] [--memory MIB] [--world-memory MIB] [--disk MIB] " \
+    "[--heartbeat MS] [--election-timeout MS] [--ntp ADDRESS] [--system FILE] "       \
+    "[--env NAME=VALUE] [--package NAME] [--cpu LEVEL] [--protection-keys] " PLACE_FORM
+
+static enum outcome up(const struct arguments *arguments)
+{
+    return up_command(arguments, CREATE_FORM);
+}
+
+static enum outcome shell(struct cluster *cluster, const struct arguments *arguments)
+{
+    return arguments_has(arguments, "--service") || arguments_has(arguments, "--user")
+               ? service_shell(cluster, arguments)
+               : shell_command(cluster, arguments);
+}
 
 static enum outcome recover(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -303,12 +322,7 @@ static enum outcome version(const struct arguments *arguments)
 /* --- The table --- */
 
 const struct command commands[] = {
-    {"create",
-     "DIR [--nodes N] [--size SIZE] [--memory MIB] [--world-memory MIB] [--disk MIB] [--heartbeat "
-     "MS] "
-     "[--election-timeout MS] [--ntp ADDRESS] [--system FILE] [--env NAME=VALUE] "
-     "[--package NAME] [--cpu LEVEL] [--protection-keys] " PLACE_FORM,
-     "create a cluster", .alone = create_command},
+    {"create", CREATE_FORM, "create a cluster", .alone = create_command},
     {"deploy", "DIR [HOST...] [--bridge BRIDGE]", "install the nodes on their hosts, over ssh",
      .with = deploy_command},
     {"start", "DIR [--timeout S]", "boot all nodes, and wait until the world answers",
@@ -320,8 +334,15 @@ const struct command commands[] = {
      .with = events_command},
     {"monitor-key", "DIR [FOLDER] [--new]", "create a read-only key for a cluster on hosts",
      .with = monitor_command},
-    {"shell", "DIR [--session NAME] [-- PROGRAM...]",
-     "open a shell in the world, or run a program there", .with = shell_command},
+    {"up",
+     "DIR [FILE] [--env-file FILE] [--profile LIST] [--pull always|never] [--timeout S] "
+     "[--nodes N] [--size SIZE] [--memory MIB] [--cpu LEVEL] [--accel tcg|kvm|auto]",
+     "start or update the application of a Compose file", .alone = up},
+    {"down", "DIR [FILE] [--volumes]", "stop the application and remove its containers",
+     .with = down_command},
+    {"ps", "DIR [-o table|json]", "list the application's services", .with = ps_command},
+    {"shell", "DIR [--session NAME] [--service NAME] [--user USER] [-- PROGRAM...]",
+     "open a shell in the world, or run a program there", .with = shell},
     {"attach", "DIR [--session NAME]", "attach the terminal to a session, such as a Python prompt",
      .prompt = true, .with = attach},
     {"ssh", "DIR [SESSION] [--config] [-- COMMAND...]", "connect to the world with your ssh client",

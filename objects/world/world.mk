@@ -32,7 +32,7 @@ $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 # it brings a small one along.
 systemctl_sources := $(sort $(wildcard objects/programs/systemctl/*.c))
 $(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/systemctl/*.h) \
-		objects/world/services/places.h objects/world/services/text_form.h
+		include/container_store.h objects/world/services/places.h objects/world/services/text_form.h
 	$(call say,CC,'objects/programs/systemctl')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections $(systemctl_sources) -o $@

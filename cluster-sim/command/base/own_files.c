@@ -17,6 +17,7 @@ static const struct {
     [OWN_FILE_PYTHON] = {"Python", "python.tar", "../lib/eidolon/python.tar"},
     [OWN_FILE_QEMU] = {"QEMU", "qemu-system-x86_64", "../lib/eidolon/qemu-system-x86_64"},
     [OWN_FILE_DESKTOP] = {"desktop package", "desktop.deb", "../lib/eidolon/desktop.deb"},
+    [OWN_FILE_CONTAINER] = {"container runtime", "container", "../lib/eidolon/container"},
 };
 
 /* False: errno says why. */

@@ -1,5 +1,5 @@
 /* Where the files stand that belong to this command: the kernel, the small system, Python, our
- * QEMU, the desktop package, the demonstration.
+ * QEMU, the desktop package, the container runtime, the demonstration.
  *
  * They are found from the command itself, as it stands in a build folder or below the prefix that it
  * was installed to. So an installed tree can be moved as a whole, and the command of a build folder
@@ -20,6 +20,7 @@ enum own_file {
     OWN_FILE_PYTHON,
     OWN_FILE_QEMU,
     OWN_FILE_DESKTOP,
+    OWN_FILE_CONTAINER,
 };
 
 /* FAILED: it is not where it should be; said, with what to do. */

@@ -33,6 +33,7 @@ static const int passed_on[] = {SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGUSR1, SIGUS
 enum { PASSED_ON = sizeof passed_on / sizeof passed_on[0] };
 
 static volatile sig_atomic_t came[PASSED_ON], size_changed;
+static struct sigaction handled_before[PASSED_ON];
 
 static void on_signal(int number)
 {
@@ -46,9 +47,16 @@ static void take_signals(void)
 {
     const struct sigaction action = {.sa_handler = on_signal};
     for (unsigned at = 0; at < PASSED_ON; at++) {
-        (void)sigaction(passed_on[at], &action, NULL);
+        (void)sigaction(passed_on[at], &action, &handled_before[at]);
     }
     (void)sigaction(SIGWINCH, &action, NULL);
+}
+
+static void return_signals(void)
+{
+    for (unsigned at = 0; at < PASSED_ON; at++) {
+        (void)sigaction(passed_on[at], &handled_before[at], NULL);
+    }
 }
 
 /* --- The run ---------------------------------------------------------------------------------- */
@@ -140,7 +148,8 @@ static int take_data(struct run *run, const char *data, size_t bytes)
     run->left -= bytes;
     if (run->kind == 'o' || run->kind == 'e') {
         int output = run->program->output != 0 ? run->program->output : STDOUT_FILENO;
-        return file_write_all(run->kind == 'o' ? output : STDERR_FILENO, data, bytes);
+        int errors = run->program->errors != 0 ? run->program->errors : STDERR_FILENO;
+        return file_write_all(run->kind == 'o' ? output : errors, data, bytes);
     }
     size_t room = sizeof run->sentence - 1 - run->sentence_bytes;
     size_t part = run->kind != 'r' ? 0 : bytes < room ? bytes : room;
@@ -343,6 +352,7 @@ int shell_run(const struct shell_program *program)
         (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &run.before);
     }
     close(run.descriptor);
+    return_signals();
     return tell_end(&run, connected);
 }
 

@@ -16,6 +16,7 @@ struct shell_program {
     char **words;       /* the program and its arguments */
     int count;
     int output; /* the descriptor for its output, and then it has no terminal; 0: standard output */
+    int errors; /* the descriptor for its errors; 0: standard error */
     bool logs_in; /* root's login shell runs in place of the words */
     bool stays;   /* it goes on when this command is gone */
 };

@@ -7,6 +7,8 @@
 #define SYSTEM_FILE "system.tar"
 #define SETTINGS_FILE "system.settings"      /* in the cluster's folder */
 #define SETTINGS_RENAME_FILE "system.rename" /* a whole tar: the name of a clone, until it has it */
+#define COMPOSE_LOCK_FILE "compose.lock"     /* held by `up` and `down` */
+#define COMPOSE_FORWARDS_FILE "compose.forwards" /* the persistent forwards that `up` made */
 
 /* The name of a node's bundle in the cluster's folder: HOST.node. Returns `name`. */
 const char *bundle_name(const struct cluster *cluster, unsigned node,

@@ -160,6 +160,21 @@ enum outcome forward_add(struct cluster *cluster, const struct arguments *argume
     return outcome;
 }
 
+enum outcome forward_keep(struct cluster *cluster, struct forward_rule *rule)
+{
+    enum outcome outcome = background_process_prepare(cluster);
+    if (outcome == OUTCOME_OK && rule->host_port == 0) {
+        outcome = report(cluster, "forward", request("", rule));
+        (void)sscanf(call.text, "port %5hu", &rule->host_port);
+    }
+    outcome = outcome == OUTCOME_OK ? cluster_lock(cluster) : outcome;
+    if (outcome == OUTCOME_OK) {
+        outcome = add_persistent(cluster, rule);
+        cluster_unlock(cluster);
+    }
+    return outcome;
+}
+
 void forward_reopen_all(const struct cluster *cluster)
 {
     struct forward_rules rules;
@@ -253,7 +268,8 @@ static void adopt_screen(const struct forward_rules *open, struct forward_rule *
     }
 }
 
-static enum outcome remove_matching(const struct cluster *cluster, struct forward_rule *pattern)
+static enum outcome remove_matching(const struct cluster *cluster, struct forward_rule *pattern,
+                                    bool must_exist)
 {
     struct forwards forwards;
     enum outcome outcome = read_forwards(cluster, &forwards);
@@ -262,7 +278,7 @@ static enum outcome remove_matching(const struct cluster *cluster, struct forwar
     }
     adopt_screen(&forwards.open, pattern);
     bool is_open = forward_rules_have(&forwards.open, pattern);
-    if (!is_open && !forward_rules_have(&forwards.persistent, pattern)) {
+    if (must_exist && !is_open && !forward_rules_have(&forwards.persistent, pattern)) {
         return outcome_fail(OUTCOME_NOT_FOUND,
                             "there is no forward %s (a single number is the world's port, not the "
                             "local one); see: %s forward list %s",
@@ -285,7 +301,17 @@ enum outcome forward_remove(struct cluster *cluster, const struct arguments *arg
     enum outcome outcome = take_rule(cluster, arguments, &pattern);
     outcome = outcome == OUTCOME_OK ? cluster_lock(cluster) : outcome;
     if (outcome == OUTCOME_OK) {
-        outcome = remove_matching(cluster, &pattern);
+        outcome = remove_matching(cluster, &pattern, true);
+        cluster_unlock(cluster);
+    }
+    return outcome;
+}
+
+enum outcome forward_drop(struct cluster *cluster, struct forward_rule *rule)
+{
+    enum outcome outcome = cluster_lock(cluster);
+    if (outcome == OUTCOME_OK) {
+        outcome = remove_matching(cluster, rule, false);
         cluster_unlock(cluster);
     }
     return outcome;

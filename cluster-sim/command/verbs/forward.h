@@ -6,6 +6,7 @@
 #define EIDOLON_COMMAND_VERBS_FORWARD_H
 
 #include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Prints 127.0.0.1:LOCAL. */
@@ -14,6 +15,11 @@ MUST_CHECK enum outcome forward_add(struct cluster *cluster, const struct argume
 /* These two also work on a stopped cluster. NOT_FOUND: there is no such forward to remove. */
 MUST_CHECK enum outcome forward_list(struct cluster *cluster, const struct arguments *arguments);
 MUST_CHECK enum outcome forward_remove(struct cluster *cluster, const struct arguments *arguments);
+
+/* For `up`: make a forward persistent, on a free local port if `rule` has none, which is then set;
+ * and remove one, if it is there. Failures are reported. */
+MUST_CHECK enum outcome forward_keep(struct cluster *cluster, struct forward_rule *rule);
+MUST_CHECK enum outcome forward_drop(struct cluster *cluster, struct forward_rule *rule);
 
 /* For `start`: open the persistent forwards, and warn of each that stays closed. */
 void forward_reopen_all(const struct cluster *cluster);

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "include/container_store.h"
 #include "objects/programs/systemctl/boot_files.h"
 #include "objects/programs/systemctl/jobs.h"
 #include "objects/programs/systemctl/launch.h"
@@ -178,6 +179,13 @@ static int run_init(const char *word)
     return complain("init takes 0 to power off, or 6 to reboot");
 }
 
+/* `eidolon log --service` also takes the names of a Compose file. */
+static char *unit_of_service(char *name)
+{
+    char *unit = text_of(CONTAINER_UNIT_PREFIX "%s.service", name);
+    return access(text_of(SERVICES_UNITS "/%s", unit), F_OK) == 0 ? unit : name;
+}
+
 void init_dispatch(int count, char **words)
 {
     const char *called = count > 0 ? path_name(words[0]) : "", *first = count > 1 ? words[1] : "";
@@ -195,6 +203,8 @@ void init_dispatch(int count, char **words)
         exit(generator_write_units(first, words[3]));
     if (strcmp(called, "systemctl") == 0 && text_is_one_of(first, "reboot poweroff halt"))
         exit(shut_down(first, words + 2));
+    if (strcmp(first, "log") == 0 && count > 2)
+        words[count - 1] = unit_of_service(words[count - 1]);
     if (strcmp(first, "log") == 0 && count > 2 && systemd_runs())
         exit(systemd_print_log(words[count - 1]));
 }

@@ -14,6 +14,7 @@ import subprocess
 import time
 import unittest
 
+import compose_project
 import conversations
 import lab
 import programs
@@ -65,6 +66,17 @@ class OneNode(Commands):
 
     def sessions(self):
         return {each["name"]: each for each in self.listing("session", "list")["sessions"]}
+
+    @covers("up", "ps", "down")
+    def test_a_compose_service_answers_until_it_is_down(self):
+        project = compose_project.Project(self.place)
+        file = project.describe({"web": {"ports": ["80"]}})
+        result = eidolon("up", self.cluster.directory, file, environment=project.environment)
+        self.assertExit(result, OK)
+        self.assertEqual(compose_project.page(compose_project.addresses(result)["web"]), "web")
+        self.assertEqual([each["health"] for each in self.listing("ps")["services"]], ["healthy"])
+        self.cluster.command("down")
+        self.assertEqual(self.listing("ps")["services"], [])
 
     @covers("status", "events", "log", "node manage", "--version")
     def test_reports_describe_the_running_node(self):

@@ -10,7 +10,8 @@ import lab
 from lab import ROOT
 
 # What `make install` needs of a build folder.
-BUILT = ("cpython", "desktop.deb", "eidolon", "guest", "host", "include", "kernel.elf", "linux",
+BUILT = ("container", "cpython",
+         "desktop.deb", "eidolon", "guest", "host", "include", "kernel.elf", "linux",
          "linux.elf", "page", "python.tar", "qemu-licences", "qemu-system-x86_64", "setup.stamp",
          "small.tar", "third-party", "world")
 

@@ -5,6 +5,7 @@ import os
 import lab
 import mock_screen
 import test_hosts
+from compose_project import Project, addresses, page
 from ssh_clients import make_key, public_text
 
 
@@ -32,6 +33,25 @@ class SystemOnHosts(test_hosts.Hosts):
         self.assertEqual(status["worlds"][0]["memory"], 8 << 30)
         self.assertLess(max(node["cache_bytes"] for node in status["nodes"]), 80 << 20)
         self.assertEqual(self.status()["state"], "ok")
+
+    def test_a_compose_file_opens_only_its_published_ports_to_the_network(self):
+        def up(ports):
+            file = project.describe({"web": {"ports": ports},
+                                     "db": {"ports": ["127.0.0.1:5432:80"]}})
+            return self.client.run("env", f"XDG_CACHE_HOME={project.directory}", lab.EIDOLON, "up",
+                                   self.directory, file)
+
+        project = Project(self.folder())
+        self.assertExit(up(["22:80"]), lab.FAILED, "belongs to the world itself")
+        self.assertExit(result := up(["8080:80"]), lab.OK)
+        web, database = addresses(result)["web"], addresses(result)["db"]
+        self.assertEqual(database, "127.0.0.1:5432")
+        self.assertRegex(web, r"^(?!127\.).*:8080$")
+        self.assertEqual(self.client.inside(lambda: (page(web), page(database))), ("web", "db"))
+        for port in (":80", ":5432"):
+            with self.assertRaisesRegex(OSError, "refused"):
+                self.client.inside(lambda: page(web.replace(":8080", port)))
+        self.assertExit(self.command("down"), lab.OK)
 
     def test_the_owner_and_a_user_reach_screens_through_ssh(self):
         self.wait_state("ok")

@@ -5,6 +5,7 @@ import subprocess
 import tempfile
 
 import lab
+from compose_project import Project, addresses, page
 from lab import NOT_FOUND, OK, ROOT, USAGE, wait_until
 
 DEADLINE_S = 900
@@ -53,6 +54,19 @@ class Systemd(lab.TestCase):
 
     def failed(self):
         return self.debian.status()["worlds"][0]["failed_services"]
+
+    def test_a_compose_service_runs_beside_a_package_of_its_name_and_port(self):
+        project = Project(self.folder())
+        file = project.describe({"nginx": {"ports": ["80"], "pids_limit": 20}})
+        self.addCleanup(self.debian.command, "down")
+        result = lab.eidolon("up", self.debian.directory, file, environment=project.environment)
+        self.assertExit(result, OK)
+        self.assertEqual(page(addresses(result)["nginx"]), "nginx")
+        self.assertIn("Welcome", self.sh("curl -s localhost"))
+        self.assertEqual(self.debian.command("shell", "--service", "nginx", "--", "cat",
+                                             "/sys/fs/cgroup/pids.max"), "20\n")
+        wait_until(lambda: "nginx serves" in self.debian.command("log", "--service", "nginx"),
+                   "its output in the journal")
 
     def test_it_runs_through_a_kill_an_upgrade_and_a_reboot(self):
         first = self.nginx()

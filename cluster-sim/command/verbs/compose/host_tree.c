@@ -1,0 +1,120 @@
+#include "cluster-sim/command/verbs/compose/host_tree.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/rootfs/limits.h"
+
+/* nftw(3) passes no context. */
+static struct walk {
+    size_t root_bytes;
+    uint8_t *hash; /* NULL: it packs */
+    const char *name;
+    struct upload *upload;
+    uint64_t files, bytes;
+    const char *wrong;
+} walk;
+
+/* The order of a directory's entries does not count. */
+static const char *hash_entry(const char *name, const struct stat *facts, const char *link,
+                              int file)
+{
+    static uint8_t piece[BRING_PIECE_BYTES];
+    uint8_t hash[COMPOSE_KEY_BYTES];
+    crypto_generichash_state state;
+    ssize_t got = snprintf((char *)piece, sizeof piece, "%o %u %u %s%c%s", facts->st_mode,
+                           facts->st_uid, facts->st_gid, name, 0, link);
+    crypto_generichash_init(&state, NULL, 0, sizeof hash);
+    for (off_t done = 0; got > 0; done += got) {
+        crypto_generichash_update(&state, piece, (size_t)got);
+        got = file < 0 || done >= facts->st_size ? 0 : read(file, piece, sizeof piece);
+    }
+    crypto_generichash_final(&state, hash, sizeof hash);
+    sodium_add(walk.hash, hash, sizeof hash);
+    return got < 0 ? strerror(errno) : NULL;
+}
+
+static const char *take_entry(const char *path, const struct stat *facts)
+{
+    char link[PATH_MAX] = "", name[2 * PATH_MAX];
+    struct stretch content = {.file = -1,
+                              .bytes = S_ISREG(facts->st_mode) ? (uint64_t)facts->st_size : 0};
+    walk.bytes += content.bytes;
+    if (++walk.files > BRING_FILES_MAX || walk.bytes >> 20 >= BRING_UNPACKED_MIB_MAX) {
+        return fault("a mount may bring %d files and %d MiB; use a volume, and fill it with `put`",
+                     BRING_FILES_MAX, BRING_UNPACKED_MIB_MAX);
+    }
+    if (S_ISREG(facts->st_mode)) {
+        content.file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    }
+    if (S_ISLNK(facts->st_mode) ? readlink(path, link, sizeof link - 1) < 0
+                                : S_ISREG(facts->st_mode) && content.file < 0) {
+        return strerror(errno);
+    }
+    (void)snprintf(name, sizeof name, "%s%s", walk.name, path + walk.root_bytes);
+    const char *wrong =
+        walk.hash != NULL ? hash_entry(name, facts, link, content.file)
+                          : upload_add(walk.upload, name, facts, *link == 0 ? NULL : link, content);
+    if (content.file >= 0) {
+        close(content.file);
+    }
+    return wrong;
+}
+
+static bool has(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+    return snprintf(path, sizeof path, "%s/%s", directory, name) < PATH_MAX &&
+           access(path, F_OK) == 0;
+}
+
+static const char *why_left_out(const char *path, mode_t mode)
+{
+    if (S_ISDIR(mode)) {
+        return has(path, "cluster") && has(path, "node1/boot.conf") ? "it is a cluster's directory"
+                                                                    : NULL;
+    }
+    return S_ISREG(mode) || S_ISLNK(mode) ? NULL : "it is a socket, a pipe or a device";
+}
+
+static int visit(const char *path, const struct stat *facts, int kind, struct FTW *place)
+{
+    const bool is_readable = kind != FTW_DNR && kind != FTW_NS;
+    const char *wrong = is_readable ? why_left_out(path, facts->st_mode) : strerror(EACCES);
+    if (is_readable && wrong != NULL && place->level > 0) {
+        if (walk.hash == NULL) {
+            progress("%s", fault("%.300s is not copied: %s", path, wrong));
+        }
+        return FTW_SKIP_SUBTREE;
+    }
+    wrong = wrong != NULL ? wrong : take_entry(path, facts);
+    if (wrong != NULL) {
+        walk.wrong = fault("cannot copy %.300s: %s", path, wrong);
+    }
+    return wrong == NULL ? FTW_CONTINUE : FTW_STOP;
+}
+
+static const char *walk_through(const char *path, struct walk how)
+{
+    walk = how;
+    walk.root_bytes = strlen(path);
+    return nftw(path, visit, COMPOSE_WALK_DESCRIPTORS, FTW_PHYS | FTW_ACTIONRETVAL) < 0
+               ? fault("cannot copy %.300s: %s", path, strerror(errno))
+               : walk.wrong;
+}
+
+const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES])
+{
+    memset(hash, 0, COMPOSE_KEY_BYTES);
+    return walk_through(path, (struct walk){.hash = hash, .name = ""});
+}
+
+const char *host_tree_pack(const char *path, const char *name, struct upload *upload)
+{
+    return walk_through(path, (struct walk){.name = name, .upload = upload});
+}

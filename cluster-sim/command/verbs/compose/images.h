@@ -1,0 +1,14 @@
+/* The images of a plan. Failures are reported. */
+#ifndef EIDOLON_COMMAND_VERBS_COMPOSE_IMAGES_H
+#define EIDOLON_COMMAND_VERBS_COMPOSE_IMAGES_H
+
+#include "cluster-sim/command/verbs/compose/plan.h"
+
+/* Each reference once. `pull`: `always` or `never` in place of the file's policies, or NULL. */
+MUST_CHECK enum outcome compose_images_fetch(struct plan *plan, const char *pull, bool has_v3);
+/* Adds the layers and indexes that the world lacks to the upload. */
+MUST_CHECK enum outcome compose_images_pack(struct plan *plan);
+/* Releases the cache and the unpacked layers. */
+void compose_images_free(struct plan *plan);
+
+#endif

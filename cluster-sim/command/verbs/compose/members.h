@@ -1,0 +1,37 @@
+/* Members of JSON objects. One that is absent or of another type is "", 0 or false. */
+#ifndef EIDOLON_COMMAND_VERBS_COMPOSE_MEMBERS_H
+#define EIDOLON_COMMAND_VERBS_COMPOSE_MEMBERS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <string.h>
+
+static inline const char *member_text(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text == NULL ? "" : text;
+}
+
+static inline bool member_is(const json_t *object, const char *key, const char *text)
+{
+    return strcmp(member_text(object, key), text) == 0;
+}
+
+static inline long long member_number(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+static inline bool member_flag(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_true(value);
+}
+
+/* Of the array `key`. NULL: it has fewer. */
+static inline json_t *member_item(const json_t *object, const char *key, size_t index)
+{
+    return json_array_get(json_object_get(object, key), index);
+}
+
+#endif

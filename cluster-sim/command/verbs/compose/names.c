@@ -1,0 +1,85 @@
+#include "cluster-sim/command/verbs/compose/names.h"
+
+#include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/compose/members.h"
+
+enum outcome compose_names_plan(struct plan *plan)
+{
+    bool is_taken[UINT8_MAX + 1] = {false};
+    json_t *present = json_object_get(plan->world, "services"), *now;
+    const char *name;
+    unsigned next = BRIDGE_HOST_FIRST;
+    json_object_foreach (present, name, now) {
+        is_taken[(uint8_t)member_number(now, "host")] = true;
+    }
+    for (struct plan_service *service = plan->services; service < plan->services + plan->count;
+         service++) {
+        while (next <= BRIDGE_HOST_LAST && is_taken[next]) {
+            next++;
+        }
+        service->now = json_object_get(present, service->name);
+        service->host =
+            service->now != NULL ? (uint8_t)member_number(service->now, "host") : next++;
+        if (service->host > BRIDGE_HOST_LAST) {
+            return plan_refuse(
+                member_text(service->file, "at"),
+                "no address is left for this service: remove old ones in an update of their own");
+        }
+    }
+    return OUTCOME_OK;
+}
+
+/* A line for each name: musl cuts long lines. The first is the canonical name. */
+static void write_service(FILE *hosts, const struct plan_service *service)
+{
+    const json_t *alias;
+    const char *own = member_text(service->file, "hostname"),
+               *domain = member_text(service->file, "domainname");
+    own = *own == 0 ? service->name : own;
+    fprintf(hosts, BRIDGE_PREFIX_TEXT "%u\t", service->host);
+    if (*domain != 0) {
+        fprintf(hosts, "%s.%s ", own, domain);
+    }
+    fprintf(hosts, "%s\n", own);
+    if (strcmp(own, service->name) != 0) {
+        fprintf(hosts, BRIDGE_PREFIX_TEXT "%u\t%s\n", service->host, service->name);
+    }
+    for (size_t at = 0; (alias = member_item(service->file, "aliases", at)) != NULL; at++) {
+        fprintf(hosts, BRIDGE_PREFIX_TEXT "%u\t%s\n", service->host, json_string_value(alias));
+    }
+}
+
+/* `host-gateway` is this machine where the world can reach that, and otherwise the world. */
+static void write_extra(FILE *hosts, const struct plan *plan, const json_t *extra)
+{
+    const uint8_t *gateway = private_gateway_address;
+    if (!member_is(extra, "address", "host-gateway")) {
+        fputs(member_text(extra, "address"), hosts);
+    } else if (placement_of(plan->cluster)->has_switch) {
+        fprintf(hosts, "%u.%u.%u.%u", gateway[0], gateway[1], gateway[2], gateway[3]);
+    } else {
+        fprintf(hosts, BRIDGE_PREFIX_TEXT "%d", BRIDGE_HOST_WORLD);
+    }
+    fprintf(hosts, "\t%s\n", member_text(extra, "name"));
+}
+
+void compose_names_write(FILE *hosts, const struct plan *plan, const struct plan_service *service)
+{
+    const char *name;
+    json_t *item;
+    fputs("127.0.0.1\tlocalhost\n::1\tip6-localhost ip6-loopback\n", hosts);
+    for (size_t at = 0; (item = member_item(service->file, "extra_hosts", at)) != NULL; at++) {
+        write_extra(hosts, plan, item);
+    }
+    write_service(hosts, service);
+    for (size_t at = 0; at < plan->count; at++) {
+        if (&plan->services[at] != service) {
+            write_service(hosts, &plan->services[at]);
+        }
+    }
+    json_object_foreach (json_object_get(plan->world, "services"), name, item) {
+        if (plan_spares(plan, name)) {
+            fprintf(hosts, BRIDGE_PREFIX_TEXT "%lld\t%s\n", member_number(item, "host"), name);
+        }
+    }
+}

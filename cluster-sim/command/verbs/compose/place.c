@@ -1,0 +1,139 @@
+#include "cluster-sim/command/verbs/compose/place.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/rootfs/services.h"
+#include "cluster-sim/command/state/monitor.h"
+#include "cluster-sim/command/verbs/compose/limits.h"
+#include "cluster-sim/command/verbs/compose/runtime.h"
+#include "cluster-sim/command/verbs/create_command.h"
+#include "cluster-sim/command/verbs/resize.h"
+#include "cluster-sim/command/verbs/start.h"
+#include "include/boot_config.h"
+
+static const char *const create_options[] = {"--size", "--memory", "--nodes", "--cpu", "--accel"};
+enum { CREATE_OPTIONS = sizeof create_options / sizeof *create_options };
+
+static enum outcome refuse_legacy(struct cluster *cluster)
+{
+    return outcome_fail(
+        OUTCOME_FAILED,
+        "the world of %s runs no Linux programs; replace it first: %s world renew %s",
+        cluster->shown, command_name(), cluster->shown);
+}
+
+static enum outcome enter(struct cluster *cluster, const char *directory)
+{
+    const enum outcome outcome = cluster_enter(cluster, directory);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    if (monitor_is_here()) {
+        return monitor_refuse(cluster);
+    }
+    return cluster->world_program == BOOT_WORLD_LINUX ? runtime_lock(cluster)
+                                                      : refuse_legacy(cluster);
+}
+
+enum outcome place_find(struct cluster *cluster, const struct arguments *arguments)
+{
+    char path[PATH_MAX];
+    const char *directory = arguments_word(arguments, 0);
+    (void)snprintf(path, sizeof path, "%s/cluster", directory);
+    if (access(path, F_OK) != 0) {
+        return create_check_place(directory);
+    }
+    for (size_t at = 0; at < CREATE_OPTIONS; at++) {
+        if (arguments_has(arguments, create_options[at])) {
+            progress("%s is ignored, since the cluster exists; `resize` changes its sizes",
+                     create_options[at]);
+        }
+    }
+    return enter(cluster, directory);
+}
+
+/* The usual size, or more where the files would take over half of it. */
+static unsigned size_for(uint64_t bytes)
+{
+    return COMPOSE_SIZE_MIB * (1 + (unsigned)(2 * (bytes >> 20) / COMPOSE_SIZE_MIB));
+}
+
+enum outcome place_create(struct cluster *cluster, const struct arguments *arguments,
+                          const char *create_form, uint64_t bytes)
+{
+    static struct arguments taken;
+    char size[16], memory[16], caller[PATH_MAX];
+    const char *const defaults[CREATE_OPTIONS] = {size, memory};
+    const char *words[2 * CREATE_OPTIONS + 5] = {"--system", "small"};
+    int count = 2;
+    (void)snprintf(size, sizeof size, "%uM", size_for(bytes));
+    (void)snprintf(memory, sizeof memory, "%d", COMPOSE_MEMORY_MIB);
+    for (size_t at = 0; at < CREATE_OPTIONS; at++) {
+        const char *value = arguments_option(arguments, create_options[at]);
+        if (value != NULL || defaults[at] != NULL) {
+            words[count++] = create_options[at];
+            words[count++] = value != NULL ? value : defaults[at];
+        }
+    }
+    words[count++] = "--";
+    words[count++] = arguments_word(arguments, 0);
+    sigset_t signals;
+    (void)sigprocmask(SIG_BLOCK, NULL, &signals);
+    const bool can_return = getcwd(caller, sizeof caller) != NULL;
+    enum outcome outcome = arguments_take(&taken, "create", create_form, count, (char **)words);
+    outcome = outcome == OUTCOME_OK ? create_command(&taken) : outcome;
+    (void)sigprocmask(SIG_SETMASK, &signals, NULL);
+    if (can_return) {
+        (void)!chdir(caller); /* a failure matters to a relative path only, and shows below */
+    }
+    return outcome == OUTCOME_OK ? enter(cluster, arguments_word(arguments, 0)) : outcome;
+}
+
+/* `start` and `resize` catch these for themselves. */
+static enum outcome allow_interrupts(enum outcome outcome)
+{
+    (void)signal(SIGINT, SIG_DFL);
+    (void)signal(SIGTERM, SIG_DFL);
+    return outcome;
+}
+
+enum outcome place_start(struct cluster *cluster)
+{
+    static struct cluster_status status;
+    status_collect(cluster, &status);
+    if (strcmp(status.world_state, "running") == 0) {
+        return services_welcome(cluster);
+    }
+    const enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS, refuse_legacy);
+    return allow_interrupts(outcome == OUTCOME_DEGRADED ? OUTCOME_OK : outcome);
+}
+
+/* Programs take about as much memory again as their images. */
+enum outcome place_make_room(struct cluster *cluster, uint64_t bytes, uint64_t free_bytes)
+{
+    const unsigned long long mib = bytes >> 20, free_mib = free_bytes >> 20;
+    const bool is_chosen = cluster->program_mib != 0;
+    if (mib == 0 || (is_chosen ? mib : 2 * mib) + COMPOSE_SPARE_MIB <= free_mib) {
+        return OUTCOME_OK;
+    }
+    const struct resize_request request = {
+        .size_mib = size_for(bytes) + (is_chosen ? cluster->world_memory_mib : 0),
+        .memory_mib = cluster->memory_mib < COMPOSE_MEMORY_MIB ? COMPOSE_MEMORY_MIB : RESIZE_KEEP,
+        .world_memory_mib = RESIZE_KEEP,
+        .disk_mib = RESIZE_KEEP,
+    };
+    if (is_chosen) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the new files need %llu MiB, and the world has %llu free; no service "
+                            "was changed; make room with: %s resize %s --size %uG",
+                            mib + COMPOSE_SPARE_MIB, free_mib, command_name(), cluster->shown,
+                            request.size_mib >> 10);
+    }
+    progress("the new files take %llu MiB, and the world has %llu free, so it grows to %u GiB", mib,
+             free_mib, request.size_mib >> 10);
+    return allow_interrupts(resize_cluster(cluster, &request));
+}

@@ -1,0 +1,20 @@
+/* The cluster that an application runs on. Failures are reported. */
+#ifndef EIDOLON_COMMAND_VERBS_COMPOSE_PLACE_H
+#define EIDOLON_COMMAND_VERBS_COMPOSE_PLACE_H
+
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/state/cluster.h"
+
+/* Enters the cluster of `up`, and locks it. If there is none, `cluster` stays zeros. */
+MUST_CHECK enum outcome place_find(struct cluster *cluster, const struct arguments *arguments);
+/* With the options of `up`, and room for files of `bytes`; then as place_find. `create_form`: that
+ * of the command `create`. */
+MUST_CHECK enum outcome place_create(struct cluster *cluster, const struct arguments *arguments,
+                                     const char *create_form, uint64_t bytes);
+/* Unless the world runs already: nodes that the user has stopped stay so. */
+MUST_CHECK enum outcome place_start(struct cluster *cluster);
+/* For files of `bytes` more. A world whose size the user never chose grows. */
+MUST_CHECK enum outcome place_make_room(struct cluster *cluster, uint64_t bytes,
+                                        uint64_t free_bytes);
+
+#endif

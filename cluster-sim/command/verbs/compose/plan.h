@@ -1,0 +1,48 @@
+/* What `up` is going to do. The modules of this directory fill it in, and check all that can be
+ * checked, before anything in the world changes. It lasts until the command ends. */
+#ifndef EIDOLON_COMMAND_VERBS_COMPOSE_PLAN_H
+#define EIDOLON_COMMAND_VERBS_COMPOSE_PLAN_H
+
+#include "cluster-sim/command/compose_file/project.h"
+#include "cluster-sim/command/rootfs/image/image.h"
+#include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/verbs/compose/upload.h"
+#include "include/container_network.h"
+
+struct plan_service {
+    const char *name;
+    json_t *file;            /* what the Compose file says (compose_file/project.h) */
+    const json_t *now;       /* what the world says (runtime.h); NULL: it is new */
+    struct oci_image *image; /* services share it */
+    unsigned host;           /* on the bridge */
+    json_t *ports;           /* ports.h */
+    json_t *mounts;          /* [{source, subpath, target, options, read_only, fill}] */
+    bool is_changed;
+};
+
+struct plan {
+    struct cluster *cluster; /* zeros: it is still to be created, on this machine */
+    json_t *project;
+    json_t *world; /* runtime.h; its `has` also gets what the upload brings */
+    struct upload upload;
+    size_t count, image_count;
+    struct oci_image images[BRIDGE_HOST_LAST];
+    struct plan_service services[BRIDGE_HOST_LAST];
+};
+
+/* Reads the project, and prints its notices. FAILED: it has errors, which are reported. */
+MUST_CHECK enum outcome plan_read(struct plan *plan, const struct project_source *source);
+/* NULL: it has no such service. */
+const struct plan_service *plan_find(const struct plan *plan, const char *name);
+/* Whether the world keeps a service although the plan lacks it, since its profile is off. */
+bool plan_spares(const struct plan *plan, const char *name);
+
+/* Of a path in the store: whether the world has it, or gets it. */
+bool plan_has(const struct plan *plan, const char *path);
+/* True the first time for a path that it lacks: the caller then adds it to the upload. */
+bool plan_claim(struct plan *plan, const char *path);
+
+/* Reports that the Compose file cannot be applied. `at` is FILE:LINE. Returns FAILED. */
+enum outcome plan_refuse(const char *at, const char *reason);
+
+#endif

@@ -1,0 +1,206 @@
+#include "cluster-sim/command/verbs/compose/runtime.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/plain.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/verbs/compose/limits.h"
+#include "cluster-sim/command/verbs/compose/upload.h"
+#include "include/boot_config.h"
+#include "include/check.h"
+#include "include/container_store.h"
+
+enum { LINE_CHARACTERS_MAX = 1024 };
+
+json_t *runtime_empty_report(void)
+{
+    return json_pack("{s{}s{}}", "services", "has");
+}
+
+static json_t *take_service(json_t *report, const char *line)
+{
+    char name[129], digest[65], state[16], health[16];
+    int host, code, restarts, image = 0;
+    long long since;
+    if (sscanf(line, "service %128[A-Za-z0-9._-] %64s %3d %15s %3d %9d %12lld %15s %n", name,
+               digest, &host, state, &code, &restarts, &since, health, &image) != 8) {
+        return NULL;
+    }
+    json_t *service = json_pack("{ss si ss si si sI ss ss s[]}", "digest", digest, "host", host,
+                                "state", state, "exit_code", code, "restarts", restarts, "since",
+                                since, "health", health, "image", line + image, "ports");
+    return json_object_set_new(json_object_get(report, "services"), name, service) == 0 ? service
+                                                                                        : NULL;
+}
+
+/* Lines of later releases are left out. `*service` is the one that ports belong to. */
+static void take_line(json_t *report, const char *line, json_t **service)
+{
+    char word[NAME_MAX + 1];
+    unsigned short target, published, world, is_local;
+    long long bytes;
+    if (strncmp(line, "service ", strlen("service ")) == 0) {
+        *service = take_service(report, line);
+    } else if (sscanf(line, "port %3s %5hu %5hu %5hu %1hu", word, &target, &published, &world,
+                      &is_local) == 5) {
+        json_array_append_new(json_object_get(*service, "ports"),
+                              json_pack("{ss si si si sb}", "protocol", word, "target", target,
+                                        "published", published, "world", world, "loopback_only",
+                                        is_local));
+    } else if (sscanf(line, "has %255s", word) == 1) {
+        json_object_set_new(json_object_get(report, "has"), word, json_true());
+    } else if (sscanf(line, "undo %255s", word) == 1) {
+        json_object_set_new(report, "undo", json_string(word));
+    } else if (sscanf(line, "free %18lld", &bytes) == 1) {
+        json_object_set_new(report, "free", json_integer(bytes));
+    }
+}
+
+/* A file that cannot grow: the world is not trusted to end its output. */
+static int open_capture(void)
+{
+    const int file = memfd_create("report", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    const bool is_bounded = file >= 0 && ftruncate(file, COMPOSE_REPORT_BYTES_MAX) == 0 &&
+                            fcntl(file, F_ADD_SEALS, F_SEAL_GROW) == 0;
+    CHECK(is_bounded);
+    return file;
+}
+
+/* Returns its text, which the caller frees. */
+static char *close_capture(int file)
+{
+    const size_t bytes = (size_t)lseek(file, 0, SEEK_CUR);
+    char *text = calloc(1, bytes + 1);
+    CHECK(text != NULL);
+    const ssize_t got = pread(file, text, bytes, 0);
+    CHECK(got == (ssize_t)bytes);
+    close(file);
+    return text;
+}
+
+/* Returns the exit code. */
+static int ask(struct shell_program program, json_t **report)
+{
+    char line[4 * LINE_CHARACTERS_MAX + 1];
+    json_t *service = NULL;
+    program.output = open_capture();
+    const int code = shell_run(&program);
+    char *text = close_capture(program.output);
+    *report = runtime_empty_report();
+    for (char *rest = text; rest != NULL;) {
+        const char *raw = strsep(&rest, "\n");
+        (void)plain_line(line, LINE_CHARACTERS_MAX, raw, strlen(raw));
+        take_line(*report, line, &service);
+    }
+    free(text);
+    return code;
+}
+
+static enum outcome judge(const char *what, int code)
+{
+    if (code == 0 || code == CONTAINER_TIMED_OUT) {
+        return code == 0 ? OUTCOME_OK : OUTCOME_TIMED_OUT;
+    }
+    return code == CONTAINER_FAILED || code == SHELL_FAILED
+               ? OUTCOME_FAILED
+               : outcome_fail(
+                     OUTCOME_FAILED,
+                     "the container runtime in the world ended with code %d; run `%s` again", code,
+                     what);
+}
+
+static enum outcome bring_runtime(const struct cluster *cluster)
+{
+    static struct upload upload;
+    char path[PATH_MAX], *program = NULL;
+    size_t bytes;
+    const enum outcome outcome = own_file_find(OWN_FILE_CONTAINER, path);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    const int error = file_load(path, COMPOSE_REPORT_BYTES_MAX, &program, &bytes);
+    const char *wrong =
+        error != 0 ? strerror(error)
+                   : upload_add_text(&upload, CONTAINER_RUNTIME,
+                                     &(struct stat){.st_mode = S_IFREG | 0755}, program, bytes);
+    free(program);
+    return wrong == NULL ? upload_send(&upload, cluster)
+                         : outcome_fail(OUTCOME_FAILED, "cannot pack %s: %s", path, wrong);
+}
+
+enum outcome runtime_prepare(const struct cluster *cluster, json_t **report)
+{
+    char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"prepare"};
+    const enum outcome outcome = bring_runtime(cluster);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    const int code =
+        ask((struct shell_program){.cluster = cluster, .what = "up", .words = words, .count = 2},
+            report);
+    return code != CONTAINER_WORLD_IS_OLD
+               ? judge("up", code)
+               : outcome_fail(OUTCOME_FAILED,
+                              "the world of %s runs an earlier release, which has no containers; "
+                              "first run: %s upgrade %s",
+                              cluster->shown, command_name(), cluster->shown);
+}
+
+enum outcome runtime_list(const struct cluster *cluster, const char *what, bool checks,
+                          json_t **report)
+{
+    char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"list", (char *)"health"};
+    if (cluster->world_program != BOOT_WORLD_LINUX) {
+        *report = runtime_empty_report();
+        return OUTCOME_OK;
+    }
+    const struct shell_program program = {.cluster = cluster,
+                                          .what = what,
+                                          .words = words,
+                                          .count = checks ? 3 : 2,
+                                          .errors = open_capture()};
+    const int code = ask(program, report);
+    char *errors = close_capture(program.errors);
+    if (code != CONTAINER_NO_PROGRAM && *errors != 0) {
+        plain_print(stderr, "", errors, strlen(errors));
+    }
+    free(errors);
+    return judge(what, code == CONTAINER_NO_PROGRAM ? 0 : code);
+}
+
+enum outcome runtime_change(const struct cluster *cluster, const char *what, const char **words,
+                            int count)
+{
+    const struct shell_program program = {.cluster = cluster,
+                                          .what = what,
+                                          .words = (char **)words,
+                                          .count = count,
+                                          .output = STDERR_FILENO,
+                                          .stays = true};
+    return judge(what, shell_run(&program));
+}
+
+enum outcome runtime_lock(const struct cluster *cluster)
+{
+    const int lock = open(COMPOSE_LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock < 0) {
+        return files_fail_write(cluster, COMPOSE_LOCK_FILE, errno);
+    }
+    /* A record lock, which the nodes that this command starts do not inherit. */
+    return lockf(lock, F_TLOCK, 0) == 0
+               ? OUTCOME_OK
+               : outcome_fail(
+                     OUTCOME_FAILED,
+                     "another `up` or `down` is at work on %s; try again when it has ended",
+                     cluster->shown);
+}

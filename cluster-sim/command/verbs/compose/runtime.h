@@ -1,0 +1,32 @@
+/* Calls of the container runtime in the world (include/container_store.h). `what` is the command,
+ * for messages. All failures are reported.
+ *
+ * Its report becomes this object, which the caller frees:
+ *
+ *   services  {NAME: {digest, host, state, exit_code, restarts, since, health, image, ports}}
+ *   has       {PATH: true}
+ *   undo?, free? */
+#ifndef EIDOLON_COMMAND_VERBS_COMPOSE_RUNTIME_H
+#define EIDOLON_COMMAND_VERBS_COMPOSE_RUNTIME_H
+
+#include <jansson.h>
+
+#include "cluster-sim/command/state/cluster.h"
+
+/* That of a world without an application. */
+json_t *runtime_empty_report(void);
+
+/* Brings this release's runtime, and asks what the world has. FAILED: also if the world is too old. */
+MUST_CHECK enum outcome runtime_prepare(const struct cluster *cluster, json_t **report);
+/* Only `services`. `checks`: the health checks run. */
+MUST_CHECK enum outcome runtime_list(const struct cluster *cluster, const char *what, bool checks,
+                                     json_t **report);
+/* A verb that changes the application, and goes on if this command ends. `words` begin with
+ * CONTAINER_RUNTIME. TIMED_OUT, FAILED. */
+MUST_CHECK enum outcome runtime_change(const struct cluster *cluster, const char *what,
+                                       const char **words, int count);
+
+/* Be the cluster's only `up` or `down`, until the command ends. FAILED: another one runs. */
+MUST_CHECK enum outcome runtime_lock(const struct cluster *cluster);
+
+#endif

@@ -1,0 +1,226 @@
+#include "cluster-sim/command/verbs/compose/services.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "cluster-sim/command/base/amount.h"
+#include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/verbs/compose/members.h"
+#include "cluster-sim/command/verbs/compose/ports.h"
+#include "cluster-sim/command/verbs/compose/runtime.h"
+#include "cluster-sim/command/verbs/compose/undo.h"
+#include "include/check.h"
+#include "include/container_store.h"
+
+enum { STATUS_BYTES = 128 };
+
+/* Those that have a container; the caller frees them. */
+static enum outcome list(const struct cluster *cluster, const char *what, bool checks,
+                         json_t **services)
+{
+    json_t *report, *service;
+    const char *name;
+    const enum outcome outcome = runtime_list(cluster, what, checks, &report);
+    *services = json_object();
+    json_object_foreach (json_object_get(report, "services"), name, service) {
+        if (!member_is(service, "state", "down")) {
+            json_object_set(*services, name, service);
+        }
+    }
+    json_decref(report);
+    return outcome;
+}
+
+static void say_none(const struct cluster *cluster)
+{
+    progress("%s runs no Compose services; start some with: %s up %s [FILE]", cluster->shown,
+             command_name(), cluster->shown);
+}
+
+/* --- down --- */
+
+enum outcome down_command(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *words[] = {CONTAINER_RUNTIME, "down", "volumes"};
+    const bool deletes = arguments_has(arguments, "--volumes");
+    struct undo undo;
+    json_t *report = NULL;
+    enum outcome outcome = runtime_lock(cluster);
+    outcome = outcome == OUTCOME_OK ? runtime_list(cluster, "down", false, &report) : outcome;
+    const size_t count = json_object_size(json_object_get(report, "services"));
+    json_decref(report);
+    if (outcome == OUTCOME_OK && count == 0) {
+        say_none(cluster);
+        return compose_ports_close(cluster, NULL);
+    }
+    outcome = outcome == OUTCOME_OK ? undo_prepare(cluster, "down", deletes, "", &undo) : outcome;
+    outcome =
+        outcome == OUTCOME_OK ? runtime_change(cluster, "down", words, deletes ? 3 : 2) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    progress("the services are down, and their volumes %s", deletes ? "are deleted" : "stay");
+    undo_advise(cluster, &undo);
+    return compose_ports_close(cluster, NULL);
+}
+
+/* --- ps --- */
+
+static bool has_ended(const json_t *service)
+{
+    return member_is(service, "state", "exited") || member_is(service, "state", "stopped") ||
+           member_is(service, "state", "restarting");
+}
+
+static const char *describe(const json_t *service, char text[STATUS_BYTES])
+{
+    char age[AMOUNT_BYTES];
+    const long long seconds = time(NULL) - member_number(service, "since");
+    const long long restarts = member_number(service, "restarts");
+    FILE *words = fmemopen(text, STATUS_BYTES, "w");
+    CHECK(words != NULL);
+    fputs(member_text(service, "state"), words);
+    if (has_ended(service)) {
+        fprintf(words, " (%lld)", member_number(service, "exit_code"));
+    } else if (member_is(service, "state", "running")) {
+        fprintf(words, " %s", amount_of_time(seconds < 0 ? 0 : (uint64_t)seconds * 1000, age));
+    }
+    if (!member_is(service, "health", "-")) {
+        fprintf(words, ", %s", member_text(service, "health"));
+    }
+    if (restarts > 0) {
+        fprintf(words, ", %lld restart%s", restarts, restarts == 1 ? "" : "s");
+    }
+    (void)fclose(words);
+    return text;
+}
+
+static int widen(int width, const char *text)
+{
+    return (int)strlen(text) > width ? (int)strlen(text) : width;
+}
+
+static void print_table(const struct cluster *cluster, json_t *services)
+{
+    char status[STATUS_BYTES], address[PORT_ADDRESS_BYTES];
+    int names = widen(0, "SERVICE"), images = widen(0, "IMAGE"), states = widen(0, "STATUS");
+    const char *name;
+    json_t *service, *port;
+    json_object_foreach (services, name, service) {
+        names = widen(names, name);
+        images = widen(images, member_text(service, "image"));
+        states = widen(states, describe(service, status));
+    }
+    printf("%-*s  %-*s  %-*s  PORTS\n", names, "SERVICE", images, "IMAGE", states, "STATUS");
+    json_object_foreach (services, name, service) {
+        printf("%-*s  %-*s  %-*s", names, name, images, member_text(service, "image"),
+               member_item(service, "ports", 0) == NULL ? 0 : states, describe(service, status));
+        for (size_t at = 0; (port = member_item(service, "ports", at)) != NULL; at++) {
+            printf("%s%s -> %lld/%s", at == 0 ? "  " : ", ",
+                   compose_port_address(cluster, port, address) ? address : "(no forward)",
+                   member_number(port, "target"), member_text(port, "protocol"));
+        }
+        putchar('\n');
+    }
+}
+
+static void print_object(const struct cluster *cluster, const char *name, const json_t *service)
+{
+    char address[PORT_ADDRESS_BYTES];
+    const json_t *port;
+    printf("{\"name\":");
+    json_quoted(name);
+    json_string_field("image", member_text(service, "image"), true);
+    json_string_field("state", member_text(service, "state"), true);
+    json_string_field("health", member_text(service, "health"), !member_is(service, "health", "-"));
+    json_number_field("exit_code", (uint64_t)member_number(service, "exit_code"),
+                      has_ended(service));
+    json_number_field("restarts", (uint64_t)member_number(service, "restarts"), true);
+    json_time_field("since", (uint64_t)member_number(service, "since") * 1000,
+                    member_number(service, "since") > 0);
+    printf(",\"address\":\"" BRIDGE_PREFIX_TEXT "%lld\",\"ports\":[",
+           member_number(service, "host"));
+    for (size_t at = 0; (port = member_item(service, "ports", at)) != NULL; at++) {
+        printf("%s{\"target\":%lld", at == 0 ? "" : ",", member_number(port, "target"));
+        json_string_field("protocol", member_text(port, "protocol"), true);
+        json_string_field("published", address, compose_port_address(cluster, port, address));
+        putchar('}');
+    }
+    printf("]}");
+}
+
+static void print_json(const struct cluster *cluster, json_t *services)
+{
+    const char *name, *separator = "";
+    json_t *service;
+    printf("{\"schema\":1,\"services\":[");
+    json_object_foreach (services, name, service) {
+        fputs(separator, stdout);
+        print_object(cluster, name, service);
+        separator = ",";
+    }
+    puts("]}");
+}
+
+enum outcome ps_command(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *form = arguments_option(arguments, "-o");
+    json_t *services;
+    const enum outcome outcome = list(cluster, "ps", true, &services);
+    if (outcome == OUTCOME_OK && form != NULL && strcmp(form, "json") == 0) {
+        print_json(cluster, services);
+    } else if (outcome == OUTCOME_OK && json_object_size(services) == 0) {
+        say_none(cluster);
+    } else if (outcome == OUTCOME_OK) {
+        print_table(cluster, services);
+    }
+    json_decref(services);
+    return outcome;
+}
+
+/* --- shell --service --- */
+
+static enum outcome require_running(const struct cluster *cluster, const char *name)
+{
+    char status[STATUS_BYTES];
+    json_t *services;
+    enum outcome outcome = list(cluster, "shell", false, &services);
+    const json_t *service = json_object_get(services, name);
+    if (outcome == OUTCOME_OK && service == NULL) {
+        outcome = outcome_fail(OUTCOME_NOT_FOUND, "there is no Compose service `%s`; see: %s ps %s",
+                               name, command_name(), cluster->shown);
+    } else if (outcome == OUTCOME_OK && !member_is(service, "state", "running")) {
+        outcome =
+            outcome_fail(OUTCOME_FAILED, "%s is not running: %s; see: %s log %s --service %s", name,
+                         describe(service, status), command_name(), cluster->shown, name);
+    }
+    json_decref(services);
+    return outcome;
+}
+
+enum outcome service_shell(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *name = arguments_option(arguments, "--service"),
+               *user = arguments_option(arguments, "--user");
+    const char *const first[] = {CONTAINER_RUNTIME, "exec", name, user == NULL ? "" : user};
+    enum { FIRST = sizeof first / sizeof *first };
+    if (name == NULL) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--user needs --service; in the world itself, use su or ssh");
+    }
+    if (require_running(cluster, name) != OUTCOME_OK) {
+        return (enum outcome)SHELL_FAILED;
+    }
+    struct arguments inner = *arguments;
+    inner.rest_count += FIRST;
+    inner.rest = calloc((size_t)inner.rest_count + 1, sizeof *inner.rest);
+    CHECK(inner.rest != NULL);
+    for (int at = 0; at < inner.rest_count; at++) {
+        inner.rest[at] = at < FIRST ? (char *)first[at] : arguments->rest[at - FIRST];
+    }
+    const enum outcome outcome = shell_command(cluster, &inner);
+    free(inner.rest);
+    return outcome;
+}

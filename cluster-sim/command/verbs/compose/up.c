@@ -1,0 +1,143 @@
+#include "cluster-sim/command/verbs/compose/up.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/verbs/compose/images.h"
+#include "cluster-sim/command/verbs/compose/members.h"
+#include "cluster-sim/command/verbs/compose/mounts.h"
+#include "cluster-sim/command/verbs/compose/names.h"
+#include "cluster-sim/command/verbs/compose/place.h"
+#include "cluster-sim/command/verbs/compose/ports.h"
+#include "cluster-sim/command/verbs/compose/runtime.h"
+#include "cluster-sim/command/verbs/compose/spec.h"
+#include "cluster-sim/command/verbs/compose/undo.h"
+#include "include/boot_config.h"
+#include "include/container_store.h"
+
+static enum outcome fetch_images(struct plan *plan, const struct arguments *arguments)
+{
+    const struct cluster *cluster = plan->cluster;
+    const char *level = arguments_option(arguments, "--cpu");
+    const bool has_v3 = cluster->nodes > 0 ? cluster->cpu_level == BOOT_CPU_V3
+                                           : level != NULL && strcmp(level, "x86-64-v3") == 0;
+    scratch_choose(cluster->nodes > 0 ? "." : arguments_word(arguments, 0));
+    return compose_images_fetch(plan, arguments_option(arguments, "--pull"), has_v3);
+}
+
+static enum outcome reach_world(struct plan *plan)
+{
+    const enum outcome outcome = place_start(plan->cluster);
+    scratch_choose(".");
+    json_decref(plan->world);
+    plan->world = NULL;
+    return outcome == OUTCOME_OK ? runtime_prepare(plan->cluster, &plan->world) : outcome;
+}
+
+/* The slow step comes last. */
+static enum outcome make_plan(struct plan *plan)
+{
+    enum outcome outcome = compose_names_plan(plan);
+    outcome = outcome == OUTCOME_OK ? compose_ports_plan(plan) : outcome;
+    outcome = outcome == OUTCOME_OK ? compose_mounts_plan(plan) : outcome;
+    outcome = outcome == OUTCOME_OK ? compose_specs_pack(plan) : outcome;
+    return outcome == OUTCOME_OK ? compose_images_pack(plan) : outcome;
+}
+
+static enum outcome prepare(struct plan *plan, const struct arguments *arguments,
+                            const char *create_form)
+{
+    const bool is_new = plan->cluster->nodes == 0;
+    plan->world = runtime_empty_report();
+    enum outcome outcome = fetch_images(plan, arguments);
+    outcome = outcome == OUTCOME_OK && !is_new ? reach_world(plan) : outcome;
+    outcome = outcome == OUTCOME_OK ? make_plan(plan) : outcome;
+    compose_images_free(plan);
+    if (outcome == OUTCOME_OK && is_new) {
+        outcome = place_create(plan->cluster, arguments, create_form, plan->upload.bytes);
+        outcome = outcome == OUTCOME_OK ? reach_world(plan) : outcome;
+    }
+    if (outcome == OUTCOME_OK) {
+        outcome = place_make_room(plan->cluster, plan->upload.bytes,
+                                  (uint64_t)member_number(plan->world, "free"));
+    }
+    outcome = outcome == OUTCOME_OK ? upload_send(&plan->upload, plan->cluster) : outcome;
+    return outcome == OUTCOME_OK ? compose_ports_open(plan) : outcome;
+}
+
+static bool is_update(const struct plan *plan)
+{
+    json_t *present = json_object_get(plan->world, "services");
+    bool changes = false;
+    for (size_t at = 0; at < plan->count; at++) {
+        changes = changes || plan->services[at].is_changed;
+    }
+    for (void *at = json_object_iter(present); at != NULL;
+         at = json_object_iter_next(present, at)) {
+        const char *name = json_object_iter_key(at);
+        changes = changes || (plan_find(plan, name) == NULL && !plan_spares(plan, name));
+    }
+    return changes && json_object_size(present) > 0;
+}
+
+static enum outcome apply(const struct plan *plan, const char *timeout_s, const struct undo *undo)
+{
+    enum { WORDS_MAX = 4 + BRIDGE_HOST_LAST };
+    const char *words[WORDS_MAX] = {CONTAINER_RUNTIME, "apply", timeout_s == NULL ? "0" : timeout_s,
+                                    *undo->working != 0 ? undo->working : undo->name};
+    json_t *present = json_object_get(plan->world, "services");
+    int count = 4;
+    for (void *at = json_object_iter(present); at != NULL && count < WORDS_MAX;
+         at = json_object_iter_next(present, at)) {
+        words[count] = json_object_iter_key(at);
+        count += plan_spares(plan, words[count]);
+    }
+    return runtime_change(plan->cluster, "up", words, count);
+}
+
+static void print_ports(const struct plan *plan)
+{
+    char address[PORT_ADDRESS_BYTES];
+    const json_t *port;
+    for (const struct plan_service *service = plan->services;
+         service < plan->services + plan->count; service++) {
+        for (size_t at = 0; (port = json_array_get(service->ports, at)) != NULL; at++) {
+            (void)compose_port_address(plan->cluster, port, address);
+            printf("%s: %s -> %lld/%s\n", service->name, address, member_number(port, "target"),
+                   member_text(port, "protocol"));
+        }
+    }
+}
+
+enum outcome up_command(const struct arguments *arguments, const char *create_form)
+{
+    static struct cluster cluster;
+    static struct plan plan = {.cluster = &cluster};
+    struct undo undo;
+    const struct project_source source = {.path = arguments_word(arguments, 1),
+                                          .env_file = arguments_option(arguments, "--env-file"),
+                                          .profiles = arguments_option(arguments, "--profile"),
+                                          .environment = environ};
+    enum outcome outcome = plan_read(&plan, &source);
+    outcome = outcome == OUTCOME_OK ? place_find(&cluster, arguments) : outcome;
+    outcome = outcome == OUTCOME_OK ? prepare(&plan, arguments, create_form) : outcome;
+    if (outcome == OUTCOME_OK) {
+        outcome =
+            undo_prepare(&cluster, "up", is_update(&plan), member_text(plan.world, "undo"), &undo);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    outcome = apply(&plan, arguments_option(arguments, "--timeout"), &undo);
+    if (outcome != OUTCOME_OK) {
+        (void)outcome_fail(outcome,
+                           "not all services are up; what has started keeps running: see `%s ps "
+                           "%s` and `%s log %s --service NAME`",
+                           command_name(), cluster.shown, command_name(), cluster.shown);
+        undo_advise(&cluster, &undo);
+        return outcome;
+    }
+    outcome = compose_ports_close(&cluster, &plan);
+    print_ports(&plan);
+    return outcome;
+}

@@ -1,0 +1,57 @@
+/* Where a Compose application stands in a world, and what the command and the container runtime
+ * tell each other. The command brings the runtime with each `up`.
+ *
+ * Below CONTAINER_STORE, which only root can enter:
+ *
+ *   layers/HEX, images/ID   as container_index.h describes; removed when no service uses them
+ *   copies/HASH             a file or read-only directory of the workstation; likewise removed
+ *   volumes/NAME            a named volume
+ *   anonymous/KEY           a volume without a name, by service and mount point
+ *   binds/KEY               a writable directory of the workstation, copied once
+ *   services/NAME/          spec, state, lock, rootfs/, and hosts, hostname and resolv.conf
+ *   undo                    the restore point before the last update, until an update succeeds
+ *   incoming/               for `apply`: services/NAME (specs), copies/ and binds/
+ *
+ * A spec is a series of KEY=VALUE, each ended by NUL. `*` marks keys that repeat. Keys with the
+ * same prefix repeat equally often. Flags are present or absent. Unknown keys are ignored.
+ *
+ *   image_id, layer*, argument*, variable*, user, group*, directory, hostname, domainname
+ *   host                                       its number on the bridge (container_network.h)
+ *   port*                                      "PROTOCOL PORT PUBLISHED WORLD_PORT LOOPBACK_ONLY"
+ *   mount.source*, .subpath*, .target*         the source is in the store, or empty for a tmpfs
+ *   mount.flags*, .options*                    `ro`, and `fill` from the image; those of a tmpfs
+ *   dns*, dns_search*, dns_opt*, ulimit*       the last is "RESOURCE SOFT HARD"
+ *   check*, retries, interval_ms, timeout_ms, start_period_ms       the health check
+ *   restart, restarts_max, stop_signal, stop_grace_ms, capabilities, shm_bytes, memory_bytes_max,
+ *   pids_max, oom_score_adj; the flags read_only, init, stdin_open and no_new_privileges
+ *   digest                                     of all the above: another one needs a new container
+ *   image, order, hosts                        its reference; its place in the start; /etc/hosts
+ *   needs.service*, .condition*, .flags*       `required` and `restart`
+ *
+ * The runtime's `list` prints lines, and `prepare` adds the second group:
+ *
+ *   service NAME DIGEST HOST STATE EXIT_CODE RESTARTS SINCE HEALTH IMAGE
+ *   port ...                                   as in the spec, of the service above
+ *
+ *   has PATH                                   of the store
+ *   undo NAME
+ *   free BYTES */
+#ifndef EIDOLON_CONTAINER_STORE_H
+#define EIDOLON_CONTAINER_STORE_H
+
+#define CONTAINER_RUNTIME "/usr/lib/eidolon/container"
+#define CONTAINER_STORE "/var/lib/eidolon/compose"
+#define CONTAINER_UNIT_PREFIX "compose-"
+
+#define CONTAINER_SPEC_BYTES_MAX (2u << 20) /* what execve(2) takes of arguments and variables */
+
+/* Exit codes of the runtime. `exec` returns that of its program, or one of Docker's. */
+enum {
+    CONTAINER_TIMED_OUT = 5,
+    CONTAINER_WORLD_IS_OLD = 7, /* it lacks PID or network namespaces */
+    CONTAINER_FAILED = 125,
+    CONTAINER_CANNOT_EXECUTE = 126,
+    CONTAINER_NO_PROGRAM = 127,
+};
+
+#endif

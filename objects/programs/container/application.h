@@ -1,0 +1,19 @@
+/* The verbs that change the application. One runs at a time. Each holds signals back until it only
+ * waits, so neither an interrupt nor a lost client leaves a change half done. They return the exit
+ * code, and one that failed can be repeated. */
+#ifndef OBJECTS_PROGRAMS_CONTAINER_APPLICATION_H
+#define OBJECTS_PROGRAMS_CONTAINER_APPLICATION_H
+
+#include <stdint.h>
+
+#include "objects/programs/systemctl/pool.h"
+
+/* Before `up` sends files: checks the world, and removes what an earlier one has left. */
+int application_prepare(void);
+/* Makes the incoming specs the application. Services that `kept` names stay without one.
+ * `undo` is the restore point to remember until an update succeeds, or empty. */
+int application_apply(int64_t timeout_s, const char *undo, const struct list *kept);
+/* Removes all containers. Their specs stay, and so their images. */
+int application_down(bool with_volumes);
+
+#endif

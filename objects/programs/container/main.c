@@ -1,0 +1,71 @@
+/* The container runtime: the part of `eidolon up`, `down`, `ps` and `shell --service` in the world. */
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "include/container_store.h"
+#include "objects/programs/container/application.h"
+#include "objects/programs/container/base.h"
+#include "objects/programs/container/enter.h"
+#include "objects/programs/container/report.h"
+#include "objects/programs/container/supervisor.h"
+
+#define SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
+
+static const char usage[] =
+    "usage: container run SERVICE | exec SERVICE USER [WORD...] | list [health] | "
+    "prepare | apply TIMEOUT UNDO [SERVICE...] | down [volumes]";
+
+/* A container can reach the program that enters it, as /proc/self/exe (CVE-2019-5736). So that runs
+ * from a sealed copy. A supervisor needs none: its file is busy as long as the container lives. */
+static void seal_self(char **words)
+{
+    const int self = must(open("/proc/self/exe", O_RDONLY | O_CLOEXEC), "open the runtime");
+    if (fcntl(self, F_GET_SEALS) == SEALS) {
+        close(self);
+        return;
+    }
+    const int copy =
+        must(memfd_create("container", MFD_CLOEXEC | MFD_ALLOW_SEALING), "copy the runtime");
+    while (must(sendfile(copy, self, NULL, INT_MAX), "copy the runtime") > 0) {
+    }
+    must(fcntl(copy, F_ADD_SEALS, SEALS), "seal the runtime");
+    must(fexecve(copy, words, environ), "execute the runtime");
+}
+
+int main(int count, char **words)
+{
+    const char *verb = count > 1 ? words[1] : "";
+    const bool has_argument = count > 2;
+    if (has_argument && text_is_one_of(verb, "exec list apply"))
+        seal_self(words);
+    (void)prctl(PR_SET_NAME, "container");
+    must(prctl(PR_SET_DUMPABLE, 0), "hide the runtime's files");
+    umask(022);
+    path_make_folders(CONTAINER_STORE);
+    must(chdir(CONTAINER_STORE), "enter " CONTAINER_STORE);
+    if (strcmp(verb, "run") == 0 && has_argument)
+        return supervisor_run(words[2]);
+    if (strcmp(verb, "exec") == 0 && count > 3) {
+        const struct spec spec = spec_load(words[2]);
+        return enter_run(&spec, *words[3] == 0 ? NULL : words[3], words + 4);
+    }
+    if (strcmp(verb, "list") == 0) {
+        report_services(has_argument);
+        return 0;
+    }
+    if (strcmp(verb, "prepare") == 0)
+        return application_prepare();
+    if (strcmp(verb, "apply") == 0 && count > 3)
+        return application_apply(strtol(words[2], NULL, 10), words[3],
+                                 &(struct list){.items = words + 4, .count = (size_t)count - 4});
+    if (strcmp(verb, "down") == 0 && (!has_argument || strcmp(words[2], "volumes") == 0))
+        return application_down(has_argument);
+    die("%s", usage);
+}

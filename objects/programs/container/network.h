@@ -1,0 +1,16 @@
+/* A container's network namespace (include/container_network.h), and its names. */
+#ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_H
+#define OBJECTS_PROGRAMS_CONTAINER_NETWORK_H
+
+#include <sys/types.h>
+
+#include "objects/programs/container/spec.h"
+
+/* Moves the caller into a new namespace with the service's address and published ports. */
+void network_create(const struct spec *spec);
+/* Writes what becomes /etc/hosts, /etc/hostname and /etc/resolv.conf. */
+void network_write_files(const struct spec *spec);
+/* Whether it publishes TCP ports, and listens on none of them. `process` is in its namespace. */
+bool network_is_silent(const struct spec *spec, pid_t process);
+
+#endif

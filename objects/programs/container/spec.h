@@ -1,0 +1,47 @@
+/* The specs of services (include/container_store.h). The working directory is the store. */
+#ifndef OBJECTS_PROGRAMS_CONTAINER_SPEC_H
+#define OBJECTS_PROGRAMS_CONTAINER_SPEC_H
+
+#include <stdint.h>
+
+#include "objects/programs/systemctl/pool.h"
+
+struct spec {
+    const char *name;
+    const char *text; /* mapped until the process ends */
+    size_t bytes;
+};
+
+struct specs {
+    struct spec *all;
+    size_t count;
+};
+
+struct spec_port {
+    bool is_udp, loopback_only;
+    uint16_t port, world_port;
+};
+
+/* Dies if there is no such service. */
+struct spec spec_load(const char *name);
+/* Those of the services, or those that `up` has brought; in the order of their start. */
+struct specs specs_installed(void);
+struct specs specs_incoming(void);
+/* NULL: none has this name. */
+const struct spec *specs_find(const struct specs *specs, const char *name);
+
+/* The first value of `key`. */
+const char *spec_text(const struct spec *spec, const char *key, const char *otherwise);
+int64_t spec_number(const struct spec *spec, const char *key, int64_t otherwise);
+bool spec_has(const struct spec *spec, const char *key);
+/* The value number `index`, from 0. NULL: there are fewer. */
+const char *spec_at(const struct spec *spec, const char *key, size_t index);
+/* Likewise, but empty then. */
+const char *spec_field(const struct spec *spec, const char *key, size_t index);
+struct list spec_list(const struct spec *spec, const char *key);
+bool spec_port(const struct spec *spec, size_t index, struct spec_port *port);
+
+/* Of a file in the service's directory. */
+const char *spec_path(const struct spec *spec, const char *file);
+
+#endif

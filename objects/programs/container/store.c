@@ -1,0 +1,118 @@
+#include "objects/programs/container/store.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "objects/programs/container/base.h"
+#include "objects/programs/container/files.h"
+#include "objects/programs/container/rootfs.h"
+
+static void take_all(const char *directory)
+{
+    const struct list names = directory_names(text_of("incoming/%s", directory));
+    path_make_folders(directory);
+    for (size_t i = 0; i < names.count; i++) {
+        const char *path = text_of("%s/%s", directory, names.items[i]);
+        if (!file_exists(path))
+            file_move(text_of("incoming/%s", path), path);
+    }
+}
+
+void store_take_incoming(void)
+{
+    take_all("copies");
+    take_all("binds");
+}
+
+static void fill(const struct spec *spec, const char *path, const char *subtree)
+{
+    const char *image = text_of("images/%s", spec_text(spec, "image_id", ""));
+    const int index = must(open(image, O_RDONLY | O_CLOEXEC), "open %s", image);
+    const int layers = directory_open("layers"), directory = directory_open(path);
+    if (!rootfs_create(index, layers, directory, subtree)) {
+        directory_clear(path);
+        tree_remove("incoming");
+        die("%s: its container cannot be created; no service was changed", spec->name);
+    }
+    close(directory);
+    close(layers);
+    close(index);
+}
+
+static const char *next_root(const struct spec *spec)
+{
+    return text_of("incoming/next/%s", spec->name);
+}
+
+void store_build(const struct spec *spec)
+{
+    const struct list sources = spec_list(spec, "mount.source");
+    path_make_folders(next_root(spec));
+    fill(spec, next_root(spec), "/");
+    const int root = directory_open(next_root(spec));
+    for (size_t i = 0; i < sources.count; i++) {
+        const char *source = sources.items[i];
+        if (*source != 0 && !file_exists(source))
+            path_make_folders(source);
+        if (text_is_one_of("fill", spec_field(spec, "mount.flags", i)) &&
+            directory_is_empty(source))
+            fill(spec, source, tree_resolve(root, spec_field(spec, "mount.target", i), S_IFDIR));
+    }
+    close(root);
+}
+
+/* Removal takes seconds, so it waits until the services run again. */
+void store_switch(const struct spec *spec)
+{
+    const char *root = spec_path(spec, "rootfs");
+    if (!file_exists(next_root(spec))) {
+        tree_remove(root);
+        return;
+    }
+    path_make_folders("incoming/replaced");
+    path_make_folders(spec_path(spec, ""));
+    if (file_exists(root))
+        file_move(root, text_of("incoming/replaced/%s", spec->name));
+    tree_remove(spec_path(spec, "state"));
+    file_move(next_root(spec), root);
+}
+
+static bool is_used(const struct specs *specs, const char *key, const char *value)
+{
+    bool found = false;
+    for (size_t i = 0, mark = pool_mark(); i < specs->count && !found; i++, pool_back_to(mark)) {
+        const struct list values = spec_list(&specs->all[i], key);
+        found = list_has(&values, value);
+    }
+    return found;
+}
+
+/* Specs refer to its files by `key`, as `prefix` and name. */
+static void collect_in(const struct specs *specs, const char *directory, const char *key,
+                       const char *prefix)
+{
+    const struct list names = directory_names(directory);
+    for (size_t i = 0; i < names.count; i++) {
+        if (!is_used(specs, key, text_of("%s%s", prefix, names.items[i])))
+            tree_remove(text_of("%s/%s", directory, names.items[i]));
+    }
+}
+
+/* Images first: one that is there has all its layers. */
+void store_collect(void)
+{
+    const struct specs specs = specs_installed();
+    tree_remove("incoming");
+    collect_in(&specs, "images", "image_id", "");
+    collect_in(&specs, "layers", "layer", "");
+    collect_in(&specs, "copies", "mount.source", "copies/");
+}
+
+void store_remove_volumes(void)
+{
+    tree_remove("volumes");
+    tree_remove("anonymous");
+    tree_remove("binds");
+    tree_remove("copies");
+}
