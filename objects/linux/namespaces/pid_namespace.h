@@ -62,7 +62,7 @@ struct process *pid_namespace_init(const struct pid_namespace *pids);
 
 /* --- Members --- */
 
-/* Makes room for one more task. 0, or -ENOMEM, which is also the answer once process 1 has ended. */
+/* Makes room for one more task. 0 or -ENOMEM, which it also returns once process 1 has ended. */
 int64_t pid_namespace_reserve(struct pid_namespace *pids);
 /* Gives a new task its pids. No other task may have run since pid_namespace_reserve. */
 void pid_namespace_add(struct pid_namespace *pids, const struct task *task);

@@ -313,7 +313,7 @@ static bool notify_parent_of_end(const struct process *process)
     return forgotten && !process->watched;
 }
 
-/* It may be the last that process 1 of its PID namespace awaited, and that the last for the next. */
+/* Process 1 of its PID namespace may have awaited only this, and so on upwards. */
 void process_reap(struct process *process, bool counts)
 {
     struct process *parent = process_of(process->parent);

@@ -43,7 +43,7 @@ int64_t linux_vhangup(void);
 const struct file_kind *terminal_device(uint32_t number);
 /* Into the tree. */
 void terminals_init(void);
-/* The root of a devpts with terminals of its own, which the caller mounts. NULL: there is no memory. */
+/* The root of a new devpts, which the caller mounts. NULL: there is no memory. */
 struct node *terminals_new_instance(void);
 
 #endif
