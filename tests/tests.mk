@@ -97,6 +97,14 @@ $(build)/asan/tests/unit/test_arguments: $(call objects_of,asan, \
 	cluster-sim/command/base/file.c \
 	cluster-sim/command/base/outcome.c)
 
+# The Compose reader. Its fuzzer has a file_load of its own.
+compose_reader := $(filter cluster-sim/command/compose_file/%,$(command_sources)) \
+	$(addprefix cluster-sim/command/base/,names.c plain.c)
+compose_tests := $(addprefix $(build)/asan/tests/unit/test_compose_,keys merge syntax)
+$(compose_tests): $(call objects_of,asan,$(compose_reader) cluster-sim/command/base/file.c)
+$(build)/fuzz/tests/fuzz/fuzz_compose: $(call objects_of,fuzz,$(compose_reader))
+$(compose_tests) $(build)/fuzz/tests/fuzz/fuzz_compose: test_uses := -ljansson -lyaml
+
 # Which moment a user means, and what a node tells of them.
 $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \
 	cluster-sim/command/verbs/history/past.c \
@@ -182,7 +190,7 @@ include tests/fuzz/hosted/hosted.mk
 
 $(filter-out $(hosted_programs),$(fuzz_programs)): $(build)/fuzz/%: $(build)/fuzz/%.c.o $(fuzz_libraries)
 	$(call say,LD,'$@')
-	$(quiet)$(CLANG) $(fuzz_flags) -fsanitize=fuzzer $(addprefix -Wl$(comma)--wrap=,$(fuzz_wraps)) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group -o $@
+	$(quiet)$(CLANG) $(fuzz_flags) -fsanitize=fuzzer $(addprefix -Wl$(comma)--wrap=,$(fuzz_wraps)) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(test_uses) -o $@
 
 # Stages that mostly wait, and those that compute beside them. ALSO=lint adds the linters.
 waiting_stages = test-qemu test-world test-linux-programs test-web
