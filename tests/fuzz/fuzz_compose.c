@@ -1,4 +1,4 @@
-/* The Compose reader. Input: the files of `names`, separated by form feeds. No real file is read. */
+/* The Compose reader. Input: the files of `names`, separated by form feeds. It reads no others. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

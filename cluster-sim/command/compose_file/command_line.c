@@ -1,6 +1,5 @@
 #include "cluster-sim/command/compose_file/command_line.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "cluster-sim/command/compose_file/message.h"

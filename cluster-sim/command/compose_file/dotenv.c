@@ -130,7 +130,7 @@ static const char *take_name(struct scan *scan)
 static void take_assignment(struct scan *scan)
 {
     const char *name = take_name(scan), *value;
-    if (name == NULL || *name == 0) {
+    if (name == NULL) {
         item_error(&scan->place, "invalid variable name; write NAME=VALUE, or # before a comment");
         take_until(scan, "\n");
         return;
@@ -144,7 +144,9 @@ static void take_assignment(struct scan *scan)
     if (value == NULL || json_is_string(json_object_get(scan->file->fixed, name))) {
         return;
     }
-    if (json_object_set_new(scan->values, name, json_string(value)) != 0) {
+    if (*name == 0) {
+        item_notice(&scan->place, "ignored: the line has no variable name");
+    } else if (json_object_set_new(scan->values, name, json_string(value)) != 0) {
         item_error(&scan->place, "the line is not UTF-8; save the file as UTF-8 text");
     }
 }

@@ -27,8 +27,7 @@ void environment_parse_variable(const struct item *item, json_t *service)
     } else if (item->kind == ITEM_NULL) {
         value = interpolate_lookup(item, NULL, item->key);
     } else if (value_expect(item, ITEM_SCALAR) && strcasecmp(value, item->text) != 0) {
-        item_notice(item, "YAML reads this as the number %s; quote it to keep it as written",
-                    value);
+        item_notice(item, "YAML reads this as a number and rewrites it; quote it to keep it");
     }
     json_object_set_new(json_object_get(service, "environment"), item->key,
                         value != NULL ? json_string(value) : json_null());

@@ -9,7 +9,7 @@ enum {
     /* All that the reader reads and builds. Aliases, variables and `extends` count at each use. */
     PROJECT_EXPANDED_BYTES_MAX = 32 << 20,
     PROJECT_DEPTH_MAX = 32,       /* of collections, ${...} and `extends`: bounds all recursion */
-    PROJECT_ENTRIES_MAX = 4096,   /* of a collection, and anchors of a file: searches are linear */
+    PROJECT_ENTRIES_MAX = 1024,   /* of a collection, and anchors of a file: searches are linear */
     PROJECT_SERVICES_MAX = 250,   /* each has an address in one /24 network */
     PROJECT_PORTS_MAX = 1024,     /* of all services, with ranges expanded */
     PROJECT_NAME_BYTES_MAX = 128, /* of a service or volume: part of a file name */

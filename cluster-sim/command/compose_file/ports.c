@@ -77,17 +77,17 @@ static bool parse_range(const struct item *item, const char *text, long least,
 }
 
 /* A port that differs only in its host address is the same forward. */
-static bool has_port(const json_t *ports, const json_t *port)
+static const json_t *find_port(const json_t *ports, const json_t *port)
 {
     for (size_t index = 0; index < json_array_size(ports); index++) {
         const json_t *other = json_array_get(ports, index);
         if (keys_number(other, "target") == keys_number(port, "target") &&
             keys_number(other, "published") == keys_number(port, "published") &&
             strcmp(keys_text(other, "protocol"), keys_text(port, "protocol")) == 0) {
-            return true;
+            return other;
         }
     }
-    return false;
+    return NULL;
 }
 
 static bool add_port(const struct item *item, json_t *ports, json_t *port)
@@ -97,7 +97,14 @@ static bool add_port(const struct item *item, json_t *ports, json_t *port)
         item_stop(item, "more than %d ports are published; use smaller ranges", PROJECT_PORTS_MAX);
         return false;
     }
-    if (has_port(ports, port)) {
+    const json_t *same = find_port(ports, port);
+    if (same != NULL) {
+        const json_t *kept = json_object_get(same, "host_ip");
+        const json_t *wanted = json_object_get(port, "host_ip");
+        if (kept != wanted && !json_equal(kept, wanted)) {
+            item_notice(item, "ignored: %s publishes this port on another address",
+                        keys_text(same, "at"));
+        }
         return true;
     }
     const json_int_t published = keys_number(port, "published");

@@ -147,6 +147,7 @@ static const struct key service_keys[] = {
     {"oom_score_adj", .value = oom_score_value},
     {"deploy", .keys = deploy_keys}, /* after the keys that it overrides */
 
+    /* Read by service_keys_read, dependencies.c, merge.c and project.c. */
     {.name = "build"},
     {.name = "depends_on"},
     {.name = "extends"},

@@ -28,6 +28,7 @@ static const struct compose_case ports[] = {
     {SERVICE "ports: ['1:2']\n b: {image: y, ports: ['1:2']}",
      .error = ":5: services.b.ports: the host port 1/tcp is already published at compose.yaml:4"},
     {SERVICE "ports: ['1-2:1-3']", .error = "differ in length"},
+    {SERVICE "ports: ['1:2', '[::1]:1:2']", .gives = "ports/1=absent", .notice = "another address"},
     {SERVICE "ports: [65536]", .error = "not a port"},
     {SERVICE "ports: ['80:']", .error = "not a port"},
     {SERVICE "ports: ['localhost:1:2']", .error = "not an IP address"},

@@ -74,6 +74,7 @@ static const struct compose_case env_files[] = {
     {ENV_FILE "V=\"$SET\\$SET\\t\\\"\\0101\\q\"", .gives = "environment/V='set$SET\\t\\'A\\\\q'"},
     {ENV_FILE "SET\nNO\n", .gives = "environment={'SET':'set'}"},
     {ENV_FILE "A='1\n2'\nB=\"open", .error = "/e:3: the quoted value does not end"},
+    {ENV_FILE " ====\nA=1", .gives = "environment={'A':'1'}", .notice = "/e:1: ignored"},
     {ENV_FILE "\nA B=1", .error = "/e:2: invalid variable name"},
     {ENV_FILE "A=\"\\0000\"", .error = "NUL"},
     {SERVICE "env_file: [{path: e, format: raw}]\n=e\nV= \"$SET\" #c",
@@ -139,7 +140,7 @@ static const struct compose_case encodings[] = {
 };
 COMPOSE_TEST(test_compose_files_are_decoded_or_refused, encodings)
 
-/* `head`, then `count` times `part`, then as often `tail`. In a part, @ is its number and ^ the next. */
+/* `head`, then `count` times `part`, then as often `tail`. @ counts from 0, and ^ from 1. */
 static void check_repeated(const char *head, const char *part, const char *tail, int count,
                            const char *error)
 {
@@ -168,8 +169,8 @@ static void test_compose_size_is_bounded(void **state)
     check_repeated(SERVICE "\n", " s@: {image: x}\n", "", 249, NULL);
     check_repeated(SERVICE "\n", " s@: {image: x}\n", "", 250, "more than 250 services");
     check_repeated("services:\n a: {image: x}\n ? ", "n", "", 129, "not a valid name");
-    check_repeated("x-a:\n", "- a\n", "", 4097, "more than 4096 entries");
-    check_repeated("x-a:\n", "- &a [&b b]\n", "", 2049, "more than 4096 anchors");
+    check_repeated("x-a:\n", "- a\n", "", 1025, "more than 1024 entries");
+    check_repeated("x-a:\n", "- &a [&b b]\n", "", 513, "more than 1024 anchors");
     check_repeated(SERVICE, "k@: 1\n  ", "", 300, "further messages are omitted");
 }
 
