@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "objects/core/console.h"
 #include "objects/linux/files/clone_counts.h"
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/frames.h"
@@ -138,6 +139,7 @@ static void replace(struct pages *pages, uint64_t *slot, uint64_t frame)
 
 static uint64_t replace_with_copy(struct pages *pages, uint64_t number, uint64_t frame)
 {
+    CHECK(frame != 0);
     uint64_t *slot = make_slot(pages, number);
     const uint64_t copy = slot == NULL ? 0 : take_content(pages, number);
     if (copy != 0) {
