@@ -34,7 +34,7 @@
  *   port ...                                   as in the spec, of the service above
  *
  *   has PATH                                   of the store
- *   undo NAME
+ *   undo MARK
  *   free BYTES */
 #ifndef EIDOLON_CONTAINER_STORE_H
 #define EIDOLON_CONTAINER_STORE_H

@@ -44,7 +44,7 @@ class Compose(lab.TestCase):
         return {service["name"]: service for service in listed}
 
     def restore_points(self):
-        return [moment["name"] for moment in self.app.moments() if moment["name"]]
+        return [moment["number"] for moment in self.app.moments() if moment["kind"] == "upgrade"]
 
 
 class NewCluster(Compose):
@@ -157,11 +157,11 @@ class Services(Compose):
         terminal = Terminal([lab.EIDOLON, "shell", self.app.directory, "--service", "web"])
         self.addCleanup(terminal.close)
         terminal.send("sh -c 'echo in $HOSTNAME; exec sleep 1000'\n")
-        terminal.wait_for("in web")
+        terminal.expect("in web")
         terminal.send("\x03")
-        terminal.wait_for("# ")
+        terminal.expect("# ")
         terminal.send("echo ended $?\n")
-        terminal.wait_for("ended 130")
+        terminal.expect("ended 130")
 
     def test_the_file_overrides_the_image_and_values_stay_text(self):
         value = "a 'b' \"c\" `d` $(e) %i \\n ; é\nsecond line "
@@ -247,7 +247,7 @@ class Services(Compose):
                                  Healthcheck=HEALTHY)
 
         def used_mib():
-            return self.app.status()["worlds"][0]["files_bytes"] >> 20
+            return self.app.status()["worlds"][0]["memory_files"] >> 20
 
         services = {"web": {"image": push("web:1", "old"), "ports": ["80"]},
                     "db": {"image": push("db:1", "db")}, "gone": {"image": push("db:1", "db")}}
@@ -284,7 +284,7 @@ class Services(Compose):
                              code=FAILED, says=[*says, "proxy: not started"])
             points.append(re.findall(r" rewind \S+ (\S+)", result.stderr)[-1])
         self.assertEqual(self.app.status()["worlds"][0]["failed_services"], ["compose-web.service"])
-        self.assertEqual((len(set(points)), len(self.restore_points())), (1, 4))
+        self.assertEqual(set(points), {str(self.restore_points()[-4])})
         self.app.command("rewind", points[0], "--yes")
         self.assertEqual((page(address), self.sh("web", "cat /data/file")), ("web", "precious"))
         self.assertNotIn("starting", self.up({"web": good}).stderr)

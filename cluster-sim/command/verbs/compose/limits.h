@@ -6,7 +6,6 @@ enum {
     COMPOSE_SIZE_MIB = 16384,   /* of a world for which the user chose none; disks are sparse */
     COMPOSE_MEMORY_MIB = 1024,  /* of its nodes: a web server and a database stay resident */
     COMPOSE_SPARE_MIB = 16,     /* that the world needs beside new files, to start programs */
-    COMPOSE_RESTORE_POINTS = 3, /* that updates keep: they hold on to replaced images */
     COMPOSE_PORT_FIRST = 20000, /* of the world, where the file names none; below ephemeral ones */
     COMPOSE_KEY_BYTES = 16,     /* of the hash that names a copy or a container */
     COMPOSE_WALK_DESCRIPTORS = 32,       /* open at once for a directory that is copied */

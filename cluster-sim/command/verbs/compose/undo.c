@@ -4,79 +4,60 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/verbs/compose/limits.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
-#define PREFIX "compose-"
-
-static struct past past;
-static struct background_call call;
-
-/* 0: it is not one of ours. */
-static uint64_t serial_of(const struct past_moment *moment)
+/* With the cluster's id: a restored world must not take the new cluster's numbers for its own. */
+static const char *mark_of(const struct cluster *cluster, unsigned number,
+                           char mark[UNDO_MARK_BYTES])
 {
-    uint64_t serial;
-    return moment->kind == MOMENT_NAMED && strncmp(moment->name, PREFIX, strlen(PREFIX)) == 0 &&
-                   parse_number(moment->name + strlen(PREFIX), 1, UINT32_MAX, &serial)
-               ? serial
-               : 0;
+    char id[2 * CLUSTER_ID_BYTES + 1];
+    format_hex(cluster->id, CLUSTER_ID_BYTES, id);
+    (void)snprintf(mark, UNDO_MARK_BYTES, "%u@%s", number, id);
+    return mark;
 }
 
-static enum status make_room(const struct cluster *cluster, const char *working)
+static enum outcome keep(const struct cluster *cluster, const char *what, unsigned *number)
 {
+    static struct background_call call;
     char line[MANAGEMENT_LINE_BYTES_MAX];
-    enum status status = STATUS_OK;
-    unsigned kept = 1; /* the new one */
-    for (unsigned at = past.count; status == STATUS_OK && at-- > 0;) {
-        const struct past_moment *moment = &past.moments[at];
-        if (serial_of(moment) != 0 && ++kept > COMPOSE_RESTORE_POINTS &&
-            strcmp(moment->name, working) != 0) {
-            (void)snprintf(line, sizeof line, "moments drop %llu",
-                           (unsigned long long)moment->number);
-            status = nodes_change(cluster, line, &call);
-        }
+    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_draw_token());
+    const enum status status = nodes_change(cluster, line, &call);
+    if (status != STATUS_OK || sscanf(call.text, "kept 1 number %9u", number) != 1) {
+        progress("no service is changed without a restore point");
+        return nodes_fail(cluster, what, status == STATUS_OK ? STATUS_INVALID : status, &call);
     }
-    return status;
+    progress("kept restore point %u", *number);
+    return OUTCOME_OK;
 }
 
 enum outcome undo_prepare(const struct cluster *cluster, const char *what, bool changes,
-                          const char *working, struct undo *undo)
+                          const char *mark, struct undo *undo)
 {
-    char line[MANAGEMENT_LINE_BYTES_MAX];
-    uint64_t last = 0;
-    *undo = (struct undo){.name = ""};
-    const enum outcome outcome =
-        changes || *working != 0 ? nodes_list(cluster, what, &past) : OUTCOME_OK;
+    static struct past past;
+    char other[UNDO_MARK_BYTES];
+    *undo = (struct undo){.number = 0};
+    enum outcome outcome = changes ? keep(cluster, what, &undo->number) : OUTCOME_OK;
+    outcome = outcome == OUTCOME_OK && *mark != 0 ? nodes_list(cluster, what, &past) : outcome;
     for (unsigned at = 0; at < past.count; at++) {
-        const uint64_t serial = serial_of(&past.moments[at]);
-        last = serial > last ? serial : last;
-        if (serial != 0 && strcmp(past.moments[at].name, working) == 0) {
-            text_copy(undo->working, sizeof undo->working, working);
+        const unsigned number = (unsigned)past.moments[at].number;
+        if (strcmp(mark_of(cluster, number, other), mark) == 0) {
+            undo->working = number;
         }
     }
-    if (outcome != OUTCOME_OK || !changes) {
-        return outcome;
+    if (undo->working != 0 || undo->number != 0) {
+        (void)mark_of(cluster, undo->working != 0 ? undo->working : undo->number, undo->mark);
     }
-    (void)snprintf(undo->name, sizeof undo->name, PREFIX "%llu", (unsigned long long)last + 1);
-    (void)snprintf(line, sizeof line, "moments keep %llu %s", nodes_draw_token(), undo->name);
-    enum status status = make_room(cluster, working);
-    status = status == STATUS_OK ? nodes_change(cluster, line, &call) : status;
-    if (status != STATUS_OK) {
-        progress("no service is changed without a restore point");
-        return nodes_fail(cluster, what, status, &call);
-    }
-    progress("kept the restore point %s", undo->name);
-    return OUTCOME_OK;
+    return outcome;
 }
 
 void undo_advise(const struct cluster *cluster, const struct undo *undo)
 {
-    if (*undo->name != 0) {
-        progress("to undo this, with all that was written since: %s rewind %s %s", command_name(),
-                 cluster->shown, undo->name);
+    if (undo->number != 0) {
+        progress("to undo this, and all that was written since: %s rewind %s %u", command_name(),
+                 cluster->shown, undo->number);
     }
-    if (*undo->working != 0) {
-        progress("to undo all updates since the last that succeeded: %s rewind %s %s",
+    if (undo->working != 0) {
+        progress("to undo all updates since the last that succeeded: %s rewind %s %u",
                  command_name(), cluster->shown, undo->working);
     }
 }

@@ -84,7 +84,7 @@ static enum outcome apply(const struct plan *plan, const char *timeout_s, const 
 {
     enum { WORDS_MAX = 4 + BRIDGE_HOST_LAST };
     const char *words[WORDS_MAX] = {CONTAINER_RUNTIME, "apply", timeout_s == NULL ? "0" : timeout_s,
-                                    *undo->working != 0 ? undo->working : undo->name};
+                                    undo->mark};
     json_t *present = json_object_get(plan->world, "services");
     int count = 4;
     for (void *at = json_object_iter(present); at != NULL && count < WORDS_MAX;
