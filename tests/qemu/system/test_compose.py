@@ -56,6 +56,7 @@ class NewCluster(Compose):
     def test_what_cannot_work_is_refused_with_its_line_and_makes_no_cluster(self):
         taken = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
         os.mkfifo(self.project.directory / "pipe")
+        os.symlink("/proc", self.project.directory / "proc")
         for service, words in (
                 ({"privileged": True}, "privileged"),
                 ({"image": "docker-archive:./absent.tar"}, "cannot use the image"),
@@ -63,7 +64,7 @@ class NewCluster(Compose):
                 ({"image": self.project.save("odd", Cmd=["sh"], StopSignal="X")}, "StopSignal"),
                 ({"ports": [f"{taken}:80"]}, "already in use"),
                 ({"ports": ["100-200"]}, "at most 64 ports"),
-                ({"volumes": ["/proc:/host:ro"]}, "cannot see"),
+                ({"volumes": ["./proc:/host:ro"]}, "cannot see"),
                 ({"volumes": ["./pipe:/pipe"]}, "a pipe"),
                 ({"volumes": ["theirs:/data"]}, "external volume"),
                 ({"depends_on": {"db": AFTER_HEALTH}}, "no health check")):
