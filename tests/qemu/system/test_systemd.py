@@ -110,6 +110,14 @@ class Systemd(lab.TestCase):
         self.sh("systemctl reset-failed")
         wait_until(lambda: self.failed() == [], "status forgets it")
 
+    def test_a_service_with_a_private_network_has_only_its_own_loopback(self):
+        said = self.sh("systemd-run -qPG -p PrivateNetwork=yes "
+                       "bash -c 'cat /proc/net/dev; : </dev/tcp/127.0.0.1/80; true' 2>&1 | cat")
+        self.assertIn("lo:", said)
+        self.assertNotIn("eth0:", said)
+        self.assertIn("Connection refused", said)
+        self.assertEqual(self.sh("hostnamectl --transient"), self.sh("uname -n"))
+
     def test_a_timer_rotates_the_logs(self):
         log = "/var/log/nginx/access.log"
         self.sh(f"""set -e; systemctl is-active logrotate.timer; echo line >>{log}
