@@ -311,9 +311,11 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
     u8_t options = connection->so_options;
     if (stream->shares_port) /* only then lwIP looks for another one with the same two ends */
         ip_set_option(connection, SOF_REUSEADDR);
-    err_t error = netns != NETNS_FIRST && netns_of_target(netns, remote) == NETNS_OUTSIDE
-                      ? stream_connect_outside(stream, &address, remote->port, gate_on_connected)
-                      : tcp_connect(connection, &address, remote->port, gate_on_connected);
+    err_t error;
+    if (netns != NETNS_FIRST && netns_of_target(netns, remote) == NETNS_OUTSIDE)
+        error = stream_connect_outside(stream, &address, remote->port, gate_on_connected);
+    else
+        error = tcp_connect(connection, &address, remote->port, gate_on_connected);
     connection->so_options = options;
     if (error != ERR_OK) {
         connection->local_ip = bound;
