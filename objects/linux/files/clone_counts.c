@@ -18,7 +18,7 @@ struct clone_block {
 static_assert(sizeof(struct clone_block) == PAGE_BYTES, "a block is a page");
 static_assert(PAGE_CLONES_MAX <= UINT16_MAX, "a count has 16 bits");
 
-/* A sparse file of blocks, which is never cloned itself. */
+/* A sparse file of blocks, which is never cloned itself. Its tables stay: one for each 4 GiB. */
 STATE_VARIABLE(struct pages, clone_blocks);
 
 static uint64_t block_number(uint64_t frame)
@@ -55,6 +55,6 @@ bool clone_counts_decrement(uint64_t frame)
     if (block == NULL || *count_in(block, frame) == 0)
         return false;
     if (--*count_in(block, frame) == 0 && --block->used == 0)
-        pages_drop(&STATE(clone_blocks), number, number + 1);
+        pages_drop_one(&STATE(clone_blocks), number);
     return true;
 }

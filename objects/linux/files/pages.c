@@ -231,6 +231,16 @@ void pages_drop(struct pages *pages, uint64_t first, uint64_t end)
         *pages = (struct pages){0};
 }
 
+void pages_drop_one(struct pages *pages, uint64_t number)
+{
+    uint32_t level;
+    uint64_t *slot = find_slot(pages, number, &level);
+    frames_release(*slot, 1);
+    *slot = 0;
+    pages->count--;
+    in_all_files--;
+}
+
 /* As pages_tail, below `slot`; PAGES_NONE: *count is not used up. It calls itself once a level. */
 // NOLINTNEXTLINE(misc-no-recursion)
 static uint64_t find_tail(uint64_t slot, uint32_t level, uint64_t *count)

@@ -41,6 +41,8 @@ uint32_t pages_mapping_count(const struct pages *pages, uint64_t frame);
 uint64_t pages_unshare(struct pages *pages, uint64_t number);
 /* Pages from `first` to before `end` become holes; `end` PAGES_NONE: all behind `first`. */
 void pages_drop(struct pages *pages, uint64_t first, uint64_t end);
+/* Likewise one page that is neither a hole nor cloned. The tables above it stay. */
+void pages_drop_one(struct pages *pages, uint64_t number);
 /* The first page from `number` on that is there. PAGES_NONE: there is none. */
 uint64_t pages_next(const struct pages *pages, uint64_t number);
 /* The number of the `count`th page from the end, where a table counts as a page too. 0: there are
