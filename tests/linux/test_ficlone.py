@@ -37,6 +37,12 @@ class Ficlone(unittest.TestCase):
     def test_writes_to_shared_pages_fail_in_a_full_world(self):
         self.check("full")
 
+    def test_fallocate_that_cannot_fit_copies_nothing(self):
+        self.check("too_large")
+
+    def test_long_write_shows_only_in_the_targets_mapping(self):
+        self.check("long_write")
+
     def test_futex_and_mappings_of_other_processes_follow_the_file(self):
         self.check("futex")
 

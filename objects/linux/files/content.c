@@ -390,18 +390,22 @@ int64_t linux_ftruncate(int number, uint64_t bytes)
 static int64_t reserve(struct node *node, uint64_t first, uint64_t end)
 {
     uint64_t number = first / PAGE_BYTES, after = PAGE_UP(end) / PAGE_BYTES, lacks = after - number;
+    uint64_t copies = 0;
     for (uint64_t at = pages_next(&node->pages, number); at < after;
          at = pages_next(&node->pages, at + 1)) {
+        if (node->pages.may_have_clones)
+            copies += pages_is_cloned(&node->pages, pages_find(&node->pages, at));
         if (--lacks % DROP_PIECE_PAGES == 0)
             pause_if_overdue();
     }
     const struct volume *volume = volume_of(node);
-    if (lacks > frames_free() ||
+    if (lacks + copies > frames_free() ||
         (lacks > 0 && volume->pages_max != 0 && volume->pages + lacks > volume->pages_max))
         return -ENOSPC;
     const uint64_t lowest = number;
     while (number < after && node_page(node, number, true) != 0) {
-        if (++number % DROP_PIECE_PAGES == 0)
+        /* Each copy may search all mappings. */
+        if (++number % DROP_PIECE_PAGES == 0 || node->pages.may_have_clones)
             pause_if_overdue();
     }
     uint64_t own = PAGE_UP(node->bytes) / PAGE_BYTES, from = lowest > own ? lowest : own;

@@ -22,6 +22,7 @@
 
 /* Of FICLONE. A page that has so many clones is copied instead, so no count overflows. */
 #define PAGE_CLONES_MAX 65535u
+#define UNSHARE_PAGES_MAX 128u  /* copied for one search of mappings; 1 KiB of stack */
 #define CLONE_PIECE_PAGES 1024u /* that are cloned before others may run */
 
 /* Of open files; processes have their numbers in process/limits.h. */

@@ -98,8 +98,38 @@ size_t node_read(const struct node *node, uint64_t at, void *to, size_t bytes)
     return bytes;
 }
 
+/* Gives the cloned ones among `count` pages frames of their own. False: there is no memory. */
+static bool unshare_pages(struct node *node, uint64_t first, uint64_t count)
+{
+    uint64_t old[UNSHARE_PAGES_MAX], mappings = 0, done = 0;
+    for (; done < count; done++) {
+        const uint64_t frame = pages_find(&node->pages, first + done);
+        old[done] = pages_is_cloned(&node->pages, frame) ? frame : 0;
+        if (old[done] == 0)
+            continue;
+        mappings += pages_mapping_count(&node->pages, frame);
+        if (pages_unshare(&node->pages, first + done) == 0)
+            break;
+    }
+    if (mappings > 0)
+        rmap_replace(node, first, first + done, old, mappings);
+    return done == count;
+}
+
+/* Ahead of a write, so that it need not search the mappings for each page. */
+static void unshare_range(struct node *node, uint64_t first, uint64_t end)
+{
+    for (uint64_t count; first < end; first += count) {
+        count = end - first < UNSHARE_PAGES_MAX ? end - first : UNSHARE_PAGES_MAX;
+        if (!unshare_pages(node, first, count))
+            return;
+    }
+}
+
 size_t node_write(struct node *node, uint64_t at, const void *from, size_t bytes)
 {
+    if (node->pages.may_have_clones && bytes > PAGE_BYTES)
+        unshare_range(node, at / PAGE_BYTES, PAGE_UP(at + bytes) / PAGE_BYTES);
     size_t done = 0;
     for (size_t piece; done < bytes; done += piece) {
         uint64_t frame = node_page(node, (at + done) / PAGE_BYTES, true);
@@ -113,20 +143,6 @@ size_t node_write(struct node *node, uint64_t at, const void *from, size_t bytes
     return done;
 }
 
-/* Gives the page a frame of its own if it is cloned. False: there is no memory. */
-static bool unshare_page(struct node *node, uint64_t number)
-{
-    const uint64_t frame = pages_find(&node->pages, number);
-    if (!pages_is_cloned(&node->pages, frame))
-        return true;
-    const uint32_t mappings = pages_mapping_count(&node->pages, frame);
-    if (pages_unshare(&node->pages, number) == 0)
-        return false;
-    if (mappings > 0)
-        rmap_replace(node, number, frame, mappings);
-    return true;
-}
-
 bool node_clear_tail(struct node *node)
 {
     if (!node->pages.has_stale_tail)
@@ -137,7 +153,7 @@ bool node_clear_tail(struct node *node)
     while (at < PAGE_BYTES && page[at] == 0)
         at++;
     if (at < PAGE_BYTES) {
-        if (!unshare_page(node, number))
+        if (!unshare_pages(node, number, 1))
             return false;
         memset((char *)pages_find(&node->pages, number) + at, 0, PAGE_BYTES - at);
     }
@@ -181,7 +197,7 @@ uint64_t node_page(struct node *node, uint64_t number, bool make)
 {
     if (node->pages.has_stale_tail && number >= node->bytes / PAGE_BYTES && !node_clear_tail(node))
         return 0;
-    if (make && node->pages.may_have_clones && !unshare_page(node, number))
+    if (make && node->pages.may_have_clones && !unshare_pages(node, number, 1))
         return 0;
     if (!make || volume_lacks_pages(node->volume))
         return pages_find(&node->pages, number);

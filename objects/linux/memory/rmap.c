@@ -40,35 +40,51 @@ void rmap_unmap(const struct node *node, uint64_t first, uint64_t end)
     }
 }
 
-/* Returns how many it has replaced. */
-static uint32_t replace_in(const struct space *space, const struct node *node, uint64_t number,
-                           uint64_t old)
+struct replacement {
+    const struct node *node;
+    uint64_t first, end;
+    const uint64_t *old;
+    uint64_t left; /* mappings that may still be found */
+};
+
+static void replace_in_region(const struct space *space, const struct region *region,
+                              struct replacement *work)
 {
-    const uint64_t frame = pages_find(&node->pages, number);
-    uint32_t count = 0;
-    for (const struct region *region = space_region(space, 0); region != NULL;
-         region = region->next) {
-        if (region->node != node || address_of(region, number) == address_of(region, number + 1))
-            continue;
-        const uint64_t at = address_of(region, number);
-        uint64_t *entry = tables_entry(space_tables(space), at);
+    const uint64_t end = address_of(region, work->end);
+    for (uint64_t at = address_of(region, work->first); at < end; at += PAGE_BYTES) {
+        const uint64_t number = (region->offset + (at - region->first)) / PAGE_BYTES;
+        const uint64_t old = work->old[number - work->first];
+        uint64_t *entry = old == 0 ? NULL : tables_entry(space_tables(space), at);
         if (entry == NULL || (*entry & ENTRY_HELD) == 0 || tables_frame(*entry) != old)
             continue;
+        const uint64_t frame = pages_find(&work->node->pages, number);
         frame_share(frame);
         *entry = tables_entry_for(frame, region->rights, region->shared);
         tables_forget(space_tables(space), at, at + PAGE_BYTES);
         frames_release(old, 1);
-        count++;
+        work->left--;
     }
-    return count;
+}
+
+static void replace_in(const struct space *space, struct replacement *work)
+{
+    for (const struct region *region = space_region(space, 0); region != NULL && work->left > 0;
+         region = region->next) {
+        if (region->node == work->node)
+            replace_in_region(space, region, work);
+    }
 }
 
 /* The writer's own space comes first: usually it has the only mapping. */
-void rmap_replace(const struct node *node, uint64_t number, uint64_t old, uint32_t count_max)
+void rmap_replace(const struct node *node, uint64_t first, uint64_t end, const uint64_t *old,
+                  uint64_t count_max)
 {
+    struct replacement work = {node, first, end, old, count_max};
     const struct space *own = space_entered();
-    uint32_t count = own == NULL ? 0 : replace_in(own, node, number, old);
-    for (const struct space *space = NULL;
-         count < count_max && (space = spaces_next(space)) != NULL;)
-        count += space == own ? 0 : replace_in(space, node, number, old);
+    if (own != NULL)
+        replace_in(own, &work);
+    for (const struct space *space = NULL; work.left > 0 && (space = spaces_next(space)) != NULL;) {
+        if (space != own)
+            replace_in(space, &work);
+    }
 }

@@ -183,6 +183,28 @@ static void test_full(void)
     EXPECT(close(source) == 0 && pwrite(target, "y", 1, 0) == 1 && mapped[0] == 'y');
 }
 
+static void test_too_large(void)
+{
+    const long end = 65536 * PAGE;
+    const int file = new_file(16 * PAGE);
+    for (long bytes = 16 * PAGE; bytes < end; bytes *= 2)
+        EXPECT(clone_range(file, bytes, file, 0, bytes) == 0);
+    const long before = used_pages();
+    FAILS(fallocate(file, 0, 0, end), ENOSPC);
+    EXPECT(used_pages() == before);
+}
+
+static void test_long_write(void)
+{
+    static char data[300 * PAGE];
+    const int source = new_file(sizeof data), target = new_clone(source);
+    const char *one = mmap(NULL, sizeof data, PROT_READ, MAP_SHARED, source, 0);
+    const char *other = mmap(NULL, sizeof data - PAGE, PROT_READ, MAP_SHARED, target, PAGE);
+    EXPECT(memcmp(one, other, sizeof data - PAGE) == 0);
+    EXPECT(pwrite(target, data, sizeof data, 1) == sizeof data);
+    EXPECT(memcmp(other, data, sizeof data - PAGE) == 0 && memchr(one, 0, sizeof data) == NULL);
+}
+
 static long count_waiters(const char *word)
 {
     return syscall(SYS_futex, word, FUTEX_CMP_REQUEUE, 0, 1, word, 0x78787878);
@@ -376,11 +398,12 @@ int main(int count, char **arguments)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"errors", test_errors},   {"attributes", test_attributes},
-                 {"usage", test_usage},     {"padding", test_padding},
-                 {"sparse", test_sparse},   {"many", test_many},
-                 {"full", test_full},       {"futex", test_futex},
-                 {"private", test_private}, {"own_buffer", test_own_buffer},
+    } cases[] = {{"errors", test_errors},       {"attributes", test_attributes},
+                 {"usage", test_usage},         {"padding", test_padding},
+                 {"sparse", test_sparse},       {"many", test_many},
+                 {"full", test_full},           {"futex", test_futex},
+                 {"private", test_private},     {"own_buffer", test_own_buffer},
+                 {"too_large", test_too_large}, {"long_write", test_long_write},
                  {"model", test_model}};
     srandom(count > 2 ? (unsigned)strtoul(arguments[2], NULL, 10) : 0);
     for (size_t i = 0; count > 1 && i < sizeof cases / sizeof *cases; i++) {

@@ -117,9 +117,10 @@ void rmap_unmap(const struct node *node, uint64_t first, uint64_t end)
     abort();
 }
 
-void rmap_replace(const struct node *node, uint64_t number, uint64_t old, uint32_t count_max)
+void rmap_replace(const struct node *node, uint64_t first, uint64_t end, const uint64_t *old,
+                  uint64_t count_max)
 {
-    (void)node, (void)number, (void)old, (void)count_max;
+    (void)node, (void)first, (void)end, (void)old, (void)count_max;
     abort();
 }
 
