@@ -65,6 +65,17 @@ void place_leave_others(struct netif *interface)
         ip_reass_tmr(); /* what it wants to say of that leaves no more than anything else */
 }
 
+void place_leave_bridge_subnet(void)
+{
+    struct tcp_pcb *pcb = tcp_active_pcbs;
+    while (pcb != NULL) {
+        const bool ends = bridge_subnet_has(&pcb->local_ip) || bridge_subnet_has(&pcb->remote_ip);
+        if (ends)
+            forget_connection(pcb);
+        pcb = ends ? tcp_active_pcbs : pcb->next;
+    }
+}
+
 static ip4_addr_t address_of(const volatile uint8_t bytes[4])
 {
     ip4_addr_t address;

@@ -15,4 +15,7 @@ void place_notice(struct netif *interface);
 /* End all connections with others, and forget what of their datagrams has come. */
 void place_leave_others(struct netif *interface);
 
+/* End all connections with an address in the bridge's subnet, which now names other hosts. */
+void place_leave_bridge_subnet(void);
+
 #endif

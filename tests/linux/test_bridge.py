@@ -174,6 +174,26 @@ class Inside(Case):
             self.world.command(f"place {address}")
         self.assertEqual(self.world.run(f"{CAT} /result"), f"{B, A, 80}\n")
 
+    def test_a_move_into_the_subnet_resets_the_worlds_connection_to_a_member(self):
+        self.check(f"a = join(2); la = listen(a, 80); c = call(world, '{A}', 80)\n"
+                   "os.mkfifo('/result')\n"
+                   "if os.fork() == 0:\n"
+                   "    os.setsid(); read = libc.read(c.fileno(), bytes(8), 1); u = udp(world)\n"
+                   "    u.connect(('10.77.1.99', 9)); own = u.getsockname()[0]\n"
+                   "    print(read, own, file=open('/result', 'w'), flush=True); os._exit(0)\n"
+                   "None")
+        for address in "10.77.1.16", WORLD:
+            self.world.command("rest")
+            self.world.command(f"place {address}")
+        self.assertEqual(self.world.run(f"{CAT} /result"), "-1 10.77.1.16\n")  # at the first move
+
+    def test_a_udp_client_alternates_between_a_published_port_and_the_member(self):
+        self.check(f"a, b = join(2), join(3); u = udp(a, 53); publish(a, 54, 53, {UDP})")
+        for space, host in ("world", "127.0.0.1"), ("b", WORLD):
+            self.check(f"c = udp({space})")
+            for target in (host, 54), (A, 53), (host, 54):
+                self.check(f"c.sendto(b'?', {target}); echo(u)\nc.recvfrom(1)[1]", target)
+
     def test_what_cannot_be_done_is_refused(self):
         self.check("a, alone = join(2), inside(world, unshare); publish(a, 80, 80)\n"
                    f"publish(a, 80, 80, {UDP})")

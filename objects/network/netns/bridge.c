@@ -12,6 +12,7 @@
 #include "objects/network/heads.h"
 #include "objects/network/ipv6.h"
 #include "objects/network/mailbox_inside.h"
+#include "objects/network/netns/udp_nat.h"
 #include "objects/network/network.h"
 
 #define NETMASK (UINT32_MAX << (32 - BRIDGE_PREFIX_BITS))
@@ -67,9 +68,14 @@ struct endpoint bridge_endpoint(unsigned host, uint16_t port)
     return endpoint_of(&address, port);
 }
 
+bool bridge_subnet_has(const ip_addr_t *address)
+{
+    return IP_IS_V4_VAL(*address) && is_in_subnet((const uint8_t *)address);
+}
+
 bool bridge_contains(const ip_addr_t *address)
 {
-    return IP_IS_V4_VAL(*address) && is_in_subnet((const uint8_t *)address) && bridge_is_up();
+    return bridge_subnet_has(address) && bridge_is_up();
 }
 
 /* A published port would show a loopback source as the world's bridge address. */
@@ -148,7 +154,7 @@ bool bridge_take_packet(struct pbuf *packet, const struct heads *heads)
 {
     const unsigned netns = heads->netns;
     struct bridge_port *port = port_of(netns);
-    const struct endpoint source = endpoint_at(heads->six, heads->source, 0);
+    struct endpoint source = endpoint_at(heads->six, heads->source, 0);
     const bool loops = netns_of_target(netns, &source) == netns;
     if ((loops && !netns_loopback_is_up(netns)) ||
         (netns == NETNS_ABSENT && heads->protocol != IP_PROTO_TCP)) {
@@ -159,6 +165,9 @@ bool bridge_take_packet(struct pbuf *packet, const struct heads *heads)
     if (heads->protocol == IP_PROTO_UDP) {
         const uint8_t *head = packet->payload;
         (void)pbuf_remove_header(packet, (size_t)(heads->content - head));
+        const struct udp_hdr *udp = packet->payload;
+        source.port = lwip_ntohs(udp->src);
+        udp_nat_note_direct(netns, lwip_ntohs(udp->dest), &source);
         mailboxes_deliver(netns, packet, head);
         return true;
     }
@@ -222,12 +231,14 @@ bool bridge_start(void)
     return bridge_is_up();
 }
 
-void bridge_note_resume(void)
+bool bridge_note_resume(void)
 {
+    const bool was_up = bridge_is_up();
     if (conflicts_with_wire())
         netif_set_down(bridge_netif(NETNS_FIRST));
     else if (has_started())
         netif_set_up(bridge_netif(NETNS_FIRST));
+    return bridge_is_up() != was_up;
 }
 
 void bridge_take_over(void)

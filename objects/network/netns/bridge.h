@@ -20,11 +20,13 @@ struct pbuf;
 /* Brings the bridge up for good. False: the world's address, gateway or resolver is in its
  * subnet. */
 bool bridge_start(void);
-/* The world may have moved. A started bridge is down while that conflict lasts. */
-void bridge_note_resume(void);
+/* The world may have moved. A started bridge is down while that conflict lasts. True: it has gone
+ * down or come up. */
+bool bridge_note_resume(void);
 bool bridge_is_up(void);
 
 struct endpoint bridge_endpoint(unsigned host, uint16_t port);
+bool bridge_subnet_has(const struct ip_addr *address);
 /* Whether the bridge is up and the address is in its subnet. */
 bool bridge_contains(const struct ip_addr *address);
 /* Whether the packet has an address that must not appear on the wire while the bridge is up. */

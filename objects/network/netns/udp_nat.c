@@ -107,6 +107,15 @@ static void udp_nat_receive(void *argument, struct udp_pcb *outer, struct pbuf *
 }
 GATE(019, udp_nat_receive);
 
+void udp_nat_note_direct(unsigned netns, uint16_t port, const struct endpoint *source)
+{
+    struct udp_nat *nat;
+    struct udp_nat_peer *known =
+        source->version == ENDPOINT_IP4 ? find_flow(netns, port, source, &nat) : NULL;
+    if (known != NULL)
+        known->port = 0;
+}
+
 unsigned udp_nat_find_sender(struct endpoint *source)
 {
     const ip_addr_t address = endpoint_address(source);

@@ -18,6 +18,9 @@ enum network_status udp_nat_open(const struct ip_addr *address, uint16_t world_p
                                  uint16_t port, struct udp_nat **made);
 void udp_nat_close(struct udp_nat *nat);
 
+/* `source` has reached `port` over the bridge, so replies to it are no longer translated. */
+void udp_nat_note_direct(unsigned netns, uint16_t port, const struct endpoint *source);
+
 /* Whether what the mailbox sends to `target` goes through a port of the world. */
 bool udp_nat_applies(const struct mailbox *mailbox, const struct endpoint *target);
 /* If so, this gives `how` the source and the target that the world sends it with. FULL. */
