@@ -11,7 +11,7 @@ PROGRAM = Path(world.BUILD) / "tests" / "linux-alone" / "containment"
 
 class Containment(unittest.TestCase):
     def setUp(self):
-        self.world = LinuxWorld({"/tests/containment": str(PROGRAM)})
+        self.world = LinuxWorld({"/tests/containment": str(PROGRAM)}, memory_mib=128)
         self.addCleanup(self.world.stop)
 
     def check(self, case):
@@ -25,6 +25,12 @@ class Containment(unittest.TestCase):
 
     def test_reserve_stays_for_the_world(self):
         self.check("reserve_stays_for_the_world")
+
+    def test_reserve_of_socket_buffers_stays_for_the_world(self):
+        self.check("socket_reserve_stays")
+
+    def test_lack_of_space_for_files_kills_only_inside(self):
+        self.check("full_files_kill_only_inside")
 
     def test_namespaces_are_freed(self):
         self.check("namespaces_are_freed")

@@ -9,6 +9,7 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/kmsg.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
@@ -48,12 +49,13 @@ static uint32_t user_of(const struct process *process)
     return process->identity.users[EFFECTIVE];
 }
 
-static const struct process *largest_of(uint32_t user)
+static const struct process *largest_of(uint32_t user, const struct pid_namespace *pids)
 {
     const struct process *most = NULL;
     for (const struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
         if (can_end(process) && (user == ANY_USER || user_of(process) == user) &&
+            pid_namespace_contains(pids, process->pid_namespace) &&
             (most == NULL || weight_of(process) > weight_of(most)))
             most = process;
     }
@@ -103,9 +105,9 @@ static const struct process *choose(bool for_file)
             return process; /* it has more to give */
     }
     if (for_file && !shortage_is_exempt())
-        return largest_of(identity_current()->users[EFFECTIVE]);
-    const struct process *most = largest_of(ANY_USER);
-    return most == NULL || is_large(weight_of(most)) ? most : largest_of(heaviest_user());
+        return largest_of(identity_current()->users[EFFECTIVE], pid_namespace_current());
+    const struct process *most = largest_of(ANY_USER, NULL);
+    return most == NULL || is_large(weight_of(most)) ? most : largest_of(heaviest_user(), NULL);
 }
 
 /* oom_score_adj counts in thousandths of the group's limit. */

@@ -18,8 +18,9 @@ int oom_score(const struct process *process);
 /* A process ends, as by SIGKILL, and its memory is free at once, or some of it if it has much. It
  * is the one that uses most. If that one is not large, it is the largest of the user who uses most,
  * so that nobody can hide behind many small processes. Where an ordinary user needs a page
- * `for_file`, it is one of that user's: ending others would not make room for files. Where the
- * caller has reached a memory.max, it is the largest within that control group.
+ * `for_file`, it is one of that user's in the caller's PID namespace: ending others would not make
+ * room for files. Where the caller has reached a memory.max, it is the largest within that control
+ * group.
  *
  * False: it is the current one, or of `wanting`, which needs a page, or nobody uses any: that page
  * cannot be had. */

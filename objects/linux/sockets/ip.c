@@ -312,9 +312,9 @@ struct socket *ip_socket_of_stream(struct stream *stream, int family)
     return &ip->socket;
 }
 
-bool ip_is_ordinary(uint32_t user, unsigned netns)
+bool ip_is_ordinary(bool is_exempt, unsigned netns)
 {
-    return user != 0 || netns != NETNS_FIRST;
+    return !is_exempt || netns != NETNS_FIRST;
 }
 
 bool ip_admits_connection(bool is_ordinary, bool is_new)
@@ -353,7 +353,7 @@ static bool may_connect(void)
 
 struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
 {
-    const bool is_ordinary = ip_is_ordinary(identity_current()->users[EFFECTIVE], netns);
+    const bool is_ordinary = ip_is_ordinary(shortage_is_exempt(), netns);
     if (!ip_admits_connection(is_ordinary, type == SOCK_STREAM))
         return NULL;
     if (type == SOCK_STREAM) {

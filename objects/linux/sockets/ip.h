@@ -54,7 +54,7 @@ void ip_note_shortages(void);
 /* -- for tcp.c and udp.c -- */
 
 /* Whether a socket must leave root's reserves, which are for the first namespace. */
-bool ip_is_ordinary(uint32_t user, unsigned netns);
+bool ip_is_ordinary(bool is_exempt, unsigned netns);
 /* Whether a socket may take memory for a connection, and if `is_new` a connection. */
 bool ip_admits_connection(bool is_ordinary, bool is_new);
 /* Whether a socket of another user keeps it from sharing `local` by SO_REUSEPORT. */

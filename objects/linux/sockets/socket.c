@@ -17,6 +17,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
@@ -174,6 +175,7 @@ void socket_init(struct socket *socket, uint32_t kind, int family, int type, int
     socket->type = type;
     socket->protocol = protocol;
     socket->user = identity_current()->users[EFFECTIVE];
+    socket->is_confined = pid_namespace_confines_caller();
     socket->next = sockets;
     socket->link = &sockets;
     if (sockets != NULL)
@@ -182,6 +184,11 @@ void socket_init(struct socket *socket, uint32_t kind, int family, int type, int
     socket_count++;
     socket->peer = (struct credentials){0, UINT32_MAX, UINT32_MAX};
     options_init(socket);
+}
+
+bool socket_is_exempt(const struct socket *socket)
+{
+    return socket->user == 0 && !socket->is_confined;
 }
 
 struct file *socket_add_file(struct socket *socket, uint32_t flags)

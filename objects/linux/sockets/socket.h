@@ -145,6 +145,7 @@ struct socket {
     int family, type, protocol;
     bool listens, has_filter;
     uint8_t netns;             /* with a reference (net_namespace.h) */
+    bool is_confined;          /* its creator was, by a PID namespace */
     unsigned shut, congestion; /* CONGESTION_CUBIC; else it is Reno */
     struct credentials peer;   /* as they were when it was connected */
     int32_t values[OPTIONS_MAX];
@@ -158,6 +159,8 @@ struct socket {
 };
 
 const struct socket_kind *kind_of(const struct socket *socket);
+/* Whether it may use root's reserves (shortage.h). */
+bool socket_is_exempt(const struct socket *socket);
 /* Of TCP, UDP or ICMP. */
 bool socket_is_ip(const struct socket *socket);
 /* NULL: the file is no socket. */

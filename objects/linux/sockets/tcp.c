@@ -82,7 +82,7 @@ static void apply_options(const struct socket *socket, struct stream *stream, bo
 
 static bool is_ordinary(const struct socket *socket)
 {
-    return ip_is_ordinary(socket->user, socket->netns);
+    return ip_is_ordinary(socket_is_exempt(socket), socket->netns);
 }
 
 static void limit_connect(struct socket *socket)

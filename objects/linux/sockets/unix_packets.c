@@ -182,7 +182,7 @@ size_t unix_message_max(const struct socket *socket)
 static size_t room_in(const struct end *to, const struct socket *from)
 {
     size_t buffer = (size_t)option_value(from, SOL_SOCKET, SO_SNDBUF);
-    size_t all = from->user == 0 ? QUEUED_BYTES_MAX : shortage_share(QUEUED_BYTES_MAX);
+    size_t all = socket_is_exempt(from) ? QUEUED_BYTES_MAX : shortage_share(QUEUED_BYTES_MAX);
     size_t left = all_queued < all ? all - all_queued : 0;
     size_t most = buffer < left ? buffer : left, used = to->queued + PACKET_COSTS;
     size_t room = used < most ? most - used : 0;

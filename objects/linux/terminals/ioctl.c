@@ -262,7 +262,7 @@ int64_t terminal_user_ioctl(struct file *file, uint64_t request, uint64_t argume
         jobs_signal_foreground(terminal, (int)argument);
         return 0;
     case TIOCGPTPEER:
-        return node_open(terminal->node, (uint32_t)argument);
+        return terminal_open_peer(file, (uint32_t)argument);
     case FIONREAD:
         return control_tell(argument, (int32_t)pipe_bytes(terminal->screen));
     case TCFLSH:

@@ -28,6 +28,8 @@ struct terminal {
 struct terminal *terminal_controlling(int session);
 /* Of the programs' end: it was opened before the last vhangup(2). */
 bool terminal_file_is_revoked(const struct file *file);
+/* TIOCGPTPEER. Returns a file descriptor, or a negative error number. */
+int64_t terminal_open_peer(const struct file *ptmx, uint32_t flags);
 
 /* -- jobs.c -- */
 

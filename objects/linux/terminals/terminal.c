@@ -389,15 +389,28 @@ static void user_close(struct file *file)
     terminal_leave(file->state);
 }
 
+/* What is mounted on `pts` beside a ptmx; without such a name, the ptmx itself. */
+static struct spot pts_of(const struct file *ptmx)
+{
+    const struct entry *name = ptmx->node->names;
+    const struct entry *beside = name == NULL ? NULL : folder_entry(name->folder, "pts");
+    return beside == NULL ? (struct spot){ptmx->mount, ptmx->node}
+                          : spot_top((struct spot){ptmx->mount, beside->node});
+}
+
 /* The devpts that a ptmx is in, or that is mounted on `pts` beside it; otherwise the world's. */
 static struct volume *devpts_of(const struct file *ptmx)
 {
-    const struct node *node = ptmx->node;
-    const struct entry *beside =
-        node->names == NULL ? NULL : folder_entry(node->names->folder, "pts");
-    if (beside != NULL)
-        node = spot_top((struct spot){ptmx->mount, beside->node}).node;
+    const struct node *node = pts_of(ptmx).node;
     return is_own_instance(volume_of(node)) ? node->volume : volume_of_type(VOLUME_TERMINALS);
+}
+
+int64_t terminal_open_peer(const struct file *ptmx, uint32_t flags)
+{
+    const struct terminal *terminal = ptmx->state;
+    struct mount *mount = pts_of(ptmx).mount;
+    const bool shows_it = mount != NULL && mount->root == volume_of(terminal->node)->root;
+    return spot_open((struct spot){shows_it ? mount : NULL, terminal->node}, flags);
 }
 
 static int64_t user_open(struct file *file)

@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <pty.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/reboot.h>
@@ -80,7 +81,7 @@ static void world_is_out_of_reach(void)
 static void own_devices(void)
 {
     int master, slave;
-    char text[8] = {0};
+    char text[8] = {0}, name[32] = {0};
     REQUIRE(openpty(&master, &slave, NULL, NULL, NULL) == 0 && access("/dev/pts/0", F_OK) == 0);
     enter_container();
     REFUSED(access("/dev/pts/0", F_OK), ENOENT);
@@ -88,8 +89,8 @@ static void own_devices(void)
     REQUIRE(open_device("/dev/ptmx", 5, 2) >= 0 && access("/dev/pts/0", F_OK) == 0);
     REQUIRE(unlink("/dev/ptmx") == 0 && symlink("pts/ptmx", "/dev/ptmx") == 0);
     REQUIRE(openpty(&master, &slave, NULL, NULL, NULL) == 0);
-    const char *name = ttyname(slave);
-    REQUIRE(name != NULL && strcmp(name, "/dev/pts/1") == 0);
+    REQUIRE(dup2(slave, 99) == 99 && readlink("/proc/self/fd/99", name, sizeof name - 1) > 0);
+    REQUIRE(strcmp(name, "/dev/pts/1") == 0 && ttyname(slave) != NULL);
     REQUIRE(write(open_device("/dev/null", 1, 3), "x", 1) == 1);
     REQUIRE(mq_open("/own", O_CREAT, 0600, NULL) >= 0 && access("/dev/mqueue/own", F_OK) == 0);
     REQUIRE(read(open("/sys/fs/cgroup/cgroup.procs", O_RDONLY), text, sizeof text - 1) > 0);
@@ -103,6 +104,45 @@ static void reserve_stays_for_the_world(void)
     while (open("/dev/pts/ptmx", O_RDWR) >= 0)
         count++;
     REQUIRE(errno == ENOSPC && count == 1024 / 8 * 7); /* of TERMINALS_MAX */
+}
+
+/* Sends on new Unix sockets until one is short of room. Returns the bytes of all. */
+static long fill_unix_sockets(void)
+{
+    static char data[100000];
+    int ends[2];
+    for (long all = 0;; all += (long)sizeof data) {
+        REQUIRE(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends) == 0);
+        if (write(ends[0], data, sizeof data) != sizeof data)
+            return all;
+    }
+}
+
+static void socket_reserve_stays(void)
+{
+    enter_container();
+    const long bytes = fill_unix_sockets();
+    REQUIRE(bytes > 20 << 20 && bytes <= 21 << 20); /* 7/8 of QUEUED_BYTES_MAX */
+}
+
+/* The process outside is the OOM killer's first choice. */
+static void full_files_kill_only_inside(void)
+{
+    const int file = open("/", O_TMPFILE | O_RDWR, 0600);
+    const int outer_score = open("/proc/self/oom_score_adj", O_WRONLY);
+    int status;
+    enter_container();
+    REQUIRE(write(outer_score, "1000", 4) == 4 && ftruncate(file, 1) == 0);
+    if (fork() == 0) {
+        char *hole = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+        REQUIRE(write(open("/proc/self/oom_score_adj", O_WRONLY), "500", 3) == 3);
+        for (off_t at = 4096; pwrite(file, "", 1, at) == 1;)
+            at += 4096;
+        *hole = 1;
+        _exit(0);
+    }
+    REQUIRE(wait(&status) > 0 && status == SIGKILL && ftruncate(file, 0) == 0);
+    REQUIRE(pwrite(outer_score, "0", 1, 0) == 1);
 }
 
 /* With nearly all namespaces taken, a leak of one would soon fail. */
@@ -135,10 +175,13 @@ static void live_update(void)
 
 int main(int count, char **words)
 {
-    static const struct abuse_case cases[] = {
-        ABUSE_CASE(world_is_out_of_reach), ABUSE_CASE(own_devices),
-        ABUSE_CASE(reserve_stays_for_the_world), ABUSE_CASE(namespaces_are_freed),
-        ABUSE_CASE(live_update)};
+    static const struct abuse_case cases[] = {ABUSE_CASE(world_is_out_of_reach),
+                                              ABUSE_CASE(own_devices),
+                                              ABUSE_CASE(reserve_stays_for_the_world),
+                                              ABUSE_CASE(namespaces_are_freed),
+                                              ABUSE_CASE(socket_reserve_stays),
+                                              ABUSE_CASE(full_files_kill_only_inside),
+                                              ABUSE_CASE(live_update)};
     struct utsname system;
     REQUIRE(count == 2 && uname(&system) == 0 && strstr(system.version, "Eidolon") != NULL);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
