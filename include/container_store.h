@@ -4,10 +4,10 @@
  * Below CONTAINER_STORE, which only root can enter:
  *
  *   layers/HEX, images/ID   as container_index.h describes; removed when no service uses them
- *   copies/HASH             a file or read-only directory of the workstation; likewise removed
+ *   copies/HASH             a read-only file or directory of the workstation; likewise removed
  *   volumes/NAME            a named volume
  *   anonymous/KEY           a volume without a name, by service and mount point
- *   binds/KEY               a writable directory of the workstation, copied once
+ *   binds/KEY               a writable one, which holds data and so stays
  *   services/NAME/          spec, state, lock, rootfs/, and hosts, hostname and resolv.conf
  *   undo                    the restore point before the last update, until an update succeeds
  *   incoming/               for `apply`: services/NAME (specs), copies/ and binds/
@@ -26,6 +26,7 @@
  *   pids_max, oom_score_adj; the flags read_only, init, stdin_open and no_new_privileges
  *   digest                                     of all the above: another one needs a new container
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
+ *   serves, external*                          its image exposes TCP; volumes that `down` spares
  *   needs.service*, .condition*, .flags*       `required` and `restart`
  *
  * The runtime's `list` prints lines, and `prepare` adds the second group:

@@ -10,8 +10,8 @@ enum {
     PROJECT_EXPANDED_BYTES_MAX = 32 << 20,
     PROJECT_DEPTH_MAX = 32,       /* of collections, ${...} and `extends`: bounds all recursion */
     PROJECT_ENTRIES_MAX = 1024,   /* of a collection, and anchors of a file: searches are linear */
-    PROJECT_SERVICES_MAX = 250,   /* each has an address in one /24 network */
-    PROJECT_PORTS_MAX = 1024,     /* of all services, with ranges expanded */
+    PROJECT_SERVICES_MAX = 128,   /* each takes at least three of a world's 512 processes */
+    PROJECT_PORTS_MAX = 256,      /* with ranges expanded: as many as a world can publish */
     PROJECT_NAME_BYTES_MAX = 128, /* of a service or volume: part of a file name */
     PROJECT_DNS_NAME_BYTES_MAX = 253, /* RFC 1035 */
     PROJECT_UTS_NAME_BYTES_MAX = 64,  /* sethostname(2) */

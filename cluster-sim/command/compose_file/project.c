@@ -78,13 +78,15 @@ static json_t *enabled_profiles(const struct item *root, const char *names)
     return profiles;
 }
 
-static bool is_enabled(const struct item *service, const json_t *profiles)
+static bool has_replicas(const struct item *service)
 {
     const struct item *replicas = item_get(item_get(service, "deploy"), "replicas");
     replicas = replicas != NULL ? replicas : item_get(service, "scale");
-    if (replicas != NULL && strcmp(value_typed(replicas), "0") == 0) {
-        return false;
-    }
+    return replicas == NULL || strcmp(value_typed(replicas), "0") != 0;
+}
+
+static bool is_enabled(const struct item *service, const json_t *profiles)
+{
     const struct item *list = item_get(service, "profiles");
     if (list == NULL || list->kind == ITEM_NULL || !value_expect(list, ITEM_LIST)) {
         return true;
@@ -110,6 +112,9 @@ static void read_services(const struct item *definitions, const char *profile_na
     json_t *profiles = enabled_profiles(definitions, profile_names), *services = json_object();
     for (const struct item *item = item_first(definitions); item != NULL; item = item_next(item)) {
         value_check_name(item, item->key, PROJECT_NAME_BYTES_MAX);
+        if (!has_replicas(item)) {
+            continue;
+        }
         if (is_enabled(item, profiles)) {
             json_object_set_new(services, item->key, service_keys_read(item));
         } else {

@@ -7,13 +7,13 @@
  *   name       of the project
  *   directory  absolute; relative paths in the file start here
  *   volumes    {NAME: {external: bool, at}}, those in use, by the name under which each is stored
- *   inactive   [SERVICE]: those whose profiles are not enabled, or that have 0 replicas
+ *   inactive   [SERVICE]: those whose profiles are not enabled
  *   services   {SERVICE: {...}}; each stands behind all that it depends on
  *
  * A service:
  *
  *   at, image, image_at
- *   pull_policy                "missing", "always" or "never"
+ *   pull_policy                "missing", "always", "never", or "" for none
  *   entrypoint?, command?      [WORD]
  *   environment                {NAME: VALUE, or null to unset the image's}, with `env_file`
  *   user?, working_dir?, hostname?, domainname?

@@ -44,9 +44,12 @@ static void read_image(const struct item *item, json_t *service)
 
 static json_t *pull_policy_value(const struct item *item)
 {
+    if (item->kind == ITEM_SCALAR && strcmp(item->text, "if_not_present") == 0) {
+        return json_string("missing");
+    }
     if (text_is_among(item->text, "build, refresh, daily, weekly") ||
         text_after(item->text, "every_") != NULL) {
-        item_notice(item, "ignored: the image is pulled only if it is missing");
+        item_notice(item, "ignored: each `up` asks the registry");
         return NULL;
     }
     return value_choice(item, "missing, always, never");
@@ -104,7 +107,7 @@ static const struct key deploy_keys[] = {
 
 static const struct key service_keys[] = {
     {"image", .read = read_image},
-    {"pull_policy", .value = pull_policy_value, .unless = "if_not_present"},
+    {"pull_policy", .value = pull_policy_value},
     {"entrypoint", .value = command_line_value},
     {"command", .value = command_line_value},
     {"environment", .entry = environment_parse_variable},
@@ -218,7 +221,7 @@ static json_t *new_service(const struct item *definition)
                                         "ports",     "volumes_from", "ulimits"};
     static const char *const flags[] = {"read_only", "init", "stdin_open", "no_new_privileges"};
     json_t *service = json_pack("{so ss ss si sI s{} s{} s{} s{}}", "at", item_at(definition),
-                                "pull_policy", "missing", "restart", "no", "restarts_max", 0,
+                                "pull_policy", "", "restart", "no", "restarts_max", 0,
                                 "capabilities", PRIVILEGES_DEFAULT_CAPABILITIES, "environment",
                                 "mounts", "depends_on", "healthcheck");
     for (size_t index = 0; index < sizeof lists / sizeof *lists; index++) {

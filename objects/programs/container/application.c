@@ -89,7 +89,7 @@ static struct list build(const struct specs *installed, const struct specs *inco
             continue;
         say("%s: creating its container", spec->name);
         list_add(&changed, spec->name);
-        store_build(spec);
+        store_build(specs_find(installed, spec->name), spec);
     }
     return changed;
 }

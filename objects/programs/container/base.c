@@ -94,8 +94,10 @@ int relay_signals(pid_t child, pid_t target)
         int status, number = sigwaitinfo(&all, NULL);
         if (number > 0 && number != SIGCHLD)
             (void)kill(target, number);
-        for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
-            if (ended == child)
+        for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
+            if (ended == child && WIFSTOPPED(status) && WSTOPSIG(status) == SIGTSTP)
+                (void)kill(target, SIGCONT); /* no shell is there to continue it */
+            if (ended == child && !WIFSTOPPED(status))
                 return exit_code_of(status);
         }
     }

@@ -141,6 +141,17 @@ void tree_remove(const char *path)
     must(rmdir(path), "remove %s", path);
 }
 
+bool tree_stat(int root, const char *path, struct stat *facts)
+{
+    const uint64_t how[] = {O_PATH | O_CLOEXEC, 0, RESOLVE_IN_ROOT};
+    const int file = (int)syscall(SYS_openat2, root, path, how, sizeof how);
+    if (file < 0)
+        return false;
+    must(fstat(file, facts), "look at %s", path);
+    close(file);
+    return true;
+}
+
 int tree_open(int root, const char *resolved)
 {
     const uint64_t how[] = {O_PATH | O_CLOEXEC, 0, RESOLVE_NO_SYMLINKS | RESOLVE_IN_ROOT};

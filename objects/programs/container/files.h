@@ -2,6 +2,7 @@
 #ifndef OBJECTS_PROGRAMS_CONTAINER_FILES_H
 #define OBJECTS_PROGRAMS_CONTAINER_FILES_H
 
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include "objects/programs/systemctl/pool.h"
@@ -31,5 +32,7 @@ void tree_remove(const char *path);
 const char *tree_resolve(int root, const char *path, mode_t type);
 /* An O_PATH descriptor for such a result. It dies if a link has appeared since. */
 int tree_open(int root, const char *resolved);
+/* As stat(2) for such a process. False: nothing is there. */
+bool tree_stat(int root, const char *path, struct stat *facts);
 
 #endif

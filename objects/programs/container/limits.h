@@ -26,7 +26,9 @@
 #define ROLLOUT_SETTLE_MS 2000     /* that a service without a check must have run */
 #define ROLLOUT_LISTEN_MS 20000    /* ... and may take to listen on a published port */
 #define ROLLOUT_RESTARTS_MAX 7 /* 13 s of pauses, for a program that exits until another is up */
-#define ROLLOUT_UNIT_MS 90000  /* for the manager to run a unit: systemd's own timeout */
+#define ROLLOUT_SETUP_MS_MAX \
+    60000                     /* for a healthy server to listen; a worker of its image never does */
+#define ROLLOUT_UNIT_MS 90000 /* for the manager to run a unit: systemd's own timeout */
 #define ROLLOUT_PROGRESS_MS 10000
 #define ROLLOUT_LOG_LINES "15" /* shown of a service that failed */
 

@@ -5,7 +5,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "objects/programs/container/base.h"
@@ -48,6 +47,16 @@ static void bind(int root, const char *source, const char *target)
              NULL, MS_BIND, NULL);
 }
 
+/* Its own inode, so that chmod stays in the container; a mount, so that the rest can be nodev. */
+static void add_device(int root, int directory, const char *path)
+{
+    struct stat facts;
+    must(stat(path, &facts), "find %s", path);
+    must(mknodat(directory, path_name(path), S_IFCHR, facts.st_rdev), "create %s", path);
+    must(fchmodat(directory, path_name(path), 0666, 0), "set the mode of %s", path);
+    bind(root, text_of("%s/%s", path_of(directory), path_name(path)), path);
+}
+
 static void mount_devices(const struct spec *spec, int root)
 {
     static const char *const devices[] = {"/dev/null",   "/dev/zero",    "/dev/full",
@@ -57,10 +66,12 @@ static void mount_devices(const struct spec *spec, int root)
                                            {"stdin", "/proc/self/fd/0"},
                                            {"stdout", "/proc/self/fd/1"},
                                            {"stderr", "/proc/self/fd/2"}};
-    mount_new(root, "/dev", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=64m");
-    for (size_t i = 0; i < sizeof devices / sizeof *devices; i++)
-        bind(root, devices[i], devices[i]);
+    mount_new(root, "/dev", "tmpfs", MS_NOSUID, "mode=755,size=64m");
+
     const int directory = tree_open(root, tree_resolve(root, "/dev", S_IFDIR));
+    for (size_t i = 0; i < sizeof devices / sizeof *devices; i++)
+        add_device(root, directory, devices[i]);
+    restrict_mount(root, "/dev", false);
     for (size_t i = 0; i < sizeof links / sizeof *links; i++)
         must(symlinkat(links[i][1], directory, links[i][0]), "create /dev/%s", links[i][0]);
     close(directory);
@@ -102,6 +113,9 @@ static void mount_tmpfs(int root, const char *target, const char *options, bool 
 {
     unsigned long flags = HARMLESS | (read_only ? MS_RDONLY : 0);
     struct list others = {0};
+    struct stat covered;
+    if (tree_stat(root, target, &covered) && strstr(options, "mode=") == NULL) /* as runc does */
+        list_add(&others, text_of("mode=%o", covered.st_mode & 07777));
     for (char *rest = text_of("%s", options); rest != NULL;) {
         const char *option = strsep(&rest, ",");
         if (!take_flag(option, &flags))

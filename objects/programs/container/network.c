@@ -44,6 +44,8 @@ static const char *resolver_lines(const struct spec *spec, const char *key, cons
         const char *line = strsep(&rest, "\n");
         if (text_begins(line, keyword))
             list_add(&values, text_of("%s\n", line));
+        if (text_begins(line, keyword) && text_begins(line, "nameserver 127."))
+            say("a container cannot reach the world's %s; set `dns` in the Compose file", line);
     }
     return list_join(&values, "");
 }
@@ -58,34 +60,46 @@ void network_write_files(const struct spec *spec)
                            resolver_lines(spec, "dns_opt", "options", " ")));
 }
 
-static bool has_listener(const char *table, unsigned wanted)
+static void add_listeners(const char *table, struct list *ports)
 {
     for (char *rest = text_of_file(table); rest != NULL;) {
         unsigned port, state;
         if (sscanf(strsep(&rest, "\n"), "%*s %*[0-9A-F]:%x %*s %x", &port, &state) == 2 &&
-            port == wanted && state == TCP_LISTEN)
-            return true;
+            state == TCP_LISTEN)
+            list_add(ports, text_of("%u", port));
     }
-    return false;
 }
 
-/* It does not connect: some servers log that as an error, or serve only one client. */
-bool network_is_silent(const struct spec *spec, pid_t process)
+static struct list listening_ports(pid_t process)
 {
-    struct spec_port port;
-    bool publishes = false, listens = false;
+    struct list ports = {0};
     const int theirs = open(text_of("/proc/%d/ns/net", process), O_RDONLY | O_CLOEXEC);
     if (theirs < 0)
-        return true;
+        return ports;
     const int own = must(open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC), "open a namespace");
-    must(setns(theirs, CLONE_NEWNET), "enter the network of %s", spec->name);
-    for (size_t i = 0; !listens && spec_port(spec, i, &port); i++) {
-        publishes = publishes || !port.is_udp;
-        listens = !port.is_udp && (has_listener("/proc/net/tcp", port.port) ||
-                                   has_listener("/proc/net/tcp6", port.port));
-    }
-    must(setns(own, CLONE_NEWNET), "leave the network of %s", spec->name);
+    must(setns(theirs, CLONE_NEWNET), "enter a container's network");
+    add_listeners("/proc/net/tcp", &ports);
+    add_listeners("/proc/net/tcp6", &ports);
+    must(setns(own, CLONE_NEWNET), "leave a container's network");
     close(own);
     close(theirs);
-    return publishes && !listens;
+    return ports;
+}
+
+bool network_has_listener(pid_t process)
+{
+    return listening_ports(process).count > 0;
+}
+
+bool network_is_silent(const struct spec *spec, pid_t process)
+{
+    const struct list listening = listening_ports(process);
+    struct spec_port port;
+    bool publishes = false;
+    for (size_t i = 0; spec_port(spec, i, &port); i++) {
+        if (!port.is_udp && list_has(&listening, text_of("%u", port.port)))
+            return false;
+        publishes = publishes || !port.is_udp;
+    }
+    return publishes;
 }

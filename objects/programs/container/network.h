@@ -10,7 +10,10 @@
 void network_create(const struct spec *spec);
 /* Writes what becomes /etc/hosts, /etc/hostname and /etc/resolv.conf. */
 void network_write_files(const struct spec *spec);
-/* Whether it publishes TCP ports, and listens on none of them. `process` is in its namespace. */
+
+/* `process` is in the namespace. These do not connect: some servers log that as an error. */
+bool network_has_listener(pid_t process);
+/* Whether it publishes TCP ports, and listens on none of them. */
 bool network_is_silent(const struct spec *spec, pid_t process);
 
 #endif

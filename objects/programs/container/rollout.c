@@ -23,7 +23,8 @@ struct member {
     pid_t process;
     unsigned restarts_before;
     int64_t started_ms, running_ms, next_check_ms;
-    int64_t failures; /* of its health check */
+    int64_t passed_ms; /* when its check first succeeded; 0: it has not */
+    int64_t failures;  /* of its health check */
 };
 
 struct rollout {
@@ -74,6 +75,17 @@ static enum step start_if_due(const struct rollout *rollout, struct member *memb
     return STARTED;
 }
 
+/* The images of PostgreSQL and MariaDB set up their data with a temporary server that has only a Unix
+ * socket. The usual checks succeed against it, but Docker's are too rare to meet it. */
+static bool may_be_setting_up(struct member *member, int64_t interval_ms)
+{
+    member->passed_ms = member->passed_ms != 0 ? member->passed_ms : monotonic_ms();
+    const int64_t waited_ms = monotonic_ms() - member->passed_ms;
+    return spec_has(member->spec, "serves") && !member->was_running &&
+           waited_ms < allow_for_emulation(interval_ms) && waited_ms < ROLLOUT_SETUP_MS_MAX &&
+           !network_has_listener(member->process);
+}
+
 /* It checks more often than Docker, and gives up no sooner. */
 static enum step check_health(struct member *member)
 {
@@ -82,16 +94,17 @@ static enum step check_health(struct member *member)
     if (began_ms < member->next_check_ms)
         return STARTED;
     const char *fault = enter_check(spec);
-    if (fault == NULL) {
+    const int64_t interval_ms = spec_number(spec, "interval_ms", CHECK_INTERVAL_MS);
+    if (fault == NULL && !may_be_setting_up(member, interval_ms)) {
         say("%s: healthy", spec->name);
         return READY;
     }
     const int64_t now_ms = monotonic_ms(), pause_ms = 2 * (now_ms - began_ms);
-    const int64_t interval_ms = spec_number(spec, "interval_ms", CHECK_INTERVAL_MS);
+
     const int64_t wanted_ms = pause_ms > ROLLOUT_CHECK_PAUSE_MS ? pause_ms : ROLLOUT_CHECK_PAUSE_MS;
     const int64_t pause_ms_max = allow_for_emulation(interval_ms);
     member->next_check_ms = now_ms + (wanted_ms < pause_ms_max ? wanted_ms : pause_ms_max);
-    if (++member->failures < retries ||
+    if (fault == NULL || ++member->failures < retries ||
         began_ms - member->started_ms <
             allow_for_emulation(spec_number(spec, "start_period_ms", 0) + retries * interval_ms))
         return STARTED;

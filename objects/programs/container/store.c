@@ -1,9 +1,10 @@
 #include "objects/programs/container/store.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "include/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/rootfs.h"
@@ -45,7 +46,25 @@ static const char *next_root(const struct spec *spec)
     return text_of("incoming/next/%s", spec->name);
 }
 
-void store_build(const struct spec *spec)
+/* Data that the user expects at a mount point may be elsewhere. */
+static void explain_mount(const struct spec *old, const struct spec *spec, size_t index)
+{
+    const char *source = spec_field(spec, "mount.source", index), *before;
+    const char *target = spec_field(spec, "mount.target", index);
+    const char *subpath = spec_field(spec, "mount.subpath", index);
+    const char *path = text_of("%s/%s", source, subpath + (*subpath == '/'));
+    if (*subpath != 0 && access(path, F_OK) != 0)
+        say("%s: %s starts empty, since the world has no " CONTAINER_STORE "/%s; `put` can fill it",
+            spec->name, target, path);
+    for (size_t i = 0; old != NULL && (before = spec_at(old, "mount.source", i)) != NULL; i++) {
+        if (strcmp(spec_field(old, "mount.target", i), target) == 0 &&
+            strcmp(before, source) != 0 && !text_begins(before, "copies/") && file_exists(before))
+            say("%s: %s has a new source; the old one stays as " CONTAINER_STORE "/%s", spec->name,
+                target, before);
+    }
+}
+
+void store_build(const struct spec *old, const struct spec *spec)
 {
     const struct list sources = spec_list(spec, "mount.source");
     path_make_folders(next_root(spec));
@@ -53,6 +72,7 @@ void store_build(const struct spec *spec)
     const int root = directory_open(next_root(spec));
     for (size_t i = 0; i < sources.count; i++) {
         const char *source = sources.items[i];
+        explain_mount(old, spec, i);
         if (*source != 0 && !file_exists(source))
             path_make_folders(source);
         if (text_is_one_of("fill", spec_field(spec, "mount.flags", i)) &&
@@ -111,7 +131,8 @@ void store_collect(void)
 
 void store_remove_volumes(void)
 {
-    tree_remove("volumes");
+    const struct specs specs = specs_installed();
+    collect_in(&specs, "volumes", "external", "");
     tree_remove("anonymous");
     tree_remove("binds");
     tree_remove("copies");

@@ -6,12 +6,13 @@
 
 /* Moves the copies and binds that have come to their places. */
 void store_take_incoming(void);
-/* Builds the service's next root file system, and its volumes, while the old container runs. */
-void store_build(const struct spec *spec);
+/* Builds the service's next root file system, and its volumes, while `old`, if any, runs. */
+void store_build(const struct spec *old, const struct spec *spec);
 /* The service has stopped: its root file system goes, and the next one, if any, takes its place. */
 void store_switch(const struct spec *spec);
 /* Removes what is half made or replaced, and what no service refers to. Volumes stay. */
 void store_collect(void);
+/* With binds and copies, but not external volumes. */
 void store_remove_volumes(void);
 
 #endif

@@ -139,6 +139,8 @@ class Services(Compose):
                      "echo x >/proc/sys/kernel/core_pattern", "mknod /n c 1 3 && cat /n",
                      "ls /proc/1/root/../../usr/lib/eidolon", "mkdir /sys/fs/cgroup/x"):
             self.assertEqual(self.inside("one", line).returncode, 1, line)
+        self.sh("one", "echo >/dev/null && chmod 600 /dev/null")
+        self.assertEqual(self.world("stat -c %a /dev/null"), "666")
         self.assertIn("refused", self.world("wget -qO- 127.0.0.1 2>&1 || true"))
         self.assertIn("one serves\n", self.app.command("log", "--service", "one"))
         self.assertRegex(self.app.command("ps"), r"\none +docker-archive:./web.tar +running .*, "
@@ -163,9 +165,14 @@ class Services(Compose):
         terminal.expect("# ")
         terminal.send("echo ended $?\n")
         terminal.expect("ended 130")
+        terminal.send("exec awk 'BEGIN { print 6 * 7 } { print toupper($0) }'\n")
+        terminal.expect("42")
+        terminal.send("\x1anot suspended\n")
+        terminal.expect("NOT SUSPENDED")
 
     def test_the_file_overrides_the_image_and_values_stay_text(self):
         value = "a 'b' \"c\" `d` $(e) %i \\n ; é\nsecond line "
+        self.project.write("key", "secret")
         image = self.project.save(
             "own", member("www/", uid=65534), link("etc/resolv.conf", "/etc/eidolon/escaped"),
             Entrypoint=["serve"], Cmd=["unused"], User="nobody", WorkingDir="/work",
@@ -173,9 +180,12 @@ class Services(Compose):
         self.up({"web": {
             "image": image, "command": [value.replace("$", "$$"), ""], "group_add": ["tty"],
             "environment": {"VALUE": value.replace("$", "$$")}, "read_only": True,
-            "tmpfs": ["/www:size=1m"], "dns": ["10.77.0.3"], "extra_hosts": ["far:192.0.2.1"],
+            "tmpfs": ["/www:mode=1777", "/var/run"], "secrets": ["key"],
+            "dns": ["10.77.0.3"], "extra_hosts": ["far:192.0.2.1"],
             "ulimits": {"nofile": 99}, "pids_limit": 20, "mem_limit": "32m", "cap_drop": ["ALL"],
-            "configs": ["note"]}}, configs={"note": {"content": "noted"}})
+            "configs": ["note"]}},
+            configs={"note": {"content": "noted"}}, secrets={"key": {"file": "key"}})
+        self.assertEqual(self.sh("web", "stat -c %a /run; cat /run/secrets/key"), "755\nsecret")
         self.assertEqual(self.sh("web", "cat /proc/1/cmdline").split("\0")[2:], [value, "", ""])
         self.assertEqual(self.inside("web", 'printf %s "$VALUE"').stdout, value)
         self.assertEqual(
@@ -194,7 +204,8 @@ class Services(Compose):
             "web": step("exec serve >>/steps/log", depends_on={"migrate": AFTER_END}),
             "migrate": step("wget -qO /tmp/x db && sleep 1 && echo migrated >>/steps/log",
                             depends_on={"db": AFTER_HEALTH}),
-            "db": step("sleep 1; exec serve >>/steps/log")}
+            "db": step("sleep 1; exec serve >>/steps/log", healthcheck={"test": "true"},
+                       image=self.project.save("db", ExposedPorts={"80/tcp": {}}))}
         self.up(services, volumes={"steps": None})
         self.assertNotIn("starting", self.up(services, volumes={"steps": None}).stderr)
         self.assertEqual(self.ps()["migrate"]["exit_code"], 0)
@@ -216,21 +227,25 @@ class Services(Compose):
         self.app.command("down")
         self.assertEqual((self.ps(), self.world("pidof httpd container || true")), ({}, ""))
         self.assertNotIn(address, self.app.command("forward", "list"))
-        self.up(services, volumes={"data": None})
+        self.world(f"mkdir {STORE}/volumes/theirs")
+        services["reader"]["volumes"].append("theirs:/theirs")
+        self.up(services, volumes={"data": None, "theirs": {"external": True}})
         self.assertEqual(self.sh("db", "cat /data/seed /unnamed/file; test ! -e /lost"),
                          "seed\nnew\nnew")
         self.assertExit(self.app.try_command("down", "--volumes"), OK, "rewind")
-        self.world(f"test ! -e {STORE}/volumes/data")
+        self.assertEqual(self.world(f"ls {STORE}/volumes"), "theirs")
 
     def test_settings_are_copied_when_they_change_and_data_once(self):
         services = {"web": {"volumes": ["./site.conf:/etc/site.conf", "./html:/html:ro",
                                         "./data:/data", "./absent:/empty", f"{self.top}:/top"]},
-                    "worker": {"volumes": ["./data/jobs:/jobs"]}}
+                    "worker": {"volumes": ["./data/jobs:/jobs", "./html/uploads:/uploads"]}}
         for version in "12":
             for name in ("site.conf", "html/sü ß/page", "data/jobs/first"):
                 self.project.write(name, version)
             result = self.up(services, says=["copied only once"])
-            self.sh("worker", "printf w >>/jobs/first")
+            self.sh("worker", "printf w | tee -a /jobs/first /uploads/photo")
+        self.assertEqual(self.sh("web", "cat /html/uploads/photo"), "ww")
+        self.assertEqual(self.world("cat " + re.search("stays as (.*)", result.stderr)[1]), "1")
         self.assertNotIn("worker: starting", result.stderr)
         self.assertEqual(self.sh("web", "cat /etc/site.conf '/html/sü ß/page' /data/jobs/first; "
                                  "ls /empty; test ! -e /top/c"), "221ww")
@@ -256,9 +271,9 @@ class Services(Compose):
         address = addresses(self.up(services))["web"]
         self.assertIn(used_mib() - before, range(10, 20))
         points, database = self.restore_points(), self.ps()["db"]
-        self.up(services)
-        self.assertEqual(self.restore_points(), points)
         push("web:1", "new")
+        self.up({**services, "web": {**services["web"], "pull_policy": "missing"}})
+        self.assertEqual((page(address), self.restore_points()), ("old", points))
         services["added"] = services.pop("gone")
         result = self.up(services, says=["gone: removed", "restore point"])
         self.assertNotIn("MiB into the world", result.stderr)

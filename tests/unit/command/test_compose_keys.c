@@ -33,7 +33,7 @@ static const struct compose_case ports[] = {
     {SERVICE "ports: ['80:']", .error = "not a port"},
     {SERVICE "ports: ['localhost:1:2']", .error = "not an IP address"},
     {SERVICE "ports: [1/sctp]", .error = "use tcp or udp"},
-    {SERVICE "ports: [1-1025]", .error = "more than 1024 ports"},
+    {SERVICE "ports: [1-257]", .error = "more than 256 ports"},
     {SERVICE "ports: 80", .error = "expected a list"},
 };
 COMPOSE_TEST(test_compose_ports_are_expanded_and_checked, ports)
@@ -160,7 +160,8 @@ COMPOSE_TEST(test_compose_privileges_and_limits_are_read, resources)
 static const struct compose_case others[] = {
     {SERVICE "logging: {driver: none}", .notice = "compose.yaml:4: services.a.logging: ignored"},
     {SERVICE "build: .", .notice = "build: ignored"},
-    {SERVICE "pull_policy: daily", .gives = "pull_policy='missing'", .notice = "ignored"},
+    {SERVICE "pull_policy: if_not_present", .gives = "pull_policy='missing'"},
+    {SERVICE "pull_policy: daily", .gives = "pull_policy=''", .notice = "ignored"},
     {SERVICE "privileged: false\n  devices: []\n  scale: 1\n  platform: linux/amd64",
      .gives = "image='x'"},
     {"services: {a: {build: .}}", .error = "images are not built"},

@@ -72,7 +72,7 @@ static const struct compose_case profiles[] = {
     {SERVICE OTHER "profiles: [p]", .variable = "COMPOSE_PROFILES=p", .profiles = "o",
      .gives = "/inactive=['b']"},
     {SERVICE OTHER "profiles: ['', p]", .gives = "/inactive=[]"},
-    {SERVICE OTHER "deploy: {replicas: 0}", .gives = "/inactive=['b']"},
+    {SERVICE OTHER "deploy: {replicas: 0}\n  privileged: true", .gives = "/inactive=[]"},
     {SERVICE "profiles: [p]", .error = "no service is enabled"},
     {SERVICE "depends_on: [b]" OTHER "profiles: [p]", .error = "\"b\" is not enabled"},
     {SERVICE "depends_on: {b: {condition: service_started, required: false}}" OTHER "profiles: [p]",

@@ -166,8 +166,8 @@ static void test_compose_size_is_bounded(void **state)
 {
     (void)state;
     check_repeated(SERVICE, "#", "", 1 << 20, "larger than 1 MiB");
-    check_repeated(SERVICE "\n", " s@: {image: x}\n", "", 249, NULL);
-    check_repeated(SERVICE "\n", " s@: {image: x}\n", "", 250, "more than 250 services");
+    check_repeated(SERVICE "\n", " s@: {image: x}\n", "", 127, NULL);
+    check_repeated(SERVICE "\n", " s@: {image: x}\n", "", 128, "more than 128 services");
     check_repeated("services:\n a: {image: x}\n ? ", "n", "", 129, "not a valid name");
     check_repeated("x-a:\n", "- a\n", "", 1025, "more than 1024 entries");
     check_repeated("x-a:\n", "- &a [&b b]\n", "", 513, "more than 1024 anchors");

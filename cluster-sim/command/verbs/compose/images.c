@@ -12,11 +12,19 @@ static enum outcome refuse(const struct plan_service *service, const char *wrong
         fault("cannot use the image %.300s: %s", member_text(service->file, "image"), wrong));
 }
 
-static enum image_pull policy_of(const char *word)
+static const char *fetch(const char *reference, const char *directory, const char *policy,
+                         bool has_v3, struct oci_image *image)
 {
-    return strcmp(word, "always") == 0  ? IMAGE_PULL_ALWAYS
-           : strcmp(word, "never") == 0 ? IMAGE_PULL_NEVER
-                                        : IMAGE_PULL_DEFAULT;
+    if (strcmp(policy, "never") == 0 || strcmp(policy, "missing") == 0) {
+        const char *wrong = oci_image_fetch(reference, directory, IMAGE_PULL_NEVER, has_v3, image);
+        if (wrong == NULL || strcmp(policy, "never") == 0) {
+            return wrong;
+        }
+        oci_image_free(image);
+    }
+    return oci_image_fetch(reference, directory,
+                           strcmp(policy, "always") == 0 ? IMAGE_PULL_ALWAYS : IMAGE_PULL_DEFAULT,
+                           has_v3, image);
 }
 
 enum outcome compose_images_fetch(struct plan *plan, const char *pull, bool has_v3)
@@ -24,8 +32,10 @@ enum outcome compose_images_fetch(struct plan *plan, const char *pull, bool has_
     for (struct plan_service *service = plan->services; service < plan->services + plan->count;
          service++) {
         const char *reference = member_text(service->file, "image");
+        const char *policy = member_text(service->file, "pull_policy");
         const struct plan_service *first = plan->services;
-        while (!member_is(first->file, "image", reference)) {
+        while (!member_is(first->file, "image", reference) ||
+               !member_is(first->file, "pull_policy", policy)) {
             first++;
         }
         if (first != service) {
@@ -33,10 +43,8 @@ enum outcome compose_images_fetch(struct plan *plan, const char *pull, bool has_
             continue;
         }
         service->image = &plan->images[plan->image_count++];
-        const char *wrong = oci_image_fetch(
-            reference, member_text(plan->project, "directory"),
-            policy_of(pull != NULL ? pull : member_text(service->file, "pull_policy")), has_v3,
-            service->image);
+        const char *wrong = fetch(reference, member_text(plan->project, "directory"),
+                                  pull != NULL ? pull : policy, has_v3, service->image);
         if (wrong != NULL) {
             return refuse(service, wrong);
         }

@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/verbs/compose/plan.h"
 
-/* Each reference once. `pull`: `always` or `never` in place of the file's policies, or NULL. */
+/* `pull`: `always` or `never` in place of the file's policies, or NULL. */
 MUST_CHECK enum outcome compose_images_fetch(struct plan *plan, const char *pull, bool has_v3);
 /* Adds the layers and indexes that the world lacks to the upload. */
 MUST_CHECK enum outcome compose_images_pack(struct plan *plan);

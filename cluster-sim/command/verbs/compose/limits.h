@@ -9,7 +9,7 @@ enum {
     COMPOSE_PORT_FIRST = 20000, /* of the world, where the file names none; below ephemeral ones */
     COMPOSE_KEY_BYTES = 16,     /* of the hash that names a copy or a container */
     COMPOSE_WALK_DESCRIPTORS = 32,       /* open at once for a directory that is copied */
-    COMPOSE_REPORT_BYTES_MAX = 16 << 20, /* 250 images of 512 layers take 10 MiB */
+    COMPOSE_REPORT_BYTES_MAX = 16 << 20, /* 128 images of 512 layers take 5 MiB */
     COMPOSE_WORD_BYTES_MAX = 128 << 10,  /* of one argument or variable: execve(2) */
     COMPOSE_HOST_NAME_BYTES_MAX = 64,    /* sethostname(2) */
 };

@@ -78,22 +78,31 @@ static bool is_written(const struct plan *plan, const char *path)
 }
 
 /* The data that the directory `path` belongs to: the nearest that the world has, or else the
- * outermost that is written. False: there is none. */
+ * outermost that is written. False: it is no data, since nothing writes to it or ever did. */
 static bool find_data(const struct plan *plan, const char *path, char top[PATH_MAX])
 {
     char above[PATH_MAX];
-    *top = 0;
+    bool is_data = is_in_world(plan, path), is_there = false;
     text_copy(above, sizeof above, path);
     for (char *slash; (slash = strrchr(above, '/')) != NULL; *slash = 0) {
-        const bool is_there = is_in_world(plan, above);
-        if (is_there || is_written(plan, above)) {
+        if (!is_there && (is_in_world(plan, above) || is_written(plan, above))) {
             text_copy(top, PATH_MAX, above);
+            is_there = is_in_world(plan, above);
         }
-        if (is_there) {
-            break;
-        }
+        is_data = is_data || is_written(plan, above);
     }
-    return *top != 0;
+    return is_data;
+}
+
+/* `top` gets what find_data finds. False: the mount is of a file, or of no data. */
+static bool is_of_data(const struct plan *plan, const json_t *mount, char top[PATH_MAX])
+{
+    struct stat facts;
+    const char *path = member_text(mount, "source");
+    const bool is_directory = stat(path, &facts) == 0
+                                  ? S_ISDIR(facts.st_mode)
+                                  : member_flag(mount, "create") || is_in_world(plan, path);
+    return is_directory && find_data(plan, path, top);
 }
 
 /* `real` is empty for a path that is missing, and may be. */
@@ -143,7 +152,7 @@ static const char *plan_copy(struct plan *plan, const json_t *mount, char source
         wrong = host_tree_hash(real, hash);
     }
     format_hex(hash, sizeof hash, digits);
-    name_source(source, "copies", portable(plan, path), digits);
+    name_source(source, is_written(plan, path) ? "binds" : "copies", portable(plan, path), digits);
     return wrong != NULL || *real == 0 || !plan_claim(plan, source)
                ? wrong
                : host_tree_pack(real, incoming(source), &plan->upload);
@@ -152,16 +161,11 @@ static const char *plan_copy(struct plan *plan, const json_t *mount, char source
 static const char *plan_bind(struct plan *plan, const json_t *mount, char source[SOURCE_BYTES],
                              const char **subpath)
 {
-    struct stat facts;
-    char top[PATH_MAX];
-    const char *path = member_text(mount, "source");
-    const bool is_directory = stat(path, &facts) == 0
-                                  ? S_ISDIR(facts.st_mode)
-                                  : member_flag(mount, "create") || is_in_world(plan, path);
-    if (!is_directory || !find_data(plan, path, top)) {
+    char top[PATH_MAX] = "";
+    if (!is_of_data(plan, mount, top)) {
         return plan_copy(plan, mount, source);
     }
-    *subpath = path + strlen(top);
+    *subpath = member_text(mount, "source") + strlen(top);
     return plan_data(plan, mount, top, source);
 }
 
@@ -196,14 +200,27 @@ static const char *plan_volume(const struct plan *plan, const char *name, char s
 
 /* --- A service's list --- */
 
+/* By depth first, as in Docker: /var/run is a link to the parent of /run/secrets. */
+static int compare_targets(const char *one, const char *other)
+{
+    int deeper = 0;
+    for (const char *at = one; *at != 0; at++) {
+        deeper += *at == '/';
+    }
+    for (const char *at = other; *at != 0; at++) {
+        deeper -= *at == '/';
+    }
+    return deeper != 0 ? deeper : strcmp(one, other);
+}
+
 /* Takes `mount`. Outer targets come first, and of two equal ones the first counts. */
 static void insert(json_t *mounts, json_t *mount)
 {
     size_t at = 0;
     int order = -1;
     while (at < json_array_size(mounts) &&
-           (order = strcmp(member_text(json_array_get(mounts, at), "target"),
-                           member_text(mount, "target"))) < 0) {
+           (order = compare_targets(member_text(json_array_get(mounts, at), "target"),
+                                    member_text(mount, "target"))) < 0) {
         at++;
     }
     if (order != 0) {
@@ -232,6 +249,52 @@ static const char *add_own(struct plan *plan, struct plan_service *service, cons
                      "read_only", member_flag(mount, "read_only"), "fill",
                      is_volume && *subpath == 0 && !member_flag(mount, "nocopy")));
     return wrong;
+}
+
+/* Whether `inner` is data below the directory of `outer`, and is stored apart from it. */
+static bool is_stored_apart(const struct plan *plan, const json_t *inner, const json_t *outer)
+{
+    char top[PATH_MAX] = "";
+    const char *path = member_text(outer, "source");
+    return member_is(outer, "type", "bind") && is_within(member_text(inner, "source"), path) &&
+           is_of_data(plan, inner, top) && strlen(top) > strlen(path);
+}
+
+/* A directory shows what any service writes below it. */
+static const char *add_nested(struct plan *plan, struct plan_service *service, const json_t *outer)
+{
+    const char *wrong = NULL;
+    json_t *inner;
+    for (size_t at = 0; at < plan->count; at++) {
+        for (size_t i = 0;
+             wrong == NULL && (inner = member_item(plan->services[at].file, "mounts", i)) != NULL;
+             i++) {
+            if (!is_stored_apart(plan, inner, outer)) {
+                continue;
+            }
+            const char *below = member_text(inner, "source") + strlen(member_text(outer, "source"));
+            json_t *nested = json_copy(inner);
+            json_object_set_new(nested, "target",
+                                json_sprintf("%s%s", member_text(outer, "target"), below));
+            json_object_set(nested, "read_only", json_object_get(outer, "read_only"));
+            wrong = add_own(plan, service, nested);
+            json_decref(nested);
+        }
+    }
+    return wrong;
+}
+
+static enum outcome add_each(struct plan *plan, struct plan_service *service,
+                             const char *add(struct plan *, struct plan_service *, const json_t *))
+{
+    const json_t *mount;
+    for (size_t at = 0; (mount = member_item(service->file, "mounts", at)) != NULL; at++) {
+        const char *wrong = add(plan, service, mount);
+        if (wrong != NULL) {
+            return plan_refuse(member_text(mount, "at"), wrong);
+        }
+    }
+    return OUTCOME_OK;
 }
 
 static void add_borrowed(const struct plan *plan, struct plan_service *service, const json_t *from)
@@ -277,11 +340,9 @@ enum outcome compose_mounts_plan(struct plan *plan)
         const json_t *item;
         json_t *volumes = json_object_get(service->image->config, "Volumes");
         service->mounts = json_array();
-        for (size_t at = 0; (item = member_item(service->file, "mounts", at)) != NULL; at++) {
-            const char *wrong = add_own(plan, service, item);
-            if (wrong != NULL) {
-                return plan_refuse(member_text(item, "at"), wrong);
-            }
+        if (add_each(plan, service, add_own) != OUTCOME_OK ||
+            add_each(plan, service, add_nested) != OUTCOME_OK) {
+            return OUTCOME_FAILED;
         }
         for (size_t at = 0; (item = member_item(service->file, "volumes_from", at)) != NULL; at++) {
             add_borrowed(plan, service, item);

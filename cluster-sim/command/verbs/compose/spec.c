@@ -81,7 +81,7 @@ static void put_arguments(struct draft *draft)
 {
     const json_t *entrypoint = json_object_get(draft->file, "entrypoint");
     const json_t *command = json_object_get(draft->file, "command");
-    if (command == NULL && json_array_size(entrypoint) == 0) {
+    if (json_array_size(command) == 0 && json_array_size(entrypoint) == 0) {
         command = image_list(draft, draft->config, "Cmd");
     }
     entrypoint = entrypoint != NULL ? entrypoint : image_list(draft, draft->config, "Entrypoint");
@@ -254,6 +254,24 @@ static void put_resources(struct draft *draft, const struct plan_service *servic
     }
 }
 
+/* What the runtime needs to know, but the container does not depend on. */
+static void put_hints(struct draft *draft, const struct plan *plan)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach (json_object_get(draft->config, "ExposedPorts"), name, value) {
+        if (strstr(name, "/udp") == NULL) {
+            put(draft, "serves=");
+            break;
+        }
+    }
+    json_object_foreach (json_object_get(plan->project, "volumes"), name, value) {
+        if (member_flag(value, "external")) {
+            put(draft, "external=%s", name);
+        }
+    }
+}
+
 static void put_relations(struct draft *draft, const struct plan *plan,
                           const struct plan_service *service)
 {
@@ -297,6 +315,7 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     format_hex(hash, sizeof hash, digest);
     service->is_changed = !member_is(service->now, "digest", digest);
     put(&draft, "digest=%s", digest);
+    put_hints(&draft, plan);
     put_relations(&draft, plan, service);
     if (fclose(draft.stream) != 0 || bytes > CONTAINER_SPEC_BYTES_MAX) {
         draft.wrong = fault("its settings have more than %u MiB", CONTAINER_SPEC_BYTES_MAX >> 20);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
 /* With the cluster's id: a restored world must not take the new cluster's numbers for its own. */
@@ -42,6 +43,7 @@ enum outcome undo_prepare(const struct cluster *cluster, const char *what, bool 
         const unsigned number = (unsigned)past.moments[at].number;
         if (strcmp(mark_of(cluster, number, other), mark) == 0) {
             undo->working = number;
+            undo->working_ms = past.moments[at].time_ms;
         }
     }
     if (undo->working != 0 || undo->number != 0) {
@@ -57,7 +59,10 @@ void undo_advise(const struct cluster *cluster, const struct undo *undo)
                  cluster->shown, undo->number);
     }
     if (undo->working != 0) {
-        progress("to undo all updates since the last that succeeded: %s rewind %s %u",
-                 command_name(), cluster->shown, undo->working);
+        char when[MOMENT_BYTES];
+        progress("no update has succeeded since %s; to go back there, losing all that was written "
+                 "since: %s rewind %s %u",
+                 moment_text(undo->working_ms / 1000, when), command_name(), cluster->shown,
+                 undo->working);
     }
 }

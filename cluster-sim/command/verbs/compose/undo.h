@@ -8,9 +8,10 @@
 enum { UNDO_MARK_BYTES = 64 };
 
 struct undo {
-    unsigned number;  /* before this change; 0: nothing changes */
-    unsigned working; /* before the first of the updates that have failed since the last success;
+    unsigned number;     /* before this change; 0: nothing changes */
+    unsigned working;    /* before the first of the updates that have failed since the last success;
                        * 0: there is none, or it has expired */
+    uint64_t working_ms; /* its time */
     char mark[UNDO_MARK_BYTES]; /* of the older one, for the world to remember; or empty */
 };
 
