@@ -21,7 +21,7 @@
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /* Returns the hard limit. */
-static rlim_t raise_limit(int resource, rlim_t soft)
+static rlim_t raise_limit(uint8_t resource, rlim_t soft)
 {
     struct rlimit limit;
     must(getrlimit(resource, &limit), "read the resource limit %d", resource);
@@ -32,11 +32,12 @@ static rlim_t raise_limit(int resource, rlim_t soft)
 
 static void set_limits(const struct spec *spec)
 {
-    int resource;
+    uint8_t resource;
     long long soft, hard;
     (void)raise_limit(RLIMIT_NOFILE, RLIM_INFINITY);
     for (size_t i = 0;
-         sscanf(spec_field(spec, "ulimit", i), "%d %lld %lld", &resource, &soft, &hard) == 3; i++) {
+         sscanf(spec_field(spec, "ulimit", i), "%hhu %lld %lld", &resource, &soft, &hard) == 3;
+         i++) {
         if (setrlimit(resource, &(struct rlimit){(rlim_t)soft, (rlim_t)hard}) == 0)
             continue;
         const rlim_t granted = raise_limit(resource, (rlim_t)soft);
