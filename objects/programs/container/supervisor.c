@@ -28,7 +28,7 @@ struct supervisor {
     struct spec spec;
     struct state state;
     int signals;
-    int input;     /* of the container */
+    int input;     /* a pipe for `stdin_open`; -1: the container's own /dev/null */
     int output[2]; /* a pipe to relay; [0] is -1 if the unit's own output is one */
     bool stops;
 };
@@ -47,7 +47,6 @@ static _Noreturn void be_container(const struct supervisor *self)
     const struct spec spec = spec_load(self->spec.name); /* other services may have come since */
     const char *name = spec_text(&spec, "hostname", ""),
                *domain = spec_text(&spec, "domainname", NULL);
-    must(dup2(self->input, STDIN_FILENO), "connect the input");
     must(dup2(self->output[1], STDOUT_FILENO), "connect the output");
     must(dup2(self->output[1], STDERR_FILENO), "connect the output");
     must(setsid(), "begin a session");
@@ -58,6 +57,8 @@ static _Noreturn void be_container(const struct supervisor *self)
     cgroup_enter_new(&spec);
     must(unshare(CLONE_NEWCGROUP), "create a cgroup namespace");
     mounts_enter(&spec);
+    must(dup2(self->input >= 0 ? self->input : open("/dev/null", O_RDWR), STDIN_FILENO),
+         "connect the input");
     launch_prepare(&spec, NULL);
     if (spec_has(&spec, "init"))
         be_init(spec_list(&spec, "argument").items);
@@ -169,7 +170,7 @@ static void open_files(struct supervisor *self)
 {
     struct stat facts;
     sigset_t signals;
-    int input[2] = {STDIN_FILENO, -1};
+    int input[2] = {-1, -1};
     sigfillset(&signals);
     self->signals = must(signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK), "receive signals");
     if (spec_has(&self->spec, "stdin_open"))
