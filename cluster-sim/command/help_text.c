@@ -159,7 +159,7 @@ const struct help_topic help_topics[] = {
          {"--profile LIST", "also start the services of these profiles, as in a,b",
           "COMPOSE_PROFILES"},
          {"--pull always|never", "fail if a registry is down, or use only cached images",
-          "ask the registry, and use the cache if it is down"},
+          "the registry, or else the cache"},
          {"--timeout S", "seconds to wait for the services", "as their health checks allow"},
          {"--nodes N", "of a new cluster: 1, 3 or 5", "3"},
          {"--size SIZE", "of a new cluster's world", "16G"},
