@@ -55,6 +55,7 @@ table() {
 18|availability|18_*|replication.c|hunk if (!TrailHasEntry(&r->trail, 1))
 19|availability|19_*|recv_request_vote.c|hunk r->now - r->election_timer_start
 20|availability|20_server_that_*|progress.c|hunk It may have installed another snapshot
+20|availability|20_server_behind_*|progress.c|line /* overtaken */
 20|availability|20_server_with_*|progress.c|line last_index != p->tried &&
 21|availability|21_candidate_refuses_*|election.c|hunk else if (args->term == r->current_term
 21|availability|21_candidate_wins_*|election.c|hunk else if (args->term == r->current_term

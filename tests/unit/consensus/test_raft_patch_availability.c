@@ -313,6 +313,23 @@ static void test_raft_patch_20_server_that_installed_an_older_snapshot_goes_on_f
     lab_close(&server);
 }
 
+static void test_raft_patch_20_server_behind_the_log_gets_the_newer_snapshot_at_once(void **state)
+{
+    (void)state;
+    struct lab server;
+    open_leader_of_six_entries(&server);
+    lab_take_snapshot(&server, 3, 1);
+    lab_hear_result(&server, 2, 5, 0);
+    assert_non_null(lab_sent(&server, RAFT_INSTALL_SNAPSHOT, 2));
+    lab_take_snapshot(&server, 5, 1); /* the entries from 5 on stay */
+    lab_timeout(&server);
+    lab_hear_result(&server, 2, 5, 3);
+    const struct raft_message *sent = lab_sent(&server, RAFT_INSTALL_SNAPSHOT, 2);
+    assert_non_null(sent);
+    assert_int_equal(sent->install_snapshot.last_index, 5);
+    lab_close(&server);
+}
+
 /* 20: a rejection does not say the term of the last entry: one that has another entry at that index was probed anew after each snapshot that it was offered. */
 static void test_raft_patch_20_server_with_another_entry_there_is_probed_once(void **state)
 {
@@ -434,6 +451,7 @@ int main(int count, char **arguments)
         lab_test(test_raft_patch_18_empty_server_gets_a_snapshot_of_the_first_entry),
         lab_test(test_raft_patch_19_leader_that_was_silent_for_an_election_timeout_is_none),
         lab_test(test_raft_patch_20_server_that_installed_an_older_snapshot_goes_on_from_the_log),
+        lab_test(test_raft_patch_20_server_behind_the_log_gets_the_newer_snapshot_at_once),
         lab_test(test_raft_patch_20_server_with_another_entry_there_is_probed_once),
         lab_test(test_raft_patch_21_candidate_refuses_pre_votes_for_its_own_term),
         lab_test(test_raft_patch_21_candidate_wins_when_a_follower_stands_a_little_later),
