@@ -47,10 +47,14 @@ void world_clock_follow(struct world_clock *clock, uint64_t world_ns, uint64_t w
 void world_clock_resume(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
                         uint64_t came_ns, uint64_t now_ns)
 {
-    uint64_t known_ns = world_clock_at(clock, now_ns), since_ns = now_ns - came_ns;
-    uint64_t wall_now_ns = known_ns == 0 ? wall_ns + since_ns : world_clock_wall_at(clock, now_ns);
-    world_clock_set(clock, now_ns, later(known_ns, world_ns + since_ns),
-                    later(wall_now_ns, wall_ns), clock->epoch);
+    const uint64_t world_now_ns =
+        later(world_clock_at(clock, now_ns), world_ns + (now_ns - came_ns));
+    const uint64_t passed_ns = world_now_ns - world_ns;
+    const uint64_t known_ns = world_clock_wall_at(clock, now_ns);
+    /* Later than slewing explains: it is unknown, or from before the wall clock was set forward. */
+    const bool is_stale = known_ns < wall_ns + passed_ns - passed_ns / PPM * CLOCK_SLEW_PPM_MAX;
+    world_clock_set(clock, now_ns, world_now_ns, is_stale ? wall_ns + passed_ns : known_ns,
+                    clock->epoch);
 }
 
 uint64_t world_clock_set_since(const struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns)

@@ -151,9 +151,22 @@ static void test_a_resumed_world_begins_with_what_its_record_says_at_least(void 
     assert_int_equal(world_clock_wall_at(&clock, 101 * SECOND), REAL + 9 * SECOND);
 }
 
+static void test_a_node_that_missed_a_step_does_not_count_the_outage_twice(void **state)
+{
+    (void)state;
+    const uint64_t stepped = REAL + 3600 * SECOND;
+    struct world_clock clock;
+    world_clock_set(&clock, 100 * SECOND, 6 * SECOND, REAL, 0);
+    world_clock_resume(&clock, 7 * SECOND, stepped, 104 * SECOND, 104 * SECOND);
+    assert_int_equal(world_clock_at(&clock, 104 * SECOND), 10 * SECOND);
+    assert_int_equal(world_clock_wall_at(&clock, 104 * SECOND), stepped + 3 * SECOND);
+    assert_int_equal(world_clock_steer(&clock, stepped + 3 * SECOND, 104 * SECOND), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_node_that_missed_a_step_does_not_count_the_outage_twice),
         cmocka_unit_test_setup(test_quick_notes_count_and_slow_ones_do_not, set_up),
         cmocka_unit_test_setup(test_a_counter_that_jumped_is_known_again_after_two_notes, set_up),
         cmocka_unit_test_setup(test_notes_out_of_range_are_refused, set_up),
