@@ -257,6 +257,8 @@ model:
 test-sim: $(build)/eidolon-sim
 	@tests/sim/run $(build)/eidolon-sim
 
+include tests/sim/fast.mk
+
 # Plants defects, each alone in a build of its own, two builds at a time, and expects the simulator to notice each. Not part of `test-all`.
 sim-mutants: $(build)/eidolon-sim
 	@compile="$(CC) $(host_flags) $(own_flags) $(own_flags_host)" \

@@ -6,17 +6,20 @@
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
 
-enum { FANOUT_BITS = 6, OPENED_NODES = 4096 };
+enum { FANOUT_BITS = 6, OPENED_NODES = 4096, SECTORS = SIM_PAGE_BYTES / MACHINE_SECTOR_BYTES };
 
 static_assert(1 << FANOUT_BITS == STORE_FANOUT, "a level is so many bits of a page number");
 
-/* Map nodes that have verified, by slot. Only for speed: a hit needs the same bytes on the disk. */
+/* Map nodes that have verified, by level and slot. Only for speed. A write replaces whole sectors
+ * of ciphertext, so a word of each shows it. Disks with flipped bits bypass this cache. */
 static struct opened {
-    uint32_t level, index;
-    struct disk_block_reference reference;
-    uint8_t cipher[SIM_PAGE_BYTES];
+    struct identity_on_disk {
+        struct disk_block_reference reference;
+        uint64_t index, words[SECTORS];
+    } identity;
+    uint64_t children; /* a bit for each that has a slot */
     union store_node plain;
-} opened_nodes[OPENED_NODES];
+} opened_nodes[STORE_LEVELS_MAX][OPENED_NODES];
 
 static const uint8_t *cipher_of(const struct sim_node *node, uint32_t slot)
 {
@@ -24,29 +27,34 @@ static const uint8_t *cipher_of(const struct sim_node *node, uint32_t slot)
     return node->disk.bytes + store_slot_offset(node->node->store, slot);
 }
 
-/* Valid until the next call. NULL: it does not verify. */
-static const union store_node *open_node(const struct sim_node *node, uint32_t level,
-                                         uint32_t index, struct disk_block_reference reference)
+/* Valid until the next call for that level. NULL: it does not verify. */
+static const struct opened *open_node(const struct sim_node *node, uint32_t level, uint32_t index,
+                                      struct disk_block_reference reference)
 {
     const uint8_t *cipher = cipher_of(node, reference.slot);
     struct opened *opened =
-        &opened_nodes[(reference.slot * SIM_NODES_MAX + node->number) % OPENED_NODES];
-    if (opened->level == level && opened->index == index &&
-        memcmp(&opened->reference, &reference, sizeof reference) == 0 &&
-        memcmp(opened->cipher, cipher, SIM_PAGE_BYTES) == 0) {
-        return &opened->plain;
+        &opened_nodes[level - 1][(reference.slot * SIM_NODES_MAX + node->number) % OPENED_NODES];
+    struct identity_on_disk identity = {.reference = reference, .index = index};
+    for (size_t at = 0; at < SECTORS; at++) {
+        memcpy(&identity.words[at], cipher + at * MACHINE_SECTOR_BYTES, sizeof(uint64_t));
+    }
+    if (!node->disk.harmed && memcmp(&opened->identity, &identity, sizeof identity) == 0) {
+        return opened;
     }
     const struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
-    opened->level = 0;
+    opened->identity.reference.slot = 0;
     if (seal_open_body(&node->node->keys, &context, reference.nonce, cipher, SIM_PAGE_BYTES,
                        reference.tag, &opened->plain) != STATUS_OK) {
         return NULL;
     }
-    opened->level = level;
-    opened->index = index;
-    opened->reference = reference;
-    memcpy(opened->cipher, cipher, SIM_PAGE_BYTES);
-    return &opened->plain;
+    opened->identity = identity;
+    opened->children = 0;
+    for (uint32_t i = 0; i < STORE_FANOUT; i++) {
+        const union store_node *plain = &opened->plain;
+        const uint32_t slot = level == 1 ? plain->pages[i].slot : plain->nodes[i].slot;
+        opened->children |= (uint64_t)(slot != 0) << i;
+    }
+    return opened;
 }
 
 struct walk {
@@ -69,19 +77,18 @@ static bool walk_node(const struct walk *walk, uint32_t level, uint32_t index,
     if (!enter(walk, (struct sim_block){level, index, at->slot, at->nonce, at->tag})) {
         return true;
     }
-    const union store_node *opened = open_node(walk->node, level, index, *at);
+    const struct opened *opened = open_node(walk->node, level, index, *at);
     if (opened == NULL) {
         return false;
     }
-    const union store_node plain = *opened;
     bool verifies = true;
-    for (uint32_t i = 0; i < STORE_FANOUT; i++) {
-        const uint32_t child = index * STORE_FANOUT + i;
-        const struct store_page_reference *page = &plain.pages[i];
+    for (uint64_t left = opened->children; left != 0; left &= left - 1) {
+        const uint32_t i = (uint32_t)__builtin_ctzll(left), child = index * STORE_FANOUT + i;
+        const struct store_page_reference *page = &opened->plain.pages[i];
         if (level == 1) {
             (void)enter(walk, (struct sim_block){0, child, page->slot, page->nonce, page->tag});
-        } else if (plain.nodes[i].slot != 0) {
-            verifies &= walk_node(walk, level - 1, child, &plain.nodes[i]);
+        } else {
+            verifies &= walk_node(walk, level - 1, child, &opened->plain.nodes[i]);
         }
     }
     return verifies;
@@ -127,15 +134,15 @@ bool sim_map_find(struct sim_node *node, const struct store_holder *holder, uint
         return true;
     }
     for (uint32_t level = holder->levels; level > 0 && at.slot != 0; level--) {
-        const union store_node *plain = open_node(node, level, page >> FANOUT_BITS * level, at);
+        const struct opened *opened = open_node(node, level, page >> FANOUT_BITS * level, at);
         const uint32_t child = (page >> FANOUT_BITS * (level - 1)) % STORE_FANOUT;
-        if (plain == NULL) {
+        if (opened == NULL) {
             return false;
         }
         if (level == 1) {
-            *out = plain->pages[child];
+            *out = opened->plain.pages[child];
         } else {
-            at = plain->nodes[child];
+            at = opened->plain.nodes[child];
         }
     }
     return true;

@@ -333,7 +333,6 @@ void sim_node_destroy(struct sim_node *node)
 {
     sim_power_off(node);
     sim_disk_destroy(node);
-    munmap(node->memory, MEMORY_BYTES);
     sim_frames_destroy(node);
     sim_survey_destroy(node);
 }
@@ -346,8 +345,11 @@ void sim_node_create(struct sim *sim, unsigned number)
     node->clock_node_ns = sim_below(sim, 1000 * SIM_SECOND);
     sim_frames_create(node);
     sim_survey_create(node);
-    node->memory = mmap(NULL, MEMORY_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    CHECK(node->memory != MAP_FAILED);
+    static void *memories[SIM_NODES_MAX + 1]; /* kept for the next seed, which saves page faults */
+    if (memories[number] == NULL) {
+        memories[number] = sim_sparse_create(MEMORY_BYTES);
+    }
+    node->memory = memories[number];
     struct boot_config *boot = &node->boot;
     *boot = (struct boot_config){
         .magic = BOOT_CONFIG_MAGIC,

@@ -84,7 +84,7 @@ struct sim_block {
     const uint8_t *nonce, *tag;
 };
 
-/* Returns whether to visit the block's children. */
+/* Returns whether to visit the block's children. It must not read a map itself. */
 typedef bool sim_visit_fn(void *user, const struct sim_block *block);
 /* Visits what `holder` holds, parents first. False: a map node does not verify. */
 bool sim_map_walk(struct sim_node *node, const struct store_holder *holder, sim_visit_fn *visit,

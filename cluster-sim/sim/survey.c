@@ -2,7 +2,8 @@
  *
  *   1. The slots that the store owns are exactly those that its maps name.
  *   2. A slot holds one block, whichever maps name it. No such slot is free.
- *   3. No write changes a block of the checkpoint that a power failure would leave. */
+ *   3. No write changes a block of the checkpoint that a power failure would leave. A ledger
+ *      that the store has discarded is no such block: a start rebuilds one that does not verify. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -14,6 +15,7 @@ struct sim_mark {
     uint32_t tag;               /* its first bytes */
     uint32_t cursor;            /* its children were visited from this page on */
     uint32_t page;              /* of a guarded slot; UINT32_MAX: it holds no page */
+    bool is_ledger;             /* of a guarded slot */
 };
 
 struct census {
@@ -115,13 +117,15 @@ static bool guard_block(void *user, const struct sim_block *block)
     struct sim_survey *survey = user;
     survey->marks[block->slot].guarded = survey->guard_number;
     survey->marks[block->slot].page = block->level == 0 ? block->index : UINT32_MAX;
+    survey->marks[block->slot].is_ledger = false;
     return true;
 }
 
 static void guard_head(void *user, enum store_head kind, uint32_t slot)
 {
-    (void)kind;
-    (void)guard_block(user, &(struct sim_block){.index = UINT32_MAX, .slot = slot});
+    struct sim_survey *survey = user;
+    (void)guard_block(survey, &(struct sim_block){.index = UINT32_MAX, .slot = slot});
+    survey->marks[slot].is_ledger = kind == STORE_HEAD_LEDGER;
 }
 
 static void guard(struct sim_node *node, const struct disk_superblock *superblock)
@@ -146,6 +150,19 @@ static bool is_repair(struct sim_node *node, uint32_t page, const uint8_t *ciphe
                                                    SIM_PAGE_BYTES, found.tag) == STATUS_OK);
 }
 
+static void count_ledger_block(void *count, enum store_head kind, uint32_t slot)
+{
+    (void)slot;
+    *(uint32_t *)count += kind == STORE_HEAD_LEDGER;
+}
+
+static bool has_ledger(const struct store *store)
+{
+    uint32_t count = 0;
+    store_heads(store, count_ledger_block, &count);
+    return count > 0;
+}
+
 void sim_survey_write(struct sim_node *node, const struct block_request *request)
 {
     const struct sim_survey *survey = &node->survey;
@@ -159,7 +176,8 @@ void sim_survey_write(struct sim_node *node, const struct block_request *request
     for (size_t at = 0; at < request->bytes; at += SIM_PAGE_BYTES) {
         const uint32_t slot =
             (uint32_t)((request->offset + at - first_offset) / SIM_PAGE_BYTES) + 1;
-        if (survey->marks[slot].guarded != survey->guard_number) {
+        if (survey->marks[slot].guarded != survey->guard_number ||
+            (survey->marks[slot].is_ledger && !has_ledger(node->node->store))) {
             continue;
         }
         node->sim->paging.repairs++;
