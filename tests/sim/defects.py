@@ -184,7 +184,9 @@ DEFECTS = [
     own("world_stays_with_a_dead_disk", "replicate/node/node_disk_health.c", "    if (health != DISK_HEALTH_OK) {\n        give_world_away(node);", "    if (false) {\n        give_world_away(node);",
         "half-dead"),
     # -- time --
-    own("outage_not_in_the_clock", "replicate/world/world_clock.c", "later(known_ns, world_ns + since_ns)", "world_ns", "moves", "one-way"),
+    own("outage_not_in_the_clock", "replicate/world/world_clock.c",
+        "later(world_clock_at(clock, now_ns), world_ns + (now_ns - came_ns))",
+        "world_ns", "moves", "one-way"),
     own("one_hardware_clock_believed", "replicate/node/node_clock.c", "node->boot->node_count / 2 + 1, time->wall_ns",
         "1, time->wall_ns", "moves", "one-way"),
     # -- the channel --
