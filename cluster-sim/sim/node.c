@@ -329,10 +329,17 @@ void sim_power_off(struct sim_node *node)
     sim_frames_drop(node);
 }
 
+/* Of destroyed nodes, by number. The next seed uses them again, which saves page faults. */
+static void *spare_memories[SIM_NODES_MAX + 1];
+
 void sim_node_destroy(struct sim_node *node)
 {
     sim_power_off(node);
     sim_disk_destroy(node);
+    if (spare_memories[node->number] != NULL) {
+        sim_sparse_destroy(spare_memories[node->number], MEMORY_BYTES);
+    }
+    spare_memories[node->number] = node->memory;
     sim_frames_destroy(node);
     sim_survey_destroy(node);
 }
@@ -345,11 +352,9 @@ void sim_node_create(struct sim *sim, unsigned number)
     node->clock_node_ns = sim_below(sim, 1000 * SIM_SECOND);
     sim_frames_create(node);
     sim_survey_create(node);
-    static void *memories[SIM_NODES_MAX + 1]; /* kept for the next seed, which saves page faults */
-    if (memories[number] == NULL) {
-        memories[number] = sim_sparse_create(MEMORY_BYTES);
-    }
-    node->memory = memories[number];
+    node->memory =
+        spare_memories[number] != NULL ? spare_memories[number] : sim_sparse_create(MEMORY_BYTES);
+    spare_memories[number] = NULL;
     struct boot_config *boot = &node->boot;
     *boot = (struct boot_config){
         .magic = BOOT_CONFIG_MAGIC,
