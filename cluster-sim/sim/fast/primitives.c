@@ -1,9 +1,9 @@
 /* Fast, insecure models of libsodium's ciphers, signatures and key exchange. Only eidolon-sim-fast
  * links them: the real ones take over a third of a simulation's time.
  *
- * They keep what the simulator's faults depend on. Ciphertext differs from plaintext, and opens only
- * unaltered, with its own key, nonce and associated data. tests/sim/campaign checks that a seed has
- * the same trace with these as with libsodium. */
+ * They keep what the simulator's faults depend on. Ciphertext differs from plaintext, and opens
+ * only unaltered, with its own key, nonce and associated data. tests/sim/campaign checks that a
+ * seed has the same trace with these as with libsodium. */
 #include <sodium.h>
 #include <string.h>
 
