@@ -11,13 +11,13 @@ REQUESTS = 4000
 AIMS = {3: 1 / 0.9, 1: 1 / 0.75}  # at most 10 % and 25 % of the throughput
 
 
-def run_requests(cluster, address):
+def run_requests(cluster, address, requests=REQUESTS):
     """For each request, in ns: the time on the clock, and the CPU time of the nodes."""
     host, _, port = address.rpartition(":")
     used = ProcessorTime(cluster)
     subprocess.run(["redis-benchmark", "-h", host, "-p", port, "-c", str(CONNECTIONS), "-n",
-                    str(REQUESTS), "-t", "incr", "-q"], stdout=subprocess.DEVNULL, check=True)
-    took_ns = (time.monotonic() - used.began) * 1e9 / REQUESTS
+                    str(requests), "-t", "incr", "-q"], stdout=subprocess.DEVNULL, check=True)
+    took_ns = (time.monotonic() - used.began) * 1e9 / requests
     return took_ns, took_ns * sum(used.share(node) for node in cluster.nodes)
 
 
