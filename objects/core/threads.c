@@ -21,7 +21,7 @@ extern const char thread_first_steps;
 static struct thread threads[THREADS_MAX];
 static uint32_t kind_count[THREAD_KINDS];
 static uint32_t last_number;
-static struct thread *running;
+struct thread *threads_running;
 static struct queue {
     struct thread *first, *last;
 } urgent, others;
@@ -240,8 +240,8 @@ static void write_canary(struct thread *thread)
 
 void thread_replace_stack(uint8_t *stack)
 {
-    running->stack = stack;
-    write_canary(running);
+    threads_running->stack = stack;
+    write_canary(threads_running);
 }
 
 struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void *argument, struct session *session)
@@ -299,11 +299,6 @@ void thread_set_runs(struct thread *thread, const char *text, size_t bytes)
     thread->since_ns = (uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0);
 }
 
-struct thread *thread_current(void)
-{
-    return running;
-}
-
 /* On the thread's own stack and before it joins a queue, so that its call can be abandoned. */
 static void check_canary(struct thread *thread)
 {
@@ -326,10 +321,10 @@ static void to_scheduler(struct thread *thread)
 
 void thread_yield(void)
 {
-    CHECK(running != NULL);
-    check_canary(running);
-    queue_append(running);
-    to_scheduler(running);
+    CHECK(threads_running != NULL);
+    check_canary(threads_running);
+    queue_append(threads_running);
+    to_scheduler(threads_running);
 }
 
 /* Both counts were read before any miss that a thread is parked for, so no wake-up is lost. */
@@ -371,7 +366,7 @@ uint64_t threads_idle_until_ns(void)
 
 bool thread_park(const void *awaited, uint64_t deadline_ns)
 {
-    struct thread *thread = running;
+    struct thread *thread = threads_running;
     CHECK(thread != NULL);
     thread->woken = awaited == &threads_any_event && thread->any_events_seen != any_events;
     if (!thread->woken) {
@@ -415,7 +410,7 @@ void threads_wake_all(const void *awaited)
 
 _Noreturn void thread_exit(void)
 {
-    struct thread *thread = running;
+    struct thread *thread = threads_running;
     CHECK(thread != NULL);
     check_canary(thread);
     thread->state = THREAD_FREE;
@@ -440,7 +435,7 @@ static void hold_queued(struct queue *queue)
 
 void threads_hold_programs(void)
 {
-    CHECK(running == NULL);
+    CHECK(threads_running == NULL);
     hold_queued(&urgent);
     hold_queued(&others);
     for (size_t i = 0; i < sizeof parked / sizeof *parked; i++)
@@ -579,12 +574,12 @@ const struct thread *threads_observer;
 
 static void run(struct thread *thread)
 {
-    running = thread;
+    threads_running = thread;
     threads_turns += thread != threads_observer;
     hooks->enter(thread);
     thread_switch_stacks(&scheduler_stack_pointer, thread->stack_pointer);
     hooks->leave(thread);
-    running = NULL;
+    threads_running = NULL;
 }
 
 _Noreturn void threads_run(void)
@@ -642,7 +637,7 @@ void threads_let_go_on(void)
 
 void thread_rest(void *at, unsigned how)
 {
-    struct thread *thread = running;
+    struct thread *thread = threads_running;
     check_canary(thread);
     thread->rests_at = at;
     thread->rests_how = how;
@@ -669,7 +664,7 @@ STATE_CONVERSION(5, thread, NULL, convert_threads);
 void threads_take_over(const struct threads_hooks *threads_hooks)
 {
     hooks = threads_hooks;
-    running = NULL;
+    threads_running = NULL;
     threads_rest = false;
     next_deadline_ns = 0;
     for (struct thread *thread = threads_next(NULL); thread != NULL; thread = threads_next(thread))

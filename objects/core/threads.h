@@ -97,8 +97,13 @@ void thread_discard(struct thread *thread);
 /* The thread runs this from now on: its first line is kept, for those who ask. NULL: it waits for a line. */
 void thread_set_runs(struct thread *thread, const char *text, size_t bytes);
 
+extern struct thread *threads_running; /* only threads.c writes it */
+
 /* The running thread; NULL: the scheduler itself. */
-struct thread *thread_current(void);
+static inline struct thread *thread_current(void)
+{
+    return threads_running;
+}
 
 /* Let others run. Only from a thread. */
 void thread_yield(void);

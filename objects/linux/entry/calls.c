@@ -48,10 +48,8 @@ static void trace(const struct task *task, uint64_t number, const struct registe
     console_log(line);
 }
 
-static void count(const struct task *task, uint64_t number)
+static __attribute__((cold, noinline)) void report_missing(const struct task *task, uint64_t number)
 {
-    if (number >= CALLS || calls_made[number]++ > 0 || calls[number].answer != NULL)
-        return;
     char line[360];
     (void)snprintf(line, sizeof line, "%s called %s (system call %lu), which is not implemented",
                    task->process->program, calls_name(number), number);
@@ -91,7 +89,8 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     if (entry_was_undone() && syscall_hooks.undone(number))
         call = NULL;
     int64_t result = call == NULL ? answer_missing(number) : answer(call, number, registers);
-    task_drop_scratch(task);
+    if (task->scratch != NULL)
+        task_drop_scratch(task);
     files_let_go(task);
     dropping_finish();
     record->call = 0;
@@ -100,18 +99,26 @@ static int64_t make(struct task *task, uint64_t number, const struct registers *
     return result;
 }
 
+static bool waits_to_repeat(const struct task *task, struct registers *registers)
+{
+    if (!task->record.again)
+        return false;
+    thread_rest(registers, REST_CALL);
+    return true;
+}
+
 /* Returns the call's number, or -1 if no signal can restart it. */
 static int64_t carry_out(struct task *task, struct registers *registers)
 {
     uint64_t number = registers->rax;
-    count(task, number);
+    if (number < CALLS && calls_made[number]++ == 0 && calls[number].answer == NULL)
+        report_missing(task, number);
     throttle_note_call(task, number);
     usage_begin_call(task, number);
-    int64_t result = make(task, number, registers);
-    while (task->record.again) {
-        thread_rest(registers, REST_CALL);
+    int64_t result;
+    do {
         result = make(task, number, registers);
-    }
+    } while (waits_to_repeat(task, registers));
     task->resumed_ns = 0;
     usage_end_call(task, number, result);
     if (calls_traced)

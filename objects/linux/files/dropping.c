@@ -80,7 +80,8 @@ static bool pause_after_piece(void)
     return paging_admit_writes(DROP_PIECE_PAGES);
 }
 
-void dropping_finish(void)
+/* Apart, so that a system call with nothing to drop saves no registers. */
+static __attribute__((noinline)) void drop_own(void)
 {
     bool goes_on = true;
     for (struct deferred **link = &STATE(deferred_pages);
@@ -98,6 +99,12 @@ void dropping_finish(void)
             deferred->is_attended = false;
         link = &STATE(deferred_pages);
     }
+}
+
+void dropping_finish(void)
+{
+    if (STATE(deferred_pages) != NULL)
+        drop_own();
 }
 
 /* From the end, so that a reader never finds zeros where data was. */

@@ -76,6 +76,7 @@ bool tables_overlap(const struct tables *tables)
 uint64_t *tables_entry(const struct tables *tables, uint64_t at)
 {
     uint64_t table = tables->root;
+#pragma GCC unroll 3
     for (int shift = TOP_SHIFT; shift > LAST_SHIFT; shift -= 9) {
         uint64_t entry = *place_in(table, shift, at);
         if ((entry & ENTRY_PRESENT) == 0)

@@ -229,17 +229,20 @@ static inline void task_set_call(struct task *task, int64_t number)
     task->left_call = (uint32_t)number + 1;
 }
 
-struct task *task_current(void);
+static inline struct task *task_current(void)
+{
+    const struct thread *thread = thread_current();
+    return thread == NULL ? NULL : thread->language_state;
+}
+
 struct process *process_current(void);
 struct process *process_of(int id);
 struct process *processes_next(const struct process *previous);
 struct task *task_of(int id);
-/* For side tables: below THREADS_PROGRAM_MAX and PROCESSES_MAX. */
+/* For side tables: below THREADS_PROGRAM_MAX and PROCESSES_MAX, and constant while it lives. */
 unsigned task_index(const struct task *task);
 unsigned process_index(const struct process *process);
 struct task *tasks_next(const struct task *previous);
-/* Below THREADS_PROGRAM_MAX, and the same for as long as the task lives. */
-unsigned task_index(const struct task *task);
 
 /* A new process without a task, which takes the space; files and folder are those of `from`, unless
  * it is NULL. */
