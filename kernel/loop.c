@@ -214,17 +214,19 @@ void loop_run(struct node *node, bool is_emulated)
         uint64_t interrupts = trap_interrupt_count();
         bool more = deliver(node);
         node_tick(node);
-        if (node_deadline_ns(node) <= timer_now_ns()) {
-            node_tick(node); /* what the first one made due: dearer behind a turn of the world, which the timer would have to end */
-        }
         heed_power_button(node);
+        uint64_t deadline_ns = node_deadline_ns(node);
+        if (deadline_ns <= timer_now_ns()) {
+            node_tick(node); /* what the first one made due: dearer behind a turn of the world, which the timer would have to end */
+            deadline_ns = node_deadline_ns(node);
+        }
         net_flush();
         log_flush();
         /* A read or a probe has waited, and with its own interrupt another device's may have been taken. */
         more |= trap_interrupt_count() != interrupts;
 
         uint64_t now_ns = timer_now_ns();
-        uint64_t deadline_ns = earliest(node_deadline_ns(node), net_next_deadline_ns());
+        deadline_ns = earliest(deadline_ns, net_next_deadline_ns());
         deadline_ns = earliest(deadline_ns, now_ns + LOOP_ROUND_NS_MAX);
         if (node_world_runnable(node)) {
             uint64_t least_until_ns = now_ns + WORLD_TURN_NS_MIN;

@@ -159,8 +159,7 @@ static void run_operation(struct node *node)
         probe->checksum += (uint64_t)memcmp(a, b, REPLICATE_PAGE_BYTES);
         break;
     case PROBE_HASH:
-        probe->checksum +=
-            image_hash_content(1, a) + page_check(1, a); /* as for each page that changes */
+        probe->checksum += page_sums_of(1, a).hash; /* as for each page that changes */
         break;
     case PROBE_SEAL:
         seal_page(node, b, a);

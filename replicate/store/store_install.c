@@ -123,8 +123,7 @@ static enum status open_page(struct store *store, const struct sealed_page *page
                        page->tag, store->scratch) != STATUS_OK) {
         return STATUS_CORRUPT;
     }
-    const struct page_sums sums = {.hash = image_hash_content(page->page, store->scratch),
-                                   .check = page_check(page->page, store->scratch)};
+    const struct page_sums sums = page_sums_of(page->page, store->scratch);
     if (!map_page_is(wanted, sums)) {
         return STATUS_CORRUPT;
     }

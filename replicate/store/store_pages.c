@@ -63,8 +63,7 @@ enum status pages_read(struct store *store, const struct tree *tree, uint32_t pa
     status = seal_open_body(store->config.keys, &context, reference->nonce, sealed,
                             STORE_BLOCK_BYTES, reference->tag, content);
     if (status == STATUS_OK) {
-        const struct page_sums sums = {.hash = image_hash_content(page, content),
-                                       .check = page_check(page, content)};
+        const struct page_sums sums = page_sums_of(page, content);
         if (map_page_is(reference, sums)) {
             *out = sums;
             return STATUS_OK;

@@ -126,12 +126,12 @@ void image_set_sums(struct image *image, struct page *entry, uint64_t hash, uint
     entry->check = check;
 }
 
-WITHIN_A_PAGE void image_note_content(struct image *image, struct page *entry,
-                                      const uint8_t *content)
+void image_note_content(struct image *image, struct page *entry, const uint8_t *content)
 {
     bool absent = content == NULL || delta_page_is_zero(content);
-    image_set_sums(image, entry, absent ? 0 : image_hash_content(entry->number, content),
-                   absent ? 0 : page_check(entry->number, content));
+    const struct page_sums sums =
+        absent ? (struct page_sums){0} : page_sums_of(entry->number, content);
+    image_set_sums(image, entry, sums.hash, sums.check);
     if (entry->generation != image->generation) {
         entry->generation = image->generation;
         image_requeue(image, entry);
@@ -179,7 +179,7 @@ uint32_t image_present_pages(const struct image *image)
     return image->frames + image->uncached;
 }
 
-WITHIN_A_PAGE enum status image_scrub_page(const struct image *image, uint32_t page)
+enum status image_scrub_page(const struct image *image, uint32_t page)
 {
     const struct page *entry = image_entry(image, page);
     if (entry == NULL || (entry->state != PAGE_CLEAN && entry->shadow == SHADOW_NONE)) {

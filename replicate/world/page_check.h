@@ -13,25 +13,12 @@
 
 #include <stdint.h>
 
-#include "include/hash64.h"
-#include "replicate/limits.h"
+#include "replicate/world/page_source.h"
 
-/* The check of `content` (a whole page) as page number `page`. Never 0. About 1.2 us under software
- * emulation. */
-static inline uint32_t page_check(uint32_t page, const uint8_t *content)
-{
-    const uint64_t factor = 0x9fb21c651e98df25ull;
-    uint64_t a = hash64_fold(page + 1ull, factor), b = ~a, c = a << 1, d = ~c;
-#pragma GCC unroll 4
-    for (const uint8_t *at = content; at < content + REPLICATE_PAGE_BYTES; at += 32) {
-        a = hash64_fold(a ^ hash64_load(at), factor);
-        b = hash64_fold(b ^ hash64_load(at + 8), factor);
-        c = hash64_fold(c ^ hash64_load(at + 16), factor);
-        d = hash64_fold(d ^ hash64_load(at + 24), factor);
-    }
-    a = hash64_fold(hash64_fold(hash64_fold(a, factor) ^ b, factor) ^ c, factor) ^ d;
-    uint32_t check = (uint32_t)(hash64_fold(a, factor) >> 32);
-    return check != 0 ? check : 1;
-}
+/* The check of `content` (a whole page) as page number `page`. Never 0. */
+uint32_t page_check(uint32_t page, const uint8_t *content);
+
+/* That check and image_hash_content, in one pass over the page. */
+struct page_sums page_sums_of(uint32_t page, const uint8_t *content);
 
 #endif

@@ -517,6 +517,21 @@ static void test_check_tells_pages_apart_whose_hashes_are_equal(void **state)
     }
 }
 
+/* Disks hold these sums. The values are those of release 0.6.0. */
+static void test_sums_of_a_page_keep_their_values(void **state)
+{
+    (void)state;
+    uint8_t content[PAGE];
+    for (size_t at = 0; at < PAGE; at++) {
+        content[at] = (uint8_t)(at % 251);
+    }
+    const struct page_sums sums = page_sums_of(300, content);
+    assert_int_equal(sums.hash, 0x7508b0e8a47bbacf);
+    assert_int_equal(sums.check, 0x77cd17e7);
+    assert_int_equal(image_hash_content(300, content), sums.hash);
+    assert_int_equal(page_check(300, content), sums.check);
+}
+
 static void test_check_tells_each_flipped_bit_and_each_place(void **state)
 {
     (void)state;
@@ -746,6 +761,7 @@ int main(void)
         TEST(test_put_page_and_clear),
         TEST(test_scrub_finds_a_flipped_bit),
         TEST(test_check_tells_pages_apart_whose_hashes_are_equal),
+        TEST(test_sums_of_a_page_keep_their_values),
         TEST(test_check_tells_each_flipped_bit_and_each_place),
         TEST(test_refresh_rights_follows_the_segments),
         TEST(test_undo_open_restores_bytes_and_drops_fresh_pages),
