@@ -61,10 +61,15 @@ enum {
      * it takes one part in so many of the time: the world's ticks do not count the kernel's time. */
     READ_AHEAD_STEP_PAGES = 6,
     READ_AHEAD_PACE = 4,
+    /* A miss in a world that fits also reads this aligned group of pages. */
+    READ_AROUND_PAGES = 32,
     /* Reading that nobody waits for takes one part in so many of the time: beside a world that
      * computes, and otherwise. */
     PRELOAD_PACE_BUSY = 8,
     PRELOAD_PACE = 2,
+    /* Each page that is read on demand defers the preload's next step: more demand will follow. */
+    PRELOAD_DEFER_MS = 10,
+    PRELOAD_DEFER_MS_MAX = 300,
     /* A leader whose world does not fit in memory tells its warm pages so often. */
     WARM_EVERY_MS = 1000,
     /* The list of pages that a start reads ahead: 32 MiB, several times a server's working set. */

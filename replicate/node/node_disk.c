@@ -162,11 +162,13 @@ static enum status read_image(struct node *node)
 {
     if (!node->rebased) {
         struct image_sums sums;
-        const enum status status = store_rebase(node->store, &sums);
+        const struct stale_pages *stale;
+        enum status status = store_list_stale(node->store, &stale);
+        status = status == STATUS_OK ? store_rebase(node->store, &sums) : status;
         if (status != STATUS_OK) {
             return status;
         }
-        world_paging_restart(node->world, &sums);
+        world_paging_restart(node->world, &sums, stale);
         node->rebased = true;
         node->loading = *store_checkpoint(node->store);
     }

@@ -174,12 +174,18 @@ static void read_step(struct node *node)
 {
     struct node_paging *paging = &node->paging;
     const uint64_t began_ns = node_now_ns(node);
+    const uint64_t demanded = warms(node) ? 0 : cache_facts(node).reads - paging->step_reads;
     paging->step_waits = warms(node) ? warm_step(node) : preload_step(node);
     struct group_facts group;
     group_facts(node->group, &group);
-    const bool is_busy = world_runnable(node->world) || group.recovered_max != 0;
+    const bool awaits_election = group.leader_id == 0 && !warms(node);
+    const bool is_busy = world_runnable(node->world) || group.recovered_max != 0 || awaits_election;
     const uint64_t pace = is_busy ? PRELOAD_PACE_BUSY : PRELOAD_PACE;
     paging->step_ns = began_ns + pace * replicate_step_ns(began_ns, node_now_ns(node));
+    const uint64_t defer_ms = demanded * PRELOAD_DEFER_MS;
+    paging->step_ns +=
+        (defer_ms < PRELOAD_DEFER_MS_MAX ? defer_ms : PRELOAD_DEFER_MS_MAX) * NS_PER_MS;
+    paging->step_reads = cache_facts(node).reads;
 }
 
 /* -- the loop -- */

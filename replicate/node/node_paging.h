@@ -18,6 +18,7 @@ struct node_paging {
 
     uint32_t preload_next; /* page; UINT32_MAX: all were tried */
     uint64_t step_ns;      /* no background step before this */
+    uint64_t step_reads;   /* the image's reads after the last one */
     bool step_waits;       /* for the disk */
     uint64_t scrub_ns;
 };

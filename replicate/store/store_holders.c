@@ -90,8 +90,9 @@ void holders_set(struct store *store, struct stored_image *holder, const struct 
 void holders_note_damage(struct store *store, const struct tree *tree, uint32_t level,
                          uint32_t index, uint32_t slot)
 {
+    const bool is_leaving = tree == &store->stale.base; /* no page will be read from it again */
     if (tree->root.slot == store->current.tree.root.slot ||
-        tree->root.slot == store->base.tree.root.slot) {
+        (tree->root.slot == store->base.tree.root.slot && !is_leaving)) {
         (void)snprintf(store->broken, sizeof store->broken,
                        "page store: map node %u of level %u in slot %u: %s", (unsigned)index,
                        (unsigned)level, (unsigned)slot, status_sentence(STATUS_CORRUPT));

@@ -215,6 +215,13 @@ struct store {
     struct intake intake;
     struct store_past past;
     struct tally checks; /* of a checkpoint whose record does not tell their sum */
+    struct stale_search {
+        struct tree base, current; /* as they were when it began */
+        struct walk walk;
+        uint32_t cursor;
+        enum status status; /* BUSY: under way. EMPTY: `found` is complete */
+        struct stale_pages found;
+    } stale;
 
     struct slots slots;
     struct ledger ledger;

@@ -62,8 +62,10 @@ MUST_CHECK enum status image_create(struct image **out, const struct image_confi
 
 /* -- paging -- */
 
-/* Forget all pages, without before_change: the image is now what its source has. O(frames). */
-void image_restart(struct image *image, const struct image_sums *sums);
+/* The image is now what its source has, without before_change. Saved pages keep their frames unless
+ * they are `stale`; NULL: all are. O(frames). */
+void image_restart(struct image *image, const struct image_sums *sums,
+                   const struct stale_pages *stale);
 /* Make the content of `page` known: it gets a frame unless it is zeros. BUSY, CORRUPT, IO_ERROR: as
  * the source. NO_MEMORY: no frame can be freed before a checkpoint. */
 MUST_CHECK enum status image_fetch(struct image *image, uint32_t page);
@@ -85,7 +87,7 @@ uint32_t image_missed(const struct image *image);
 bool image_is_complete(const struct image *image);
 /* As the source's `next`; EMPTY also if the image is complete. */
 MUST_CHECK enum status image_next_stored(struct image *image, uint32_t from, uint32_t *page);
-/* Fetch it and keep it until image_restart. Writing to it needs no room. */
+/* Fetch it and keep it until image_restart drops it. Writing to it needs no room. */
 MUST_CHECK enum status image_hold(struct image *image, uint32_t page, uint32_t ahead);
 /* The same until image_release, an undo or the next delta; at most DIRTY_PAGES_MAX pages. */
 MUST_CHECK enum status image_reserve(struct image *image, uint32_t page);

@@ -285,15 +285,40 @@ static void start_from(struct image *image, const struct image_sums *sums)
     image_flush_rights(image);
 }
 
-void image_restart(struct image *image, const struct image_sums *sums)
+static void drop_group(struct image *image, const struct stale_group *group)
 {
-    image_undo_open(image);
-    for (uint32_t at = image->entries_made; at != ENTRY_NONE; at--) {
-        if (image->entries[at].queue != QUEUE_FREE) {
-            image_remove_entry(image, &image->entries[at]);
+    for (uint64_t left = group->pages; left != 0; left &= left - 1) {
+        struct page *entry = image_entry(image, group->first + (uint32_t)__builtin_ctzll(left));
+        if (entry != NULL) {
+            image_remove_entry(image, entry);
         }
     }
+}
+
+void image_restart(struct image *image, const struct image_sums *sums,
+                   const struct stale_pages *stale)
+{
+    struct image_sums kept = {0};
+    image_undo_open(image);
+    for (uint32_t i = 0; stale != NULL && i < stale->count; i++) {
+        drop_group(image, &stale->groups[i]);
+    }
+    for (uint32_t at = image->entries_made; at != ENTRY_NONE; at--) {
+        struct page *entry = &image->entries[at];
+        if (entry->queue == QUEUE_FREE) {
+            continue;
+        }
+        if (stale != NULL && entry->generation == 0 && entry->hash != 0 && entry->frame != NULL) {
+            kept.digest += entry->hash;
+            kept.pages++;
+        } else {
+            image_remove_entry(image, entry);
+        }
+    }
+    CHECK(kept.pages <= sums->pages);
     start_from(image, sums);
+    image->uncached -= kept.pages;
+    image->uncached_digest -= kept.digest;
 }
 
 void image_clear(struct image *image)

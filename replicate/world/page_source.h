@@ -25,6 +25,16 @@ struct image_sums {
     uint32_t pages; /* that are not zeros */
 };
 
+/* The pages of a source that its successor has changed or lacks. Pages of zeros are not listed. */
+enum { STALE_GROUPS_MAX = 1024 };
+struct stale_pages {
+    uint32_t count;
+    struct stale_group {
+        uint64_t pages; /* bit n: page `first` + n */
+        uint32_t first;
+    } groups[STALE_GROUPS_MAX];
+};
+
 struct page_source {
     void *context;
     /* Reads only the map. */

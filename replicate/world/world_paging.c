@@ -35,8 +35,9 @@ struct world_paging {
     struct fetch fetches[WORLD_FETCHES_MAX];
     uint32_t miss_count, fetch_count;
     uint64_t fetch_due_ns;
-    uint32_t sequel; /* a miss of this page continues a run */
-    bool has_work;   /* the last tick left pages that may have come */
+    uint64_t unpaced_reads; /* fetches are paced once the image has read so many pages */
+    uint32_t sequel;        /* a miss of this page continues a run */
+    bool has_work;          /* the last tick left pages that may have come */
     bool told_throttled;
     bool was_waiting;
     enum status failure;
@@ -70,12 +71,13 @@ enum status world_paging_create(struct world *world)
     return STATUS_OK;
 }
 
-void world_paging_restart(struct world *world, const struct image_sums *sums)
+void world_paging_restart(struct world *world, const struct image_sums *sums,
+                          const struct stale_pages *stale)
 {
     CHECK(!world->hosting);
     world->paging->miss_count = world->paging->fetch_count = 0;
     world->paging->failure = STATUS_OK;
-    image_restart(world->image, sums);
+    image_restart(world->image, sums, stale);
 }
 
 enum status world_paging_hold_fixed(struct world *world)
@@ -130,6 +132,21 @@ static void read_ahead_of(struct world *world, uint32_t page)
     }
 }
 
+/* A world that fits is read whole anyway, and a miss costs far more than a page of a run. */
+static void read_around(struct world *world, uint32_t page)
+{
+    const uint32_t first = page - page % READ_AROUND_PAGES, end = first + READ_AROUND_PAGES;
+    if (end <= world->machine->pages_max && image_fits(world->image)) {
+        add_fetch(world->paging, first, end);
+        world->paging->unpaced_reads = cache_facts(world).reads + READ_AROUND_PAGES;
+    }
+}
+
+static bool reads_around(const struct world *world)
+{
+    return cache_facts(world).reads < world->paging->unpaced_reads;
+}
+
 /* Without room it is repeated when another one ends. */
 static void add_miss(struct world *world, enum world_need need)
 {
@@ -146,6 +163,7 @@ static void add_miss(struct world *world, enum world_need need)
     paging->misses[paging->miss_count++] = (struct miss){page, need};
     paging->now.misses++;
     if (need != WORLD_NEEDS_SUMS) {
+        read_around(world, page);
         read_ahead_of(world, page);
     }
 }
@@ -373,7 +391,8 @@ static void poll_misses(struct world *world)
 static void poll_fetches(struct world *world)
 {
     struct world_paging *paging = world->paging;
-    const uint64_t reads_max = cache_facts(world).reads + READ_AHEAD_STEP_PAGES;
+    const uint32_t step = reads_around(world) ? READ_AROUND_PAGES : READ_AHEAD_STEP_PAGES;
+    const uint64_t reads_max = cache_facts(world).reads + step;
     uint32_t busy = 0, left = 0;
     bool has_moved = false;
     paging->has_work = false;
@@ -405,7 +424,8 @@ static bool may_read_ahead(const struct world *world, uint64_t at_ns)
     if (world->flight_count > 0 && world_newest_flight(world)->state == FLIGHT_CAPTURING) {
         return false;
     }
-    return !world_runnable(world) || (at_ns >= world->paging->fetch_due_ns && !world->heard);
+    return !world_runnable(world) || reads_around(world) ||
+           (at_ns >= world->paging->fetch_due_ns && !world->heard);
 }
 
 static bool is_waiting(const struct world *world)

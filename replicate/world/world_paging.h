@@ -7,8 +7,9 @@
 
 #include "replicate/world/world.h"
 
-/* The image is what its source has from now on; all reads are forgotten. Not while hosting. */
-void world_paging_restart(struct world *world, const struct image_sums *sums);
+/* As image_restart; all reads are forgotten. Not while hosting. */
+void world_paging_restart(struct world *world, const struct image_sums *sums,
+                          const struct stale_pages *stale);
 /* Read the ABI's fixed pages and keep them: between the restart and world_load. As image_fetch. */
 MUST_CHECK enum status world_paging_hold_fixed(struct world *world);
 

@@ -44,7 +44,7 @@ static void prepare(void)
     }
     source.is_slow = false;
     memset(source.asked, 0, PAGES * sizeof *source.asked);
-    image_restart(image, &stored);
+    image_restart(image, &stored, NULL);
     uint8_t content[4096];
     for (uint32_t page = 0; page < 4; page++) {
         memset(content, (int)page + 7, sizeof content);

@@ -146,6 +146,10 @@ DEFECTS = [
     own("page_changed_during_a_checkpoint_is_saved", "replicate/world/image_paging.c",
         "if (entry->generation != image->generation) {", "if (true) {", "paging"),
     # 2. A read counts only if its reference is still the page's.
+    own("stale_frame_survives_a_rewind", "replicate/store/store_stale.c",
+        "{visit.pages, visit", "{visit.pages & (visit.pages - 1), visit", "paging-moments"),
+    own("unsaved_frame_survives_an_install", "replicate/world/image_paging.c",
+        "stale != NULL && entry->generation == 0 &&", "stale != NULL &&", "paging"),
     own("stale_read_delivered", "replicate/store/block_reads.c",
         "read->tags[at] == hash64_load(reference->tag)", "true", "paging"),
     # 3. A lack of frames begins a checkpoint.

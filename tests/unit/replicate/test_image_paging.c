@@ -64,7 +64,7 @@ static void cache_create(struct cache *cache, uint32_t frames)
         cache->source.contents[page][0] = 1;
     }
     const struct image_sums sums = fake_source_sums(&cache->source);
-    image_restart(cache->image, &sums);
+    image_restart(cache->image, &sums, NULL);
 }
 
 static void cache_destroy(struct cache *cache)

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replicate/store/store_repair.h"
 #include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"
 
@@ -336,12 +337,95 @@ static void test_install_that_the_log_overtook_frees_the_old_base(void **state)
     assert_int_equal(bench_value_of(other, 4), 5);
 }
 
+/* As a node does after an install. Returns how many frames are left. */
+static uint32_t rebase(struct bench *node)
+{
+    const struct stale_pages *stale;
+    struct image_sums sums;
+    struct image_facts facts;
+    enum status status;
+    BENCH_AWAIT(node, status, store_list_stale(node->store, &stale));
+    assert_int_equal(store_rebase(node->store, &sums), STATUS_OK);
+    image_restart(node->image, &sums, stale);
+    image_check(node->image);
+    image_facts(node->image, &facts);
+    return facts.resident;
+}
+
+static void install_next_checkpoint(void)
+{
+    bench_close_epoch(bench);
+    bench_make_checkpoint(bench);
+    store_pin(bench->store);
+    (void)pull_image(other, bench, 0, UINT32_MAX);
+}
+
+static void test_install_keeps_only_the_frames_of_shared_pages(void **state)
+{
+    (void)state;
+    (void)pull_image(other, bench, 0, UINT32_MAX);
+    bench_assert_filled(other);
+    for (uint32_t turn = 1; turn <= 2; turn++) {
+        const uint32_t changed = 2 * turn, added = changed + 1, removed = 100 * turn, unsaved = 70;
+        assert_int_equal(image_touch_read(other->image, added), STATUS_OK);
+        bench_write_pages(other, unsaved, 1, 1, 9);
+        bench_write_page(bench, changed, 444);
+        bench_write_page(bench, added, 555);
+        assert_int_equal(image_make_zero(bench->image, removed), STATUS_OK);
+        install_next_checkpoint();
+        assert_int_equal(rebase(other), PAGES / 2 - 3);
+        for (uint32_t page = 0; page < PAGES; page++) {
+            assert_int_equal(bench_value_of(other, page), bench_value_of(bench, page));
+        }
+        assert_true(image_is_complete(other->image));
+        image_check(other->image);
+    }
+}
+
+/* With one page in each of `leaves`, of which all but the first change. */
+static void prepare_leaves(uint32_t leaves)
+{
+    bench_destroy(bench);
+    bench_destroy(other);
+    bench = bench_adopted(7, leaves * STORE_FANOUT, 16 * DISK);
+    other = bench_adopted(8, leaves * STORE_FANOUT, 16 * DISK);
+    bench_write_pages(bench, 0, leaves, STORE_FANOUT, 1);
+    install_next_checkpoint();
+    bench_assert_filled(other);
+    bench_write_pages(bench, STORE_FANOUT, leaves - 1, STORE_FANOUT, 2);
+}
+
+static void test_install_with_too_many_changed_leaves_drops_all_frames(void **state)
+{
+    (void)state;
+    for (uint32_t beyond = 0; beyond <= 1; beyond++) {
+        prepare_leaves(1 + STALE_GROUPS_MAX + beyond);
+        install_next_checkpoint();
+        assert_int_equal(rebase(other), 1 - beyond);
+    }
+}
+
+static void test_damage_in_the_replaced_map_costs_only_the_frames(void **state)
+{
+    (void)state;
+    prepare_leaves(STALE_GROUPS_MAX); /* more than the map's cache keeps */
+    const uint32_t slot = bench_slot(other, 1, 1);
+    install_next_checkpoint();
+    bench_flip(other, slot);
+    assert_int_equal(rebase(other), 0);
+    assert_null(store_broken(other->store));
+    assert_int_equal(bench_value_of(other, STORE_FANOUT), 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_install_takes_a_checkpoint_and_it_comes_back),
         TEST(test_install_pulls_only_what_differs),
+        TEST(test_install_keeps_only_the_frames_of_shared_pages),
+        TEST(test_install_with_too_many_changed_leaves_drops_all_frames),
+        TEST(test_damage_in_the_replaced_map_costs_only_the_frames),
         TEST(test_install_newer_manifest_keeps_received_pages),
         TEST(test_install_of_bad_pages_is_refused),
         TEST(test_install_of_bad_manifest_is_invalid),

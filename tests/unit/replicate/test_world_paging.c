@@ -34,12 +34,15 @@ static void commit(void)
     sides_commit(sides, leader, follower, SIDES_LOG_MAX);
 }
 
-static void make_cold(struct side *side)
+/* `untouched` more pages count as stored. */
+static void make_cold(struct side *side, uint32_t untouched)
 {
     world_step_down(side->world);
     fake_source_save(&side->source, world_image(side->world));
-    const struct image_sums sums = fake_source_sums(&side->source);
-    world_paging_restart(side->world, &sums);
+    struct image_sums sums = fake_source_sums(&side->source);
+    sums.pages += untouched;
+    side->source.is_slow = false;
+    world_paging_restart(side->world, &sums, NULL);
     assert_int_equal(world_paging_hold_fixed(side->world), STATUS_OK);
     side->source.is_slow = true;
     side->source.reads = 0;
@@ -60,8 +63,8 @@ static int set_up(void **state)
         assert_true(side_poke(leader, DATA + i * ABI_PAGE_BYTES, "data", 4));
     }
     commit();
-    make_cold(leader);
-    make_cold(follower);
+    make_cold(leader, 0);
+    make_cold(follower, 0);
     world_host(leader->world);
     return 0;
 }
@@ -96,10 +99,34 @@ static void fall_asleep(void)
     assert_false(call(ABI_CALL_WAIT, UINT64_MAX, side_info(leader).resumed, 0));
 }
 
+static void exceed_pool(void)
+{
+    make_cold(leader, POOL_FRAMES_ENOUGH);
+    world_host(leader->world);
+}
+
+static void test_miss_reads_its_neighbours_only_in_a_world_that_fits(void **state)
+{
+    (void)state;
+    const uint32_t first = DATA_PAGE + READ_AROUND_PAGES, missed = first + 5;
+    for (int fits = 1; fits >= 0; fits--) {
+        assert_int_equal(world_touch(leader->world, missed, false, true), WORLD_TOUCH_MISS);
+        for (unsigned round = 0; round < 3; round++) {
+            end_reads(leader);
+        }
+        for (uint32_t page = DATA_PAGE; page < DATA_PAGE + DATA_PAGES; page++) {
+            assert_int_equal(leader->fake.frames[page] != NULL,
+                             fits ? page - first < READ_AROUND_PAGES : page == missed);
+        }
+        exceed_pool();
+    }
+}
+
 static void test_miss_that_is_not_told_stops_the_world_for_one_read(void **state)
 {
     (void)state;
     struct world_paging_facts facts;
+    exceed_pool();
     world_page_fault(leader->world, DATA, false, false);
     world_paging_tick(leader->world, leader->fake.now_ns);
     assert_false(world_runnable(leader->world));
@@ -134,6 +161,7 @@ static void test_told_miss_ends_a_wait_and_writes_nothing(void **state)
 static void test_sequential_misses_read_ahead(void **state)
 {
     (void)state;
+    exceed_pool();
     for (uint32_t page = DATA_PAGE; page < DATA_PAGE + DATA_PAGES; page++) {
         world_page_fault(leader->world, abi_address_of(page * ABI_PAGE_BYTES), false, false);
         world_paging_tick(leader->world, leader->fake.now_ns);
@@ -380,6 +408,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_miss_that_is_not_told_stops_the_world_for_one_read),
         TEST(test_told_miss_ends_a_wait_and_writes_nothing),
+        TEST(test_miss_reads_its_neighbours_only_in_a_world_that_fits),
         TEST(test_sequential_misses_read_ahead),
         TEST(test_lost_page_is_told_or_else_fails_the_node),
         TEST(test_calls_are_repeated_until_their_pages_have_come),

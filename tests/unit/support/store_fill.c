@@ -21,7 +21,7 @@ enum status fill_restart(struct fake_machine *fake, struct store *store, struct 
         wait_for_disk(fake, waits);
     }
     if (status == STATUS_OK) {
-        image_restart(image, &sums);
+        image_restart(image, &sums, NULL);
     }
     return status;
 }
