@@ -143,6 +143,8 @@ enum {
      * times as long as its runs could take. */
     DRY_RUN_SERIES_MAX = 24,
     DRY_RUN_PACE = 50,
+    /* Runs that end at a miss translate little. In a world that fits, so many do not count. */
+    DRY_RUN_MISSES_MAX = 128,
 
     /* A node looks at one page of its memory so often while it is awake anyway: hashing one is less than a thousandth of that time. */
     NODE_SCRUB_INTERVAL_MS = 10,

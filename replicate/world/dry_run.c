@@ -47,14 +47,16 @@ bool dry_run_allows(uint64_t number)
     }
 }
 
-static void schedule_next(struct world *world, bool was_cut_short)
+static void schedule_next(struct world *world, bool was_cut_short, bool has_missed)
 {
     struct dry_runs *runs = &world->dry_runs;
     uint64_t pause_ms = DRY_RUN_MS / 2;
     runs->count++;
-    if (++runs->in_series == DRY_RUN_SERIES_MAX || !was_cut_short) {
+    if (has_missed && image_fits(world->image) && runs->misses < DRY_RUN_MISSES_MAX) {
+        runs->misses++;
+    } else if (++runs->in_series == DRY_RUN_SERIES_MAX || !was_cut_short) {
         pause_ms = (uint64_t)runs->in_series * DRY_RUN_MS * DRY_RUN_PACE;
-        runs->in_series = 0;
+        runs->in_series = runs->misses = 0;
         runs->epoch = world->committed;
     }
     runs->due_ns = now_ns(world) + pause_ms * NS_PER_MS;
@@ -64,8 +66,9 @@ void dry_run_end(struct world *world)
 {
     CHECK(world->is_dry_run);
     CHECK(world->flight_count == 0);
-    const bool was_cut_short = world_runnable(world) || world->awaits == WORLD_AWAITS_PAGE;
+    const bool has_missed = world->awaits == WORLD_AWAITS_PAGE;
+    const bool was_cut_short = world_runnable(world) || has_missed;
     image_undo_open(world->image);
     *world = *world->before_dry_run;
-    schedule_next(world, was_cut_short);
+    schedule_next(world, was_cut_short, has_missed);
 }

@@ -34,7 +34,7 @@ struct dry_runs {
     uint64_t count;
     uint64_t due_ns;
     uint64_t epoch;                  /* at which the last series ended */
-    uint32_t in_series;
+    uint32_t in_series, misses;
 };
 
 enum world_awaits { WORLD_AWAITS_NOTHING, WORLD_AWAITS_PAGE, WORLD_AWAITS_FRAMES };

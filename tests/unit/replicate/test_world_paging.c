@@ -354,6 +354,18 @@ static void test_dry_run_ends_at_a_miss_and_the_next_has_the_page(void **state)
     assert_memory_equal(follower->fake.frames[DATA_PAGE], "data", 4);
 }
 
+static void test_misses_extend_a_series_of_dry_runs_up_to_a_bound(void **state)
+{
+    (void)state;
+    unsigned runs = 0;
+    for (; runs < 1000 && dry_run_begin(follower->world); runs++) {
+        assert_false(side_poke(follower, DATA, "dry", 3));
+        dry_run_end(follower->world);
+        sides_pass(sides, DRY_RUN_MS);
+    }
+    assert_int_equal(runs, DRY_RUN_MISSES_MAX + DRY_RUN_SERIES_MAX);
+}
+
 static void test_world_grows_only_as_far_as_its_code_says(void **state)
 {
     (void)state;
@@ -421,6 +433,7 @@ int main(void)
         TEST(test_world_without_frames_waits_for_a_checkpoint),
         TEST(test_follower_reads_the_pages_of_a_delta_together),
         TEST(test_dry_run_ends_at_a_miss_and_the_next_has_the_page),
+        TEST(test_misses_extend_a_series_of_dry_runs_up_to_a_bound),
         TEST(test_world_grows_only_as_far_as_its_code_says),
         TEST(test_only_some_calls_take_far_addresses),
     };
