@@ -166,10 +166,20 @@ def started_cluster(nodes=3, **options):
     return started(WatchedCluster(nodes, **options))
 
 
+def is_loading(cluster, node):
+    """Whether it still reads a world that clearly fits in its RAM. Releases before 0.7 do not."""
+    values = Metrics(cluster, node).values
+    resident, frames = (values.get(f"paging_{name}", 0) for name in ("resident_pages", "frames"))
+    return resident < values["world_present_pages"] < frames * 7 / 8
+
+
 def started(cluster):
+    """In its steady state. Starts have measurements of their own."""
     try:
         cluster.start()
         cluster.wait_ok()
+        wait_until(lambda: not any(is_loading(cluster, node) for node in cluster.nodes),
+                   "all nodes have read the world", 600, 0.2)
     except BaseException:
         cluster.__exit__(*sys.exc_info())
         raise
