@@ -67,7 +67,9 @@ enum {
      * computes, and otherwise. */
     PRELOAD_PACE_BUSY = 8,
     PRELOAD_PACE = 2,
-    /* Each page that is read on demand defers the preload's next step: more demand will follow. */
+    /* For so long after a start, each page that is read on demand defers the preload's next step:
+     * more demand will follow. */
+    PRELOAD_YIELDS_MS = 5000,
     PRELOAD_DEFER_MS = 10,
     PRELOAD_DEFER_MS_MAX = 300,
     /* A leader whose world does not fit in memory tells its warm pages so often. */

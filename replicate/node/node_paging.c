@@ -170,11 +170,20 @@ static bool preload_step(struct node *node)
     return busy > 0;
 }
 
+static uint64_t preload_deferral_ns(const struct node *node, uint64_t now_ns)
+{
+    if (now_ns - node->filling_since_ns >= PRELOAD_YIELDS_MS * NS_PER_MS) {
+        return 0;
+    }
+    const uint64_t ms = (cache_facts(node).reads - node->paging.step_reads) * PRELOAD_DEFER_MS;
+    return (ms < PRELOAD_DEFER_MS_MAX ? ms : PRELOAD_DEFER_MS_MAX) * NS_PER_MS;
+}
+
 static void read_step(struct node *node)
 {
     struct node_paging *paging = &node->paging;
     const uint64_t began_ns = node_now_ns(node);
-    const uint64_t demanded = warms(node) ? 0 : cache_facts(node).reads - paging->step_reads;
+    const uint64_t deferral_ns = warms(node) ? 0 : preload_deferral_ns(node, began_ns);
     paging->step_waits = warms(node) ? warm_step(node) : preload_step(node);
     struct group_facts group;
     group_facts(node->group, &group);
@@ -182,9 +191,7 @@ static void read_step(struct node *node)
     const bool is_busy = world_runnable(node->world) || group.recovered_max != 0 || awaits_election;
     const uint64_t pace = is_busy ? PRELOAD_PACE_BUSY : PRELOAD_PACE;
     paging->step_ns = began_ns + pace * replicate_step_ns(began_ns, node_now_ns(node));
-    const uint64_t defer_ms = demanded * PRELOAD_DEFER_MS;
-    paging->step_ns +=
-        (defer_ms < PRELOAD_DEFER_MS_MAX ? defer_ms : PRELOAD_DEFER_MS_MAX) * NS_PER_MS;
+    paging->step_ns += deferral_ns;
     paging->step_reads = cache_facts(node).reads;
 }
 

@@ -85,7 +85,7 @@ const struct checkpoint *store_checkpoint(const struct store *store);
 /* The pages of the base. Valid for ever. */
 struct page_source store_source(struct store *store);
 /* The pages of the base that the checkpoint does not share, for an image_restart in the same step of
- * the loop. *out is borrowed; NULL: they are too many, or a map cannot be read. BUSY: call again. */
+ * the loop. *out is borrowed; NULL: they are too many, or cannot be told. BUSY: call again. */
 MUST_CHECK enum status store_list_stale(struct store *store, const struct stale_pages **out);
 /* The checkpoint becomes the base; *out is for image_restart. BUSY: call again soon; only a checkpoint
  * of release 0.1 is read for this. CORRUPT, IO_ERROR. */

@@ -175,6 +175,7 @@ enum status store_rebase(struct store *store, struct image_sums *out)
     const enum status status = tells_checks ? STATUS_OK : add_checks(store);
     if (status == STATUS_OK) {
         store->saving.base_replaced = true;
+        store->stale.was_overtaken = false;
         holders_set(store, &store->base, &store->current);
         *out = (struct image_sums){
             .digest = store->base.totals.hashes,
@@ -188,6 +189,7 @@ enum status store_rebase(struct store *store, struct image_sums *out)
 void store_base_overtaken(struct store *store)
 {
     if (store->base.tree.levels != 0) { /* else a reset may have followed that checkpoint */
+        store->stale.was_overtaken = true;
         holders_set(store, &store->base, &store->current);
     }
 }

@@ -221,6 +221,8 @@ struct store {
         uint32_t cursor;
         enum status status; /* BUSY: under way. EMPTY: `found` is complete */
         struct stale_pages found;
+        /* Since the last rebase. The image may have awaited one then, and not be of this base. */
+        bool was_overtaken;
     } stale;
 
     struct slots slots;

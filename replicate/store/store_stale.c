@@ -36,6 +36,10 @@ static bool is_same(const struct tree *one, const struct tree *other)
 enum status store_list_stale(struct store *store, const struct stale_pages **out)
 {
     struct stale_search *search = &store->stale;
+    if (search->was_overtaken) {
+        *out = NULL;
+        return STATUS_OK;
+    }
     if (!is_same(&search->base, &store->base.tree) ||
         !is_same(&search->current, &store->current.tree)) {
         search->base = store->base.tree;

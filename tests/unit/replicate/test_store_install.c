@@ -382,6 +382,22 @@ static void test_install_keeps_only_the_frames_of_shared_pages(void **state)
     }
 }
 
+/* The log can overtake an install by a rewind that the image has not followed yet. */
+static void test_base_that_was_overtaken_keeps_no_frames_once(void **state)
+{
+    (void)state;
+    (void)pull_image(other, bench, 0, UINT32_MAX);
+    bench_assert_filled(other);
+    bench_write_page(bench, 4, 444);
+    install_next_checkpoint();
+    store_base_overtaken(other->store);
+    assert_int_equal(rebase(other), 0);
+    assert_int_equal(bench_value_of(other, 4), 444);
+    bench_write_page(bench, 6, 666);
+    install_next_checkpoint();
+    assert_int_equal(rebase(other), 1);
+}
+
 /* With one page in each of `leaves`, of which all but the first change. */
 static void prepare_leaves(uint32_t leaves)
 {
@@ -424,6 +440,7 @@ int main(void)
         TEST(test_install_takes_a_checkpoint_and_it_comes_back),
         TEST(test_install_pulls_only_what_differs),
         TEST(test_install_keeps_only_the_frames_of_shared_pages),
+        TEST(test_base_that_was_overtaken_keeps_no_frames_once),
         TEST(test_install_with_too_many_changed_leaves_drops_all_frames),
         TEST(test_damage_in_the_replaced_map_costs_only_the_frames),
         TEST(test_install_newer_manifest_keeps_received_pages),
