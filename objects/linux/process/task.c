@@ -28,6 +28,12 @@ static unsigned tasks_used;           /* no task stands behind so many */
 static uint64_t loaded_fs, loaded_gs; /* in the processor */
 static uint64_t entered_ns;           /* the current task began to run */
 
+struct task *task_current(void)
+{
+    const struct thread *thread = thread_current();
+    return thread == NULL ? NULL : thread->language_state;
+}
+
 struct process *process_current(void)
 {
     const struct task *task = task_current();

@@ -229,12 +229,7 @@ static inline void task_set_call(struct task *task, int64_t number)
     task->left_call = (uint32_t)number + 1;
 }
 
-static inline struct task *task_current(void)
-{
-    const struct thread *thread = thread_current();
-    return thread == NULL ? NULL : thread->language_state;
-}
-
+struct task *task_current(void);
 struct process *process_current(void);
 struct process *process_of(int id);
 struct process *processes_next(const struct process *previous);
