@@ -206,10 +206,15 @@ enum status world_apply_delta(struct world *world, size_t bytes)
     if (status != STATUS_OK) {
         return status;
     }
+    const bool agrees = is_told(world, &delta.record, delta.digest);
+    /* A checkpoint stores this record, and a start takes the sum from it without reading pages. */
+    if (delta.record.checks_epoch == delta.record.epoch) {
+        delta.record.checks = image_checks(world->image);
+    }
     uint64_t digest = image_digest(world->image) + world_record_hash(&delta.record);
     take_record(world, &delta.record, delta.epoch, digest);
     histogram_add(&world->times.apply, world->machine->now_ns(world->machine->context) - began_ns);
-    return is_told(world, &delta.record, delta.digest) ? STATUS_OK : STATUS_REFUSED;
+    return agrees ? STATUS_OK : STATUS_REFUSED;
 }
 
 enum status world_reset(struct world *world, uint64_t epoch)

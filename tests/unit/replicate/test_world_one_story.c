@@ -223,8 +223,11 @@ static void test_world_host_is_contradicted_where_only_checks_tell(void **state)
     assert_int_equal(sides_apply_entry(sides, standby, one_epoch(sides, host, "abd")),
                      STATUS_REFUSED);
     world_epoch_committed(host->world, side_facts(host).committed + 1);
-    assert_int_equal(side_facts(host).digest, side_facts(standby).digest);
+    assert_int_equal(image_digest(world_image(host->world)),
+                     image_digest(world_image(standby->world)));
     assert_int_not_equal(side_facts(host).checks, side_facts(standby).checks);
+    /* A checkpoint of the follower must not store the leader's wrong sum. */
+    assert_int_equal(world_committed_record(standby->world)->checks, side_facts(standby).checks);
 }
 
 /* A host of release 0.1 leaves the sum of an earlier epoch in the record. */
