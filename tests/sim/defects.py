@@ -108,7 +108,7 @@ DEFECTS = [
         "assembly_parts = 0;\n", "lost-disks", "busy"),
     own("epoch_applied_before_its_last_entry", "replicate/node/node_apply.c", "return node->assembly_next == node->assembly_parts ?", "return true ?", "heavy"),
     own("epoch_committed_by_its_first_entry", "replicate/node/node_apply.c", "    } else if (entry->part + 1 == entry->parts) {", "    } else if (entry->part == 0) {", "heavy"),
-    own("digest_not_compared", "replicate/world/world.c", "    return agrees ? STATUS_OK : STATUS_REFUSED;", "    return STATUS_OK;", "flips"),
+    own("digest_not_compared", "replicate/world/world.c", "    return agrees ? STATUS_OK : STATUS_REFUSED;", "    return (void)agrees, STATUS_OK;", "flips"),
     own("idle_world_makes_epochs", "replicate/world/world_epoch.c", "    if (world->dirty_since_ns == 0) {\n        return UINT64_MAX;\n    }",
         "    if (world->dirty_since_ns == 0) {\n        return world->last_freeze_ns + 1000000000u;\n    }", "calm"),
     # -- moments --
