@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Which tests run: the core, and the areas of tests/areas that EIDOLON_TEST_AREAS names.
 
-    tests/runners/areas.py changed       the areas whose sources changed since the last complete run
+    tests/runners/areas.py changed       the areas whose sources changed since they last passed
     tests/runners/areas.py runs TEST...  those of the tests, each KIND:NAME, that are selected
 
 The variable holds names of areas, `core` for none, or `all`. Without it all tests run.
@@ -15,6 +15,7 @@ import sys
 from fnmatch import fnmatchcase
 
 import history
+import results
 
 CORE = "core"
 Area = collections.namedtuple("Area", "tests sources")
@@ -86,10 +87,24 @@ def affected_by(path):
     return owners or set(table())
 
 
+@functools.cache
+def affected_since(commit):
+    paths = history.changed_since(commit)
+    return set(table()) if paths is None else set().union(*map(affected_by, paths))
+
+
 def changed():
-    paths = history.changed_since(history.last_full_runs()["tests"])
-    names = set(table()) if paths is None else {CORE}.union(*map(affected_by, paths))
-    return [name for name in table() if name in names]
+    commits = history.last_full_runs()
+    return [name for name in table() if name == CORE or name in affected_since(commits.get(name))]
+
+
+def passed(record):
+    """The selected areas, other than the core, of which every test passed in a run's `record`."""
+    complete = {result.kind for result in results.having(results.COMPLETE, record)}
+    spoiled = {area_of(f"{result.kind}:{result.name}") for result in record
+               if result.outcome in (results.FAILED, results.SKIPPED)}
+    return [name for name, area in table().items() if name in wanted() - spoiled - {CORE}
+            and complete >= {pattern.partition(":")[0] for pattern in area.tests}]
 
 
 def main(arguments):

@@ -33,11 +33,15 @@ def flatten(suite):
             yield item
 
 
+def is_broken_module(test):
+    return type(test).__module__ == "unittest.loader"
+
+
 def discover(kind, *folders):
     """The tests of `folders` that are in the selected areas, in the order of their modules."""
     suites = [unittest.TestLoader().discover(folder, top_level_dir=folder) for folder in folders]
     tests = sorted(flatten(suites), key=lambda test: type(test).__module__)
-    broken = [test for test in tests if type(test).__module__ == "unittest.loader"]
+    broken = [test for test in tests if is_broken_module(test)]
     unused = areas.unused_patterns(kind, [f"{kind}:{test.id()}" for test in tests])
     if unused and not broken and "EIDOLON_TEST_AREAS" in os.environ:
         sys.exit(f"tests/areas names tests that do not exist: {' '.join(unused)}")
@@ -171,9 +175,20 @@ def run(kind, batches, verbose):
                                              for test in tests]
                 report(*answer, verbose)
                 all_results += answer[1]
+    if is_complete(batches, all_results):
+        results.record(results.Result(results.COMPLETE, 0, kind, ""))
     if results.having(FAILED, all_results):
         print(f"EIDOLON_SEED={seed} repeats the random choices of this run")
     return results.conclude(all_results)
+
+
+def is_complete(batches, all_results):
+    """A module that does not load hides its tests. A failed setUpClass fails its tests too, but a
+    failed clean-up of a class does not."""
+    names = {test.id() for groups, _ in batches for tests in groups for test in tests
+             if not is_broken_module(test)}
+    return all(result.name in names or result.name.startswith("setUpClass")
+               for result in all_results)
 
 
 def report(printed, group_results, verbose):

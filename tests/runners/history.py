@@ -1,6 +1,6 @@
 """What the runners need from git: the commit, and what has changed since a complete run.
 
-tests/last-full-run has a line `CHECK COMMIT` for the checks `tests` and `analyzer`: the last commit
+tests/last-full-run has a line `CHECK COMMIT` for each area and for the `analyzer`: the last commit
 at which all of that check passed.
 """
 

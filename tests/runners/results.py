@@ -2,13 +2,15 @@
 
 EIDOLON_TEST_RECORD names the file to which all runners of one `make test` append. A line has these
 fields, separated by tabs: outcome, seconds, kind, name, and the reason of a skip or failure.
-Without that variable nothing is recorded.
+Without that variable nothing is recorded. A runner's last line has the outcome `complete` if all
+its tests ran, and each failure is recorded under the name by which tests/areas knows the test.
 """
 
 import collections
 import os
 
 PASSED, FAILED, SKIPPED = "ok", "FAILED", "skipped"
+COMPLETE = "complete"
 
 Result = collections.namedtuple("Result", "outcome seconds kind name reason", defaults=[""])
 

@@ -10,3 +10,7 @@ record_result() {
         "$2" "$3" >>"$EIDOLON_TEST_RECORD"
 }
 export -f record_result
+
+record_complete() { # KIND
+    [ -z "${EIDOLON_TEST_RECORD-}" ] || printf 'complete\t0\t%s\t\n' "$1" >>"$EIDOLON_TEST_RECORD"
+}

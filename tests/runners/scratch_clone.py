@@ -37,7 +37,7 @@ class ScratchClone:
         shutil.copytree(os.path.join(TESTS, "lint"), self.path("tests/lint"),
                         ignore=shutil.ignore_patterns("__pycache__"))
         self.write("tests/areas", AREAS)
-        self.write("tests/last-full-run", "tests unknown\nanalyzer unknown\n")
+        self.write("tests/last-full-run", "analyzer unknown\n")
         self.write(".gitignore", "build/\n__pycache__/\n")
         self.git("init")
         self.commit()

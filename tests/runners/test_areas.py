@@ -12,7 +12,12 @@ class Changed(unittest.TestCase):
     def setUp(self):
         self.clone = ScratchClone(self)
         self.clone.write("network/tcp.c", "int tcp;\n")
-        self.clone.write("tests/last-full-run", f"tests {self.clone.commit()}\n")
+        self.first = self.clone.commit()
+        self.record(disks=self.first, network=self.first)
+
+    def record(self, **commits):
+        lines = [f"{area} {commit}\n" for area, commit in commits.items()]
+        self.clone.write("tests/last-full-run", "".join(lines))
         self.clone.commit()
 
     def changed(self):
@@ -43,8 +48,13 @@ class Changed(unittest.TestCase):
         self.clone.commit()
         self.assertEqual(ALL, self.changed())
 
-    def test_a_commit_that_the_clone_lacks_selects_all(self):
-        self.clone.write("tests/last-full-run", f"tests {'1' * 40}\n")
+    def test_each_area_is_compared_with_its_own_commit(self):
+        self.clone.write("drivers/net.c", "new\n")
+        self.record(disks=self.clone.commit(), network=self.first)
+        self.assertEqual("core network", self.changed())
+
+    def test_an_area_without_a_commit_that_the_clone_has_is_selected(self):
+        self.record(disks="1" * 40)
         self.assertEqual(ALL, self.changed())
 
 

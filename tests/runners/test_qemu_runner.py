@@ -116,6 +116,15 @@ class BrokenFixture(SkippedFixture):
         raise OSError("on purpose")
 
 
+class BrokenCleanup(Noted):
+    @classmethod
+    def tearDownClass(cls):
+        raise OSError("on purpose")
+
+    def test_then_cleanup(self):
+        pass
+
+
 class Subtests(Noted):
     def test_one_part_fails(self):
         for part in range(3):
@@ -158,6 +167,14 @@ class QemuRunnerTest(unittest.TestCase):
         self.clone.write("tests/qemu/test_disks.py", "import missing\n")
         self.assertEqual((1, "0 passed, 1 failed"),
                          self.closing("test_disks", EIDOLON_TEST_AREAS="core"))
+
+    def test_the_record_is_complete_only_if_each_failure_has_the_name_of_a_test(self):
+        self.clone.write("tests/qemu/test_disks.py", "import missing\n")
+        for word, is_complete in (("Subtests", True), ("BrokenFixture", True), ("pair_dies", True),
+                                  ("BrokenCleanup", False), ("test_disks", False)):
+            with self.subTest(word):
+                self.closing(word, EIDOLON_TEST_RECORD=self.clone.path(word))
+                self.assertEqual(is_complete, self.clone.lines(word)[-1].startswith("complete"))
 
     def test_skips_are_listed_with_their_reason_and_fail_in_ci_only(self):
         for ci, status in (("", 0), ("true", 1)):

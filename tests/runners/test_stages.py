@@ -7,6 +7,7 @@ import unittest
 from scratch_clone import DEADLINE_S, ScratchClone
 
 STAGES = "tests/runners/stages"
+COMPLETE = ("complete-qemu", "complete-unit")
 MAKE = r"""#!/bin/bash
 # A goal notes that it ran, then does what its name says.
 cd "$(dirname "$0")"
@@ -15,6 +16,9 @@ case $1 in
 fails*) printf 'FAILED\t1\tunit\ttest_x\tx.c:7\n' >>"$EIDOLON_TEST_RECORD"; exit 1 ;;
 skips) printf 'skipped\t0\tqemu\ttest_y\tit needs root\n' >>"$EIDOLON_TEST_RECORD" ;;
 slow) for n in {1..12}; do printf 'ok\t%d.5\tweb\ttest_%d\n' $n $n; done >>"$EIDOLON_TEST_RECORD" ;;
+complete-*) printf 'complete\t0\t%s\t\n' "${1#*-}" >>"$EIDOLON_TEST_RECORD" ;;
+*-a-disk) printf '%s\t0\tqemu\ttest_disks.A.test_b\n' "${1%%-*}" >>"$EIDOLON_TEST_RECORD" ;;
+lint) [ ! -e unclean ] || exit 1 ;;
 edits) echo >../source.c ;;
 dies*) kill -9 $$ ;;
 hangs*) trap 'echo "$1" >>ended; exit 1' TERM; touch "begun-$1"; while :; do sleep 0.01; done ;;
@@ -33,7 +37,8 @@ class StagesTest(unittest.TestCase):
         return self.clone.run(STAGES, "build/make", *goals, **variables)
 
     def last_full_runs(self):
-        return self.clone.lines("tests/last-full-run")[-2:]
+        lines = self.clone.lines("tests/last-full-run")
+        return dict(line.split() for line in lines if not line.startswith("#"))
 
     def test_each_stage_runs_once_and_its_closing_line_is_shown(self):
         status, output = self.run_stages("a", "b", "--", "c", "d", "e")
@@ -81,18 +86,26 @@ class StagesTest(unittest.TestCase):
 
     def test_a_complete_run_is_recorded_for_the_checks_that_ran(self):
         first = self.clone.commit()
-        self.run_stages("a", "--", "lint")
+        self.run_stages(*COMPLETE, "--", "lint")
         second = self.clone.commit()
-        self.run_stages("a", "--")
-        self.assertEqual([f"tests {second}", f"analyzer {first}"], self.last_full_runs())
+        self.run_stages(*COMPLETE, "--", EIDOLON_TEST_AREAS="disks")
+        self.assertEqual({"disks": second, "network": first, "analyzer": first},
+                         self.last_full_runs())
 
-    def test_a_run_that_proves_less_is_not_recorded(self):
-        before = self.last_full_runs()
-        for goal, areas in (("a", "core disks"), ("skips", "all"), ("fails", "all"),
-                            ("edits", "all"), ("a", "all")):  # the last with the edited file
+    def test_an_area_with_a_failure_a_skip_or_an_unfinished_runner_is_not_recorded(self):
+        self.clone.write("build/unclean", "")
+        for goals in (("FAILED-a-disk", *COMPLETE), ("skipped-a-disk", *COMPLETE),
+                      ("complete-unit",)):
+            with self.subTest(goals=goals):
+                commit = self.clone.commit()
+                self.run_stages(*goals, "--", "lint")
+                self.assertEqual({"network": commit, "analyzer": "unknown"}, self.last_full_runs())
+
+    def test_a_run_of_the_core_or_of_uncommitted_sources_is_not_recorded(self):
+        for goal, areas in (("a", "core"), ("edits", "all"), ("a", "all")):  # the file stays edited
             with self.subTest(goal=goal, areas=areas):
-                self.run_stages(goal, "--", EIDOLON_TEST_AREAS=areas)
-                self.assertEqual(before, self.last_full_runs())
+                self.run_stages(goal, *COMPLETE, "--", "lint", EIDOLON_TEST_AREAS=areas)
+                self.assertEqual({"analyzer": "unknown"}, self.last_full_runs())
 
     def test_an_unknown_area_is_refused_before_any_stage(self):
         self.assertEqual(
