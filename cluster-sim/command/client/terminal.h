@@ -5,9 +5,6 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* The world answers a request that came late behind a line that ends with this; what stands before it was a session's. */
-enum { COMMAND_LATE_MARK = 0x1e };
-
 /* A connection to the world's terminal port, for the command `what`, after a look at whether anybody is there, by `deadline_ms` (0: none).
  * Not OK: said. */
 MUST_CHECK enum outcome terminal_connect(const struct cluster *cluster, const char *what, uint64_t deadline_ms, int *descriptor);

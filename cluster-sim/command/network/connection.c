@@ -13,6 +13,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/peer.h"
 #include "cluster-sim/command/network/stack.h"
+#include "cluster-sim/command/state/cluster.h"
 
 enum {
     /* Of 50 ms, so a second. A busy cluster commits an answer late, and what comes twice costs
@@ -157,9 +158,12 @@ bool connection_open(struct connection *connection, unsigned forward, int client
     return true;
 }
 
-bool connection_send_first(struct connection *connection, const char *text)
+bool connection_request(struct connection *connection, const char *request,
+                        const char *answer_start)
 {
-    if (tcp_write(connection->far, text, (u16_t)strlen(text), TCP_WRITE_FLAG_COPY) == ERR_OK) {
+    const uint16_t bytes = (uint16_t)strlen(request);
+    if (tcp_write(connection->far, request, bytes, TCP_WRITE_FLAG_COPY) == ERR_OK) {
+        connection->answer_start = answer_start;
         return true;
     }
     reset_far(connection);
@@ -265,8 +269,50 @@ static void acknowledge(struct tcp_pcb *far)
     }
 }
 
+static void consume_waiting(struct connection *connection, size_t bytes)
+{
+    connection->waiting_bytes -= bytes;
+    memmove(connection->waiting, connection->waiting + bytes, connection->waiting_bytes);
+    if (connection->far != NULL && !connection->far_ended) {
+        for (size_t done = 0; done < bytes; done += UINT16_MAX) {
+            tcp_recved(connection->far, (u16_t)LWIP_MIN(bytes - done, UINT16_MAX));
+        }
+        acknowledge(connection->far);
+    }
+}
+
+/* Discards what precedes the answer to connection_request. True: the answer has begun. */
+static bool find_answer(struct connection *connection)
+{
+    static const char mark[] = {COMMAND_LATE_MARK, '\n'};
+    const size_t start_bytes = strlen(connection->answer_start);
+    while (connection->waiting_bytes > 0) {
+        const uint8_t *waiting = connection->waiting;
+        const size_t bytes = connection->waiting_bytes;
+        if (!connection->answer_is_late &&
+            memcmp(waiting, connection->answer_start, LWIP_MIN(bytes, start_bytes)) == 0) {
+            return bytes >= start_bytes;
+        }
+        const uint8_t *found = memmem(waiting, bytes, mark, sizeof mark);
+        connection->answer_is_late = found == NULL;
+        if (found == NULL) {
+            consume_waiting(connection, bytes - (waiting[bytes - 1] == COMMAND_LATE_MARK));
+            break;
+        }
+        consume_waiting(connection, (size_t)(found - waiting) + sizeof mark);
+    }
+    return false;
+}
+
 static void write_client(struct connection *connection)
 {
+    if (connection->answer_start != NULL && !find_answer(connection)) {
+        if (connection->far_ended || connection->far == NULL) {
+            connection->waiting_bytes = 0;
+        }
+        return;
+    }
+    connection->answer_start = NULL;
     ssize_t put =
         send(connection->client, connection->waiting, connection->waiting_bytes, MSG_NOSIGNAL);
     connection->client_full = put < (ssize_t)connection->waiting_bytes;
@@ -276,14 +322,7 @@ static void write_client(struct connection *connection)
         }
         return;
     }
-    connection->waiting_bytes -= (size_t)put;
-    memmove(connection->waiting, connection->waiting + put, connection->waiting_bytes);
-    if (connection->far != NULL && !connection->far_ended) {
-        for (; put > 0; put -= UINT16_MAX) {
-            tcp_recved(connection->far, (u16_t)LWIP_MIN(put, UINT16_MAX));
-        }
-        acknowledge(connection->far);
-    }
+    consume_waiting(connection, (size_t)put);
 }
 
 /* --- Rounds --- */

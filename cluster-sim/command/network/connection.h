@@ -44,6 +44,8 @@ struct connection {
     unsigned look_pause_ms;
     uint8_t *waiting; /* for the client: room for a whole window */
     size_t waiting_bytes;
+    const char *answer_start; /* not NULL: `waiting` is held back until the answer begins */
+    bool answer_is_late;
 };
 
 /* Join `client` (a non-blocking socket, taken in any case), whose own port is `client_port`, to
@@ -51,9 +53,12 @@ struct connection {
 bool connection_open(struct connection *connection, unsigned forward, int client,
                      uint16_t client_port, const uint8_t address[4], uint16_t port);
 
-/* Directly after connection_open: `text` goes ahead of the client's bytes. False: there is no room,
- * and the client is reset. */
-bool connection_send_first(struct connection *connection, const char *text);
+/* Directly after connection_open to the world's terminal port: `request` goes ahead of the client's
+ * bytes. The client gets only the answer, which begins with `answer_start` (a literal), and not the
+ * prompt that precedes it if the request arrives late. False: there is no room, and the client is
+ * reset. */
+bool connection_request(struct connection *connection, const char *request,
+                        const char *answer_start);
 
 /* The other side may have come back: ask it at once, if it has not answered yet, and
  * retransmit a wide window. */

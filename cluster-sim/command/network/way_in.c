@@ -139,7 +139,7 @@ static bool open_connection(struct connection *connection, const struct forward_
     (void)snprintf(request, sizeof request, "screen vnc %s\n", rule->screen);
     return connection_open(connection, rule->host_port, client, client_port, address,
                            is_screen ? COMMAND_WORLD_TERMINAL_PORT : rule->port) &&
-           (!is_screen || connection_send_first(connection, request));
+           (!is_screen || connection_request(connection, request, "RFB "));
 }
 
 /* False: nobody waits there, or nobody can be taken now. */

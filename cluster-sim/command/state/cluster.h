@@ -63,6 +63,9 @@ struct cluster {
 /* The world's address in a cluster on this machine (placement.h), and its ports. */
 #define COMMAND_WORLD_ADDRESS "10.77.0.100"
 enum { COMMAND_WORLD_TERMINAL_PORT = 7000, COMMAND_WORLD_SSH_PORT = 22, COMMAND_WORLD_DESKTOP_PORT = 7080 };
+/* A request that reaches the terminal port late is answered after a line that ends with this byte.
+ * What precedes it is a session's output. */
+enum { COMMAND_LATE_MARK = 0x1e };
 
 /* Read the cluster in `directory` and make it the working directory.
  * NOT_FOUND: there is none. FAILED: it is damaged or not readable; said. */
