@@ -5,6 +5,7 @@
     tests/runners/areas.py runs TEST...  those of the tests, each KIND:NAME, that are selected
 
 The variable holds names of areas, `core` for none, or `all`. Without it all tests run.
+The word `only` among the names leaves out the core.
 """
 
 import collections
@@ -49,9 +50,10 @@ def area_of(test):
 def wanted():
     names = os.environ.get("EIDOLON_TEST_AREAS", "all").replace(",", " ").split()
     for name in names:
-        if name != "all" and name not in table():
+        if name not in ("all", "only", *table()):
             sys.exit(f"tests/areas has no area {name!r}; choose from: all {' '.join(table())}")
-    return set(table()) if "all" in names else {CORE, *names}
+    areas = set(table()) if "all" in names else {CORE, *names}
+    return areas - {CORE, "only"} if "only" in names else areas
 
 
 def left_out():
@@ -98,13 +100,17 @@ def changed():
     return [name for name in table() if name == CORE or name in affected_since(commits.get(name))]
 
 
+def kinds_of(name):
+    return {pattern.partition(":")[0] for pattern in table()[name].tests}
+
+
 def passed(record):
     """The selected areas, other than the core, of which every test passed in a run's `record`."""
     complete = {result.kind for result in results.having(results.COMPLETE, record)}
     spoiled = {area_of(f"{result.kind}:{result.name}") for result in record
                if result.outcome in (results.FAILED, results.SKIPPED)}
-    return [name for name, area in table().items() if name in wanted() - spoiled - {CORE}
-            and complete >= {pattern.partition(":")[0] for pattern in area.tests}]
+    return [name for name in table()
+            if name in wanted() - spoiled - {CORE} and complete >= kinds_of(name)]
 
 
 def main(arguments):

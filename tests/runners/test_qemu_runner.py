@@ -189,7 +189,7 @@ class QemuRunnerTest(unittest.TestCase):
     def test_the_core_leaves_out_the_tests_of_areas(self):
         self.clone.write("tests/qemu/test_disks.py", "from test_module import Random as Base\n"
                          "class Disks(Base): pass\ndel Base\n")
-        for areas, count in (("core", 1), ("core disks", 3)):
+        for areas, count in (("core", 1), ("core disks", 3), ("only disks", 2)):
             self.assertEqual((0, f"{count} passed, 0 failed"),
                              self.closing("random", "in_area", EIDOLON_TEST_AREAS=areas))
 

@@ -7,16 +7,17 @@ import unittest
 from scratch_clone import DEADLINE_S, ScratchClone
 
 STAGES = "tests/runners/stages"
-COMPLETE = ("complete-qemu", "complete-unit")
+COMPLETE = ("test-qemu", "test-unit")
 MAKE = r"""#!/bin/bash
 # A goal notes that it ran, then does what its name says.
 cd "$(dirname "$0")"
+set -- "${!#}"
 echo "$1" >>ran
 case $1 in
 fails*) printf 'FAILED\t1\tunit\ttest_x\tx.c:7\n' >>"$EIDOLON_TEST_RECORD"; exit 1 ;;
 skips) printf 'skipped\t0\tqemu\ttest_y\tit needs root\n' >>"$EIDOLON_TEST_RECORD" ;;
 slow) for n in {1..12}; do printf 'ok\t%d.5\tweb\ttest_%d\n' $n $n; done >>"$EIDOLON_TEST_RECORD" ;;
-complete-*) printf 'complete\t0\t%s\t\n' "${1#*-}" >>"$EIDOLON_TEST_RECORD" ;;
+test-*) printf 'complete\t0\t%s\t\n' "${1#*-}" >>"$EIDOLON_TEST_RECORD" ;;
 *-a-disk) printf '%s\t0\tqemu\ttest_disks.A.test_b\n' "${1%%-*}" >>"$EIDOLON_TEST_RECORD" ;;
 lint) [ ! -e unclean ] || exit 1 ;;
 edits) echo >../source.c ;;
@@ -95,7 +96,7 @@ class StagesTest(unittest.TestCase):
     def test_an_area_with_a_failure_a_skip_or_an_unfinished_runner_is_not_recorded(self):
         self.clone.write("build/unclean", "")
         for goals in (("FAILED-a-disk", *COMPLETE), ("skipped-a-disk", *COMPLETE),
-                      ("complete-unit",)):
+                      ("test-unit",)):
             with self.subTest(goals=goals):
                 commit = self.clone.commit()
                 self.run_stages(*goals, "--", "lint")
@@ -106,6 +107,17 @@ class StagesTest(unittest.TestCase):
             with self.subTest(goal=goal, areas=areas):
                 self.run_stages(goal, *COMPLETE, "--", "lint", EIDOLON_TEST_AREAS=areas)
                 self.assertEqual({"analyzer": "unknown"}, self.last_full_runs())
+
+    def test_run_areas_runs_the_stages_of_the_areas_that_are_left(self):
+        path = self.clone.path("build") + os.pathsep + os.environ["PATH"]
+        commit = self.clone.commit()
+        self.clone.write("tests/last-full-run", f"network {commit}\n")
+        for _ in range(2):
+            status, output = self.clone.run("tests/runners/run-areas", PATH=path)
+            self.assertEqual(0, status, output)
+        self.assertEqual("No area is left to run.\n", output)
+        self.assertEqual(["built-first", "test-qemu"], self.clone.lines("build/ran"))
+        self.assertEqual({"network": commit, "disks": commit}, self.last_full_runs())
 
     def test_an_unknown_area_is_refused_before_any_stage(self):
         self.assertEqual(
