@@ -91,6 +91,8 @@ class Command(OnHosts):
         host = wait_until(lambda: self.status()["worlds"][0]["host"], "a node runs the world")
         other = host % 3 + 1
         wait_until(lambda: self.moved(other), f"the world is on node {other}")
+        # `status` gives up early, and the first answer after a move runs untranslated code.
+        self.assertEqual(self.text_of("1 + 1"), "2")
         self.look_on_hosts()
         self.assertIn("pong x", self.done("node", "manage", self.directory, host, "ping x"))
         self.done("node", "manage", self.directory, host, "--raw", input="garbage\n")
@@ -111,6 +113,7 @@ class Command(OnHosts):
         self.wait_state("ok")
 
     def test_what_needs_the_switch_says_that_there_is_none(self):
+        self.wait_state("ok")  # the clean-up would miss a node that an agent is just starting
         for words in (["fault", "isolate", "1"], ["capture", "x.pcap"], ["port"]):
             words.insert(1 if words[0] != "fault" else 2, self.directory)
             result = self.eidolon(*words, cwd=self.place)

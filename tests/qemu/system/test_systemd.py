@@ -9,6 +9,7 @@ from compose_project import Project, addresses, page
 from lab import NOT_FOUND, OK, ROOT, USAGE, wait_until
 
 DEADLINE_S = 900
+SOCKET = "/run/systemd/private"
 VALUE = 'a "b" $c \\d %e'
 
 
@@ -38,6 +39,9 @@ class Systemd(lab.TestCase):
                            timeout_s=DEADLINE_S)
         cls.addClassCleanup(cls.debian.command, "destroy")
         cls.debian.start(DEADLINE_S)
+        # A shell waits for systemd for only a minute, and a busy host can take longer.
+        wait_until(lambda: cls.debian.try_command("shell", "--", "test", "-S", SOCKET).returncode
+                   == OK, "systemd listens", DEADLINE_S, pause_s=1)
 
     def setUp(self):
         self.assert_running()
