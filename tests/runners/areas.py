@@ -57,7 +57,9 @@ def wanted():
 
 
 def left_out():
-    return [name for name in table() if name not in wanted()]
+    """A run without the core continues earlier ones, so what passed in those is not left."""
+    names = table() if CORE in wanted() else changed()
+    return [name for name in names if name not in {CORE, *wanted()}]
 
 
 def is_selected(test):

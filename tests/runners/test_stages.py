@@ -119,6 +119,15 @@ class StagesTest(unittest.TestCase):
         self.assertEqual(["built-first", "test-qemu"], self.clone.lines("build/ran"))
         self.assertEqual({"network": commit, "disks": commit}, self.last_full_runs())
 
+    def test_run_areas_names_as_left_only_areas_that_have_not_passed(self):
+        path = self.clone.path("build") + os.pathsep + os.environ["PATH"]
+        _, output = self.clone.run("tests/runners/run-areas", "disks", PATH=path)
+        self.assertEqual("Areas left to `make test-all`: network", output.splitlines()[-1])
+        self.clone.write("tests/last-full-run", f"network {self.clone.commit()}\n")
+        status, output = self.clone.run("tests/runners/run-areas", "disks", PATH=path)
+        self.assertEqual(0, status, output)
+        self.assertNotIn("Areas left", output)
+
     def test_an_unknown_area_is_refused_before_any_stage(self):
         self.assertEqual(
             (1, "tests/areas has no area 'disk'; choose from: all core disks network\n"),
