@@ -173,13 +173,17 @@ def is_loading(cluster, node):
     return resident < values["world_present_pages"] < frames * 7 / 8
 
 
+def wait_steady(cluster):
+    cluster.wait_ok()
+    wait_until(lambda: not any(is_loading(cluster, node) for node in cluster.nodes),
+               "all nodes have read the world", 600, 0.2)
+
+
 def started(cluster):
     """In its steady state. Starts have measurements of their own."""
     try:
         cluster.start()
-        cluster.wait_ok()
-        wait_until(lambda: not any(is_loading(cluster, node) for node in cluster.nodes),
-                   "all nodes have read the world", 600, 0.2)
+        wait_steady(cluster)
     except BaseException:
         cluster.__exit__(*sys.exc_info())
         raise
