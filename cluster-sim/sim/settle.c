@@ -94,6 +94,26 @@ static void await_upkeep(struct sim *sim)
     }
 }
 
+static bool has_fast_heartbeats(const struct sim_node *node)
+{
+    const struct group *group = node->node->group;
+    const struct timers *timers = &group->timers;
+    return timers_heartbeat_ms(timers, group->awake.now_ns, true) != timers->heartbeat_ms;
+}
+
+/* Heartbeats stay fast for a while after the last entry, which a late join may just have added. */
+static void await_slow_heartbeats(struct sim *sim)
+{
+    const uint64_t limit_ns = sim->now_ns + TIMERS_QUIET_MS_LEADER * SIM_MS;
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        const struct sim_node *node = &sim->nodes[i];
+        while (sim->failed == 0 && sim->now_ns < limit_ns && sim_serving(node) &&
+               has_fast_heartbeats(node)) {
+            sim_run_until(sim, sim->now_ns + 100 * SIM_MS);
+        }
+    }
+}
+
 void sim_check_quiet(struct sim *sim)
 {
     struct standing before[SIM_NODES_MAX + 1];
@@ -119,6 +139,10 @@ void sim_check_quiet(struct sim *sim)
     sim_check_clocks(sim);
     if (flip_unfound(sim)) {
         return;
+    }
+    await_slow_heartbeats(sim);
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        before[i].turns = sim->nodes[i].turns;
     }
     sim_run_until(sim, sim->now_ns + IDLE_SECONDS * SIM_SECOND);
     for (unsigned i = 1; i <= sim->node_count && sim->failed == 0; i++) {

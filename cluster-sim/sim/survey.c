@@ -2,8 +2,9 @@
  *
  *   1. The slots that the store owns are exactly those that its maps name.
  *   2. A slot holds one block, whichever maps name it. No such slot is free.
- *   3. No write changes a block of the checkpoint that a power failure would leave. A ledger
- *      that the store has discarded is no such block: a start rebuilds one that does not verify. */
+ *   3. No write changes a block of the checkpoint that a power failure would leave, except to
+ *      repair it: then the new content verifies against the same reference. A ledger that the
+ *      store has discarded is no such block: a start rebuilds one that does not verify. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -140,14 +141,46 @@ static void guard(struct sim_node *node, const struct disk_superblock *superbloc
     }
 }
 
-static bool is_repair(struct sim_node *node, uint32_t page, const uint8_t *cipher)
+static bool repairs_page(struct sim_node *node, uint32_t page, const uint8_t *cipher)
 {
     const struct store_holder map = sim_map_of(&node->disk.durable);
     const struct seal_context context = seal_context_page(WORLD_NUMBER, page);
     struct store_page_reference found;
-    return page != UINT32_MAX && (!sim_map_find(node, &map, page, &found) ||
-                                  seal_verify_body(&node->node->keys, &context, found.nonce, cipher,
-                                                   SIM_PAGE_BYTES, found.tag) == STATUS_OK);
+    return !sim_map_find(node, &map, page, &found) ||
+           seal_verify_body(&node->node->keys, &context, found.nonce, cipher, SIM_PAGE_BYTES,
+                            found.tag) == STATUS_OK;
+}
+
+struct rewrite {
+    const struct sim_node *node;
+    uint32_t slot;
+    const uint8_t *cipher;
+    bool verifies;
+};
+
+static bool verify_rewrite(void *user, const struct sim_block *block)
+{
+    struct rewrite *rewrite = user;
+    if (block->slot == rewrite->slot) {
+        const struct seal_context context =
+            seal_context_map_node(WORLD_NUMBER, block->level, block->index);
+        rewrite->verifies =
+            seal_verify_body(&rewrite->node->node->keys, &context, block->nonce, rewrite->cipher,
+                             SIM_PAGE_BYTES, block->tag) == STATUS_OK;
+    }
+    return true;
+}
+
+static bool is_repair(struct sim_node *node, uint32_t slot, const uint8_t *cipher)
+{
+    const uint32_t page = node->survey.marks[slot].page;
+    if (page != UINT32_MAX) {
+        return repairs_page(node, page, cipher);
+    }
+    const struct store_holder map = sim_map_of(&node->disk.durable);
+    struct rewrite rewrite = {.node = node, .slot = slot, .cipher = cipher};
+    (void)sim_map_walk(node, &map, verify_rewrite, &rewrite); /* it visits a damaged node, too */
+    return rewrite.verifies;
 }
 
 static void count_ledger_block(void *count, enum store_head kind, uint32_t slot)
@@ -181,7 +214,7 @@ void sim_survey_write(struct sim_node *node, const struct block_request *request
             continue;
         }
         node->sim->paging.repairs++;
-        if (!is_repair(node, survey->marks[slot].page, (const uint8_t *)request->buffer + at)) {
+        if (!is_repair(node, slot, (const uint8_t *)request->buffer + at)) {
             sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_SLOTS,
                      "SLOTS node %u overwrites slot %u of its durable checkpoint", node->number,
                      slot);
