@@ -275,17 +275,24 @@ void sim_moments_start(struct sim *sim)
 
 /* -- in the end -- */
 
+bool sim_lacks_moments(const struct sim_node *node)
+{
+    const struct moment_list *list = &node->node->keeper.list;
+    for (uint32_t row = 0; row < list->count; row++) {
+        const uint32_t number = list->moments[row].number;
+        if (!store_moment_held(node->node->store, number) &&
+            keeper_holders(node->node, number) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool sim_moments_settled(struct sim *sim)
 {
     bool settled = !sim->past.asks;
     for (unsigned i = 1; i <= sim->node_count; i++) {
-        const struct node *node = sim->nodes[i].node;
-        const struct moment_list *list = &node->keeper.list;
-        for (uint32_t row = 0; row < list->count; row++) {
-            uint32_t number = list->moments[row].number;
-            settled = settled && (store_moment_held(node->store, number) || disks_are_harmed(sim) ||
-                                  keeper_holders(node, number) == 0);
-        }
+        settled = settled && (disks_are_harmed(sim) || !sim_lacks_moments(&sim->nodes[i]));
     }
     return settled;
 }

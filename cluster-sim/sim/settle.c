@@ -79,18 +79,29 @@ static bool flip_unfound(const struct sim *sim)
     return unfound;
 }
 
-/* With the smallest map cache and dozens of restore points, freeing dropped images takes seconds. */
+/* The first node that still works in the background. 0: none. */
+static unsigned node_in_upkeep(const struct sim *sim)
+{
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        const struct sim_node *node = &sim->nodes[i];
+        if (sim_serving(node) && (store_upkeep_deadline_ns(node->node->store) != UINT64_MAX ||
+                                  sim_lacks_moments(node))) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+/* With the smallest map cache, fetching or freeing dozens of restore points takes seconds. */
 static void await_upkeep(struct sim *sim)
 {
     const uint64_t limit_ns = sim->now_ns + UPKEEP_SECONDS * SIM_SECOND;
-    for (unsigned i = 1; i <= sim->node_count; i++) {
-        const struct sim_node *node = &sim->nodes[i];
-        while (sim->failed == 0 && sim_serving(node) && store_upkeep_deadline_ns(node->node->store) != UINT64_MAX) {
-            if (sim->now_ns >= limit_ns) {
-                sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS node %u: the upkeep of its store does not end", i);
-            }
-            sim_run_until(sim, sim->now_ns + 100 * SIM_MS);
+    for (unsigned busy; sim->failed == 0 && (busy = node_in_upkeep(sim)) != 0;) {
+        if (sim->now_ns >= limit_ns) {
+            sim_fail(sim, SIM_EXIT_LIVENESS,
+                     "LIVENESS node %u lacks restore points, or its upkeep does not end", busy);
         }
+        sim_run_until(sim, sim->now_ns + 100 * SIM_MS);
     }
 }
 

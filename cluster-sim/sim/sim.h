@@ -507,6 +507,8 @@ void sim_check_moments(struct sim_node *node);
 void sim_moments_line(struct sim_node *node, const char *line);
 /* After all faults healed: nobody waits for an answer, and all disks have what any has. */
 bool sim_moments_settled(struct sim *sim);
+/* Does another node have a restore point that this one has not fetched yet? */
+bool sim_lacks_moments(const struct sim_node *node);
 void sim_check_all_moments(struct sim *sim);
 
 /* -- check.c -- */
