@@ -17,9 +17,9 @@ import ssh_clients  # noqa: E402
 KEYS_OF_A_LINE = 40
 
 
-def timed(action):
+def timed(action, *arguments):
     began = time.monotonic_ns()
-    action()
+    action(*arguments)
     return time.monotonic_ns() - began
 
 

@@ -9,7 +9,6 @@ import functools
 import itertools
 import statistics
 import tempfile
-import time
 
 from instruments import wait_steady  # first: it finds tests/qemu
 
@@ -23,16 +22,10 @@ from load import PUMP, LatencyClient, echo
 from moments import keep
 from pipeline import DIRTY, run_epochs
 from transfers import Transfers
-from ways import Plain, Ssh, Web, echo_times
+from ways import Plain, Ssh, Web, echo_times, timed
 
 CHANGE = "dd if=/dev/urandom of=/changed bs=4096 count=100 conv=notrunc"
 PUMP_ANEW = "source[:] = random.randbytes(len(source)); pump(2)"
-
-
-def timed(function, *arguments):
-    began = time.monotonic_ns()
-    function(*arguments)
-    return time.monotonic_ns() - began
 
 
 @functools.cache
