@@ -205,6 +205,9 @@ enum {
     MOMENTS_RETRY_US = 1000,
     /* A node that lacks an image asks the next peer after so long: one that gives it has begun by then. */
     MOMENTS_ASK_MS = 1000,
+    /* A fetch that yielded to other work resumes after this: the gaps between urgent checkpoints
+     * can be short, and a busy peer gets at most 100 requests a second. */
+    MOMENTS_RESUME_MS = 10,
     /* A request that nobody has repeated for so long is forgotten, unless it is in the log. */
     MOMENTS_REQUEST_MS = 10000,
 };

@@ -140,9 +140,11 @@ void client_yield_moment(struct catchup *catchup)
     if (catchup->incoming.active && catchup->incoming.manifest.reserved != 0) {
         tell_ended(catchup, catchup->incoming.from, catchup->incoming.manifest.id, CATCHUP_STALE);
         forget_incoming(catchup);
+        catchup->facts.yields++;
     }
-    if (catchup->pull.moment != 0) {
+    if (catchup->pull.moment != 0 && !catchup->pull.is_cut_short) {
         cut_short(catchup);
+        catchup->facts.yields += catchup->pull.is_cut_short;
     }
 }
 
@@ -229,6 +231,7 @@ enum status client_gone(struct catchup *catchup, unsigned peer, const struct pee
     if (!note_of(message, &note)) {
         return STATUS_INVALID;
     }
+    catchup->facts.yields += note.outcome == CATCHUP_YIELDED;
     if (catchup->incoming.active && catchup->incoming.from == peer && catchup->incoming.manifest.id == note.id) {
         forget_incoming(catchup);
     }
@@ -377,7 +380,10 @@ static void begin_moment_pull(struct catchup *catchup, uint64_t now)
 static void finish_moment_pull(struct catchup *catchup)
 {
     bool whole = store_moment_held(catchup->config.store, catchup->pull.moment);
-    catchup_log(catchup, LOG_INFO, "catch-up: %smoment %u is durable here", whole ? "" : "a part of ", (unsigned)catchup->pull.moment);
+    if (whole || catchup->pull.received > 0) {
+        catchup_log(catchup, LOG_INFO, "catch-up: %smoment %u is durable here",
+                    whole ? "" : "a part of ", (unsigned)catchup->pull.moment);
+    }
     catchup->facts.moments += whole;
     end_pull(catchup, CATCHUP_DONE);
 }

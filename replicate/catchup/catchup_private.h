@@ -13,7 +13,8 @@
  * HASHES..., then CHECKS... if it has CAPABILITY_PAGE_CHECKS, then END.
  *
  * Between nodes with CAPABILITY_MOMENTS, LIST comes before the MANIFEST of a checkpoint that has moments. ASK goes to the server, which answers with MOMENT in
- * the place of MANIFEST.
+ * the place of MANIFEST. It serves one peer at a time, in turn. If it needs its store, it sends
+ * GONE with the outcome YIELDED; before MOMENT, the id is 0. Older releases ignore that outcome.
  *
  * Headers are authenticated by the channel. The bodies of PAGES are sealed pages, each verified against its tag and the manifest's hash.
  * Little-endian, no padding; a message of another length than its type's ends the channel. */
@@ -130,9 +131,14 @@ struct catchup_pages {
     struct catchup_page pages[CATCHUP_PAGES_MAX];
 };
 
-enum catchup_outcome { CATCHUP_DONE = 1, CATCHUP_STALE = 2, CATCHUP_FAILED = 3 };
+enum catchup_outcome {
+    CATCHUP_DONE = 1,
+    CATCHUP_STALE = 2,
+    CATCHUP_FAILED = 3,
+    CATCHUP_YIELDED = 4,
+};
 
-/* ENDED and, with outcome 0, END and GONE. */
+/* ENDED; END, with outcome 0; GONE, with 0 or YIELDED. */
 struct catchup_note {
     uint64_t id;
     uint32_t outcome;
@@ -232,6 +238,8 @@ struct catchup {
     struct sealed_page *page;       /* scratch */
     struct catchup_hashes *hashes_message;
 
+    uint32_t queued_moments[MACHINE_PEERS_MAX + 1]; /* that each peer waits for; 0: none */
+    unsigned last_asker;
     unsigned asker;                 /* for whom the image of a moment is loaded; 0: nobody */
     uint32_t given_moment;          /* that one, or the one that is pinned; 0: the pin is a checkpoint's */
     uint64_t asker_until_ns;

@@ -31,9 +31,10 @@ static void end_transfer(struct catchup *catchup, unsigned peer)
     }
 }
 
-static void tell_gone(struct catchup *catchup, unsigned peer, uint64_t id)
+static void tell_gone(struct catchup *catchup, unsigned peer, uint64_t id,
+                      enum catchup_outcome outcome)
 {
-    if (!catchup_send_note(catchup, peer, CATCHUP_GONE, id, 0)) {
+    if (!catchup_send_note(catchup, peer, CATCHUP_GONE, id, outcome)) {
         /* The client's own deadline ends what it waits for. */
         catchup_log(catchup, LOG_DEBUG, "catch-up: node %u could not be told that its transfer has ended", peer);
     }
@@ -48,7 +49,7 @@ static void fail_transfer(struct catchup *catchup, unsigned peer, enum status st
     if (is_ours && catchup->given_moment != 0) {
         store_moment_forget(catchup->config.store, catchup->given_moment);
     }
-    tell_gone(catchup, peer, catchup->transfers[peer].id);
+    tell_gone(catchup, peer, catchup->transfers[peer].id, 0);
     end_transfer(catchup, peer);
     catchup->transfers[peer].ended_ns = catchup_now_ns(catchup);
     if (is_ours) {
@@ -60,7 +61,8 @@ static void stop_all(struct catchup *catchup)
 {
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         if (catchup->transfers[peer].phase != TRANSFER_NONE) {
-            tell_gone(catchup, peer, catchup->transfers[peer].id);
+            tell_gone(catchup, peer, catchup->transfers[peer].id,
+                      catchup->given_moment != 0 ? CATCHUP_YIELDED : 0);
             end_transfer(catchup, peer);
         }
     }
@@ -177,6 +179,9 @@ static void forget_asker(struct catchup *catchup)
 
 void server_yield_moment(struct catchup *catchup)
 {
+    if (catchup->asker != 0) {
+        tell_gone(catchup, catchup->asker, 0, CATCHUP_YIELDED);
+    }
     if (catchup->given_moment != 0) {
         stop_all(catchup);
         forget_asker(catchup);
@@ -195,12 +200,25 @@ enum status server_ask(struct catchup *catchup, unsigned peer, const struct peer
     const struct peers_hello *hello = peers_hello_of(catchup->config.peers, peer, PEERS_LANE_BULK);
     if (ask.moment == 0 && facts.role == GROUP_LEADER && hello != NULL) {
         catchup_send_snapshot(catchup, hello->raft_id);
-    } else if (ask.moment != 0 && catchup->asker == 0 && store_pinned(catchup->config.store) == NULL) {
-        catchup->asker = peer;
-        catchup->given_moment = ask.moment;
-        catchup->asker_until_ns = catchup_now_ns(catchup) + CATCHUP_IDLE_MS * 1000000ull;
+    } else {
+        const bool is_repeated = peer == catchup->last_asker && ask.moment == catchup->given_moment;
+        catchup->queued_moments[peer] = is_repeated ? 0 : ask.moment;
     }
     return STATUS_OK;
+}
+
+/* Peers take turns, so one that lacks many images does not keep the others waiting. */
+static void choose_asker(struct catchup *catchup, uint64_t now)
+{
+    for (unsigned i = 0; i < MACHINE_PEERS_MAX && catchup->asker == 0; i++) {
+        const unsigned peer = (catchup->last_asker + i) % MACHINE_PEERS_MAX + 1;
+        if (catchup->queued_moments[peer] != 0 && store_pinned(catchup->config.store) == NULL) {
+            catchup->asker = catchup->last_asker = peer;
+            catchup->given_moment = catchup->queued_moments[peer];
+            catchup->asker_until_ns = now + CATCHUP_IDLE_MS * 1000000ull;
+            catchup->queued_moments[peer] = 0;
+        }
+    }
 }
 
 /* The image that was asked for is loaded in steps, and then given as a checkpoint is. */
@@ -351,7 +369,7 @@ bool server_hears(struct catchup *catchup, unsigned peer, uint64_t id)
 {
     struct transfer *transfer = &catchup->transfers[peer];
     if (transfer->phase != TRANSFER_SERVING || transfer->id != id) {
-        tell_gone(catchup, peer, id);
+        tell_gone(catchup, peer, id, 0);
         return false;
     }
     transfer->heard_ns = catchup_now_ns(catchup);
@@ -527,7 +545,7 @@ static void drop_idle(struct catchup *catchup, uint64_t now)
         const struct transfer *transfer = &catchup->transfers[peer];
         if (transfer->phase != TRANSFER_NONE && now - transfer->heard_ns >= CATCHUP_IDLE_MS * 1000000ull) {
             catchup_log(catchup, LOG_WARNING, "catch-up: node %u has asked for nothing for %d ms; its transfer ends", peer, CATCHUP_IDLE_MS);
-            tell_gone(catchup, peer, transfer->id);
+            tell_gone(catchup, peer, transfer->id, 0);
             end_transfer(catchup, peer);
         }
     }
@@ -544,6 +562,7 @@ void server_tick(struct catchup *catchup)
     for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX; peer++) {
         start_transfer(catchup, peer);
     }
+    choose_asker(catchup, now);
     if (catchup->asker != 0 && now >= catchup->serve_ns) {
         load_moment(catchup, now);
     }
@@ -591,6 +610,7 @@ uint64_t server_deadline_ns(const struct catchup *catchup)
 
 void server_down(struct catchup *catchup, unsigned peer)
 {
+    catchup->queued_moments[peer] = 0;
     if (catchup->transfers[peer].phase != TRANSFER_NONE) {
         end_transfer(catchup, peer);
     }

@@ -19,7 +19,25 @@
 /* NODE_MESSAGE_MOMENTS: what the sender's disk has. */
 struct keeper_report {
     uint64_t plain_index; /* up to here it has no trace of moments (format 2); 0: it has some */
-    uint32_t numbers[MOMENTS_MAX]; /* of the images; the rest is zeros */
+    /* Of the images, then zeros. They ascend, but a leader lists the target of a rewind last, and
+     * twice if there is room. Older releases read them as a set. */
+    uint32_t numbers[MOMENTS_MAX];
+};
+
+/* An image that this disk lacks, and a peer that has it. */
+struct keeper_offer {
+    unsigned peer;
+    uint32_t moment;
+};
+
+struct keeper_fetch {
+    uint32_t urgent;  /* the target of a rewind, if this disk lacks it; else 0 */
+    uint32_t asks;    /* since the last one that brought pages */
+    uint64_t brought; /* pages and images until then */
+    uint64_t ask_ns;  /* when the next offer is tried */
+    struct keeper_offer offer; /* the last one that was tried */
+    uint64_t yields;           /* as catchup_facts had them then */
+    uint64_t resume_ns;        /* when it may be tried again, if it has yielded */
 };
 
 /* Of the entry that takes the world back, while it is offered again and again. */
@@ -70,11 +88,10 @@ struct keeper {
 
     bool speaks; /* moments were heard of in this life */
     uint64_t stamp;
+    uint32_t targets[MACHINE_PEERS_MAX + 1]; /* of a rewind on each node, this one too; 0: none */
     struct keeper_report own, reports[MACHINE_PEERS_MAX + 1];
     bool told[MACHINE_PEERS_MAX + 1];
-    uint32_t asks;    /* for images, since the last one that brought pages */
-    uint64_t brought; /* pages and images until then */
-    uint64_t ask_ns;
+    struct keeper_fetch fetch;
 };
 
 /* -- keeper_apply.c: every node -- */
@@ -122,6 +139,12 @@ void keeper_peer_changed(struct node *node, unsigned peer);
 /* INVALID. */
 MUST_CHECK enum status keeper_message(struct node *node, unsigned peer,
                                       const struct peers_message *message);
+
+/* -- keeper_fetch.c -- */
+/* Ask a peer for an image that this disk lacks, if that is due. */
+void keeper_fetch_tick(struct node *node);
+/* A peer has other images now, so earlier failures do not delay the next request. */
+void keeper_fetch_offers_changed(struct node *node);
 
 /* -- keeper_management.c -- */
 struct node_answer;

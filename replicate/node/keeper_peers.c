@@ -1,12 +1,8 @@
-/* Nodes tell each other which images their disks have, and take those that they lack from any node
- * that has them: one at a time, the newest first, while the store has nothing else to do. */
+/* Nodes tell each other which images their disks have, and the leader which one a rewind needs. */
 #include <string.h>
 
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
-
-/* After so many questions in vain the pause between two grows no more: 17 minutes. */
-enum { ASKS_DOUBLED_MAX = 10 };
 
 static bool knows_moments(const struct node *node, unsigned peer)
 {
@@ -71,9 +67,20 @@ unsigned keeper_older_node(const struct node *node)
 
 /* -- reports -- */
 
+static uint32_t rewind_target_of(const struct keeper_report *report)
+{
+    for (uint32_t i = 1; i < MOMENTS_MAX; i++) {
+        if (report->numbers[i] <= report->numbers[i - 1]) {
+            return report->numbers[i];
+        }
+    }
+    return 0;
+}
+
 void keeper_peer_changed(struct node *node, unsigned peer)
 {
     node->keeper.told[peer] = false;
+    node->keeper.targets[peer] = 0;
     memset(&node->keeper.reports[peer], 0, sizeof node->keeper.reports[peer]);
 }
 
@@ -84,10 +91,9 @@ enum status keeper_message(struct node *node, unsigned peer, const struct peers_
         return STATUS_INVALID;
     }
     memcpy(&keeper->reports[peer], message->header, sizeof keeper->reports[peer]);
+    keeper->targets[peer] = rewind_target_of(&keeper->reports[peer]);
     keeper->speaks = true;
-    keeper->asks = 0;
-    uint64_t soon_ns = node_now_ns(node) + MOMENTS_ASK_MS * 1000000ull;
-    keeper->ask_ns = keeper->ask_ns < soon_ns ? keeper->ask_ns : soon_ns;
+    keeper_fetch_offers_changed(node);
     return STATUS_OK;
 }
 
@@ -97,15 +103,23 @@ static void note_own(struct node *node)
     const struct moment_list *list = store_moments(node->store);
     uint64_t index = store_checkpoint(node->store)->raft_index;
     uint64_t stamp = 1 + index + keeper->list_index + store_moments_changes(node->store);
-    if (stamp == keeper->stamp) {
+    uint32_t target = keeper->request.kind == REQUEST_REWIND ? keeper->request.number : 0;
+    if (stamp == keeper->stamp && target == keeper->targets[node->boot->node_number]) {
         return;
     }
     keeper->stamp = stamp;
+    keeper->targets[node->boot->node_number] = target;
     struct keeper_report own = {.plain_index = keeper_disk_plain(node) ? index : 0};
-    for (uint32_t row = 0, count = 0; row < list->count; row++) {
-        if (store_moment_held(node->store, list->moments[row].number)) {
-            own.numbers[count++] = list->moments[row].number;
+    uint32_t count = 0;
+    for (uint32_t row = 0; row < list->count; row++) {
+        const uint32_t number = list->moments[row].number;
+        if (number != target && store_moment_held(node->store, number)) {
+            own.numbers[count++] = number;
         }
+    }
+    const uint32_t end = count + (store_moment_held(node->store, target) ? 2 : 0);
+    while (count < end && count < MOMENTS_MAX) {
+        own.numbers[count++] = target;
     }
     if (memcmp(&own, &keeper->own, sizeof own) != 0) {
         keeper->own = own;
@@ -125,65 +139,11 @@ static void tell(struct node *node)
     }
 }
 
-/* -- images -- */
-
-struct offer {
-    unsigned peer;
-    uint32_t moment;
-};
-
-/* The offer at place `wanted` among those for images that this disk lacks: the newest first, and the
- * leader's last, which has the world to run. Returns how many there are. */
-static uint32_t find_offer(const struct node *node, uint32_t wanted, struct offer *out)
-{
-    const struct moment_list *list = store_moments(node->store);
-    unsigned count = node->boot->node_count, leader = node_leader(node);
-    uint32_t found = 0;
-    for (uint32_t row = list->count; row-- > 0;) {
-        uint32_t moment = list->moments[row].number;
-        bool lacks = !store_moment_held(node->store, moment) &&
-                     moment_list_find(&node->keeper.list, moment) != NULL;
-        for (unsigned behind = 0; lacks && behind < count; behind++) {
-            unsigned peer = (leader + behind) % count + 1;
-            if (keeper_node_holds(node, peer, moment) && found++ == wanted) {
-                *out = (struct offer){.peer = peer, .moment = moment};
-            }
-        }
-    }
-    return found;
-}
-
-static void ask(struct node *node)
-{
-    struct keeper *keeper = &node->keeper;
-    struct catchup_facts facts;
-    catchup_facts(node->catchup, &facts);
-    if (facts.receiving || node->filling || node->checkpoint_wanted || keeper->waits ||
-        keeper->holds || node->keep_until_ns != 0 || !store_idle(node->store)) {
-        return;
-    }
-    if (facts.pages_received + facts.moments != keeper->brought) {
-        keeper->brought = facts.pages_received + facts.moments;
-        keeper->asks = 0;
-    } else if (node_now_ns(node) < keeper->ask_ns) {
-        return;
-    }
-    struct offer offer = {0};
-    uint32_t offers = find_offer(node, UINT32_MAX, &offer), rounds = 0;
-    if (offers > 0) {
-        rounds = keeper->asks / offers;
-        (void)find_offer(node, keeper->asks++ % offers, &offer);
-        catchup_ask(node->catchup, offer.peer, offer.moment);
-    }
-    rounds = rounds < ASKS_DOUBLED_MAX ? rounds : ASKS_DOUBLED_MAX;
-    keeper->ask_ns = node_now_ns(node) + (MOMENTS_ASK_MS * 1000000ull << rounds);
-}
-
 void keeper_peers_tick(struct node *node)
 {
     if (node->keeper.speaks) {
         note_own(node);
         tell(node);
-        ask(node);
+        keeper_fetch_tick(node);
     }
 }

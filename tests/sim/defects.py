@@ -139,8 +139,8 @@ DEFECTS = [
         "has_moments ? TRANSFER_LIST : TRANSFER_MANIFEST", "TRANSFER_MANIFEST", "moments"),
     own("node_that_lacks_a_moment_waits", "replicate/node/keeper_apply.c",
         "            catchup_ask(node->catchup, leader, 0);\n", "", "moments"),
-    own("images_not_taken_from_peers", "replicate/node/keeper_peers.c",
-        "        catchup_ask(node->catchup, offer.peer, offer.moment);\n", "", "moments"),
+    own("images_not_taken_from_peers", "replicate/node/keeper_fetch.c",
+        "catchup_ask(node->catchup, fetch->offer.peer, fetch->offer.moment);", "", "moments"),
     # -- paging --
     # 1. A frame goes only when a checkpoint that began after its last change is durable.
     own("page_changed_during_a_checkpoint_is_saved", "replicate/world/image_paging.c",

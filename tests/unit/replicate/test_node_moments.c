@@ -462,6 +462,123 @@ static void test_node_that_was_off_keeps_and_goes_back_from_the_log(void **state
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
 }
 
+/* -- the order and pace of fetches -- */
+
+enum { SERIES = 6 };
+
+/* Restore points 1 to SERIES, on all disks. Returns the world's count at the first. */
+static uint64_t keep_series(void)
+{
+    uint64_t counts[SERIES];
+    for (uint32_t i = 0; i < SERIES; i++) {
+        assert_int_equal(keep_and_go_on((const char[]){(char)('a' + i), 0}, &counts[i]), i + 1);
+    }
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    return counts[0];
+}
+
+static void forget_series(const struct nodes_node *node)
+{
+    for (uint32_t number = 1; number <= SERIES; number++) {
+        store_moment_forget(node->node->store, number);
+    }
+}
+
+static unsigned held_of_series(const struct nodes_node *node)
+{
+    unsigned held = 0;
+    for (uint32_t number = 1; number <= SERIES; number++) {
+        held += store_moment_held(node->node->store, number);
+    }
+    return held;
+}
+
+static void await_held(const struct nodes_node *node, unsigned count)
+{
+    for (unsigned turn = 0; held_of_series(node) < count; turn++) {
+        assert_true(turn < TURNS);
+        nodes_turn(nodes);
+    }
+}
+
+static struct nodes_node *other_follower(void)
+{
+    return &nodes->node[follower()->number % nodes->count + 1];
+}
+
+static void assert_fetches_target_first(const struct nodes_node *node, uint64_t then)
+{
+    forget_series(node);
+    (void)nodes_run(nodes, 2, NULL);
+    assert_false(ask_leader("rewind 1000 1"));
+    await_held(node, 1);
+    assert_true(store_moment_held(node->node->store, 1));
+    assert_says(request("rewind 1000 1"), "rewound 1");
+    assert_all_count(then);
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+}
+
+static void test_leader_fetches_the_target_of_a_rewind_first(void **state)
+{
+    (void)state;
+    const uint64_t then = keep_series();
+    assert_fetches_target_first(nodes_host(nodes), then);
+}
+
+static void test_follower_fetches_the_target_of_a_rewind_first(void **state)
+{
+    (void)state;
+    const uint64_t then = keep_series();
+    nodes_power_cut(other_follower());
+    assert_fetches_target_first(follower(), then);
+}
+
+static void test_only_holder_serves_two_nodes_in_turn(void **state)
+{
+    (void)state;
+    (void)keep_series();
+    forget_series(follower());
+    forget_series(other_follower());
+    nodes_turn(nodes);
+    catchup_ask(follower()->node->catchup, nodes_host(nodes)->number, 1);
+    catchup_ask(other_follower()->node->catchup, nodes_host(nodes)->number, 1);
+    await_held(follower(), 1);
+    await_held(other_follower(), 1);
+    assert_true(store_moment_held(follower()->node->store, 1));
+    assert_true(store_moment_held(other_follower()->node->store, 1));
+}
+
+/* `busy` needs its store once, at each turn of a fetch in succession. The time is virtual. */
+static void assert_fetch_resumes(const struct nodes_node *busy)
+{
+    const struct nodes_node *node = follower();
+    (void)keep_series();
+    nodes_power_cut(other_follower());
+    for (unsigned turns = 0, held = 0; held < 2; turns++) {
+        forget_series(node);
+        await_held(node, 1);
+        (void)nodes_run(nodes, turns, NULL);
+        held = held_of_series(node);
+        catchup_yield_moment(busy->node->catchup);
+        const uint64_t yielded_ns = node_now_ns(node->node);
+        await_held(node, 2);
+        assert_in_range((node_now_ns(node->node) - yielded_ns) / 1000000, 0, MOMENTS_ASK_MS / 4);
+        assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    }
+}
+
+static void test_fetch_resumes_without_a_pause_after_the_receiver_yields(void **state)
+{
+    (void)state;
+    assert_fetch_resumes(follower());
+}
+
+static void test_fetch_resumes_without_a_pause_after_the_sender_yields(void **state)
+{
+    (void)state;
+    assert_fetch_resumes(nodes_host(nodes));
+}
+
 /* -- the schedule -- */
 
 static void test_moments_keep_themselves_but_not_at_rest(void **state)
@@ -649,6 +766,11 @@ int main(void)
         OF_ONE(test_rewind_to_a_rotten_moment_leaves_the_world_as_it_is),
         OF_THREE(test_blank_disk_gets_all_moments_and_no_more_room_is_taken),
         OF_THREE(test_node_that_was_off_keeps_and_goes_back_from_the_log),
+        OF_THREE(test_leader_fetches_the_target_of_a_rewind_first),
+        OF_THREE(test_follower_fetches_the_target_of_a_rewind_first),
+        OF_THREE(test_only_holder_serves_two_nodes_in_turn),
+        OF_THREE(test_fetch_resumes_without_a_pause_after_the_receiver_yields),
+        OF_THREE(test_fetch_resumes_without_a_pause_after_the_sender_yields),
         OF_THREE(test_moments_keep_themselves_but_not_at_rest),
         OF_ONE(test_no_moment_is_due_while_the_clock_is_behind_the_last),
         OF_ONE(test_oldest_moments_without_a_name_go_for_room),
