@@ -84,7 +84,7 @@ def affected_by(path):
                   if fnmatchcase(module, pattern.partition(".")[0])}
     else:
         owners = set()
-    if path.endswith(".md"):
+    if path.endswith(".md") or path in table()[CORE].sources:
         owners |= {name for name, area in table().items() if path in area.sources} | {CORE}
     else:
         owners |= {name for name, area in table().items() if has_source(area, path)}

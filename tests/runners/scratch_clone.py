@@ -11,13 +11,13 @@ DEADLINE_S = 120
 
 AREAS = """
 core
-    docs/  tests/*/test_*
+    docs/  tests/*/test_*  drivers/version.h
 disks
     qemu:test_disks  qemu:test_module.InArea
     drivers/  docs/disks.md
 network
     unit:test_network
-    network/  drivers/net
+    network/  drivers/net  drivers/version.h
 """
 
 

@@ -36,7 +36,7 @@ class Changed(unittest.TestCase):
                             ("tests/qemu/subject/test_module.py", "core disks"),
                             ("tests/qemu/support/lab.py", ALL),
                             ("tests/unit/subject/test_network.c", "core network"),
-                            ("Makefile", ALL)):
+                            ("drivers/version.h", "core network"), ("Makefile", ALL)):
             with self.subTest(path):
                 self.clone.write(path, "new\n")
                 found = self.changed()
