@@ -31,10 +31,10 @@ struct keeper_offer {
 };
 
 struct keeper_fetch {
-    uint32_t urgent;  /* the target of a rewind, if this disk lacks it; else 0 */
-    uint32_t asks;    /* since the last one that brought pages */
-    uint64_t brought; /* pages and images until then */
-    uint64_t ask_ns;  /* when the next offer is tried */
+    uint32_t urgent;           /* the target of a rewind, if this disk lacks it; else 0 */
+    uint32_t asks;             /* since the last one that brought pages */
+    uint64_t brought;          /* pages and images until then */
+    uint64_t ask_ns;           /* when the next offer is tried */
     struct keeper_offer offer; /* the last one that was tried */
     uint64_t yields;           /* as catchup_facts had them then */
     uint64_t resume_ns;        /* when it may be tried again, if it has yielded */
