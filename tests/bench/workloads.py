@@ -166,3 +166,4 @@ WORKLOADS = {
     "create": creations,
     "redis": redis,  # last, since its timers would disturb the others
 }
+FOR_ONE_NODE = ("echo", "keys", "syscalls", "exec", "python", "throughput", "transfers", "redis")
