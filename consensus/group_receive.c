@@ -38,6 +38,19 @@ static bool another_past(const struct peers_hello *hello, const struct disk_evid
     return hello->boot_number < evidence->boot_number || (evidence->boot_number != 0 && since < DISK_LIVES && hello->lives[since] != evidence->life);
 }
 
+/* The last entry that the hello's disk must have. The evidence lags behind a leader's match index,
+ * below which Raft sends nothing again. Only a later term may have truncated those entries. */
+static uint64_t acknowledged_index(const struct group *group, const struct peers_hello *hello,
+                                   const struct disk_evidence *evidence)
+{
+    const uint64_t noted = evidence != NULL ? evidence->match_index : 0;
+    raft_index match = 0;
+    const bool is_binding = group_is_leader(group) &&
+                            hello->term <= raft_current_term(&group->raft) &&
+                            raft_match_index(&group->raft, hello->raft_id, &match) == 0;
+    return is_binding && match > noted ? match : noted;
+}
+
 enum status group_accept_hello(struct group *group, unsigned peer, const struct peers_hello *hello, enum peers_reason *reason)
 {
     if (!group_running(group)) {
@@ -58,12 +71,14 @@ enum status group_accept_hello(struct group *group, unsigned peer, const struct 
      * that was made later, shows less than the same life has acknowledged since. */
     struct group_peer *known = &group->peers[peer];
     bool same_life = known->life_raft_id == hello->raft_id && known->life == hello->lives[0];
-    if (evidence != NULL && (another_past(hello, evidence) || (hello->last_index < evidence->match_index && !same_life))) {
+    const uint64_t acknowledged = acknowledged_index(group, hello, evidence);
+    if (evidence != NULL &&
+        (another_past(hello, evidence) || (hello->last_index < acknowledged && !same_life))) {
         if (evidence->boot_number < GROUP_NUMBER_MAX) {
             group_say(group, LOG_WARNING,
                       "node %u shows boot %llu and entry %llu, but there is evidence of another boot %llu or of entry %llu: its disk is not what it was", peer,
                       (unsigned long long)hello->boot_number, (unsigned long long)hello->last_index, (unsigned long long)evidence->boot_number,
-                      (unsigned long long)evidence->match_index);
+                      (unsigned long long)acknowledged);
         }
         if (hello->boot_number >= evidence->boot_number) { /* not the hello of a former life that comes late */
             /* For good: a disk that cannot be written stays what it is, and after some more boots it would show nothing that we know. */

@@ -185,6 +185,46 @@ static void next_boot(struct peers_hello *hello, uint64_t life)
     hello->lives[0] = life;
 }
 
+/* How the leader answers a follower that restarts without an entry that it has just acknowledged.
+ * The entry is not committed, so no evidence covers it. */
+static enum peers_reason answer_to_lost_entry(uint64_t terms_ahead)
+{
+    struct cluster *cluster = cluster_elected(5, 9);
+    struct cluster_node *leader = cluster_leader(cluster);
+    struct cluster_node *follower = cluster_follower(cluster, leader, 0);
+    assert_true(cluster_until(cluster, cluster_agrees, 2000));
+    struct peers_hello hello = {0};
+    group_own_hello(follower->group, leader->number, &hello);
+    for (unsigned other = 1; other < 4; other++) {
+        cluster_isolate(cluster, cluster_follower(cluster, leader, other)->number, true);
+    }
+    cluster_submit_some(cluster, 1, 100);
+    cluster_run(cluster, 20);
+    struct group_member_facts member;
+    group_member(leader->group, follower->number, &member);
+    assert_int_equal(member.match_index, hello.last_index + 1);
+
+    next_boot(&hello, 1000);
+    hello.term += terms_ahead;
+    enum peers_reason reason = PEERS_REASON_NONE;
+    const enum status status = group_accept_hello(leader->group, follower->number, &hello, &reason);
+    assert_int_equal(status, reason == PEERS_REASON_NONE ? STATUS_OK : STATUS_REFUSED);
+    cluster_destroy(cluster);
+    return reason;
+}
+
+static void test_group_disk_that_lost_an_acknowledged_entry_is_refused(void **state)
+{
+    (void)state;
+    assert_int_equal(answer_to_lost_entry(0), PEERS_REASON_STALE);
+}
+
+static void test_group_log_that_a_later_term_truncated_is_accepted(void **state)
+{
+    (void)state;
+    assert_int_equal(answer_to_lost_entry(1), PEERS_REASON_NONE);
+}
+
 /* NO-AMNESIA: an older copy that was started as often as the disk itself, or more often, before it spoke with anybody. */
 static void test_group_older_copy_that_was_started_as_often_is_refused_by_a_follower_too(void **state)
 {
@@ -458,6 +498,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_group_lost_disk_of_the_leader_comes_back),
         cmocka_unit_test(test_group_replaced_disk_that_returns_joins_anew),
         cmocka_unit_test(test_group_older_copy_of_the_disk_is_refused_and_joins_anew),
+        cmocka_unit_test(test_group_disk_that_lost_an_acknowledged_entry_is_refused),
+        cmocka_unit_test(test_group_log_that_a_later_term_truncated_is_accepted),
         cmocka_unit_test(test_group_older_copy_that_was_started_as_often_is_refused_by_a_follower_too),
         cmocka_unit_test(test_group_log_that_went_bad_makes_the_node_join_anew),
         cmocka_unit_test(test_group_of_one_whose_log_goes_bad_stands_aside),
