@@ -67,6 +67,11 @@ enum {
      * computes, and otherwise. */
     PRELOAD_PACE_BUSY = 8,
     PRELOAD_PACE = 2,
+    /* The same for a world that fits, while the log has grown within so many ms: clients then wait
+     * for commits, and a step on any node can delay one. So the steps are short too. */
+    PRELOAD_PACE_COMMITTING = 24,
+    PRELOAD_COMMITTING_MS = 50,
+    PRELOAD_COMMITTING_STEP_PAGES = 4,
     /* For so long after a start, each page that is read on demand defers the preload's next step:
      * more demand will follow. */
     PRELOAD_YIELDS_MS = 5000,

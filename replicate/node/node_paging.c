@@ -131,7 +131,8 @@ static bool preloads(const struct node *node)
 /* Has a step that began at `reads` done enough? */
 static bool step_is_full(const struct node *node, uint64_t reads, uint32_t busy)
 {
-    return busy >= FETCH_STEP_PAGES || cache_facts(node).reads - reads >= FETCH_STEP_PAGES;
+    const uint32_t most = node->paging.yields ? PRELOAD_COMMITTING_STEP_PAGES : FETCH_STEP_PAGES;
+    return busy >= most || cache_facts(node).reads - reads >= most;
 }
 
 /* Both steps return whether they wait for the disk. */
@@ -179,17 +180,40 @@ static uint64_t preload_deferral_ns(const struct node *node, uint64_t now_ns)
     return (ms < PRELOAD_DEFER_MS_MAX ? ms : PRELOAD_DEFER_MS_MAX) * NS_PER_MS;
 }
 
+/* The warm pages do not yield to commits: the next leader needs them. */
+static void watch_log(struct node *node, uint64_t last_index, uint64_t now_ns)
+{
+    struct node_paging *paging = &node->paging;
+    if (last_index != paging->last_index) {
+        paging->last_index = last_index;
+        paging->appended_ns = now_ns;
+    }
+    const bool is_committing = now_ns - paging->appended_ns < PRELOAD_COMMITTING_MS * NS_PER_MS;
+    paging->yields = is_committing && !warms(node);
+}
+
+static uint64_t read_pace(const struct node *node, const struct group_facts *group)
+{
+    if (node->paging.yields) {
+        return PRELOAD_PACE_COMMITTING;
+    }
+    const bool awaits_election = group->leader_id == 0 && !warms(node);
+    if (world_runnable(node->world) || group->recovered_max != 0 || awaits_election) {
+        return PRELOAD_PACE_BUSY;
+    }
+    return PRELOAD_PACE;
+}
+
 static void read_step(struct node *node)
 {
     struct node_paging *paging = &node->paging;
-    const uint64_t began_ns = node_now_ns(node);
-    const uint64_t deferral_ns = warms(node) ? 0 : preload_deferral_ns(node, began_ns);
-    paging->step_waits = warms(node) ? warm_step(node) : preload_step(node);
     struct group_facts group;
     group_facts(node->group, &group);
-    const bool awaits_election = group.leader_id == 0 && !warms(node);
-    const bool is_busy = world_runnable(node->world) || group.recovered_max != 0 || awaits_election;
-    const uint64_t pace = is_busy ? PRELOAD_PACE_BUSY : PRELOAD_PACE;
+    const uint64_t began_ns = node_now_ns(node);
+    const uint64_t deferral_ns = warms(node) ? 0 : preload_deferral_ns(node, began_ns);
+    watch_log(node, group.last_index, began_ns);
+    paging->step_waits = warms(node) ? warm_step(node) : preload_step(node);
+    const uint64_t pace = read_pace(node, &group);
     paging->step_ns = began_ns + pace * replicate_step_ns(began_ns, node_now_ns(node));
     paging->step_ns += deferral_ns;
     paging->step_reads = cache_facts(node).reads;

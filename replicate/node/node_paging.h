@@ -20,6 +20,9 @@ struct node_paging {
     uint64_t step_ns;      /* no background step before this */
     uint64_t step_reads;   /* the image's reads after the last one */
     bool step_waits;       /* for the disk */
+    uint64_t last_index;   /* of the log, at the last step */
+    uint64_t appended_ns;  /* when a step last found that changed */
+    bool yields;           /* to commits, in this step */
     uint64_t scrub_ns;
 };
 

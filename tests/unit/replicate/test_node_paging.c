@@ -10,7 +10,7 @@
 
 #include "tests/unit/support/node_cluster.h"
 
-enum { TURNS = 20000, FIRST = 1024, PAGES = 1500, FRAMES = 600, HOT = 20 };
+enum { TURNS = 20000, FIRST = 1024, PAGES = 1500, FRAMES = 600, HOT = 20, READ_NS = 200000 };
 
 static struct nodes *nodes;
 
@@ -129,6 +129,49 @@ static void test_world_that_fits_is_read_in_behind_its_start(void **state)
     }
 }
 
+static struct nodes_node *slow_node;
+static uint64_t slow_reads;
+
+/* The clock of `slow_node`, on which reading a page takes time. */
+static uint64_t slow_now_ns(void *context)
+{
+    (void)context;
+    const uint64_t reads = cache_of(slow_node).reads;
+    slow_node->fake.now_ns += (reads - slow_reads) * READ_NS;
+    slow_reads = reads;
+    return slow_node->fake.now_ns;
+}
+
+/* The percentage of its time in which `slow_node` reads, over its next 200 pages. */
+static uint64_t reading_percent(void)
+{
+    const uint64_t began_ns = slow_node->fake.now_ns, before = slow_reads;
+    for (unsigned turn = 0; slow_reads < before + 200; turn++) {
+        assert_true(turn < TURNS);
+        nodes_turn(nodes);
+    }
+    return 100 * (slow_reads - before) * READ_NS / (slow_node->fake.now_ns - began_ns);
+}
+
+static void test_follower_reads_a_world_slowly_while_entries_arrive(void **state)
+{
+    (void)state;
+    start_all(PAGES + FRAMES);
+    count_to(1);
+    save_all();
+    slow_node = a_follower();
+    restart_with(slow_node, PAGES + FRAMES);
+    slow_reads = 0;
+    slow_node->fake.machine.now_ns = slow_now_ns;
+    settle();
+    (void)reading_percent(); /* the start's own pauses */
+    assert_in_range(reading_percent(), 3, 5);
+
+    nodes->asleep = true;
+    (void)reading_percent(); /* the last entries */
+    assert_in_range(reading_percent(), 25, 55);
+}
+
 static void sweep_hot(void *context, void (*used)(void *, uint32_t, bool), void *user)
 {
     (void)context;
@@ -222,6 +265,7 @@ int main(void)
         TEST(test_smallest_pool_outlasts_a_failover_and_a_power_failure),
         TEST(test_replay_of_more_pages_than_frames_makes_checkpoints),
         TEST(test_world_that_fits_is_read_in_behind_its_start),
+        TEST(test_follower_reads_a_world_slowly_while_entries_arrive),
         TEST(test_pages_that_the_leader_rereads_are_warm_on_followers_and_after_a_start),
         TEST(test_warm_list_with_bad_pages_or_length_does_no_harm),
         TEST(test_flipped_bit_in_a_saved_frame_restarts_nobody),
