@@ -77,7 +77,7 @@ enum {
     PRELOAD_YIELDS_MS = 5000,
     PRELOAD_DEFER_MS = 10,
     PRELOAD_DEFER_MS_MAX = 300,
-    /* A leader whose world does not fit in memory tells its warm pages so often. */
+    /* A leader tells its warm pages so often, if its world does not fit or a follower asks. */
     WARM_EVERY_MS = 1000,
     /* The list of pages that a start reads ahead: 32 MiB, several times a server's working set. */
     WARM_PAGES_MAX = 8192,

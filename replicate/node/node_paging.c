@@ -58,6 +58,14 @@ static void take_list(struct node *node, const void *pages, uint32_t count)
     }
 }
 
+/* The list of a world that fits is not kept up to date, so a start must not rely on it. */
+static void store_list(struct node *node)
+{
+    if (!image_fits(world_image(node->world))) {
+        store_set_warm(node->store, node->paging.warm, node->paging.warm_count);
+    }
+}
+
 enum status node_paging_message(struct node *node, unsigned peer,
                                 const struct peers_message *message)
 {
@@ -68,8 +76,10 @@ enum status node_paging_message(struct node *node, unsigned peer,
     }
     if (peer == node_leader(node)) {
         take_list(node, message->body, (uint32_t)(message->body_bytes / sizeof(uint32_t)));
-        store_set_warm(node->store, paging->warm, paging->warm_count);
+        store_list(node);
         memset(paging->told_sums, 0, sizeof paging->told_sums);
+    } else if (message->body_bytes == 0) {
+        paging->is_asked = true;
     }
     return STATUS_OK;
 }
@@ -90,24 +100,28 @@ static uint64_t list_sum(const struct node_paging *paging)
     return sum;
 }
 
+static bool send_list(struct node *node, unsigned peer, uint32_t count)
+{
+    const struct peers_span body = {(const uint8_t *)node->paging.warm, count * sizeof(uint32_t)};
+    return peer != node->boot->node_number &&
+           (node_peer_capabilities(node, peer) & CAPABILITY_PAGING) != 0 &&
+           peers_send(node->peers, peer, PEERS_LANE_BULK, NODE_MESSAGE_WARM, NULL, 0, &body, 1) ==
+               STATUS_OK;
+}
+
 static void tell_warm(struct node *node)
 {
     struct node_paging *paging = &node->paging;
     struct image *image = world_image(node->world);
     image_sweep(image);
     paging->warm_next = paging->warm_count = image_list_warm(image, paging->warm, WARM_PAGES_MAX);
-    const struct peers_span body = {(const uint8_t *)paging->warm,
-                                    paging->warm_count * sizeof *paging->warm};
     const uint64_t sum = list_sum(paging);
     if (paging->told_sums[0] != sum) {
         paging->told_sums[0] = sum;
-        store_set_warm(node->store, paging->warm, paging->warm_count);
+        store_list(node);
     }
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        if (peer != node->boot->node_number && paging->told_sums[peer] != sum &&
-            (node_peer_capabilities(node, peer) & CAPABILITY_PAGING) != 0 &&
-            peers_send(node->peers, peer, PEERS_LANE_BULK, NODE_MESSAGE_WARM, NULL, 0, &body, 1) ==
-                STATUS_OK) {
+        if (paging->told_sums[peer] != sum && send_list(node, peer, paging->warm_count)) {
             paging->told_sums[peer] = sum;
         }
     }
@@ -180,7 +194,6 @@ static uint64_t preload_deferral_ns(const struct node *node, uint64_t now_ns)
     return (ms < PRELOAD_DEFER_MS_MAX ? ms : PRELOAD_DEFER_MS_MAX) * NS_PER_MS;
 }
 
-/* The warm pages do not yield to commits: the next leader needs them. */
 static void watch_log(struct node *node, uint64_t last_index, uint64_t now_ns)
 {
     struct node_paging *paging = &node->paging;
@@ -189,7 +202,7 @@ static void watch_log(struct node *node, uint64_t last_index, uint64_t now_ns)
         paging->appended_ns = now_ns;
     }
     const bool is_committing = now_ns - paging->appended_ns < PRELOAD_COMMITTING_MS * NS_PER_MS;
-    paging->yields = is_committing && !warms(node);
+    paging->yields = is_committing && image_fits(world_image(node->world));
 }
 
 static uint64_t read_pace(const struct node *node, const struct group_facts *group)
@@ -237,6 +250,21 @@ static void take_stored_list(struct node *node)
     }
 }
 
+static void exchange_lists(struct node *node)
+{
+    struct node_paging *paging = &node->paging;
+    const bool fits = image_fits(world_image(node->world));
+    paging->preload_next = fits ? paging->preload_next : 0; /* for when it shrinks */
+    if (world_hosting(node->world)) {
+        if ((!fits || paging->is_asked) && !warms(node) && !paging->wants_stored_list) {
+            tell_warm(node);
+        }
+    } else if (preloads(node) && paging->yields && node_leader(node) != 0) {
+        (void)send_list(node, node_leader(node), 0); /* repeated each time */
+    }
+    paging->is_asked = false;
+}
+
 static void scrub_frame(struct node *node)
 {
     const enum status status = image_scrub_step(world_image(node->world));
@@ -267,12 +295,8 @@ void node_paging_tick(struct node *node)
         read_step(node);
     }
     if (now_ns - paging->told_ns >= WARM_EVERY_MS * NS_PER_MS) {
-        const bool fits = image_fits(world_image(node->world));
         paging->told_ns = now_ns;
-        paging->preload_next = fits ? paging->preload_next : 0; /* for when it shrinks */
-        if (!fits && world_hosting(node->world) && !warms(node) && !paging->wants_stored_list) {
-            tell_warm(node);
-        }
+        exchange_lists(node);
     }
     if (now_ns - paging->scrub_ns >= NODE_SCRUB_INTERVAL_MS * NS_PER_MS) {
         paging->scrub_ns = now_ns;

@@ -13,6 +13,7 @@ struct node_paging {
     uint32_t warm[WARM_PAGES_MAX];
     uint32_t warm_count, warm_next;
     bool wants_stored_list;
+    bool is_asked; /* by a follower, since `told_ns` */
     uint64_t told_ns;
     uint64_t told_sums[MACHINE_PEERS_MAX + 1]; /* of the list that a peer has; [0]: the store */
 
@@ -31,7 +32,8 @@ void node_paging_start(struct node *node);
 /* Not while the node is filling. */
 void node_paging_tick(struct node *node);
 uint64_t node_paging_deadline_ns(const struct node *node);
-/* NODE_MESSAGE_WARM: no header; the body is page numbers of 32 bits. INVALID. */
+/* NODE_MESSAGE_WARM: no header; the body is page numbers of 32 bits. A follower sends an empty one
+ * to ask for the list; releases before 0.8.4 ignore that. INVALID. */
 MUST_CHECK enum status node_paging_message(struct node *node, unsigned peer,
                                            const struct peers_message *message);
 void node_paging_peer_down(struct node *node, unsigned peer);

@@ -153,9 +153,8 @@ static uint64_t reading_percent(void)
     return 100 * (slow_reads - before) * READ_NS / (slow_node->fake.now_ns - began_ns);
 }
 
-static void test_follower_reads_a_world_slowly_while_entries_arrive(void **state)
+static void restart_a_slow_follower(void)
 {
-    (void)state;
     start_all(PAGES + FRAMES);
     count_to(1);
     save_all();
@@ -164,6 +163,12 @@ static void test_follower_reads_a_world_slowly_while_entries_arrive(void **state
     slow_reads = 0;
     slow_node->fake.machine.now_ns = slow_now_ns;
     settle();
+}
+
+static void test_follower_reads_a_world_slowly_while_entries_arrive(void **state)
+{
+    (void)state;
+    restart_a_slow_follower();
     (void)reading_percent(); /* the start's own pauses */
     assert_in_range(reading_percent(), 3, 5);
 
@@ -207,6 +212,24 @@ static void test_pages_that_the_leader_rereads_are_warm_on_followers_and_after_a
     start_all(FRAMES);
     assert_int_equal(hot_frames(nodes_host(nodes)), HOT);
     assert_true(cache_of(nodes_host(nodes)).reads < 4 * HOT);
+}
+
+static void sweep_last(void *context, void (*used)(void *, uint32_t, bool), void *user)
+{
+    (void)context;
+    used(user, FIRST + PAGES - 1, true);
+}
+
+static void test_follower_reads_the_warm_pages_of_a_world_that_fits_first(void **state)
+{
+    (void)state;
+    restart_a_slow_follower();
+    nodes_host(nodes)->fake.machine.pages_sweep = sweep_last;
+    for (unsigned turn = 0; slow_node->fake.frames[FIRST + PAGES - 1] == NULL; turn++) {
+        assert_true(turn < TURNS);
+        nodes_turn(nodes);
+    }
+    assert_null(slow_node->fake.frames[FIRST + PAGES - 2]);
 }
 
 static void test_warm_list_with_bad_pages_or_length_does_no_harm(void **state)
@@ -267,6 +290,7 @@ int main(void)
         TEST(test_world_that_fits_is_read_in_behind_its_start),
         TEST(test_follower_reads_a_world_slowly_while_entries_arrive),
         TEST(test_pages_that_the_leader_rereads_are_warm_on_followers_and_after_a_start),
+        TEST(test_follower_reads_the_warm_pages_of_a_world_that_fits_first),
         TEST(test_warm_list_with_bad_pages_or_length_does_no_harm),
         TEST(test_flipped_bit_in_a_saved_frame_restarts_nobody),
         TEST(test_follower_with_too_few_frames_stands_aside_and_says_so),
