@@ -114,10 +114,27 @@ static uint64_t read_off(struct sim_node *node)
     return status == STATUS_OK ? info.off_ns : 0;
 }
 
+/* Of two hardware clocks that differ, a new world takes the earlier one. The step that corrects it
+ * counts as time off, like every step (replicate/world/world_clock.h). */
+static void note_first_wall_clock(struct sim_node *node)
+{
+    struct world_facts facts;
+    struct world_time time;
+    world_facts(node->node->world, &facts);
+    world_time(node->node->world, node_now_ns(node->node), &time);
+    const int64_t late_ns = (int64_t)(start_ns + node->sim->now_ns - time.wall_ns);
+    if (facts.committed == 0 && time.wall_ns >= CLOCK_REAL_NS_MIN) {
+        node->sim->first_late_ns = late_ns > (int64_t)(SET_EXACT_MS * SIM_MS) ? late_ns : 0;
+    }
+}
+
 void sim_clock_turn(struct sim_node *node)
 {
     bool hosted = node->clock_hosts;
     node->clock_hosts = world_hosting(node->node->world);
+    if (node->clock_hosts && !hosted) {
+        note_first_wall_clock(node);
+    }
     if (node->clock_hosts && !hosted && node->node->world->clock_guessed) {
         node->sim->clock_guesses++;
         sim_note(node->sim, node->number, "nobody knows what the clocks of the world showed");
@@ -175,6 +192,7 @@ void sim_check_clocks(struct sim *sim)
     }
     int64_t wrong_ns = (int64_t)(call(host, ABI_CALL_WALL_CLOCK) - start_ns - sim->now_ns);
     int64_t lacks_ns = (int64_t)(sim->now_ns - call(host, ABI_CALL_CLOCK) - read_off(host));
+    lacks_ns += sim->first_late_ns;
     int64_t allowed_ns = (int64_t)(SET_EXACT_MS * SIM_MS + sim->strayed_ns);
     if (llabs(wrong_ns) > allowed_ns) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_TIME,

@@ -5,6 +5,14 @@
 
 enum { SERVED_SECONDS = 2, CALM_SECONDS = 4, UPKEEP_SECONDS = 60, IDLE_SECONDS = 5, TURNS_MAX = 400 * IDLE_SECONDS };
 
+/* Small pools make checkpoints so often that a lag of a few epochs can mean this. */
+static bool needs_snapshot(const struct sim_node *node)
+{
+    const struct sim_node *leader = sim_host(node->sim);
+    return leader != NULL &&
+           log_last_index(node->node->group->log) + 1 < log_first_index(leader->node->group->log);
+}
+
 bool sim_check_settled(struct sim *sim)
 {
     uint64_t committed = 0;
@@ -25,7 +33,7 @@ bool sim_check_settled(struct sim *sim)
     for (unsigned i = 1; i <= sim->node_count; i++) {
         struct world_facts world;
         world_facts(sim->nodes[i].node->world, &world);
-        if (world.committed + 64 < committed) {
+        if (world.committed + 64 < committed || needs_snapshot(&sim->nodes[i])) {
             return false;
         }
     }

@@ -312,6 +312,7 @@ struct sim {
     size_t strayed_count;
     uint64_t strayed_ns, strayed_at_ns; /* the same until now */
     uint64_t clock_guesses;          /* resumes at which no node knew what the world's clocks showed */
+    int64_t first_late_ns;           /* a wrong hardware clock set the new world's so far back */
     char *lines[SIM_TRACE_LINES];
     unsigned line_next;
     int failed;                      /* exit code; 0: none yet */
