@@ -146,10 +146,11 @@ static uint64_t slow_now_ns(void *context)
 static uint64_t reading_percent(void)
 {
     const uint64_t began_ns = slow_node->fake.now_ns, before = slow_reads;
-    for (unsigned turn = 0; slow_reads < before + 200; turn++) {
-        assert_true(turn < TURNS);
+    unsigned turn = 0;
+    do {
+        assert_true(turn++ < TURNS);
         nodes_turn(nodes);
-    }
+    } while (slow_reads < before + 200);
     return 100 * (slow_reads - before) * READ_NS / (slow_node->fake.now_ns - began_ns);
 }
 
