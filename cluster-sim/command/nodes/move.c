@@ -7,6 +7,8 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
 
+enum { ATTEMPTS_MAX = 3 };
+
 static struct background_call call;
 static struct cluster_status status;
 
@@ -21,6 +23,68 @@ static enum outcome request_move(const struct cluster *cluster, unsigned node)
     enum outcome outcome = result == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED;
     return outcome_fail(outcome, "the world cannot move to node %u: %s; look at: %s status %s",
                         node, call.sentence, command_name(), cluster->shown);
+}
+
+static bool move_is(unsigned from, const char *state)
+{
+    return strcmp(status.nodes[from].move_state, state) == 0;
+}
+
+/* Until node `from` has a result, and some node runs the world. */
+static enum outcome await_end(const struct cluster *cluster, unsigned from, unsigned node)
+{
+    const uint64_t deadline_ms = clock_ms() + COMMAND_MOVE_DEADLINE_MS;
+    for (;;) {
+        status_collect(cluster, &status);
+        const bool late = clock_ms() > deadline_ms;
+        if (status.host != 0 && (move_is(from, "done") || move_is(from, "failed"))) {
+            return OUTCOME_OK;
+        }
+        if (late && move_is(from, "failed")) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "the move to node %u failed, and no node runs the world: %s; "
+                                "look at: %s status %s",
+                                node, status.nodes[from].move_reason, command_name(),
+                                cluster->shown);
+        }
+        if (late) {
+            return outcome_fail(OUTCOME_TIMED_OUT,
+                                "the move to node %u has not ended in %d s; look at: %s status %s",
+                                node, COMMAND_MOVE_DEADLINE_MS / 1000, command_name(),
+                                cluster->shown);
+        }
+        sleep_ms(20);
+    }
+}
+
+/* Raft does not promise that the target of a leadership transfer wins. */
+static bool third_node_won(unsigned from, unsigned node)
+{
+    return move_is(from, "failed") && status.host != from && status.host != node;
+}
+
+static enum outcome report_end(const struct cluster *cluster, unsigned from, unsigned node)
+{
+    const struct node_status *source = &status.nodes[from];
+    const char *reason = source->move_reason[0] != 0 ? source->move_reason : "no reason is known";
+    const bool done = move_is(from, "done");
+    if (status.host == node && done) {
+        printf("moved from node %u to node %u, stopped for %.1f ms\n", from, node,
+               (double)source->move_stopped_us / 1000.0);
+        return OUTCOME_OK;
+    }
+    if (status.host == node) {
+        printf("moved from node %u to node %u by a failover: %s\n", from, node, reason);
+        return OUTCOME_OK;
+    }
+    if (done) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world moved to node %u, which lost it at once: node %u runs "
+                            "it now; look at: %s status %s",
+                            node, status.host, command_name(), cluster->shown);
+    }
+    return outcome_fail(OUTCOME_FAILED, "the world %s on node %u: the move to node %u failed: %s",
+                        status.host == from ? "stays" : "is now", status.host, node, reason);
 }
 
 enum outcome move_world(const struct cluster *cluster, unsigned node)
@@ -50,37 +114,19 @@ enum outcome move_world(const struct cluster *cluster, unsigned node)
                             node, node_state_name(status.nodes[node].state),
                             status.nodes[node].reason);
     }
-    unsigned from = status.host;
-    outcome = request_move(cluster, node);
-    uint64_t deadline_ms = clock_ms() + COMMAND_MOVE_DEADLINE_MS;
-    while (outcome == OUTCOME_OK) {
-        status_collect(cluster, &status);
-        const struct node_status *old_host = &status.nodes[from];
-        if (old_host->answered && strcmp(old_host->move_state, "failed") == 0) {
-            return outcome_fail(
-                OUTCOME_FAILED, "the world stays on node %u: the move to node %u failed: %s", from,
-                node, old_host->move_reason[0] != 0 ? old_host->move_reason : "no reason is known");
+    for (unsigned attempt = 1;; attempt++) {
+        const unsigned from = status.host;
+        outcome = request_move(cluster, node);
+        if (outcome == OUTCOME_OK) {
+            outcome = await_end(cluster, from, node);
         }
-        if (status.host == node && old_host->answered &&
-            strcmp(old_host->move_state, "done") == 0) {
-            printf("moved from node %u to node %u, stopped for %.1f ms\n", from, node,
-                   (double)old_host->move_stopped_us / 1000.0);
-            return OUTCOME_OK;
+        if (outcome != OUTCOME_OK) {
+            return outcome;
         }
-        if (status.host != 0 && status.host != node && old_host->answered &&
-            strcmp(old_host->move_state, "done") == 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "the world moved to node %u, which lost it at once: node %u runs "
-                                "it now; look at: %s status %s",
-                                node, status.host, command_name(), cluster->shown);
+        if (!third_node_won(from, node) || attempt == ATTEMPTS_MAX) {
+            return report_end(cluster, from, node);
         }
-        if (clock_ms() > deadline_ms) {
-            return outcome_fail(OUTCOME_TIMED_OUT,
-                                "the move to node %u has not ended in %d s; look at: %s status %s",
-                                node, COMMAND_MOVE_DEADLINE_MS / 1000, command_name(),
-                                cluster->shown);
-        }
-        sleep_ms(20);
+        progress("node %u won the election instead of node %u; the move continues from there",
+                 status.host, node);
     }
-    return outcome;
 }
