@@ -10,6 +10,7 @@
  * at most COMMAND_CLIENTS_MAX clients, one request of each at a time.
  *   ping                          are you there
  *   info                          `switch …`, `release …` (none up to 0.2.0), `node N net 0|1 …`, `forward …`, `cut …`, `isolated …`, `capture …` lines
+ *                                 `world_sender N`, if known: the node of the world's last frame
  *   forward TARGET PORT HOSTPORT  open 127.0.0.1:HOSTPORT (0: any) to PORT of the world (TARGET 0) or a node: `port P`
  *   udp-forward TARGET PORT HOSTPORT    the same for UDP
  *   screen-forward 0 5900 HOSTPORT USER the same for a screen

@@ -144,6 +144,10 @@ static void serve_info(struct background *background, struct background_client *
         answer(client, "node %u net %d in %llu out %llu dropped %llu\n", node, port->descriptor >= 0, (unsigned long long)port->frames_in,
                (unsigned long long)port->frames_out, (unsigned long long)port->frames_dropped);
     }
+    unsigned world_port = switch_port_of(ethernet, private_world_mac);
+    if (world_port != SWITCH_GATEWAY && world_port <= background->cluster.nodes) {
+        answer(client, "world_sender %u\n", world_port);
+    }
     for (unsigned at = 0; at < background->way_in.forward_count; at++) {
         char line[FORWARD_LINE_BYTES];
         answer(client, "%s\n", forward_rule_format(&background->way_in.forwards[at].rule, line));

@@ -60,8 +60,7 @@ static bool is_attached(const struct ethernet_switch *sw, unsigned port)
     return port == SWITCH_GATEWAY || sw->ports[port].descriptor >= 0;
 }
 
-/* The port where `mac` was heard last, or COMMAND_PORTS_MAX. */
-static unsigned find_address(const struct ethernet_switch *sw, const uint8_t mac[6])
+unsigned switch_port_of(const struct ethernet_switch *sw, const uint8_t mac[6])
 {
     for (unsigned at = 0; at < COMMAND_ADDRESSES_MAX; at++) {
         if (sw->addresses[at].known && memcmp(sw->addresses[at].mac, mac, 6) == 0) {
@@ -142,7 +141,7 @@ void switch_input(struct ethernet_switch *sw, unsigned port, const uint8_t *fram
         return;
     }
     learn_address(sw, port, frame + 6);
-    unsigned known = frame[0] & 1 ? COMMAND_PORTS_MAX : find_address(sw, frame);
+    unsigned known = frame[0] & 1 ? COMMAND_PORTS_MAX : switch_port_of(sw, frame);
     if (known < COMMAND_PORTS_MAX) {
         deliver(sw, port, known, frame, bytes);
         return;

@@ -59,6 +59,9 @@ void switch_attach(struct ethernet_switch *sw, unsigned port, int descriptor);
 /* A frame comes in at `port`. The frame is borrowed. */
 void switch_input(struct ethernet_switch *sw, unsigned port, const uint8_t *frame, size_t bytes);
 
+/* The port where `mac` was heard last, or COMMAND_PORTS_MAX. */
+unsigned switch_port_of(const struct ethernet_switch *sw, const uint8_t mac[6]);
+
 /* Before the poll, after it, and at the end of a round (writes out what the round has queued). */
 void switch_fill(struct ethernet_switch *sw, struct poll_set *set);
 void switch_serve(struct ethernet_switch *sw, const struct poll_set *set);

@@ -218,6 +218,9 @@ static void parse_info(struct cluster_status *status, char *text)
             status->attach_port = port == COMMAND_WORLD_TERMINAL_PORT ? host_port : status->attach_port;
             status->ssh_port = port == COMMAND_WORLD_SSH_PORT ? host_port : status->ssh_port;
         }
+        if (sscanf(line, "world_sender %u", &target) == 1 && target <= COMMAND_NODES_MAX) {
+            status->world_sender = target;
+        }
         parse_fault(line, status->faults, sizeof status->faults);
     }
 }
@@ -396,21 +399,49 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
     return OUTCOME_OK;
 }
 
+/* Fills in only what the background process knows. */
+static void ask_background(struct cluster_status *status)
+{
+    memset(status, 0, sizeof *status);
+    status->background_alive =
+        background_request(&calls[0], COMMAND_STATUS_DEADLINE_MS + 500, "info") == STATUS_OK;
+    if (status->background_alive) {
+        parse_info(status, calls[0].text);
+    }
+}
+
+static bool world_address_answers(const struct cluster *cluster, struct cluster_status *status)
+{
+    if (background_process_need(cluster) != OUTCOME_OK) {
+        return false;
+    }
+    ask_background(status);
+    if (status->background_alive) {
+        status_world_knock(cluster, status);
+    }
+    return status->world_answers;
+}
+
+static bool last_sender_runs_world(struct cluster_status *status)
+{
+    ask_background(status);
+    const unsigned sender = status->world_sender;
+    if (sender == 0 ||
+        background_request(&calls[sender], COMMAND_STATUS_DEADLINE_MS + 500, "manage %u %d status",
+                           sender, COMMAND_STATUS_DEADLINE_MS) != STATUS_OK) {
+        return false;
+    }
+    struct node_status *node = &status->nodes[sender];
+    parse_node(node, calls[sender].text);
+    return node->majority && node->world_host && strcmp(node->world_state, "stopped") != 0;
+}
+
 enum outcome status_reach_world(const struct cluster *cluster, struct cluster_status *status,
                                 const char *what, uint64_t deadline_ms)
 {
-    if (placement_of(cluster)->has_world_address &&
-        background_process_need(cluster) == OUTCOME_OK) {
-        memset(status, 0, sizeof *status);
-        ask_through_switch(cluster, status); /* for its ports alone, as no node is known to run yet */
-        if (status->background_alive) {
-            status_world_knock(cluster, status);
-        }
-        if (status->world_answers) {
-            return OUTCOME_OK;
-        }
-    }
-    return status_await_world(cluster, status, what, deadline_ms);
+    bool reached = placement_of(cluster)->has_world_address ? world_address_answers(cluster, status)
+                                                            : last_sender_runs_world(status);
+    return reached ? OUTCOME_OK : status_await_world(cluster, status, what, deadline_ms);
 }
 
 enum outcome status_await_world(const struct cluster *cluster, struct cluster_status *status, const char *what, uint64_t deadline_ms)

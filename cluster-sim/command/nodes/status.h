@@ -126,6 +126,7 @@ struct cluster_status {
     struct system_look system;               /* of a world of Linux programs, when it was asked */
     unsigned attach_port;                    /* of 127.0.0.1, for the world's terminal; 0: none */
     unsigned ssh_port;                       /* the same for ssh */
+    unsigned world_sender;                   /* the node of the world's last frame; 0: unknown */
     char faults[COMMAND_FAULTS_BYTES];           /* cuts in words; empty: none */
     bool undeployed;                         /* no node was ever seen, nor does the world answer */
     uint64_t backup_ms;                      /* when the last backup was made, since 1970; 0: nobody knows of one */
@@ -156,7 +157,7 @@ MUST_CHECK enum outcome status_await_world(const struct cluster *cluster, struct
 
 /* The same for who needs the world alone: only `attach_port` of the status is sure to be set. A
  * cluster on hosts is not asked while its world answers, as one host that is silent would keep
- * everybody waiting. */
+ * everybody waiting. Of a local cluster, only the leader is asked if the switch knows it. */
 MUST_CHECK enum outcome status_reach_world(const struct cluster *cluster,
                                            struct cluster_status *status, const char *what,
                                            uint64_t deadline_ms);
