@@ -10,12 +10,13 @@ import itertools
 import statistics
 import tempfile
 
-from instruments import wait_steady  # first: it finds tests/qemu
+from instruments import Metrics, wait_steady  # first: it finds tests/qemu
 
 import lab
 import programs
 import redis_world
 from beginning import begin, connect
+from fairness import DIRTIER
 from isolation import run_requests
 from language import PROGRAMS
 from load import PUMP, LatencyClient, echo
@@ -75,6 +76,22 @@ def python(definitions, call, cluster):
 def shell(script, cluster):
     while True:
         yield {"time": timed(cluster.command, "shell", "--", "sh", "-ec", script)}
+
+
+def commands(cluster):
+    while True:
+        yield {"shell": timed(cluster.command, "shell", "--", "true"),
+               "status": timed(cluster.try_command, "status")}
+
+
+def heavy_writer(cluster):
+    cluster.command("put", DIRTIER, "--to", "/tmp/dirtier")
+    runs = shell("/tmp/dirtier & sleep 1; kill $!", cluster)
+    while True:
+        leader = cluster.wait_host()
+        before, taken = Metrics(cluster, leader), next(runs)["time"]
+        mebibytes = Metrics(cluster, leader).grown(before, "world_delta_bytes") / 2**20
+        yield {"a MiB": taken / mebibytes}
 
 
 def transfers(cluster):
@@ -151,11 +168,13 @@ def rewinds(cluster):
 WORKLOADS = {
     "echo": echoes,
     "keys": keys,
+    "commands": commands,
     "syscalls": functools.partial(shell, "dd if=/bin/sh of=/dev/null bs=64 count=5000"),
     "exec": functools.partial(shell, "for i in 1 2 3 4; do /bin/ls /; done"),
     **{f"pages-{pages}": functools.partial(epochs, pages) for pages in (16, 256)},
     "python": functools.partial(python, PROGRAMS["trees"], "count(grow(11))"),
     "throughput": functools.partial(python, PUMP, PUMP_ANEW),
+    "writer": heavy_writer,
     "transfers": transfers,
     "restore-point": rewinds,
     "move": functools.partial(leader_changes, move),
