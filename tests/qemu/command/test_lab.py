@@ -705,7 +705,9 @@ class TestWayIn(fakes.FakeTestCase):
     def test_exec_runs_nothing_after_its_time(self):
         cluster = self.fake_cluster()
         card = self.card(cluster, 1)
-        self.silence(cluster, 2)  # so that the look at the cluster takes longer
+        for node in (2, 3):
+            self.set_status(cluster, node, leader=2)
+        self.silence(cluster, 1)  # so that the look at the cluster takes longer
         self.assertExit(cluster.try_command("exec", "--timeout", 1, "too late"), TIMED_OUT, "nothing was run")
         cluster.command("exec", "in time")
         frames = []
