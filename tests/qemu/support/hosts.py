@@ -127,17 +127,23 @@ class Machine:
     def processes(self):
         return [int(pid) for pid in ip("netns", "pids", self.space).split()]
 
-    def die(self):
-        """As if its plug were pulled."""
-        for pid in self.processes():
+    def kill_processes(self):
+        """Returns those that were there. One of them may have forked in the meantime."""
+        pids = self.processes()
+        for pid in pids:
             try:
                 os.kill(pid, signal.SIGKILL)
             except ProcessLookupError:
                 pass
+        return pids
+
+    def die(self):
+        """As if its plug were pulled."""
+        self.kill_processes()
         if self.agent:
             self.agent.wait()
             self.agent = None
-        wait_until(lambda: not self.processes(), f"all processes of {self.name} are gone")
+        wait_until(lambda: not self.kill_processes(), f"all processes of {self.name} are gone")
 
     def remove(self):
         self.die()
