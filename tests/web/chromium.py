@@ -6,10 +6,14 @@ import json
 import os
 import shutil
 import signal
-import subprocess
+import socket
+import sys
 import tempfile
 import time
 import urllib.request
+
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from processes import Process  # noqa: E402
 
 # Ends a test that hangs; a busy machine may take long.
 DEADLINE_S = float(os.environ.get("WEB_TEST_DEADLINE_S", "60"))
@@ -27,16 +31,41 @@ def find_browser():
     return shutil.which("chromium"), shutil.which("chromedriver")
 
 
+def reserve_port():
+    """A bound socket whose port is free for IPv4 and IPv6. It never listens, so a server that sets
+    SO_REUSEADDR can bind the port too; until then the kernel gives it to nobody else."""
+    has_ipv6 = socket.has_dualstack_ipv6()
+    reservation = socket.socket(socket.AF_INET6 if has_ipv6 else socket.AF_INET)
+    if has_ipv6:
+        reservation.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("", 0))
+    return reservation
+
+
+def start_driver():
+    """Returns chromedriver's Process and its port. With --port=0 it would take a port that is free
+    on ::1, and exit if that port is in use on 127.0.0.1."""
+    with reserve_port() as reservation:
+        port = reservation.getsockname()[1]
+        driver = Process([find_browser()[1], f"--port={port}"], start_new_session=True)
+        try:
+            driver.wait_until(lambda: "started successfully" in driver.output(),
+                              "chromedriver listens", DEADLINE_S)
+        except BaseException:
+            with driver:
+                raise
+    return driver, port
+
+
 class Browser:
     """One Chromium and its chromedriver. Starting them takes seconds, so tests share them."""
 
     def __init__(self):
         self.folder = tempfile.TemporaryDirectory(prefix="eidolon-web.")
-        self.log = open(os.path.join(self.folder.name, "log"), "w+")
-        self.process = subprocess.Popen([find_browser()[1], "--port=0"], stdout=self.log,
-                                        stderr=subprocess.STDOUT, start_new_session=True)
+        self.process, port = start_driver()
         atexit.register(self.end)
-        wait(self.read_port, "chromedriver")
+        self.base = f"http://127.0.0.1:{port}/session"
         flags = [*FLAGS, "--user-data-dir=" + os.path.join(self.folder.name, "profile")]
         options = {"binary": find_browser()[0], "args": flags}
         wanted = {"browserName": "chrome", "goog:chromeOptions": options,
@@ -47,12 +76,6 @@ class Browser:
         self.devtools_port = int(address.rpartition(":")[2])
         self.first = self.window = self.ask("GET", "/window")
 
-    def read_port(self):
-        with open(self.log.name) as file:
-            words = file.read().partition("started successfully on port ")[2]
-        self.base = f"http://127.0.0.1:{words.partition('.')[0]}/session"
-        return "." in words
-
     def ask(self, method, path, body=None):
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(self.base + path, data, method=method)
@@ -61,6 +84,8 @@ class Browser:
                 return json.load(answer)["value"]
         except urllib.error.HTTPError as error:
             raise AssertionError(json.load(error)["value"]["message"].splitlines()[0]) from None
+        except OSError as error:
+            raise self.process.failure(f"{method} {path}: {error}") from None
 
     def turn_to(self, window):
         if self.window != window:
@@ -78,7 +103,7 @@ class Browser:
         finally:
             self.end()
         self.process.wait()
-        self.log.close()
+        self.process.log.close()
         self.folder.cleanup()
 
 
