@@ -14,6 +14,7 @@
  *   majority   too few hear each other      disk       slow, silent, refusing, blank, damaged, well
  *   clock      a host's clock is wrong      world      the world was stopped, or begins anew
  *   defect     the world survived a defect of its own code
+ *   python     a program of the world's Python has crashed, or that Python has ended
  *
  * Events that the host has to tell (cluster-sim/command/state/event_file.h) have the same form
  * and further kinds. */
@@ -31,5 +32,6 @@
 #define EVENT_CLOCK "clock"
 #define EVENT_WORLD "world"
 #define EVENT_DEFECT "defect"
+#define EVENT_PYTHON "python"
 
 #endif

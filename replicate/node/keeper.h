@@ -13,6 +13,7 @@
 
 #include "consensus/group_entry.h"
 #include "consensus/peers.h"
+#include "replicate/node/keeper_crash.h"
 #include "replicate/node/node.h"
 #include "replicate/store/store_moments.h"
 
@@ -92,6 +93,7 @@ struct keeper {
     struct keeper_report own, reports[MACHINE_PEERS_MAX + 1];
     bool told[MACHINE_PEERS_MAX + 1];
     struct keeper_fetch fetch;
+    struct keeper_crash crash;
 };
 
 /* -- keeper_apply.c: every node -- */

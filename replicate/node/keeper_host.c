@@ -14,6 +14,7 @@
 
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/crash_points.h"
 
 enum { MS = 1000000, LOOK_MS = 20 };
 
@@ -115,6 +116,7 @@ static uint32_t submit_present(struct node *node, struct moment moment)
     }
     moment.world = WORLD_NUMBER;
     moment.time_ms = time_of(node).wall_ns / MS;
+    crash_points_admit(&keeper->draft, &moment);
     uint32_t number = moment_list_add(&keeper->draft, &moment, request->number);
     if (moment.kind == MOMENT_SCHEDULED) {
         moment_list_thin(&keeper->draft, moment.time_ms, every_ms(keeper));
@@ -249,10 +251,12 @@ static void rewind_step(struct node *node)
 
 /* -- what is asked for -- */
 
-/* Older nodes stand aside at the first entry: so that one waits until none can be there. */
+/* Older nodes stand aside at the first entry: so that one waits until none can be there. A crash
+ * point cannot wait for a node that is away. */
 static bool all_know_moments(const struct node *node)
 {
-    return node->keeper.list.count > 0 || (node_capabilities(node) & CAPABILITY_MOMENTS) != 0;
+    return node->keeper.list.count > 0 || (node_capabilities(node) & CAPABILITY_MOMENTS) != 0 ||
+           node->keeper.request.moment.kind == MOMENT_BEFORE_CRASH;
 }
 
 /* Why `request` cannot be done; OK: it can. */
@@ -326,10 +330,10 @@ static bool moment_is_due(const struct node *node, const struct world_facts *wor
     if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at || !all_know_moments(node)) {
         return false;
     }
-    if (list->count == 0) {
+    const struct moment *last = crash_points_newest_other(list);
+    if (last == NULL) {
         return node_now_ns(node) - keeper->empty_since_ns >= every_ms(keeper) * MS;
     }
-    const struct moment *last = &list->moments[list->count - 1];
     /* After a restart the clock may be a little behind the last one's time. */
     return last->epoch != world->epoch &&
            time_of(node).wall_ns / MS >= last->time_ms + every_ms(keeper);

@@ -5,6 +5,7 @@
 
 #include "include/management.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/crash_points.h"
 
 enum { WORDS_MAX = 4, MOMENT_LINE_BYTES = 116 };
 
@@ -26,7 +27,7 @@ static void say_moment(const struct node *node, const struct node_answer *answer
     }
     node_say(answer, "moment %u time_ms %llu epoch %llu kind %s takes %llu nodes %s name %s",
              (unsigned)moment->number, (ull)moment->time_ms, (ull)moment->epoch,
-             moment_kind_word(moment->kind),
+             moment_kind_word(moment_kind_of(moment)),
              (ull)store_moment_slots(node->store, moment->number) * STORE_BLOCK_BYTES, nodes + 1,
              moment->kind == MOMENT_NAMED ? moment->name : "-");
 }

@@ -193,6 +193,16 @@ static void report(void *context, const char *text)
     node_event(context, LOG_ERROR, EVENT_DEFECT, "%s", text);
 }
 
+static int64_t crash_point(void *context, uint64_t epoch, uint64_t spared)
+{
+    return keeper_crash_point(context, epoch, spared);
+}
+
+static int64_t crash_event(void *context, const char *text, bool is_loss)
+{
+    return keeper_crash_event(context, text, is_loss);
+}
+
 /* A checkpoint from a peer is durable and the group begins anew behind it: the image follows. */
 static void installed(void *context, const struct group_snapshot *snapshot)
 {
@@ -347,7 +357,7 @@ static enum status create_parts(struct node *node)
         .boot = node->boot,
         .keys = &node->keys,
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
-                .moments = moments, .report = report},
+                .moments = moments, .report = report, .crash_point = crash_point, .crash_event = crash_event},
         .source = repair_source(node),
     };
     status = world_create(&node->world, &world_config);

@@ -4,6 +4,7 @@
 
 #include "consensus/limits.h"
 #include "include/check.h"
+#include "replicate/world/crash_points.h"
 
 /* The schedule, in what lies between two moments. */
 enum { PER_HOUR = 6, HOURS_PER_DAY = 24, DAYS = 14 };
@@ -79,7 +80,7 @@ enum status moment_list_check(const struct moment_list *list)
 
 const char *moment_kind_word(enum moment_kind kind)
 {
-    static const char *const words[] = {"scheduled", "named", "upgrade", "rewind"};
+    static const char *const words[] = {"scheduled", "named", "upgrade", "rewind", "crash"};
     return words[kind - MOMENT_SCHEDULED];
 }
 
@@ -153,7 +154,8 @@ static bool is_outlived(const struct moment *moment, const struct moment *next, 
         return moment->kind != MOMENT_NAMED && age_ms >= DAYS * day_ms;
     }
     uint64_t span_ms = age_ms >= day_ms ? day_ms : hour_ms;
-    return age_ms >= hour_ms && moment->time_ms / span_ms == next->time_ms / span_ms;
+    return age_ms >= hour_ms && moment->time_ms / span_ms == next->time_ms / span_ms &&
+           moment_kind_of(next) != MOMENT_BEFORE_CRASH;
 }
 
 void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms)

@@ -29,6 +29,7 @@ enum moment_kind {
     MOMENT_NAMED = 2,
     MOMENT_BEFORE_UPGRADE = 3,
     MOMENT_BEFORE_REWIND = 4,
+    MOMENT_BEFORE_CRASH = 5, /* never stored as such: replicate/world/crash_points.h */
 };
 
 struct moment {
@@ -72,7 +73,7 @@ MUST_CHECK enum status moment_list_check(const struct moment_list *list);
 
 /* A letter, then letters, digits, '.', '_' and '-': at most MOMENT_NAME_BYTES - 1 in all. */
 bool moment_name_valid(const char *name);
-/* "scheduled", "named", "upgrade" or "rewind". */
+/* "scheduled", "named", "upgrade", "rewind" or "crash". */
 const char *moment_kind_word(enum moment_kind kind);
 
 /* Borrowed until the list changes. NULL: there is none. */

@@ -45,6 +45,9 @@ struct world_ops {
     const struct moment_list *(*moments)(void *context);
     /* Log the world's report of a defect: printable ASCII, borrowed. NULL: nobody does. */
     void (*report)(void *context, const char *text);
+    /* The calls of include/abi_crashes.h; `text` is printable ASCII, borrowed. NULL: not served. */
+    int64_t (*crash_point)(void *context, uint64_t epoch, uint64_t spared);
+    int64_t (*crash_event)(void *context, const char *text, bool is_loss);
 };
 
 struct world_config {

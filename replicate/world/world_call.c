@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "include/abi_backlog.h"
+#include "include/abi_crashes.h"
 #include "include/abi_defects.h"
 #include "include/check.h"
+#include "replicate/world/crash_points.h"
 #include "replicate/world/dry_run.h"
 #include "replicate/world/moment_list.h"
 #include "replicate/world/world_code.h"
@@ -122,9 +124,36 @@ static bool call_moment(struct world *world, const uint64_t arguments[4], uint64
     const struct moment *moment = &list->moments[arguments[2]];
     told.number = moment->number;
     told.time_ms = moment->time_ms;
-    (void)snprintf(told.kind, sizeof told.kind, "%s", moment_kind_word((enum moment_kind)moment->kind));
+    (void)snprintf(told.kind, sizeof told.kind, "%s", moment_kind_word(moment_kind_of(moment)));
     memcpy(told.name, moment->name, sizeof told.name);
     return give(world, arguments[0], &told, sizeof told, result);
+}
+
+static uint64_t call_crash_point(const struct world *world, const uint64_t arguments[4])
+{
+    if (world->ops.crash_point == NULL) {
+        return failure(ABI_ENOSYS);
+    }
+    return (uint64_t)world->ops.crash_point(world->ops.context, arguments[0], arguments[1]);
+}
+
+static bool call_crash_event(struct world *world, const uint64_t arguments[4], uint64_t *result)
+{
+    char text[ABI_CRASH_EVENT_BYTES_MAX + 1] = {0};
+    if (world->ops.crash_event == NULL) {
+        *result = failure(ABI_ENOSYS);
+        return true;
+    }
+    if (!world_read(world, arguments[0], text, (size_t)arguments[1])) {
+        return false;
+    }
+    for (size_t at = 0; at < arguments[1]; at++) {
+        if (text[at] < ' ' || text[at] > '~') {
+            text[at] = '?';
+        }
+    }
+    *result = (uint64_t)world->ops.crash_event(world->ops.context, text, arguments[2] != 0);
+    return true;
 }
 
 static void call_exit(struct world *world, const uint64_t arguments[4])
@@ -244,6 +273,11 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
         return world_undo(world, arguments, result);
     case ABI_CALL_REPORT:
         return world_report(world, arguments, result);
+    case ABI_CALL_CRASH_POINT:
+        *result = call_crash_point(world, arguments);
+        return true;
+    case ABI_CALL_CRASH_EVENT:
+        return call_crash_event(world, arguments, result);
     case ABI_CALL_FETCH:
         *result = world_paging_call_fetch(world, arguments);
         return true;

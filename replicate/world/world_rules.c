@@ -1,5 +1,6 @@
 #include "replicate/world/world_rules.h"
 
+#include "include/abi_crashes.h"
 #include "include/abi_defects.h"
 #include "replicate/limits.h"
 
@@ -174,6 +175,8 @@ int64_t world_rules_check_call(const struct world_record *record, uint64_t numbe
                    : check_buffer(record, arguments, 0,
                                   number == ABI_CALL_UNDO ? ABI_UNDO_NOTE_BYTES
                                                           : ABI_REPORT_BYTES_MAX);
+    case ABI_CALL_CRASH_EVENT:
+        return check_buffer(record, arguments, 0, ABI_CRASH_EVENT_BYTES_MAX);
     case ABI_CALL_DISCARD:
     case ABI_CALL_FETCH:
     case ABI_CALL_PAGING:

@@ -8,7 +8,9 @@ import { dayText, h } from './dom.js';
 import { ask, on } from './link.js';
 import { watch } from './store.js';
 
-const LABELS = { upgrade: 'before an upgrade', rewind: 'before a rewind' };
+const LABELS = {
+  upgrade: 'before an upgrade', rewind: 'before a rewind', crash: 'before Python ended',
+};
 
 /* As one word of a shell. What a terminal would obey when it is pasted is left out. */
 function word(text) {

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/base/when.h"
+#include "replicate/world/crash_points.h"
 
 /* --- The list --- */
 
@@ -44,7 +45,7 @@ static bool parse_moment(const char *line, struct past_moment *moment)
         return false;
     }
     moment->kind = MOMENT_SCHEDULED; /* a kind of a later release goes by itself, too */
-    for (enum moment_kind known = MOMENT_NAMED; known <= MOMENT_BEFORE_REWIND; known++) {
+    for (enum moment_kind known = MOMENT_NAMED; known <= MOMENT_BEFORE_CRASH; known++) {
         moment->kind = strcmp(kind, moment_kind_word(known)) == 0 ? known : moment->kind;
     }
     moment->disks = strcmp(nodes, "-") != 0;
@@ -92,7 +93,7 @@ void past_take_list(struct past *past, const struct moment_list *list)
     for (unsigned at = 0; at < past->count; at++) {
         const struct moment *from = &list->moments[at];
         past->moments[at] = (struct past_moment){
-            .number = from->number, .time_ms = from->time_ms, .kind = (enum moment_kind)from->kind};
+            .number = from->number, .time_ms = from->time_ms, .kind = moment_kind_of(from)};
         memcpy(past->moments[at].name, from->name, sizeof from->name);
     }
 }
@@ -153,6 +154,8 @@ const char *past_moment_label(const struct past_moment *moment)
     switch (moment->kind) {
     case MOMENT_BEFORE_REWIND:
         return "before a rewind";
+    case MOMENT_BEFORE_CRASH:
+        return "before Python ended";
     case MOMENT_BEFORE_UPGRADE:
         return "before an upgrade";
     default:
