@@ -1,31 +1,18 @@
 """Today's code takes over a world of an earlier release: a part of `make test-long`, as that
 release is built from the repository's history."""
 
-import os
-import subprocess
-import tempfile
 import unittest
 
+import earlier_releases
 from linux_world import LinuxWorld
 from test_renewal import SAME, WAITS, Renewing
-from test_state_form import TOP
 
 FIRST = "b8a91c5"  # the first release with Linux programs; its state has form 1
 
 
 class FirstRelease(Renewing, unittest.TestCase):
-    def build_personality(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        archive = os.path.join(folder.name, "sources.tar")
-        subprocess.run(["git", "-C", TOP, "archive", "-o", archive, FIRST], check=True)
-        subprocess.run(["tar", "-xf", archive], cwd=folder.name, check=True)
-        subprocess.run(["make", "-s", f"-j{os.cpu_count()}", "build/linux.elf"], cwd=folder.name,
-                       check=True)
-        return os.path.join(folder.name, "build", "linux.elf")
-
     def test_its_world_goes_on_in_the_code_of_today_and_gets_python(self):
-        old = self.build_personality()
+        old = earlier_releases.built(FIRST, "linux.elf")
         # So small a one has no stacks for sessions.
         self.world = LinuxWorld({"/tests/waits": WAITS}, memory_mib=128, image=old)
         self.addCleanup(self.world.stop)

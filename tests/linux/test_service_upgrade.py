@@ -5,14 +5,14 @@ import struct
 import subprocess
 import unittest
 
+import earlier_releases
 import world
 from test_renewal import SAME, Renewing
 from test_services import System, unit
 from way_client import Run
 
 PROGRAM = "/usr/lib/eidolon/systemctl"
-PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "shared",
-                       "compat", "81bb865", "eidolon.deb")
+RELEASE_0_2 = "81bb865"
 
 
 def present_program():
@@ -22,7 +22,8 @@ def present_program():
 
 def released_program():
     """The `systemctl` of release 0.2: an ELF file within the package's kernel."""
-    files = subprocess.check_output(["dpkg-deb", "--fsys-tarfile", PACKAGE])
+    files = subprocess.check_output(["dpkg-deb", "--fsys-tarfile",
+                                     earlier_releases.built(RELEASE_0_2)])
     start = files.rindex(b"\x7fELF\x02\x01\x01", 0, files.index(b"Services of an Eidolon world"))
     sections, entry_bytes, count = struct.unpack_from("<40xQ10xHH", files, start)
     return files[start:start + sections + entry_bytes * count]
@@ -75,7 +76,7 @@ class Upgrade(Renewing, System):
         self.begin_with(present_program() + b"differs")
         self.assert_services_continue_and_pass_to_the_new_program()
 
-    @unittest.skipUnless(os.path.exists(PACKAGE), "shared/compat is not beside the clone")
+    @earlier_releases.needs(RELEASE_0_2)
     def test_keepers_of_release_0_2_start_nothing_as_root_again(self):
         self.begin_with(released_program())
         self.assertEqual([self.user("crashes"), self.user("static")], [0, 65534])

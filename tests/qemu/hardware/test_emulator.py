@@ -3,7 +3,6 @@
 import os
 import shutil
 import subprocess
-import unittest
 
 import compat
 import lab
@@ -83,7 +82,7 @@ class Emulator(lab.TestCase):
         result = cluster.try_command("image", 1, "--iso", os.path.join(self.folder(), "a.iso"))
         self.assertExit(result, OK, "warning: ", DEFECT)
 
-    @unittest.skipUnless(os.path.exists(compat.PACKAGE_81BB865), "shared/compat is not there")
+    @compat.needs_compat
     def test_upgrade_moves_a_running_cluster_of_81bb865_to_our_qemu(self):
         cluster = compat.released_cluster(self, "--nodes", 1)
         self.assertEqual(executable_of(cluster), os.path.realpath(shutil.which(OTHER_QEMU)))

@@ -6,7 +6,6 @@ import signal
 import socket
 import struct
 import subprocess
-import unittest
 
 import compat
 import fakes
@@ -23,8 +22,6 @@ PROMPT = b"fake world\r\n>>> "
 RESET = "reset"
 
 source_ports = itertools.count(40000)
-needs_package = unittest.skipUnless(os.path.exists(compat.PACKAGE_81BB865),
-                                    "shared/compat is not beside the clone")
 
 
 def port_of(address):
@@ -126,14 +123,13 @@ def deny_netlink():
         raise OSError("no seccomp filter can be set")
 
 
-@needs_package
+@compat.needs_compat
 class OldBackground(GatewayCase):
     """Fake nodes beside the background process of 81bb865."""
 
     def old_cluster(self):
-        cluster, package = self.fake_cluster(nodes=1, start=False), self.folder()
-        subprocess.run(["dpkg-deb", "-x", compat.PACKAGE_81BB865, package], check=True)
-        command = os.path.join(package, "usr", "bin", "eidolon")
+        cluster = self.fake_cluster(nodes=1, start=False)
+        command = compat.released_command(self.folder())
         self.assertExit(subprocess.run([command, "start", cluster.directory], capture_output=True,
                                        text=True, env={**os.environ, **fakes.ENVIRONMENT}), OK)
         return cluster
@@ -194,7 +190,7 @@ for address in "10.77.0.2", "::ffff:10.77.0.2":
 """
 
 
-@needs_package
+@compat.needs_compat
 class Upgrade(lab.TestCase):
     def test_a_running_cluster_of_81bb865_loses_the_fault_and_keeps_its_connections(self):
         cluster = compat.released_cluster(self, "--nodes", 1)

@@ -50,7 +50,7 @@ class Releases:
         pass
 
 
-@unittest.skipUnless(os.path.isdir(compat.RELEASE_0_2), "shared/compat is not beside the clone")
+@compat.needs_compat
 class OneOfSecondRelease(Releases, unittest.TestCase):
     RELEASE, NAME, NODES = compat.RELEASE_0_2, "one", 1
 

@@ -27,9 +27,7 @@ Description: the files that a host needs
 @compat.needs_compat
 class UpgradeByPackage(test_hosts.Hosts):
     def make(self):
-        unpacked = os.path.join(self.place, "old")
-        subprocess.run(["dpkg-deb", "-x", compat.PACKAGE_81BB865, unpacked], check=True)
-        self.old = os.path.join(unpacked, "usr", "bin", "eidolon")
+        self.old = compat.released_command(os.path.join(self.place, "old"))
         made = self.command(self.old, "create", "--system", "small", *self.place_of_world())
         self.assertExit(made, OK)
 
@@ -39,7 +37,7 @@ class UpgradeByPackage(test_hosts.Hosts):
             os.makedirs(os.path.join(root, name))
         for name in "systemctl", "journalctl":
             os.symlink(fakes.FAKE_SYSTEMD, os.path.join(root, "fake", name))
-        self.install(host, compat.PACKAGE_81BB865)
+        self.install(host, compat.package())
         self.on_host(host, f"{root}/usr/bin/eidolon", "node", "install", self.bundle(host),
                      "--bridge", "br0", "--folder", f"{root}/node")
 

@@ -1,22 +1,21 @@
-"""What earlier releases left, from the folder `shared/compat` beside the clone: each has a folder
-there with clusters that it wrote and its kernel. A clone without it skips the tests that need it.
-"""
+"""Clusters, kernels and commands of earlier releases. tests/earlier_releases.py has their files."""
 import atexit
 import os
 import subprocess
 import tempfile
-import unittest
 
-from lab import ROOT, START_S, Cluster
+import earlier_releases
+import early_clusters
+from lab import Cluster
 from scenario import WatchedCluster
 
-COMPAT = os.path.join(ROOT, "..", "shared", "compat")
-RELEASE_0_1 = os.path.join(COMPAT, "5ee5d5a")
-RELEASE_0_2 = os.path.join(COMPAT, "737a081")
-PACKAGE_81BB865 = os.path.join(COMPAT, "81bb865", "eidolon.deb")
+# Commits of tests/releases.
+RELEASE_0_1 = "5ee5d5a"
+RELEASE_0_2 = "737a081"
+RELEASE_81BB865 = "81bb865"  # it calls itself 0.2.0, too
+RELEASE_0_8_5 = "f4ef73b"
 
-needs_compat = unittest.skipUnless(
-    os.path.isdir(RELEASE_0_1), "shared/compat is not beside the clone")
+needs_compat = earlier_releases.needs(RELEASE_0_1)
 
 # Each value of the expression must be true; what it has besides, the test looks at.
 CHECK = r"""
@@ -36,7 +35,8 @@ print(json.dumps({
 
 def unpack(name, folder, release=RELEASE_0_1):
     """Unpack NAME.tar.zst into `folder`, or NAME.zst to the file `folder`/NAME."""
-    packed = os.path.join(release, name + ".zst")
+    packed = earlier_releases.cached(release, name + ".zst",
+                                     lambda path: early_clusters.write(release, name, path))
     with subprocess.Popen(["zstd", "-dc", packed], stdout=subprocess.PIPE) as content:
         if name.endswith(".tar"):
             subprocess.run(["tar", "-xf", "-", "-C", folder], stdin=content.stdout, check=True)
@@ -66,18 +66,27 @@ def older_world(test, nodes=1, **options):
     return cluster
 
 
-def released_cluster(test, *options):
-    """A running cluster that the package of 81bb865 has created with `options` and started; `test`
-    is a lab.TestCase. Its methods use today's command; `old_command` is the path of that one."""
+def package(release=RELEASE_81BB865):
+    return earlier_releases.built(release)
+
+
+def released_command(folder, release=RELEASE_81BB865):
+    """Unpacks the release's package into `folder`. Returns the path of its command."""
+    earlier_releases.run("dpkg-deb", "-x", package(release), folder)
+    return os.path.join(folder, "usr", "bin", "eidolon")
+
+
+def released_cluster(test, *options, release=RELEASE_81BB865):
+    """A running cluster that the release has created with `options` and started; `test` is a
+    lab.TestCase. Its methods use today's command, and those of its member `old` the release's,
+    whose path is `old_command`."""
     folder = test.folder()
-    subprocess.run(["dpkg-deb", "-x", PACKAGE_81BB865, folder], check=True)
     cluster = Cluster(os.path.join(folder, "c"))
-    cluster.old_command = os.path.join(folder, "usr", "bin", "eidolon")
+    cluster.old = Cluster(cluster.directory)
+    cluster.old_command = cluster.old.program = released_command(folder, release)
     test.addCleanup(test.remove_cluster, cluster)
-    for verb, *rest in ("create", *options), ("start", "--timeout", START_S):
-        result = subprocess.run([cluster.old_command, verb, cluster.directory, *map(str, rest)],
-                                stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        test.assertEqual(result.returncode, 0, result.stderr)
+    cluster.old.command("create", *options)
+    cluster.old.start()
     return cluster
 
 

@@ -43,11 +43,11 @@ def wait_until(condition, what, deadline_s=DEADLINE_S, pause_s=0.05):
         time.sleep(pause_s)
 
 
-def eidolon(*arguments, stdin=None, timeout_s=180, environment=None, folder=None):
+def eidolon(*arguments, stdin=None, timeout_s=180, environment=None, folder=None, program=EIDOLON):
     """Run the command; the result has returncode, stdout and stderr (text)."""
     full = dict(os.environ)
     full.update(environment or {})
-    return subprocess.run([EIDOLON, *map(str, arguments)], input=stdin if stdin is not None else "", capture_output=True, text=True,
+    return subprocess.run([program, *map(str, arguments)], input=stdin if stdin is not None else "", capture_output=True, text=True,
                           errors="replace", timeout=timeout_s, env=full, cwd=folder)
 
 
@@ -121,6 +121,8 @@ class Connection:
 class Cluster:
     """One cluster in a folder of its own. Made by TestCase.cluster, which also removes it."""
 
+    program = EIDOLON  # or the command of an earlier release
+
     def __init__(self, directory, environment=None):
         self.directory = directory
         self.environment = environment or {}
@@ -132,7 +134,8 @@ class Cluster:
         words = 2 if arguments[0] in ("node", "fault", "world", "session") else 1
         words += arguments[:2] in (("history", "keep"), ("history", "drop"),
                                    ("forward", "list"), ("forward", "remove"))
-        return eidolon(*arguments[:words], self.directory, *arguments[words:], environment=self.environment, **options)
+        return eidolon(*arguments[:words], self.directory, *arguments[words:], environment=self.environment,
+                       program=self.program, **options)
 
     def command(self, *arguments, **options):
         """The same, but it must succeed; returns stdout."""
