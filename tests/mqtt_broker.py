@@ -7,7 +7,8 @@ import os
 import random
 import subprocess
 import tempfile
-import time
+
+from processes import Process, wait_for
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BUILD = os.environ.get("BUILD", os.path.join(ROOT, "build"))
@@ -17,6 +18,7 @@ PORTS = range(20000, 32000)  # Linux gives none of them to a client by itself
 CONFIGURATION = """user root
 log_type all
 log_dest file {folder}/log
+log_dest stderr
 persistence true
 persistence_location {folder}/
 listener {port} 127.0.0.1
@@ -34,14 +36,6 @@ def programs():
     return usr, [loader, "--library-path", os.path.join(usr, "lib", "x86_64-linux-gnu")]
 
 
-def wait_until(condition, what):
-    deadline = time.monotonic() + DEADLINE_S
-    while not condition():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited in vain: {what}")
-        time.sleep(0.02)
-
-
 class Broker:
     """On a port of 127.0.0.1, which it keeps when it is started again. `password`: of the user
     `tank`, who alone may connect; None: everybody may."""
@@ -57,9 +51,13 @@ class Broker:
             encrypt = [*self.begin, os.path.join(self.usr, "bin", "mosquitto_passwd"), "-U"]
             subprocess.run([*encrypt, self.path("users")], check=True)
         self.process, self.clients = None, []
-        while self.process is None:  # another program may have the port
+        while self.process is None:
             self.port = random.SystemRandom().choice(PORTS)
-            self.start()
+            try:
+                self.start()
+            except AssertionError as error:
+                if "Address already in use" not in str(error):  # by another program
+                    raise
 
     def path(self, name):
         return os.path.join(self.folder.name, name)
@@ -79,15 +77,10 @@ class Broker:
         self.write("configuration", begin + self.settings)
         starts = self.log().count(" running")
         command = [*self.begin, os.path.join(self.usr, "sbin", "mosquitto")]
-        with open(self.path("errors"), "a") as errors:
-            command += ["-c", self.path("configuration")]
-            process = subprocess.Popen(command, stderr=errors)
-        wait_until(
-            lambda: process.poll() is not None or self.log().count(" running") > starts,
-            "mosquitto runs",
-        )
-        if process.poll() is None:
-            self.process = process
+        process = Process([*command, "-c", self.path("configuration")])
+        wait_for(process, lambda: self.log().count(" running") > starts, "mosquitto runs",
+                 DEADLINE_S)
+        self.process = process
 
     def end(self):
         """In order: it keeps what it promised."""
@@ -126,8 +119,9 @@ class Broker:
         name = f"reader-{len(self.clients)}"
         with open(self.path(name), "w") as file:
             command = ["stdbuf", "-oL", *self.command("sub", "-t", topic, "-i", name, "-c")]
-            self.clients.append(subprocess.Popen(command, stdout=file))
-        wait_until(lambda: f"Sending SUBACK to {name}" in self.log(), f"{name} reads {topic}")
+            self.clients.append(Process(command, stdout=file))
+        wait_for(self.clients[-1], lambda: f"Sending SUBACK to {name}" in self.log(),
+                 f"{name} reads {topic}", DEADLINE_S)
 
         def messages():
             with open(self.path(name)) as file:

@@ -13,6 +13,7 @@ from beginning import COMMANDS, FORMULA, using
 from deaths import LEARN_S
 from instruments import percentile, started_cluster
 from lab import wait_until
+from processes import Process, wait_for
 from report import show_ns
 
 PERIODS_MS = (100, 20)
@@ -86,9 +87,9 @@ def neighbour(cluster, source):
         yield
         return
     command = [lab.EIDOLON, "exec", cluster.directory, "--session", "other", source]
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+    with Process(command, stdout=subprocess.DEVNULL) as client:
         try:
-            wait_until(lambda: "other" in cluster.command("session", "list"), "the neighbour runs")
+            wait_for(client, lambda: "other" in cluster.command("session", "list"), "it runs")
             yield
         finally:
             cluster.try_command("session", "end", "other")

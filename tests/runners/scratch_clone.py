@@ -4,7 +4,8 @@ import os
 import shutil
 import subprocess
 import tempfile
-import time
+
+from processes import wait_for
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 DEADLINE_S = 120
@@ -80,9 +81,6 @@ class ScratchClone:
                 process.terminate()
         return process.returncode, output
 
-    def wait_for(self, *names):
-        end = time.monotonic() + DEADLINE_S
-        while not all(os.path.exists(self.path(name)) for name in names):
-            if time.monotonic() > end:
-                raise AssertionError(f"not all of these appeared: {names}")
-            time.sleep(0.01)
+    def wait_for(self, process, *names):
+        wait_for(process, lambda: all(os.path.exists(self.path(name)) for name in names),
+                 f"these exist: {names}", DEADLINE_S)

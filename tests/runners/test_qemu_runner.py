@@ -224,7 +224,7 @@ class QemuRunnerTest(unittest.TestCase):
     def test_sigterm_lets_the_running_test_clean_up(self):
         with self.clone.start(RUN, "hangs") as run:
             try:
-                self.clone.wait_for("tests/qemu/met-hangs")
+                self.clone.wait_for(run, "tests/qemu/met-hangs")
             finally:
                 run.terminate()
             self.assertEqual(128 + signal.SIGTERM, run.wait(DEADLINE_S))

@@ -65,7 +65,7 @@ class StagesTest(unittest.TestCase):
     def test_sigterm_ends_the_running_stages_and_starts_no_others(self):
         with self.clone.start(STAGES, "build/make", "hangs-a", "b", "--", "hangs-c", "d") as run:
             try:
-                self.clone.wait_for("build/begun-hangs-a", "build/begun-hangs-c")
+                self.clone.wait_for(run, "build/begun-hangs-a", "build/begun-hangs-c")
             finally:
                 run.terminate()
             self.assertEqual(128 + signal.SIGTERM, run.wait(DEADLINE_S))

@@ -13,7 +13,7 @@ import time
 import urllib.request
 
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-from processes import Process  # noqa: E402
+from processes import Process, failure, wait_for  # noqa: E402
 
 # Ends a test that hangs; a busy machine may take long.
 DEADLINE_S = float(os.environ.get("WEB_TEST_DEADLINE_S", "60"))
@@ -50,8 +50,8 @@ def start_driver():
         port = reservation.getsockname()[1]
         driver = Process([find_browser()[1], f"--port={port}"], start_new_session=True)
         try:
-            driver.wait_until(lambda: "started successfully" in driver.output(),
-                              "chromedriver listens", DEADLINE_S)
+            wait_for(driver, lambda: "started successfully" in driver.output(),
+                     "chromedriver listens", DEADLINE_S)
         except BaseException:
             with driver:
                 raise
@@ -85,7 +85,7 @@ class Browser:
         except urllib.error.HTTPError as error:
             raise AssertionError(json.load(error)["value"]["message"].splitlines()[0]) from None
         except OSError as error:
-            raise self.process.failure(f"{method} {path}: {error}") from None
+            raise failure(self.process, f"{method} {path}: {error}") from None
 
     def turn_to(self, window):
         if self.window != window:

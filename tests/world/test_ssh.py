@@ -13,6 +13,7 @@ from world import DEADLINE_S, World, WorldTest, wait_until
 
 sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import ssh_clients  # noqa: E402
+from processes import read_line, wait_for  # noqa: E402
 
 CONNECTIONS_MAX = 48
 STRANGERS_MAX = 10
@@ -129,7 +130,7 @@ class SshTest(WorldTest):
     def test_command_runs_on_when_its_client_goes(self):
         source = "import time\nprint('begun', flush=True)\ntime.sleep(1)\nroot.done = True"
         client = self.start(source)
-        self.assertEqual(client.stdout.readline(), b"begun\n")
+        self.assertEqual(read_line(client), b"begun\n")
         client.kill()
         self.world.pass_time(lambda: "done" in self.world.value("dir(root)"), "the program ends")
 
@@ -204,7 +205,8 @@ class SshTest(WorldTest):
 
     def test_many_sessions_share_one_connection(self):
         master = self.start("-M", "-N", "-S" + self.path("control"))
-        wait_until(lambda: os.path.exists(self.path("control")), "the connection is shared")
+        wait_for(master, lambda: os.path.exists(self.path("control")), "the connection is shared",
+                 DEADLINE_S)
         shared = "-S" + self.path("control")
         self.assertEqual(self.ssh(shared, "x = 1"), (0, "", ""))
         clients = [self.start(shared, f"x + {i}") for i in range(6)]

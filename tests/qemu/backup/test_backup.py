@@ -12,6 +12,7 @@ import compat
 import programs
 from clients import CounterClient
 from lab import EIDOLON, FAILED, OK, Cluster, TestCase, eidolon, wait_until
+from processes import wait_for
 from scenario import WatchedCluster
 
 PASSPHRASE = "grüne Äpfel, 17 of them"
@@ -54,7 +55,10 @@ def type_at_terminal(arguments, lines):
     shown = b""
     for question, line in lines:
         while question not in shown.rsplit(b"\n", 1)[-1]:
-            shown += os.read(terminal, 4096)
+            try:
+                shown += os.read(terminal, 4096)
+            except OSError:
+                raise AssertionError(f"it exited before asking {question}: {shown}") from None
         os.write(terminal, line.encode() + b"\n")
     try:
         while data := os.read(terminal, 4096):
@@ -91,7 +95,7 @@ class Backup(TestCase):
         backup = subprocess.Popen(
             [EIDOLON, "backup", cluster.directory, self.file, "--passphrase-file", self.secret],
             stderr=subprocess.PIPE, text=True)
-        wait_until(lambda: glob.glob(f"{self.file}.partial-*"), "the backup begins", pause_s=0)
+        wait_for(backup, lambda: glob.glob(f"{self.file}.partial-*"), "it begins", pause_s=0)
         cluster.kill(min(cluster.others(host)))
         said = backup.communicate(timeout=180)[1]
         self.assertEqual(backup.returncode, OK, said)
@@ -141,7 +145,7 @@ class Backup(TestCase):
         """The exit code of a backup that gets a signal as soon as it has begun to write."""
         backup = subprocess.Popen(
             [EIDOLON, "backup", cluster.directory, path, "--passphrase-file", self.secret])
-        wait_until(lambda: glob.glob(path + "*"), "the backup begins", pause_s=0)
+        wait_for(backup, lambda: glob.glob(path + "*"), "the backup begins", pause_s=0)
         backup.send_signal(signal.SIGINT)
         return backup.wait(60)
 

@@ -10,6 +10,7 @@ import time
 import lab
 import programs
 from lab import EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE, Cluster, eidolon, wait_until
+from processes import wait_for
 from scenario import Scenario
 from test_backup import SMALL, passphrase_file
 
@@ -275,7 +276,8 @@ class OneNode(Moments):
         self.cluster.command("history", "keep", "then")
         copy = os.path.join(self.cluster.directory, "moment-copy")
         command = self.begin("get", "DIR", "/", self.folder(), "--at", "then")
-        wait_until(lambda: glob.glob(f"{copy}/node1/qemu.pid"), "the copy runs", pause_s=0.005)
+        wait_for(command, lambda: glob.glob(f"{copy}/node1/qemu.pid"), "the copy runs",
+                 pause_s=0.005)
         command.kill()
         wait_until(lambda: not os.path.exists(copy), "the copy is gone")
 

@@ -3,10 +3,10 @@ left. test_recover_hosts.py has the same on hosts of their own."""
 
 import os
 import struct
-import subprocess
 
 import programs
 from lab import EIDOLON, FAILED, NO_QUORUM, OK, TestCase, wait_until
+from processes import Process, wait_for
 from scenario import CATCH_UP_S
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
@@ -75,14 +75,8 @@ class Recover(TestCase):
 
     def kill_when(self, condition, what):
         """Kill the command as soon as `condition` is true."""
-        command = subprocess.Popen(
-            [EIDOLON, "recover", self.lost.directory, "--yes"], stderr=subprocess.DEVNULL
-        )
-        self.addCleanup(command.wait)
-        self.addCleanup(command.kill)
-        wait_until(condition, what, pause_s=0)
-        command.kill()
-        command.wait()
+        with Process([EIDOLON, "recover", self.lost.directory, "--yes"]) as command:
+            wait_for(command, condition, what, pause_s=0)
 
     def test_killed_amid_it_the_command_is_said_again_and_nothing_is_lost(self):
         self.lose(1, 3)

@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import time
 
-from lab import wait_until
+from processes import wait_for
 from scenario import Scenario
 
 FILE_BYTES = 8 << 20
@@ -30,7 +30,7 @@ class Sftp(Scenario):
         self.assertFalse(begun())  # also reads Python's pages, which can take as long as the copy
         client = subprocess.Popen(["scp", "-q", "-F", self.config, *words])
         self.addCleanup(client.kill)
-        wait_until(begun, "the copy is under way")
+        wait_for(client, begun, "the copy is under way")
         self.assertIsNone(client.poll())
         self.cluster.kill(host)
         self.assertEqual(client.wait(), 0)

@@ -17,6 +17,7 @@ import fakes
 import lab
 import wire
 from lab import DEGRADED, FAILED, NO_QUORUM, OK, TIMED_OUT, USAGE, eidolon, wait_until
+from processes import read_line, wait_for
 
 BROADCAST = b"\xff" * 6
 
@@ -93,7 +94,8 @@ class Terminal:
                 try:
                     self.output += os.read(self.descriptor, 65536)
                 except OSError:
-                    pass
+                    if text not in self.output:
+                        raise AssertionError(f"it exited before {text!r}: {self.output!r}") from None
             return text in self.output
         wait_until(came, f"{text!r} on the terminal, got {self.output!r}")
 
@@ -216,7 +218,7 @@ class TestStart(fakes.FakeTestCase):
         cluster = self.fake_cluster(world=False, start=False)
         process = subprocess.Popen([lab.EIDOLON, "start", cluster.directory], env={**os.environ, **fakes.ENVIRONMENT},
                                    stderr=subprocess.PIPE, text=True)
-        wait_until(lambda: all(node["pid"] for node in cluster.status()["nodes"]), "all nodes run")
+        wait_for(process, lambda: all(node["pid"] for node in cluster.status()["nodes"]), "all nodes run")
         process.send_signal(signal.SIGINT)
         _, errors = process.communicate(timeout=lab.DEADLINE_S)
         self.assertEqual(process.returncode, FAILED)
@@ -333,7 +335,7 @@ class TestStop(fakes.FakeTestCase):
                                 stdout=subprocess.PIPE)
         self.addCleanup(slow.communicate)
         self.addCleanup(slow.kill)
-        slow.stdout.readline()
+        read_line(slow)
         cluster.stop()
         self.assertEqual(slow.poll(), 0)
 
@@ -688,7 +690,7 @@ class TestWayIn(fakes.FakeTestCase):
     def test_exec_ends_when_nobody_takes_its_output(self):
         cluster = self.fake_cluster()
         process = subprocess.Popen([lab.EIDOLON, "exec", cluster.directory, "endless\n"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self.assertEqual(process.stdout.readline(), "endless\n")
+        self.assertEqual(read_line(process), "endless\n")
         process.stdout.close()
         self.assertEqual(process.wait(timeout=lab.DEADLINE_S), FAILED)
         self.assertIn("standard output cannot be written", process.stderr.read())
@@ -726,7 +728,7 @@ class TestWayIn(fakes.FakeTestCase):
         for node in (1, 2, 3):
             self.set_status(cluster, node, leader=0, host=False)
         process = subprocess.Popen([lab.EIDOLON, "exec", cluster.directory, "1"], stdout=subprocess.PIPE, text=True)
-        wait_until(lambda: cluster.log(3).count("'status'") >= 3, "the command looks again")
+        wait_for(process, lambda: cluster.log(3).count("'status'") >= 3, "the command looks again")
         for node in (1, 2, 3):
             self.set_status(cluster, node)
         self.assertEqual(process.communicate(timeout=lab.DEADLINE_S)[0], "1")
@@ -810,7 +812,7 @@ class TestMove(fakes.FakeTestCase):
         self.assertExit(cluster.try_command("world", "reset"), FAILED, "not stopped")
         self.set_status(cluster, 1, world="stopped", reason="x")
         process = subprocess.Popen([lab.EIDOLON, "world", "reset", cluster.directory], stderr=subprocess.PIPE, text=True)
-        wait_until(lambda: "'reset'" in cluster.log(1), "the reset reaches the host")
+        wait_for(process, lambda: "'reset'" in cluster.log(1), "the reset reaches the host")
         self.set_status(cluster, 1)
         _, errors = process.communicate(timeout=lab.DEADLINE_S)
         self.assertEqual(process.returncode, OK, errors)

@@ -94,6 +94,7 @@ class Bundles(lab.TestCase):
                 return file.read().count("node 1 runs") >= self.begun
 
         wait_until(lambda: runs() or agent.poll() is not None, "the node runs")
+        self.host.check_agent()
         return agent
 
     def run_node(self):

@@ -131,11 +131,19 @@ class Hosts(lab.TestCase):
         result = self.client.run(lab.EIDOLON, "status", self.directory, "-o", "json")
         return json.loads(result.stdout)
 
+    def wait_with_agents(self, condition, what):
+        def holds():
+            if condition():
+                return True
+            for host in self.hosts:
+                host.check_agent()
+        wait_until(holds, what)
+
     def wait_state(self, state):
-        wait_until(lambda: self.status()["state"] == state, f"the cluster is {state}")
+        self.wait_with_agents(lambda: self.status()["state"] == state, f"the cluster is {state}")
 
     def wait_world(self):
-        wait_until(lambda: self.ask("1") == "1", "the world answers")
+        self.wait_with_agents(lambda: self.ask("1") == "1", "the world answers")
 
     def terminal(self):
         terminal = ssh_clients.Terminal([*self.ssh(), "-tt"])

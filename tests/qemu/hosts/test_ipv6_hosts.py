@@ -1,6 +1,7 @@
 """IPv6 between a world on hosts and Linux itself as its client, its server and its router."""
 
 import os
+import select
 import socket
 import struct
 import subprocess
@@ -9,6 +10,7 @@ import unittest
 import lab
 import system_files
 import test_hosts
+from processes import read_line, wait_for
 
 PREFIX = "2001:db8:31::"
 # Says its address of IPv6 when it has one, then back what comes there: a datagram, and a stream.
@@ -74,9 +76,10 @@ class Ipv6OnHosts(test_hosts.Hosts):
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(server.communicate)
         self.addCleanup(server.kill)
+        wait_for(server, lambda: select.select([listener], [], [], 0)[0], "the world connects")
         caller, (world, *_) = listener.accept()
         caller.close()
-        self.assertEqual(server.stdout.readline(), world + "\n")
+        self.assertEqual(read_line(server), world + "\n")
         data = os.urandom(5000)
         datagrams, connection = self.client_socket(socket.SOCK_DGRAM), self.client_socket()
         datagrams.sendto(data, (world, 80))

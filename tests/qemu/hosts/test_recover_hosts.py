@@ -8,6 +8,7 @@ import subprocess
 import lab
 import programs
 from lab import EIDOLON, wait_until
+from processes import wait_for
 from test_hosts_command import OnHosts
 
 SMALL = ("--world-memory", "32", "--memory", "192", "--disk", "128")
@@ -116,7 +117,7 @@ class MostHostsAreLost(OnHosts):
             text=True,
         )
         part = os.path.join(self.files(survivor), "bundle.part")
-        wait_until(lambda: os.path.exists(part), "its new disk comes", 120, 0.001)
+        wait_for(command, lambda: os.path.exists(part), "its new disk comes", 120, 0.001)
         survivor.die()
         said = command.communicate()[1]
         self.assertNotEqual(command.returncode, lab.OK, said)

@@ -2,6 +2,7 @@
 
 tests/qemu/long/minor_releases.py does the same from each minor release."""
 
+import contextlib
 import filecmp
 import json
 import os
@@ -13,7 +14,7 @@ import large_files
 import lab
 from compose_project import Project, addresses
 from lab import OK, wait_until
-from processes import Process
+from processes import Process, read_line
 
 PAGING, COMPOSE = (0, 7, 0), (0, 8, 0)  # the first releases that have them
 KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
@@ -112,11 +113,19 @@ class Upgrade:
 
         def ask(number):
             shell.stdin.write(b"line\n")
-            self.assertEqual(shell.read_line(), b"%d line\n" % number)
+            self.assertEqual(read_line(shell), b"%d line\n" % number)
             if client:
                 client.send("line\n")
                 self.assertEqual(client.wait_for("\n"), b"%d line\n" % number)
         return ask
+
+    def update_linux_layer(self, cluster):
+        """`upgrade` also succeeds if the new code refuses the world's state. So ask the world:
+        `x 1` says that it runs its kernel's code already (objects/world/port/port_renew.c)."""
+        said = cluster.command("upgrade", timeout_s=UPGRADE_S)
+        with contextlib.closing(cluster.connect("renew")) as world:
+            world.wait_for("p 1\n")
+            self.assertEqual(world.wait_for("\n"), b"x 1\n", said)
 
     def upgrade(self, cluster):
         """The versions may be equal, before this release has its number. The kernels are not."""
@@ -124,7 +133,7 @@ class Upgrade:
             return filecmp.cmp(f"{cluster.directory}/node{node}/kernel.elf", KERNEL, shallow=False)
 
         self.assertEqual([is_new(node) for node in (1, 2, 3)], [False] * 3)
-        cluster.command("upgrade", timeout_s=UPGRADE_S)
+        self.update_linux_layer(cluster)
         self.assertEqual([is_new(node) for node in (1, 2, 3)], [True] * 3)
         cluster.wait_ok()
 
@@ -138,7 +147,7 @@ class Upgrade:
         cluster.command("rewind", "last", "--yes")
         self.assertEqual(json.loads(cluster.execute(READ_OBJECTS)), notes)
         cluster.command("rewind", "second", "--yes")
-        cluster.command("upgrade", timeout_s=UPGRADE_S)  # the point has the old Linux layer
+        self.update_linux_layer(cluster)  # the restore point has the old one
         self.assert_holds(cluster, ["first", "second"], step=16)
 
     def assert_backup_is_restored(self, backup, notes):
@@ -147,7 +156,7 @@ class Upgrade:
         self.assertExit(lab.eidolon("restore", backup, heir.directory, *self.secret), OK)
         heir.start()
         self.assert_holds(heir, notes)
-        heir.command("upgrade", timeout_s=UPGRADE_S)
+        self.update_linux_layer(heir)
         self.note(heir, "restored")
         self.assert_holds(heir, [*notes, "restored"], step=16)
 

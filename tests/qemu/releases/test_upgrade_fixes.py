@@ -5,6 +5,7 @@ import subprocess
 
 import compat
 from lab import OK, ROOT, START_S, TestCase, wait_until
+from processes import read_line
 
 PROGRAMS = os.path.join(ROOT, "build", "tests", "linux")
 BASES = os.path.join(ROOT, "build", "tests", "linux-alone", "bases")
@@ -43,7 +44,7 @@ class UpgradeFixes(TestCase):
 
     def assert_echoes(self, client):
         client.stdin.write(b"line\n")
-        self.assertEqual(client.stdout.readline(), b"line\n")
+        self.assertEqual(read_line(client), b"line\n")
 
     def service_saw(self):
         """Its user id and its variable."""

@@ -115,6 +115,7 @@ class Machine:
 
     def run_node(self, bundle, folder, log, environment=None):
         """The agent, as a service would run it. Its node's files are below `folder`."""
+        self.agent_log = log
         with open(log, "ab") as output:
             self.agent = subprocess.Popen(
                 self.command(EIDOLON, "node", "run", bundle, "--bridge", "br0", "--folder", folder),
@@ -123,6 +124,13 @@ class Machine:
                 stdin=subprocess.DEVNULL,
                 env={**os.environ, **(environment or {})},
             )
+
+    def check_agent(self):
+        """Fails if the agent has exited with an error. Tests end it by signals."""
+        if self.agent and (self.agent.poll() or 0) > 0:
+            with open(self.agent_log, errors="replace") as log:
+                raise AssertionError(f"the agent of {self.name} exited with status "
+                                     f"{self.agent.returncode}\n{log.read()[-3000:]}")
 
     def processes(self):
         return [int(pid) for pid in ip("netns", "pids", self.space).split()]

@@ -15,6 +15,7 @@ from container_images import configuration, digest, docker, link, member, other_
 from container_registry import OCI, PASSWORD, USER, Registry, compressed
 from lab import DEADLINE_S, FAILED, OK, ROOT, UNBORN, TestCase, eidolon, wait_until
 from privileges import needs_root
+from processes import read_line
 
 TOOL = os.path.join(ROOT, "build", "tests", "image_tool")
 BASE, ONE, TWO = (tar(member("etc/" + name, name.encode())) for name in ("base", "one", "two"))
@@ -169,7 +170,7 @@ class Pulling(ImageCase):
 
     def test_the_cache_may_be_deleted_while_in_use(self):
         process = self.start_fetch(self.name)
-        process.stdout.readline()
+        read_line(process)
         shutil.rmtree(self.cache)
         self.registry.push("a:1", [TWO])
         self.finish(process, self.top)
@@ -243,7 +244,7 @@ class Transports(ImageCase):
 
     def test_an_archive_that_changes_meanwhile_is_refused(self):
         process = self.start_fetch(self.archive([ONE]))
-        process.stdout.readline()
+        read_line(process)
         self.archive([TWO])
         self.finish(process, self.top, fails="changed while it was read")
 

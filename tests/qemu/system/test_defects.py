@@ -5,7 +5,8 @@ import os
 import subprocess
 
 import programs
-from lab import DEGRADED, EIDOLON, ROOT, TestCase, wait_until
+from lab import DEGRADED, EIDOLON, ROOT, TestCase
+from processes import wait_for
 
 KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
 KILLED = 137
@@ -96,7 +97,7 @@ class Slow(Planted):
         with subprocess.Popen([EIDOLON, "shell", cluster.directory, "--", "mv", "/file",
                                "/endless"]) as client:
             self.addCleanup(client.kill)
-            wait_until(lambda: self.world()["hangs"], "status reports the hang")
+            wait_for(client, lambda: self.world()["hangs"], "status reports the hang")
             self.assertEqual(client.wait(), KILLED)
         self.assert_echo_answers()
         self.assertFalse(self.world()["hangs"])

@@ -6,6 +6,7 @@ import subprocess
 
 from compat import StoredCluster, needs_compat
 from lab import EIDOLON, FAILED, OK, ROOT, USAGE, Connection, TestCase, eidolon
+from processes import read_line
 from scenario import Scenario
 
 MIB = 1 << 20
@@ -150,7 +151,7 @@ class Runs(Helpers):
 
     def test_control_c_interrupts_the_program(self):
         process = self.start(self.write("wait.py", "print('go')\nwhile True: pass\n"))
-        self.assertEqual(process.stdout.readline(), "go\n")
+        self.assertEqual(read_line(process), "go\n")
         process.send_signal(signal.SIGINT)
         output, errors = process.communicate(timeout=60)
         self.assertEqual(process.returncode, FAILED)
@@ -165,10 +166,10 @@ class Runs(Helpers):
         program = self.write("served.py", source)
         self.write("own.py", "name = 'first'\n")
         process = self.start("--watch", program)
-        self.assertEqual(process.stdout.readline(), "first\n")
+        self.assertEqual(read_line(process), "first\n")
         for name in ("second", "third"):
             self.write("own.py", f"name = {name!r}\n")
-            self.assertEqual(process.stdout.readline(), f"{name}\n")
+            self.assertEqual(read_line(process), f"{name}\n")
         process.send_signal(signal.SIGTERM)
 
 
@@ -188,7 +189,7 @@ class Failover(Helpers):
 
     def test_a_web_page_goes_on_without_its_client_and_its_node(self):
         process = self.start(os.path.join(PROGRAMS, "site", "app.py"), "8001")
-        self.assertIn("serving", process.stdout.readline())
+        self.assertIn("serving", read_line(process))
         process.kill()
         process.wait()
         host = self.cluster.wait_host()
