@@ -16,6 +16,7 @@ import sys
 from fnmatch import fnmatchcase
 
 import history
+import imports
 import results
 
 CORE = "core"
@@ -72,22 +73,32 @@ def unused_patterns(kind, tests):
             if pattern.startswith(kind + ":") and not any(covers(pattern, test) for test in tests)]
 
 
-def has_source(area, path):
-    return any(fnmatchcase(path, source + "*") for source in area.sources)
+def match_length(area, path):
+    """Of the area's longest source that covers `path`; 0 if none does."""
+    return max((len(source) for source in area.sources if fnmatchcase(path, source + "*")),
+               default=0)
+
+
+def naming(path):
+    """The areas that have `path` among their sources. Those of the core hide shorter prefixes."""
+    if path.endswith(".md"):
+        return {name for name, area in table().items() if path in area.sources} | {CORE}
+    least = max(1, match_length(table()[CORE], path))
+    return {name for name, area in table().items() if match_length(area, path) >= least}
+
+
+def with_tests_in(path):
+    """The areas that have tests in this file, and the core; none if it is no test module."""
+    test = re.fullmatch(r"tests/([^/]+)/(?:.*/)?(test_[^/.]*)[^/]*", path)
+    if not test:
+        return set()
+    return {CORE} | {name for name, area in table().items() for pattern in area.tests
+                     if fnmatchcase(":".join(test.groups()), pattern.partition(".")[0])}
 
 
 def affected_by(path):
     """The areas that must run when this file changes."""
-    if test := re.fullmatch(r"tests/([^/]+)/(?:.*/)?(test_[^/.]*)[^/]*", path):
-        module = ":".join(test.groups())
-        owners = {name for name, area in table().items() for pattern in area.tests
-                  if fnmatchcase(module, pattern.partition(".")[0])}
-    else:
-        owners = set()
-    if path.endswith(".md") or path in table()[CORE].sources:
-        owners |= {name for name, area in table().items() if path in area.sources} | {CORE}
-    else:
-        owners |= {name for name, area in table().items() if has_source(area, path)}
+    owners = naming(path).union(*map(with_tests_in, imports.dependents(path)))
     return owners or set(table())
 
 

@@ -78,6 +78,9 @@ class StagesTest(unittest.TestCase):
         self.assertIn("3.5 s  web     test_3\n", output)
         self.assertNotIn("test_2\n", output)
 
+    def test_the_summary_adds_up_the_time_of_each_area(self):
+        self.assertIn("1:24  core\n   0:00  disks\n", self.run_stages("slow", "ok-a-disk", "--")[1])
+
     def test_the_summary_ends_with_skips_failures_and_the_seed(self):
         output = self.run_stages("skips", "fails", "a", "--", EIDOLON_SEED="17")[1]
         self.assertEqual(["skipped, because it needs root:", "    qemu:test_y",

@@ -46,6 +46,8 @@ def cases():
 
 
 class Abuse(TestCase):
+    LONG = True
+
     def begin(self):
         self.abused = self.cluster(nodes=NODES, world_memory=256)
         self.abused.command("put", BUILT / "linux-abuse", "--to", "/abusers")
