@@ -56,8 +56,15 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 	$(quiet)install -m 644 $(build)/packaging/copyright $(wildcard docs/*.md) "$(prefix)/share/doc/eidolon"
 	$(quiet)install -D -m 644 -t "$(prefix)/share/doc/eidolon/qemu" $(wildcard cluster-sim/qemu-*.patch cluster-sim/qemu/*) third-party/lock
 
+# By name, never a whole tree: with PREFIX=/var, lib/eidolon also holds the disks of nodes.
 uninstall:
-	rm -rf "$(prefix)"/{lib,share/doc}/eidolon
+	rm -f "$(prefix)"/lib/eidolon/{$(notdir $(qemu)),kernel.elf,python.tar,small.tar,desktop.deb,container}
+	rm -f $(foreach file,$(notdir $(demo_files)),"$(prefix)/lib/eidolon/demo/$(file)")
+	rm -f "$(prefix)"/lib/eidolon/demo/__pycache__/demo_cluster.*.pyc
+	rm -rf "$(prefix)/share/doc/eidolon"
+	$(quiet)for directory in "$(prefix)"/lib/eidolon{/demo/__pycache__,/demo,}; do \
+		[ ! -d "$$directory" ] || rmdir --ignore-fail-on-non-empty "$$directory"; \
+	done
 	rm -f "$(prefix)"/{bin/eidolon,share/man/man1/eidolon.1,share/bash-completion/completions/eidolon,$(ZSH_FUNCTIONS)/_eidolon}
 
 # What is installed for the package goes into a folder that packaging/deb takes away again.

@@ -140,7 +140,15 @@ enum outcome help_print_command(const char *name)
 enum outcome help_command(int count, char **words)
 {
     char name[NAME_BYTES];
-    if (count == 0 || strcmp(words[0], "help") == 0 || arguments_is_help(words[0])) {
+    const bool is_general =
+        count > 0 && (strcmp(words[0], "help") == 0 || arguments_is_help(words[0]));
+    const int most = is_general ? 1 : 2;
+    if (count > most) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "`%s` is one argument too many; usage: %s help [COMMAND|--all]",
+                            words[most], command_name());
+    }
+    if (count == 0 || is_general) {
         fputs(help_overview, stdout);
         return OUTCOME_OK;
     }

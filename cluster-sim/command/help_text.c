@@ -349,7 +349,9 @@ const struct help_topic help_topics[] = {
      .details = "If it is the leader, a failover follows.",
      .example = "node kill demo 1"},
     {.name = "node lose-disk",
-     .details = "At its next start the node rejoins and copies the world from the others.",
+     .details = "At its next start the node rejoins and copies the world from the others. If no "
+                "other node has the world, the old disk is kept beside the new one, as "
+                "disk.img.erased.",
      .example = "node lose-disk demo 1"},
     {.name = "node manage",
      .options = OPTIONS({"--raw", "send the bytes of standard input instead of LINE", NULL}),
@@ -421,8 +423,12 @@ const struct help_topic help_topics[] = {
      .example = "stop demo"},
     {.name = "destroy",
      .details =
-         "Nodes on hosts are uninstalled over ssh first. If that fails for a host, DIR is kept.",
-     .options = OPTIONS({"--leave-hosts", "delete DIR even if some hosts keep their nodes", NULL}),
+         "Nodes on hosts are uninstalled over ssh first. If that fails for a host, DIR is kept. "
+         "Your own files in DIR stay. A copy of DIR never removes the nodes of the original.",
+     .options = OPTIONS({"--leave-hosts",
+                         "delete DIR even if some hosts keep their nodes; those that answer are "
+                         "still erased, unless DIR is a copy",
+                         NULL}),
      .example = "destroy demo"},
     {.name = "demo",
      .details =

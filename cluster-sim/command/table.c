@@ -38,6 +38,7 @@
 #include "cluster-sim/command/verbs/history/thing.h"
 #include "cluster-sim/command/verbs/image.h"
 #include "cluster-sim/command/verbs/log.h"
+#include "cluster-sim/command/verbs/lose_disk.h"
 #include "cluster-sim/command/verbs/manage.h"
 #include "cluster-sim/command/verbs/monitor_key.h"
 #include "cluster-sim/command/verbs/network.h"
@@ -215,10 +216,23 @@ static enum outcome renew(struct cluster *cluster, const struct arguments *argum
         return outcome_fail(OUTCOME_USAGE, "a renewed world can have --system small, not `%s`",
                             system);
     }
+    const bool has_memory = arguments_has(arguments, "--memory");
     if (arguments_has(arguments, "--back")) {
-        return renewal_back(cluster);
+        return system == NULL && !has_memory
+                   ? renewal_back(cluster)
+                   : outcome_fail(OUTCOME_USAGE, "--back brings the old world back as it was; "
+                                                 "leave --system and --memory out");
     }
     unsigned world_mib = arguments_number(arguments, "--memory", 0);
+    if (has_memory && world_mib == 0) {
+        return outcome_fail(OUTCOME_USAGE, "--memory takes the world's new size in MiB, not 0");
+    }
+    if (system != NULL && cluster->world_program == BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--system is only for a MicroPython world, and that of %s has its "
+                            "system already; for new code: %s upgrade %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
     if (defaults_of(cluster)->has_own_system) {
         return renew_in_place(cluster, world_mib);
     }
@@ -396,7 +410,7 @@ const struct command commands[] = {
     {"node start", "DIR NODE", "boot a node that is down", .on_node = lifecycle_node_start},
     {"node kill", "DIR NODE", "kill a node, as in a power failure", .on_node = lifecycle_node_kill},
     {"node lose-disk", "DIR NODE", "erase the disk of a node that is down",
-     .on_node = lifecycle_node_lose_disk},
+     .on_node = lose_disk_command},
     {"node manage", "DIR NODE LINE|--raw", "send a request to a node's management port",
      .with = manage},
     {"node install", "BUNDLE [--bridge BRIDGE] [--tap TAP] [--folder FOLDER]",

@@ -111,15 +111,16 @@ void agent_answer_end(struct agent *agent, uint64_t ticket, int signal_number, c
                : "error IO_ERROR its QEMU does not end, not even by SIGKILL\n");
 }
 
-static void answer_lose_disk(struct agent *agent, uint64_t ticket)
+static void answer_lose_disk(struct agent *agent, uint64_t ticket, bool keep)
 {
     static const char note[] = "down, and its disk was made blank by `eidolon node lose-disk`";
     char path[NODE_PATH_BYTES];
     if (qemu_running(agent->node, NULL) || agent->wanted) {
         answer(agent, ticket, "error BUSY the node runs; a disk is lost only while it is down\n");
-    } else if (create_blank_disk(&agent->cluster, agent->node) != OUTCOME_OK ||
+    } else if (create_blank_disk(&agent->cluster, agent->node, keep) != OUTCOME_OK ||
                file_write(node_path(path, agent->node, "note"), note, sizeof note - 1) != 0) {
-        answer(agent, ticket, "error IO_ERROR the disk cannot be made blank\n");
+        answer(agent, ticket,
+               "error IO_ERROR the disk cannot be made blank; see the agent's log\n");
     } else {
         answer(agent, ticket, "ok\n");
     }
@@ -241,8 +242,8 @@ void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t with
         agent_leave(agent, ticket);
     } else if (strcmp(what, "kill") == 0) {
         agent_answer_end(agent, ticket, SIGKILL, "killed by `eidolon node kill`");
-    } else if (strcmp(what, "lose-disk") == 0) {
-        answer_lose_disk(agent, ticket);
+    } else if (strcmp(what, "lose-disk") == 0 || strcmp(what, "lose-disk keep") == 0) {
+        answer_lose_disk(agent, ticket, strchr(what, ' ') != NULL);
     } else if (strncmp(what, "resize ", 7) == 0) {
         answer(agent, ticket, resize(agent, what + 7));
     } else if (strncmp(what, "set-sizes ", 10) == 0 || strncmp(what, "has-sizes ", 10) == 0) {

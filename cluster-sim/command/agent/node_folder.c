@@ -14,6 +14,7 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/node_identity.h"
 
 static_assert((int)BUNDLE_CHECKSUM_BYTES == (int)NODE_IDENTITY_CHECKSUM_BYTES, "one checksum");
@@ -94,7 +95,7 @@ static void remove_files(unsigned node, bool all)
     static const char *const files[] = {
         "kernel.elf.part", "boot.conf",    "kernel.elf", "disk.img",  "qemu.pid", "qemu.log",
         "qemu.log.1",      "node.log",     "node.log.1", "mgmt.sock", "note",     "boot.conf.new",
-        "kernel.elf.new",  "disk.img.new", "events",     "events.1",  "backup",
+        "kernel.elf.new",  "disk.img.new", "events",     "events.1",  "backup",   ERASED_DISK_FILE,
     };
     char path[NODE_PATH_BYTES];
     for (unsigned at = 0; at < sizeof files / sizeof files[0]; at++) {

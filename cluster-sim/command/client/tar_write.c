@@ -84,7 +84,7 @@ static int write_file(FILE *tar, const char *path, const char *name, bool execut
         size_t part = left < sizeof piece ? (size_t)left : sizeof piece;
         size_t got = fread(piece, 1, part, file);
         memset(piece + got, 0, part - got);
-        error = fwrite(piece, 1, part, tar) == part ? 0 : errno;
+        error = ferror(file) == 0 && fwrite(piece, 1, part, tar) == part ? 0 : errno;
         left -= part;
     }
     (void)fclose(file);

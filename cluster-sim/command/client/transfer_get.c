@@ -3,15 +3,15 @@
 #include "cluster-sim/command/client/transfer.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/replacement.h"
 #include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/state/files.h"
 
 struct getting {
     struct remote *remote;
@@ -50,60 +50,6 @@ static const char *refusal_of(const struct getting *getting, enum status status)
     }
 }
 
-/* --- Files of this host --- */
-
-/* Where a file is written: beside its place, which it takes when it is whole. What is no ordinary
- * file, such as a pipe, is written to. */
-struct output {
-    int descriptor;
-    char place[PATH_MAX], temporary[PATH_MAX + 8]; /* empty: written in place */
-};
-
-static int output_open(struct output *output, const char *path, unsigned rights)
-{
-    struct stat facts;
-    *output = (struct output){.descriptor = -1};
-    bool there = stat(path, &facts) == 0;
-    if (strcmp(path, "-") == 0 || (there && !S_ISREG(facts.st_mode) && !S_ISDIR(facts.st_mode))) {
-        output->descriptor =
-            strcmp(path, "-") == 0 ? dup(STDOUT_FILENO) : open(path, O_WRONLY | O_CLOEXEC);
-        return output->descriptor < 0 ? errno : 0;
-    }
-    if (there && (S_ISDIR(facts.st_mode) || access(path, W_OK) != 0)) {
-        return S_ISDIR(facts.st_mode) ? EISDIR : errno;
-    }
-    if (!there || realpath(path, output->place) == NULL) {
-        text_copy(output->place, sizeof output->place, path);
-    }
-    (void)snprintf(output->temporary, sizeof output->temporary, "%s.XXXXXX", output->place);
-    output->descriptor = mkostemp(output->temporary, O_CLOEXEC);
-    if (output->descriptor < 0) {
-        return errno;
-    }
-    mode_t mask = umask(0);
-    umask(mask);
-    return fchmod(output->descriptor, there ? facts.st_mode & 07777 : rights & ~mask) == 0 ? 0
-                                                                                           : errno;
-}
-
-/* `error` is what went wrong before. Returns 0 or an errno value; then nothing of the file is left.
- */
-static int output_close(struct output *output, int error)
-{
-    if (output->descriptor >= 0 && close(output->descriptor) != 0 && error == 0) {
-        error = errno;
-    }
-    if (*output->temporary != 0 && output->descriptor >= 0) {
-        if (error == 0 && rename(output->temporary, output->place) != 0) {
-            error = errno;
-        }
-        if (error != 0) {
-            unlink(output->temporary);
-        }
-    }
-    return error;
-}
-
 /* --- Objects --- */
 
 /* Take the answer to a `get` that was asked for before. */
@@ -112,7 +58,7 @@ static enum outcome take_file(struct getting *getting, const char *object, const
     static struct remote_thing thing;
     enum status status = STATUS_OK;
     bool over = false;
-    struct output output;
+    struct replacement output = {.descriptor = -1};
     char part[16384];
     enum outcome outcome = remote_take(getting->remote, &thing, &over, &status);
     if (outcome != OUTCOME_OK || over) {
@@ -121,7 +67,8 @@ static enum outcome take_file(struct getting *getting, const char *object, const
         }
         return outcome;
     }
-    int error = output_open(&output, path, thing.rights);
+    const bool is_refused = strcmp(path, "-") != 0 && files_refuse_reserved(path) != OUTCOME_OK;
+    int error = is_refused ? EPERM : replacement_open(&output, path, thing.rights);
     for (uint64_t left = thing.bytes; left > 0 && outcome == OUTCOME_OK;) {
         size_t bytes = left < sizeof part ? (size_t)left : sizeof part;
         outcome = remote_read(getting->remote, part, bytes);
@@ -133,8 +80,12 @@ static enum outcome take_file(struct getting *getting, const char *object, const
     if (outcome == OUTCOME_OK) {
         outcome = remote_finish(getting->remote, &status);
     }
-    error = output_close(&output, outcome == OUTCOME_OK ? error : EIO);
-    if (outcome == OUTCOME_OK && error != 0) {
+    error = replacement_close(&output, outcome == OUTCOME_OK && status == STATUS_OK ? error : EIO);
+    if (is_refused) {
+        getting->outcome = OUTCOME_FAILED;
+    } else if (outcome == OUTCOME_OK && status != STATUS_OK) {
+        tell(getting, object, refusal_of(getting, status));
+    } else if (outcome == OUTCOME_OK && error != 0) {
         getting->outcome =
             outcome_fail(OUTCOME_FAILED, "`%s` cannot be written: %s", path, strerror(error));
     }
@@ -266,12 +217,16 @@ static enum outcome choose_path(const struct cluster *cluster, const char *objec
         text_copy(chosen, PATH_MAX, "-");
         return OUTCOME_OK;
     }
+    if (path != NULL && *path == 0) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "PATH is empty; for the current directory, leave it out");
+    }
     bool fits = remote_name_here(cluster, *last == 0 ? "root" : last, name, sizeof name) &&
                 cluster_resolve(cluster, path == NULL ? "." : path, resolved);
     if (!fits) {
         return outcome_fail(OUTCOME_USAGE, "the path is too long");
     }
-    bool into = path == NULL || (*path != 0 && path[strlen(path) - 1] == '/') ||
+    bool into = path == NULL || path[strlen(path) - 1] == '/' ||
                 (stat(resolved, &facts) == 0 && S_ISDIR(facts.st_mode));
     int length = snprintf(chosen, PATH_MAX, "%s%s%s", resolved, into ? "/" : "", into ? name : "");
     return length < PATH_MAX ? OUTCOME_OK : outcome_fail(OUTCOME_USAGE, "the path is too long");
@@ -311,6 +266,9 @@ enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]
 {
     if (*named == 0) {
         return outcome_fail(OUTCOME_USAGE, "the object's name is empty");
+    }
+    if (strlen(named + strspn(named, "/")) >= REMOTE_NAME_BYTES_MAX) {
+        return outcome_fail(OUTCOME_USAGE, "the object's name is too long");
     }
     text_copy(object, REMOTE_NAME_BYTES_MAX, named + strspn(named, "/"));
     for (size_t bytes = strlen(object); bytes > 0 && object[bytes - 1] == '/'; bytes--) {

@@ -13,6 +13,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/remote.h"
+#include "include/check.h"
 
 enum { DEPTH_MAX = 32 }; /* of folders: what a path in the world may have */
 
@@ -319,6 +320,39 @@ static enum outcome choose_target(const struct cluster *cluster, const char *res
                : outcome_fail(OUTCOME_USAGE, "the name for `%s` is too long", path);
 }
 
+static int compare_texts(const void *one, const void *other)
+{
+    return strcmp(*(char *const *)one, *(char *const *)other);
+}
+
+/* Of two files with one name the second would replace the first. Directories are merged. */
+static enum outcome refuse_same_names(const struct cluster *cluster, int count, char **paths)
+{
+    char **names = calloc((size_t)count, sizeof *names);
+    size_t files = 0;
+    CHECK(names != NULL);
+    for (int at = 0; at < count; at++) {
+        char resolved[PATH_MAX], *slash = strrchr(paths[at], '/');
+        struct stat facts;
+        if (cluster_resolve(cluster, paths[at], resolved) && stat(resolved, &facts) == 0 &&
+            !S_ISDIR(facts.st_mode)) {
+            names[files++] = slash == NULL ? paths[at] : slash + 1;
+        }
+    }
+    qsort(names, files, sizeof *names, compare_texts);
+    enum outcome outcome = OUTCOME_OK;
+    for (size_t at = 1; at < files && outcome == OUTCOME_OK; at++) {
+        if (strcmp(names[at - 1], names[at]) == 0) {
+            outcome = outcome_fail(OUTCOME_USAGE,
+                                   "two of the files are called `%s`, so one would replace the "
+                                   "other; put them one at a time, with --to",
+                                   names[at]);
+        }
+    }
+    free(names);
+    return outcome;
+}
+
 static enum outcome put_all(const struct cluster *cluster, int count, char **paths, const char *to)
 {
     static struct remote remote;
@@ -332,12 +366,15 @@ static enum outcome put_all(const struct cluster *cluster, int count, char **pat
                           into && to[strlen(to) - 1] != '/' ? "/" : "") >= (int)sizeof folder) {
         return outcome_fail(OUTCOME_USAGE, "the path after --to is too long");
     }
-    enum outcome outcome = remote_open(&remote, cluster, "put"), worst = OUTCOME_OK;
+    enum outcome outcome = refuse_same_names(cluster, count, paths), worst = OUTCOME_OK;
+    outcome = outcome == OUTCOME_OK ? remote_open(&remote, cluster, "put") : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
     for (int at = 0; at < count && !remote.over; at++) {
-        if (!cluster_resolve(cluster, paths[at], resolved)) {
+        if (paths[at][0] == 0) { /* it would resolve to the current directory */
+            outcome = outcome_fail(OUTCOME_USAGE, "a PATH is empty");
+        } else if (!cluster_resolve(cluster, paths[at], resolved)) {
             outcome = outcome_fail(OUTCOME_FAILED, "`%s` was not stored: the path is too long",
                                    paths[at]);
         } else {

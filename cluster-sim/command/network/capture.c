@@ -55,7 +55,8 @@ static const char *open_file(struct capture *capture)
         close(file);
         return not_a_file;
     }
-    int error = ftruncate(file, 0) != 0 ? errno : file_write_all(file, &header, sizeof header);
+    int error = file_write_all(file, &header, sizeof header); /* first: a failure leaves the old content */
+    error = error == 0 && ftruncate(file, sizeof header) != 0 ? errno : error;
     if (error != 0) {
         close(file);
         return strerror(error);

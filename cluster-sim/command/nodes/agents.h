@@ -19,8 +19,8 @@ void agents_unasked(const struct cluster *cluster, struct cluster_status *status
 /* Start a node, and return when its QEMU runs. FAILED, TIMED_OUT: said. */
 MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigned node);
 
-/* `verb`: leave, stop, kill or lose-disk. An agent that is too old for the first takes it for the
- * second. FAILED, TIMED_OUT: said. */
+/* `verb`: leave, stop, kill, lose-disk or `lose-disk keep`. An agent that is too old for the first
+ * takes it for the second. FAILED, TIMED_OUT: said. */
 MUST_CHECK enum outcome agents_tell_node(const struct cluster *cluster, unsigned node,
                                          const char *verb);
 

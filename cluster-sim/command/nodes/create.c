@@ -209,6 +209,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
     }
     if (error == 0) {
         error = fill_folder(&cluster, &secrets, options, building);
+        error = error == 0 ? file_write("lock", target, strlen(target)) : error; /* origin.h */
         error = error == 0 ? move_into_place(building, target) : error;
         if (error != 0) {
             destroy_leftovers(building);
@@ -306,10 +307,28 @@ enum outcome create_cluster(const struct create_options *options)
     return outcome;
 }
 
-enum outcome create_blank_disk(const struct cluster *cluster, unsigned node)
+enum outcome create_blank_disk(const struct cluster *cluster, unsigned node, bool keep)
 {
-    char path[NODE_PATH_BYTES];
-    int error = disk_write_blank(cluster, node_path(path, node, "disk.img"));
+    char path[NODE_PATH_BYTES], kept[NODE_PATH_BYTES];
+    struct stat disk, earlier;
+    node_path(path, node, "disk.img");
+    node_path(kept, node, ERASED_DISK_FILE);
+    keep = keep && lstat(path, &disk) == 0 && (disk.st_blocks > 0 || S_ISLNK(disk.st_mode));
+    /* The same file is there if an earlier try was killed. */
+    if (keep && link(path, kept) != 0 && (errno != EEXIST || lstat(kept, &earlier) != 0 || earlier.st_ino != disk.st_ino)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "no other node has the world, and this disk cannot be kept as %s/%s: %s; "
+                            "move it away yourself, or the file of that name, then try again",
+                            cluster->shown, kept, strerror(errno));
+    }
+    int error = disk_write_blank(cluster, path);
+    if (keep && lstat(path, &earlier) == 0 && earlier.st_ino == disk.st_ino) {
+        unlink(kept);
+    } else if (keep) {
+        progress("no other node has the world, so the old disk is kept as %s/%s; to undo this, "
+                 "rename it to disk.img while the node is down",
+                 cluster->shown, kept);
+    }
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot make the disk of node %u blank: %s", node, strerror(error));
     }

@@ -55,7 +55,8 @@ MUST_CHECK enum outcome create_check_place(const char *directory);
  * already. */
 MUST_CHECK int create_bundles(const struct cluster *cluster);
 
-/* Make the disk of `node` blank. Its QEMU must be down (checked by the caller). FAILED: said; the old disk is still whole then. */
-MUST_CHECK enum outcome create_blank_disk(const struct cluster *cluster, unsigned node);
+/* Make the disk of `node` blank. Its QEMU must be down (checked by the caller). FAILED: said; the old disk is still whole then.
+ * `keep`: the old disk stays as ERASED_DISK_FILE, unless it is blank. */
+MUST_CHECK enum outcome create_blank_disk(const struct cluster *cluster, unsigned node, bool keep);
 
 #endif

@@ -139,7 +139,7 @@ static bool kernel_of_most(const struct cluster *cluster, unsigned node, char pa
 
 /* --- The choice --- */
 
-static enum outcome choose(const struct cluster *cluster, unsigned node, char path[PATH_MAX])
+enum outcome kernel_choose(const struct cluster *cluster, unsigned node, char path[PATH_MAX])
 {
     if (cluster->kernel != NULL) {
         text_copy(path, PATH_MAX, cluster->kernel);
@@ -217,7 +217,7 @@ enum outcome kernel_for_node(const struct cluster *cluster, unsigned node,
                              char path[NODE_PATH_BYTES])
 {
     static char chosen[PATH_MAX];
-    enum outcome outcome = choose(cluster, node, chosen);
+    enum outcome outcome = kernel_choose(cluster, node, chosen);
     node_path(path, node, "kernel.elf");
     if (outcome != OUTCOME_OK || kernel_same(chosen, path)) {
         return outcome;

@@ -16,6 +16,10 @@
 #include <limits.h>
 #include <stdbool.h>
 
+/* Only decide; `node` may run. FAILED: said. */
+MUST_CHECK enum outcome kernel_choose(const struct cluster *cluster, unsigned node,
+                                      char path[PATH_MAX]);
+
 /* Decide, keep the kernel in the node's folder, whole or not at all, and give its path there. Under
  * the cluster's lock, while `node` is down.
  * FAILED: there is no such kernel, or no room to keep it; said, and nothing has changed. */

@@ -96,8 +96,3 @@ enum outcome lifecycle_node_kill(struct cluster *cluster, unsigned node)
 {
     return node_ops(cluster)->kill(cluster, node);
 }
-
-enum outcome lifecycle_node_lose_disk(struct cluster *cluster, unsigned node)
-{
-    return node_ops(cluster)->lose_disk(cluster, node);
-}

@@ -29,6 +29,5 @@ MUST_CHECK enum outcome lifecycle_destroy(struct cluster *cluster);
 MUST_CHECK enum outcome lifecycle_node_start(struct cluster *cluster, unsigned node);
 MUST_CHECK enum outcome lifecycle_node_stop(struct cluster *cluster, unsigned node);
 MUST_CHECK enum outcome lifecycle_node_kill(struct cluster *cluster, unsigned node);
-MUST_CHECK enum outcome lifecycle_node_lose_disk(struct cluster *cluster, unsigned node);
 
 #endif

@@ -35,7 +35,8 @@ struct node_ops {
     enum outcome (*start)(struct cluster *cluster, unsigned node);
     enum outcome (*stop)(struct cluster *cluster, unsigned node);
     enum outcome (*kill)(struct cluster *cluster, unsigned node);
-    enum outcome (*lose_disk)(struct cluster *cluster, unsigned node);
+    /* `keep`: as for create_blank_disk. */
+    enum outcome (*lose_disk)(struct cluster *cluster, unsigned node, bool keep);
 
     /* --- Ask --- */
 

@@ -18,6 +18,7 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/swap.h"
 
@@ -94,9 +95,14 @@ static enum outcome kill_node(struct cluster *cluster, unsigned node)
     return tell_agent(cluster, node, "kill");
 }
 
-static enum outcome lose_disk(struct cluster *cluster, unsigned node)
+static enum outcome lose_disk(struct cluster *cluster, unsigned node, bool keep)
 {
-    return tell_agent(cluster, node, "lose-disk");
+    if (keep) {
+        progress("no other node is known to have the world, so the host is asked to keep the old "
+                 "disk as node%u/" ERASED_DISK_FILE ", unless it is blank",
+                 node);
+    }
+    return tell_agent(cluster, node, keep ? "lose-disk keep" : "lose-disk");
 }
 
 /* --- Ask --- */

@@ -166,7 +166,7 @@ static enum outcome kill_node(struct cluster *cluster, unsigned node)
     return end_node(cluster, node, SIGKILL, "killed by `eidolon node kill`");
 }
 
-static enum outcome lose_disk(struct cluster *cluster, unsigned node)
+static enum outcome lose_disk(struct cluster *cluster, unsigned node, bool keep)
 {
     enum outcome outcome = cluster_lock(cluster);
     if (outcome != OUTCOME_OK) {
@@ -178,7 +178,7 @@ static enum outcome lose_disk(struct cluster *cluster, unsigned node)
             "node %u runs; a disk is lost only while its node is down: %s node kill %s %u", node,
             command_name(), cluster->shown, node);
     } else {
-        outcome = create_blank_disk(cluster, node);
+        outcome = create_blank_disk(cluster, node, keep);
         char path[NODE_PATH_BYTES];
         static const char note[] = "down, and its disk was made blank by `eidolon node lose-disk`";
         if (outcome == OUTCOME_OK &&

@@ -280,6 +280,13 @@ static enum outcome check_variables(const struct arguments *arguments)
         if (bytes == 0 || text[bytes] != '=') {
             return outcome_fail(OUTCOME_USAGE, "--env takes NAME=VALUE, not `%s`", text);
         }
+        for (unsigned before = 0; before < at; before++) {
+            if (strncmp(arguments->variables[before], text, bytes + 1) == 0) {
+                progress("--env %.*s is given more than once: the last value counts", (int)bytes,
+                         text);
+                break;
+            }
+        }
     }
     return OUTCOME_OK;
 }

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -65,10 +66,14 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb, 
 }
 
 /* One that is not whole yet, or no longer, has no processes. Those of RENEWAL_NEXT are the
- * hosts'. */
+ * hosts'. What a symbolic link leads to is not ours to remove. */
 enum outcome inner_cluster_remove(const struct cluster *cluster, const char *folder)
 {
     char path[PATH_MAX];
+    struct stat facts;
+    if (lstat(folder, &facts) != 0 || !S_ISDIR(facts.st_mode)) {
+        return OUTCOME_OK;
+    }
     snprintf(path, sizeof path, "%s/cluster", folder);
     if (strcmp(folder, RENEWAL_NEXT) != 0 && access(path, F_OK) == 0) {
         return inner_cluster_run(cluster, "destroy", folder);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/node_identity.h"
+#include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/swap.h"
 
 #define CLUSTER_HEADING "eidolon-cluster"
@@ -119,6 +120,14 @@ bool cluster_parse(struct cluster *cluster, char *text)
            hosts_complete(&cluster->hosts, cluster->nodes);
 }
 
+bool cluster_read(struct cluster *cluster, const char *directory)
+{
+    char path[PATH_MAX], text[COMMAND_SMALL_FILE_BYTES_MAX];
+    *cluster = (struct cluster){.lock = -1};
+    return snprintf(path, sizeof path, "%s/cluster", directory) < (int)sizeof path &&
+           file_read(path, text, sizeof text, NULL) == 0 && cluster_parse(cluster, text);
+}
+
 enum outcome cluster_enter(struct cluster *cluster, const char *directory)
 {
     memset(cluster, 0, sizeof *cluster);
@@ -165,7 +174,8 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
             "and keep the rest of the directory: disks and keys may be intact",
             directory);
     }
-    return OUTCOME_OK;
+    origin_record(cluster, cluster->directory);
+    return origin_refuse_links(cluster);
 }
 
 enum outcome cluster_lock(struct cluster *cluster)
@@ -200,6 +210,7 @@ enum outcome cluster_lock(struct cluster *cluster)
         sleep_ms(20);
     }
     cluster->lock = descriptor;
+    origin_record(cluster, cluster->directory);
     return OUTCOME_OK;
 }
 

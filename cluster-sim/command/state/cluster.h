@@ -1,7 +1,7 @@
 /* A cluster's folder: what is in it, and how a command finds it.
  *
  *   DIR/cluster            what `create` was told, one `key value` a line
- *   DIR/lock               held by a command that starts or stops processes
+ *   DIR/lock               held by a command that starts or stops processes; it contains the path of DIR (origin.h)
  *   DIR/forwards           the forwards with a chosen local port, which outlive `stop`
  *   DIR/network            forwards and cuts, so that a new background process takes over those of a dead one
  *   DIR/switch.pid .log    the background process (background.h)
@@ -68,11 +68,14 @@ enum { COMMAND_WORLD_TERMINAL_PORT = 7000, COMMAND_WORLD_SSH_PORT = 22, COMMAND_
 enum { COMMAND_LATE_MARK = 0x1e };
 
 /* Read the cluster in `directory` and make it the working directory.
- * NOT_FOUND: there is none. FAILED: it is damaged or not readable; said. */
+ * NOT_FOUND: there is none. FAILED: it is damaged, not readable, or a copy made of links (origin.h); said. */
 MUST_CHECK enum outcome cluster_enter(struct cluster *cluster, const char *directory);
 
 /* Take what the text of a file `cluster` says; the text is changed. False: it is not what cluster_write writes. */
 MUST_CHECK bool cluster_parse(struct cluster *cluster, char *text);
+
+/* Read the file `cluster` of `directory`, without entering it. False: it has no valid one. */
+MUST_CHECK bool cluster_read(struct cluster *cluster, const char *directory);
 
 /* Write the file `cluster` of `cluster` as `path`. Returns 0 or an errno value. */
 MUST_CHECK int cluster_write(const struct cluster *cluster, const char *path);

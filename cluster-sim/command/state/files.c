@@ -1,14 +1,17 @@
 #include "cluster-sim/command/state/files.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
 const char *bundle_name(const struct cluster *cluster, unsigned node,
@@ -67,7 +70,7 @@ int system_file_sync(void)
     return error;
 }
 
-/* --- Removal: only the files that a cluster's directory is known to hold --- */
+/* --- The files that a cluster's directory is known to hold --- */
 
 static const char *const cluster_files[] = {
     "cluster",
@@ -90,6 +93,7 @@ static const char *const cluster_files[] = {
     "first-world",
     SYSTEM_FILE,
     SETTINGS_FILE,
+    (SETTINGS_FILE ".new"),
     SETTINGS_RENAME_FILE,
     COMPOSE_LOCK_FILE,
     COMPOSE_FORWARDS_FILE,
@@ -103,73 +107,149 @@ static const char *const cluster_files[] = {
     "renewal.switch.new",
 };
 static const char *const node_files[] = {
-    "boot.conf",  "boot.conf.new",  "disk.img",   "disk.img.new",   "qemu.pid",  "qemu.pid.new",
-    "qemu.log",   "qemu.log.1",     "node.log",   "node.log.1",     "events",    "events.1",
-    "backup",     "note",           "note.new",   "net.sock",       "mgmt.sock", "disk.sock",
-    "kernel.elf", "kernel.elf.new", "first-disk", "first-disk.new",
+    "boot.conf",    "boot.conf.new",  "disk.img",       "disk.img.new", "qemu.pid",
+    "qemu.pid.new", "qemu.log",       "qemu.log.1",     "node.log",     "node.log.1",
+    "events",       "events.1",       "backup",         "note",         "note.new",
+    "net.sock",     "mgmt.sock",      "disk.sock",      "kernel.elf",   "kernel.elf.new",
+    "first-disk",   "first-disk.new", ERASED_DISK_FILE,
 };
 enum {
     CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0],
     NODE_FILES = sizeof node_files / sizeof node_files[0]
 };
 
-/* They have the names of the hosts, which the file `cluster` tells. */
-static void remove_bundles(int folder)
+static bool is_listed(const char *name, const char *const *names, size_t count)
 {
-    char path[64], text[COMMAND_SMALL_FILE_BYTES_MAX], name[COMMAND_HOST_NAME_BYTES_MAX + 8];
-    struct cluster cluster = {.lock = -1};
-    snprintf(path, sizeof path, "/proc/self/fd/%d/cluster", folder);
-    if (file_read(path, text, sizeof text, NULL) == 0 && cluster_parse(&cluster, text)) {
-        for (unsigned node = 1; node <= cluster.hosts.count; node++) {
-            unlinkat(folder, bundle_name(&cluster, node, name), 0);
+    for (size_t at = 0; at < count && names[at] != NULL; at++) {
+        if (strcmp(name, names[at]) == 0) {
+            return true;
         }
     }
+    return false;
 }
 
-/* Empty the folder of the descriptor. The file `cluster` goes last: until then the rest can be
- * found and removed again. */
-static void remove_ours(int folder)
+/* `name` is relative to the cluster's directory. A monitor's and a host's directory count, too. */
+static bool is_own(const struct cluster *cluster, const char *name)
 {
-    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
-        char path[NODE_PATH_BYTES];
-        for (unsigned at = 0; at < NODE_FILES; at++) {
-            unlinkat(folder, node_path(path, node, node_files[at]), 0);
+    char text[COMMAND_HOST_NAME_BYTES_MAX + NODE_PATH_BYTES];
+    bool found = is_listed(name, cluster_files, CLUSTER_FILES) ||
+                 is_listed(name, ssh_keys_files, SIZE_MAX) || strcmp(name, MONITOR_FILE) == 0 ||
+                 strcmp(name, "node") == 0;
+    for (unsigned node = 1; node <= cluster->nodes && !found; node++) {
+        const size_t bytes = strlen(node_path(text, node, ""));
+        found =
+            (strncmp(name, text, bytes) == 0 && is_listed(name + bytes, node_files, NODE_FILES)) ||
+            (node <= cluster->hosts.count && strcmp(name, bundle_name(cluster, node, text)) == 0);
+    }
+    return found;
+}
+
+/* A cluster's files are one or two levels below its directory. */
+static bool is_reserved(const char *path)
+{
+    static struct cluster cluster;
+    char directory[PATH_MAX];
+    text_copy(directory, sizeof directory, path);
+    char *slash;
+    for (unsigned level = 0; level < 2 && (slash = strrchr(directory, '/')) != NULL; level++) {
+        *slash = 0;
+        if (cluster_read(&cluster, directory) && is_own(&cluster, path + (slash - directory) + 1)) {
+            return true;
         }
-        snprintf(path, sizeof path, "node%u", node);
-        unlinkat(folder, path, AT_REMOVEDIR);
     }
-    remove_bundles(folder);
-    for (unsigned at = 0; ssh_keys_files[at] != NULL; at++) {
-        unlinkat(folder, ssh_keys_files[at], 0);
+    return false;
+}
+
+enum outcome files_refuse_reserved(const char *path)
+{
+    char real[PATH_MAX];
+    if (!is_reserved(path) &&
+        (realpath(path, real) == NULL || strcmp(real, path) == 0 || !is_reserved(real))) {
+        return OUTCOME_OK;
     }
-    unlinkat(folder, "ssh", AT_REMOVEDIR);
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s is one of a cluster's own files, and is not overwritten; choose a "
+                        "name outside of the cluster's directory",
+                        path);
+}
+
+/* --- Removal --- */
+
+/* Remove the subdirectory `name` with these files, whose first `skip` bytes are left out. */
+static void remove_below(int folder, const char *name, const char *const *files, size_t count,
+                         size_t skip)
+{
+    const int below = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (below < 0) {
+        return;
+    }
+    for (size_t at = 0; at < count && files[at] != NULL; at++) {
+        unlinkat(below, files[at] + skip, 0);
+    }
+    close(below);
+    unlinkat(folder, name, AT_REMOVEDIR);
+}
+
+/* The file `cluster` goes last: until then the rest can be found and removed again. */
+void destroy_leftovers(const char *path)
+{
+    static struct cluster cluster;
+    char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
+    const int folder = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (folder < 0) {
+        return;
+    }
+    if (!cluster_read(&cluster, path)) {
+        cluster = (struct cluster){.nodes = COMMAND_NODES_MAX};
+    }
+    for (unsigned node = 1; node <= cluster.nodes; node++) {
+        (void)snprintf(name, sizeof name, "node%u", node);
+        remove_below(folder, name, node_files, NODE_FILES, 0);
+    }
+    for (unsigned node = 1; node <= cluster.hosts.count; node++) {
+        unlinkat(folder, bundle_name(&cluster, node, name), 0);
+    }
+    remove_below(folder, "ssh", ssh_keys_files, SIZE_MAX, strlen("ssh/"));
     for (unsigned at = CLUSTER_FILES; at > 0; at--) {
         unlinkat(folder, cluster_files[at - 1], 0);
     }
+    close(folder);
+    rmdir(path);
 }
 
-void destroy_leftovers(const char *path)
+/* ` (a, b, ...)`, or nothing. */
+static void list_remains(const char *path, char *text, size_t bytes_max)
 {
-    int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder >= 0) {
-        remove_ours(folder);
-        close(folder);
+    enum { NAMES_MAX = 5 };
+    struct dirent **entries = NULL;
+    const int count = scandir(path, &entries, NULL, alphasort);
+    unsigned named = 0;
+    text[0] = 0;
+    for (int at = 0; at < count; at++) {
+        const char *name = entries[at]->d_name;
+        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && named++ <= NAMES_MAX) {
+            (void)snprintf(text + strlen(text), bytes_max - strlen(text), "%s%.60s",
+                           named == 1 ? " (" : ", ", named > NAMES_MAX ? "..." : name);
+        }
+        free(entries[at]);
     }
-    rmdir(path);
+    free(entries);
+    text_copy(text + strlen(text), bytes_max - strlen(text), named > 0 ? ")" : "");
 }
 
 enum outcome destroy_files(const struct cluster *cluster)
 {
+    char remains[512];
     if (chdir("/") != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot leave %s: %s", cluster->shown, strerror(errno));
     }
     destroy_leftovers(cluster->directory);
-    struct stat about;
-    if (stat(cluster->directory, &about) == 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the cluster in %s is destroyed, but the directory holds other files "
-                            "or cannot be removed; look into it and remove it yourself",
-                            cluster->shown);
+    if (access(cluster->directory, F_OK) != 0) {
+        return OUTCOME_OK;
     }
-    return OUTCOME_OK;
+    list_remains(cluster->directory, remains, sizeof remains);
+    return outcome_fail(OUTCOME_FAILED,
+                        "the cluster in %s is destroyed, but the directory holds other files%s or "
+                        "cannot be removed; look into it and remove it yourself",
+                        cluster->shown, remains);
 }

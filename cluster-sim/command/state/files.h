@@ -9,6 +9,7 @@
 #define SETTINGS_RENAME_FILE "system.rename" /* a whole tar: the name of a clone, until it has it */
 #define COMPOSE_LOCK_FILE "compose.lock"     /* held by `up` and `down` */
 #define COMPOSE_FORWARDS_FILE "compose.forwards" /* the persistent forwards that `up` made */
+#define ERASED_DISK_FILE "disk.img.erased" /* in nodeN: the last disk that `lose-disk` replaced */
 
 /* The name of a node's bundle in the cluster's folder: HOST.node. Returns `name`. */
 const char *bundle_name(const struct cluster *cluster, unsigned node,
@@ -20,8 +21,12 @@ MUST_CHECK int system_file_keep(const char *path);
 /* Make that durable. Returns 0 or an errno value. */
 MUST_CHECK int system_file_sync(void);
 
-/* Remove everything in the folder that is ours, and the folder if nothing else is in it. Its
- * processes are gone (the caller's). */
+/* FAILED, reported: the absolute `path` is, or leads to, a file that a cluster keeps in its
+ * directory, whichever cluster that is. The file need not exist yet. */
+MUST_CHECK enum outcome files_refuse_reserved(const char *path);
+
+/* Remove everything in the folder that is ours, and the folder if nothing else is in it. No
+ * symbolic link is followed. Its processes are gone (the caller's). */
 MUST_CHECK enum outcome destroy_files(const struct cluster *cluster);
 
 /* The same for a folder that is no whole cluster and has no processes. */

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/node_identity.h"
+#include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/placement.h"
 
 /* Its words are names that hosts.h makes, so they mean nothing to a shell. A node that was installed
@@ -47,11 +48,29 @@ static bool take_node_away(const struct cluster *cluster, unsigned node)
     return false;
 }
 
+/* The nodes belong to the original, which is still in use. */
+static enum outcome spare_hosts(const struct cluster *cluster, const char *original, bool leave)
+{
+    if (leave) {
+        progress("%s is a copy of %s, whose nodes stay on their hosts", cluster->shown, original);
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s is a copy of %s, and both control the same nodes; to delete only the "
+                        "copy: %s destroy %s --leave-hosts; to delete the cluster: %s destroy %s",
+                        cluster->shown, original, command_name(), cluster->shown, command_name(),
+                        original);
+}
+
 /* From each host that ever had its node. An agent that answers tells of one that was installed by hand. */
 static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
 {
     static struct cluster_status status;
+    char original[PATH_MAX];
     unsigned left = 0;
+    if (origin_find(cluster, original)) {
+        return spare_hosts(cluster, original, leave);
+    }
     enum outcome outcome = background_process_need(cluster);
     if (outcome != OUTCOME_OK && !leave) {
         return outcome;
@@ -74,10 +93,17 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
 
 enum outcome destroy_command(struct cluster *cluster, const struct arguments *arguments)
 {
+    const bool leave = arguments_has(arguments, "--leave-hosts");
+    if (leave && !placement_of(cluster)->has_agents) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--leave-hosts is for a cluster on hosts; the nodes of %s are in that "
+                            "directory, and `destroy` without the option deletes them",
+                            cluster->shown);
+    }
     unsigned here = node_identity_here();
     enum outcome outcome = here == 0 ? OUTCOME_OK : node_identity_refuse(cluster, here);
     if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
-        outcome = clear_hosts(cluster, arguments_has(arguments, "--leave-hosts"));
+        outcome = clear_hosts(cluster, leave);
     }
     outcome = outcome == OUTCOME_OK ? inner_cluster_tidy(cluster, true) : outcome;
     return outcome == OUTCOME_OK ? lifecycle_destroy(cluster) : outcome;

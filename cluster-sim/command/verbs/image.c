@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/verbs/first_start.h"
+#include "cluster-sim/command/verbs/output.h"
 
 #define MAKER "grub-mkrescue"
 #define PACKAGES "grub-common grub-pc-bin grub-efi-amd64-bin mtools xorriso"
@@ -70,7 +71,7 @@ static enum outcome check_target(const char *target, const char *shown)
                             "afterwards, as with: dd if=FILE of=DEVICE bs=4M",
                             shown);
     }
-    return OUTCOME_OK;
+    return output_check(target);
 }
 
 /* --- Its content --- */
@@ -222,6 +223,19 @@ static int remove_one(const char *path, const struct stat *about, int kind, stru
     return remove(path) == 0 ? 0 : errno;
 }
 
+/* It is durable before it replaces anything. Returns 0 or an errno value. */
+static int put_in_place(const char *made, const char *target)
+{
+    const int file = open(made, O_RDONLY | O_CLOEXEC);
+    if (file < 0) {
+        return errno;
+    }
+    const bool is_placed = fchmod(file, 0600) == 0 && fsync(file) == 0 && rename(made, target) == 0;
+    const int error = is_placed ? file_keep_name(target) : errno;
+    close(file);
+    return error;
+}
+
 static enum outcome make(const struct workshop *workshop, const struct cluster *cluster,
                          unsigned node, const char *kernel, const char *target, const char *shown)
 {
@@ -232,9 +246,7 @@ static enum outcome make(const struct workshop *workshop, const struct cluster *
         if (outcome != OUTCOME_OK) {
             return outcome;
         }
-        inside(made, workshop, "made.iso");
-        error =
-            chmod(made, 0600) == 0 && rename(made, target) == 0 ? file_keep_name(target) : errno;
+        error = put_in_place(inside(made, workshop, "made.iso"), target);
     }
     return error == 0 ? OUTCOME_OK
                       : outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; nothing was left behind",
@@ -274,7 +286,7 @@ enum outcome image_write_iso(const struct cluster *cluster, unsigned node, const
 {
     char target[PATH_MAX];
     char path[NODE_PATH_BYTES];
-    char kernel[NODE_PATH_BYTES];
+    char kernel[PATH_MAX];
     if (file[0] == 0 || !cluster_resolve(cluster, file, target)) {
         return outcome_fail(OUTCOME_USAGE, "--iso needs the name of a file");
     }
@@ -293,7 +305,11 @@ enum outcome image_write_iso(const struct cluster *cluster, unsigned node, const
                             "copy: its keys exist nowhere else",
                             cluster->shown, path, wrong);
     }
-    outcome = kernel_for_node(cluster, node, kernel);
+    outcome = kernel_choose(cluster, node, kernel); /* the node's own kernel.elf stays as it is */
+    if (outcome == OUTCOME_OK && access(kernel, R_OK) != 0) {
+        outcome =
+            outcome_fail(OUTCOME_FAILED, "cannot read the kernel %s: %s", kernel, strerror(errno));
+    }
     if (outcome == OUTCOME_OK) {
         outcome = make_in_workshop(cluster, node, kernel, target, file);
     }

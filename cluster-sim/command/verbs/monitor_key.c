@@ -9,6 +9,7 @@
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "crypto/identity.h"
@@ -27,12 +28,17 @@ static enum outcome take_key(const struct cluster *cluster, bool anew, struct mo
     }
     if (error == 0) {
         memcpy(key->identities, boot.identities, sizeof key->identities);
-        error = monitor_write(MONITOR_KEPT_FILE, cluster->nodes, key);
     }
     explicit_bzero(&boot, sizeof boot);
     return error == 0 ? OUTCOME_OK
                       : outcome_fail(OUTCOME_FAILED, "cannot make a key in %s: %s", cluster->shown,
                                      strerror(error));
+}
+
+static enum outcome keep_key(const struct cluster *cluster, const struct monitor_key *key)
+{
+    const int error = monitor_write(MONITOR_KEPT_FILE, cluster->nodes, key);
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MONITOR_KEPT_FILE, error);
 }
 
 /* The folder is there as a whole, or not at all. */
@@ -82,6 +88,8 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
     if (outcome == OUTCOME_OK && folder != NULL) {
         outcome = make_folder(cluster, folder, &key);
     }
+    /* Last, so that a command that fails revokes nothing. */
+    outcome = outcome == OUTCOME_OK ? keep_key(cluster, &key) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/verbs/output.h"
 
 static struct background_call call;
 
@@ -50,7 +51,8 @@ enum outcome command_capture(const struct cluster *cluster, const char *file)
     }
     snprintf(request, sizeof request, "capture %s", path);
     snprintf(what, sizeof what, "capture into %s", path);
-    enum outcome outcome = background_ask(cluster, &call, what, request);
+    enum outcome outcome = output_check(path);
+    outcome = outcome == OUTCOME_OK ? background_ask(cluster, &call, what, request) : outcome;
     if (outcome == OUTCOME_OK) {
         progress("all frames of the switch go to %s until: %s capture %s --stop", path,
                  command_name(), cluster->shown);

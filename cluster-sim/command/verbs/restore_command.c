@@ -44,7 +44,8 @@ enum outcome restore_command(const struct arguments *arguments)
         return create_explain_place(restore_moment(&options, arguments_option(arguments, "--at")),
                                     &place);
     }
-    if (options.folder_only && (options.clone || options.hosts.count != 0)) {
+    if (options.folder_only &&
+        (options.clone || options.hosts.count != 0 || arguments_has(arguments, "--accel"))) {
         return outcome_fail(OUTCOME_USAGE,
                             "--folder-only brings back the directory of a cluster that runs: its "
                             "hosts and keys are what they were, so leave the other options out");
