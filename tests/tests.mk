@@ -85,6 +85,7 @@ $(build)/asan/tests/unit/test_linux_memory: $(call objects_of,asan, \
 	objects/linux/memory/frames.c \
 	objects/linux/memory/regions.c \
 	objects/linux/memory/shelves.c \
+	objects/linux/memory/sweep.c \
 	objects/linux/memory/tables.c \
 	objects/linux/memory/zone.c \
 	objects/linux/misc/shortage.c)

@@ -11,6 +11,7 @@
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/memory/limits.h"
+#include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/zone.h"
 #include "objects/linux/misc/shortage.h"
 
@@ -24,6 +25,7 @@
 
 static_assert((ABI_WORLD_BASE + ABI_NEAR_BYTES) % ZONE_BYTES == 0, "no zone spans both windows");
 static_assert(ZONE_OF(ABI_WORLD_BASE + ABI_WORLD_BYTES_MAX) < ZONES_MAX, "each zone has its bits");
+static_assert(ABI_WORLD_BASE % FRAMES_SECTION_BYTES == 0, "no section spans two zones");
 
 /* No STATE_VARIABLE: a live update takes frames before those exist. First, of zone 0: */
 static uint32_t *frame_users;
@@ -174,6 +176,7 @@ void frames_init(uint64_t base, uint64_t end)
     first_frame = PAGE_UP((uint64_t)(group_used + count / ZONE_GROUP + 1));
     frame_count = free_count = (first_end - first_frame) / PAGE_BYTES;
     lowest_free = further_count = 0;
+    sweep_note_first_boot();
     grow_further_zones(end);
 }
 
@@ -201,8 +204,10 @@ static void grow_first_zone(uint64_t end)
     frame_users = users;
     free_count += count - frame_count;
     frame_count = count;
-    for (uint64_t frame = former; former > first_frame && frame < former_end; frame += PAGE_BYTES)
+    for (uint64_t frame = former; former > first_frame && frame < former_end; frame += PAGE_BYTES) {
         *users_of(frame) = ZONE_USED_BEFORE;
+        sweep_note(frame, 1);
+    }
 }
 
 bool frames_grow(uint64_t end)
@@ -396,7 +401,28 @@ void frames_release(uint64_t first, uint64_t count)
     free_count += freed;
     set_bit(lacks_frame, index, false);
     set_bit(lacks_group, index, false);
+    sweep_note(first, count);
     note_relief();
+}
+
+uint64_t frames_section_count(void)
+{
+    const uint64_t end = last_zone > 0 ? further_end : first_frame + frame_count * PAGE_BYTES;
+    return (end - ABI_WORLD_BASE + FRAMES_SECTION_BYTES - 1) / FRAMES_SECTION_BYTES;
+}
+
+/* How many of the zone's frames are below `address`. */
+static uint64_t count_below(const struct zone *zone, uint64_t address)
+{
+    return address <= zone->first ? 0 : less((address - zone->first) / PAGE_BYTES, zone->count);
+}
+
+bool frames_discard_section(uint64_t section, uint64_t *discarded)
+{
+    const uint64_t first = abi_address_of(section * FRAMES_SECTION_BYTES);
+    const struct zone zone = zone_at(index_of(first));
+    return zone_discard_free(&zone, count_below(&zone, first),
+                             count_below(&zone, first + FRAMES_SECTION_BYTES), discarded);
 }
 
 uint64_t frames_free(void)

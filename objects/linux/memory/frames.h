@@ -40,6 +40,13 @@ bool frame_is_reserved(uint64_t frame);
 /* One user less of each. */
 void frames_release(uint64_t first, uint64_t count);
 
+/* For the sweep, the world's memory is divided into sections. */
+#define FRAMES_SECTION_BYTES (4ull << 20)
+uint64_t frames_section_count(void);
+/* Discards the section's free frames, and adds their number to *discarded. False: its counts are
+ * not resident, and their read has begun. */
+bool frames_discard_section(uint64_t section, uint64_t *discarded);
+
 uint64_t frames_free(void);
 uint64_t frames_used(void);
 /* Whether ordinary users' files can have no more frames, or only a few. */

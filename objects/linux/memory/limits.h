@@ -22,6 +22,13 @@
 #define FRAMES_SHARED_MAX (4ull << 20) /* 16 GiB: a larger world keeps back no more than this one */
 #define LARGE_FILE_PAGES 64 /* from here on, a file that grows gets groups of frames to itself */
 
+/* Of the sweep (sweep.h). */
+#define SWEEP_QUIET_NS 250000000ull
+#define SWEEP_DELAY_NS_MAX 10000000000ull /* a busy world seldom discards what it takes again */
+#define SWEEP_STEP_NS 5000000ull
+#define SWEEP_STEP_PAGES 256u   /* a step ends with the section in which it has discarded these */
+#define SWEEP_STEP_SECTIONS 16u /* ... or when it has read the counts of so many */
+
 /* Of the own heap (own_heap.h). */
 #define OWN_BLOCK_BYTES_MAX (64u << 20)     /* beyond its arena: the longest text of /proc fits */
 #define OWN_HEAP_RELIEF_BYTES (256 << 10)   /* a shortage ends when so much was freed */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/frames.h"
@@ -121,4 +122,23 @@ uint64_t zone_release(const struct zone *zone, uint64_t first, uint64_t count)
     }
     discard(zone, gone, first + count - gone, DISCARD_PAGES_MIN);
     return freed;
+}
+
+bool zone_discard_free(const struct zone *zone, uint64_t first, uint64_t end, uint64_t *discarded)
+{
+    if (first == end)
+        return true;
+    const uint64_t head = kernel_probe((uint64_t)&zone->users[first]);
+    const uint64_t tail = kernel_probe((uint64_t)&zone->users[end - 1]);
+    if (head != 0 || tail != 0)
+        return head == ABI_FAULT_LOST || tail == ABI_FAULT_LOST;
+    for (uint64_t number = first; number < end; number++) {
+        uint64_t count = 0;
+        while (number + count < end && zone->users[number + count] == ZONE_USED_BEFORE)
+            count++;
+        discard(zone, number, count, 1);
+        number += count;
+        *discarded += count;
+    }
+    return true;
 }

@@ -37,5 +37,7 @@ uint64_t zone_find_groups(const struct zone *zone, uint64_t count);
 uint64_t zone_take(const struct zone *zone, uint64_t first, uint64_t count);
 /* One user less of each. Returns how many have become free. */
 uint64_t zone_release(const struct zone *zone, uint64_t first, uint64_t count);
+/* As frames_discard_section, for the frames from `first` to before `end`: 1,024 at most. */
+bool zone_discard_free(const struct zone *zone, uint64_t first, uint64_t end, uint64_t *discarded);
 
 #endif

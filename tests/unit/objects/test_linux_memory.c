@@ -17,6 +17,7 @@
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
+#include "objects/linux/memory/sweep.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
@@ -26,6 +27,7 @@ enum { HEAP_PAGES = 8192, WINDOW = 1200, SPACES = 3, STEPS = 30000, FILE_PAGES =
 
 static uint64_t seed;
 static unsigned shortages, pauses;
+static bool is_throttled, are_counts_cold;
 static struct identity identity;
 static struct node file;
 static uint64_t file_first; /* of its frames */
@@ -61,10 +63,18 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes)
     return step;
 }
 
-/* Every third page is on the disk. */
+/* Every third frame is on the disk. Only counts are probed in the middle of a page, or before the
+ * first frame. */
 uint64_t kernel_probe(uint64_t at)
 {
+    if (at % PAGE_BYTES != 0 || at < ABI_WORLD_BASE + HEAP_PAGES * sizeof(uint32_t))
+        return are_counts_cold ? ABI_FAULT_MISS : 0;
     return at / PAGE_BYTES % 3 == 0 ? ABI_FAULT_MISS : 0;
+}
+
+bool paging_is_throttled(void)
+{
+    return is_throttled;
 }
 
 bool paging_probe(struct probe *probe, const void *at, size_t bytes)
@@ -301,6 +311,79 @@ static void test_frames_in_a_row_are_left_for_root(void **state)
     assert_int_equal(shortages_now(), 1u << SHORTAGE_MEMORY);
     frames_release(first + 100 * PAGE_BYTES, count - 100);
     assert_int_equal(shortages_now(), 0);
+}
+
+/* --- The sweep -------------------------------------------------------------------------------- */
+
+enum { LITTER_PAGES = 5000 };
+
+/* Fills frames, and releases every second one. */
+static uint64_t litter(void)
+{
+    const uint64_t first = frames_take(LITTER_PAGES);
+    memset((void *)first, 7, LITTER_PAGES * PAGE_BYTES);
+    for (uint64_t i = 0; i < LITTER_PAGES; i += 2)
+        frames_release(first + i * PAGE_BYTES, 1);
+    return first;
+}
+
+static void assert_swept(uint64_t first)
+{
+    for (uint64_t i = 0; i < LITTER_PAGES; i++)
+        assert_int_equal(is_zero(first + i * PAGE_BYTES), i % 2 == 0);
+}
+
+/* Polls when the sweep asks for it. False: it still asks at `end_ns`. */
+static bool sweep_until(uint64_t now_ns, uint64_t end_ns)
+{
+    while (now_ns < end_ns)
+        now_ns = sweep_poll(now_ns);
+    return now_ns == UINT64_MAX;
+}
+
+static void test_sweep_discards_single_frames_and_then_rests(void **state)
+{
+    (void)state;
+    assert_int_equal(sweep_poll(1), UINT64_MAX);
+    const uint64_t first = litter();
+    assert_true(sweep_until(1, 2 * SWEEP_QUIET_NS));
+    assert_swept(first);
+}
+
+static void test_sweep_finds_what_older_code_has_left(void **state)
+{
+    (void)state;
+    const uint64_t first = litter(); /* before the first poll, so no section is marked */
+    assert_true(sweep_until(1, 2 * SWEEP_QUIET_NS));
+    assert_swept(first);
+}
+
+static void test_sweep_of_a_busy_world_is_late_but_comes(void **state)
+{
+    (void)state;
+    const uint64_t first = litter();
+    for (uint64_t now_ns = 1; now_ns < 2 * SWEEP_DELAY_NS_MAX; now_ns += SWEEP_STEP_NS) {
+        if (now_ns < SWEEP_DELAY_NS_MAX)
+            assert_false(is_zero(first + 2 * PAGE_BYTES));
+        frames_release(frames_take(1), 1);
+        (void)sweep_poll(now_ns);
+    }
+    assert_swept(first);
+}
+
+static void test_sweep_waits_for_cold_counts_and_while_writers_are_throttled(void **state)
+{
+    (void)state;
+    const uint64_t first = litter();
+    are_counts_cold = true;
+    assert_false(sweep_until(1, SWEEP_DELAY_NS_MAX));
+    are_counts_cold = false;
+    is_throttled = true;
+    assert_false(sweep_until(SWEEP_DELAY_NS_MAX, 2 * SWEEP_DELAY_NS_MAX));
+    assert_false(is_zero(first));
+    is_throttled = false;
+    assert_true(sweep_until(2 * SWEEP_DELAY_NS_MAX, 3 * SWEEP_DELAY_NS_MAX));
+    assert_swept(first);
 }
 
 /* --- Regions ---------------------------------------------------------------------------------- */
@@ -594,6 +677,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_frames_in_a_row_are_left_for_root, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_large_space_is_copied_moved_and_emptied_in_pieces,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_sweep_discards_single_frames_and_then_rests, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_sweep_finds_what_older_code_has_left, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_sweep_of_a_busy_world_is_late_but_comes, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_sweep_waits_for_cold_counts_and_while_writers_are_throttled, set_up, tear_down),
         cmocka_unit_test(test_regions_find_what_a_search_of_all_finds),
         cmocka_unit_test_setup_teardown(test_space_does_what_a_plain_list_says, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_space_without_memory_asks_for_an_end, set_up,
