@@ -27,6 +27,8 @@
  *   agent backup      a backup of the world was made just now: for those who ask when the last one was
  *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image from byte FROM on, less at its
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
+ *   agent uncache FROM
+ *                     drop 1 GiB of that image from the host's page cache (since release 0.9)
  *   agent lose-disk   make the disk of the node blank, which is down
  *   agent resize MIB  give the node, which is down, memory and a disk for a world of so much; a disk
  *                     that cannot grow becomes blank (cluster-sim/command/verbs/resize.h)

@@ -57,8 +57,9 @@ $(test_programs): $(test_libraries)
 $(build)/asan/tests/unit/test_sealed_file: test_uses := -lzstd
 
 # The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
-$(build)/asan/tests/unit/test_stopped_rewind: $(call objects_of,asan, \
+$(addprefix $(build)/asan/tests/unit/test_,stopped_rewind page_rescue): $(call objects_of,asan, \
 	cluster-sim/command/disks/disk_knowledge.c \
+	cluster-sim/command/disks/page_rescue.c \
 	cluster-sim/command/disks/page_view.c \
 	cluster-sim/command/disks/store_file.c)
 $(build)/asan/tests/unit/test_page_view: $(call objects_of,asan, \

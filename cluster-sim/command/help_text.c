@@ -387,14 +387,15 @@ const struct help_topic help_topics[] = {
      .example = "image demo 1 --iso node1.iso"},
     {.name = "backup",
      .details = "The cluster keeps running. The backup cannot be opened without its "
-                "passphrase. " MOMENT_TEXT,
+                "passphrase. A FILE of - is standard output. Exits with 3 if the backup lacks "
+                "something that no disk has. " MOMENT_TEXT,
      .options =
          OPTIONS({"--at MOMENT", "back up this restore point", "the present"}, PASSPHRASE_OPTION),
      .example = "backup demo monday.save"},
     {.name = "restore",
      .details = "Its programs resume when it starts; their connections have ended. Without --clone "
                 "it takes over the ssh keys of the original cluster, which must not run any "
-                "more. " MOMENT_TEXT,
+                "more. A FILE of - is standard input. " MOMENT_TEXT,
      .options = OPTIONS(
          {"--clone", "generate new keys, so that both clusters can run", NULL},
          {"--at MOMENT", "clone this restore point; FILE is then a cluster's directory",

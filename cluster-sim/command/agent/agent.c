@@ -9,6 +9,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/placement.h"
 
 enum {
@@ -110,6 +111,7 @@ enum outcome agent_end(struct agent *agent, int signal_number, const char *note)
 
 static void serve_round(struct agent *agent, struct poll_set *set)
 {
+    static uint64_t uncache_ms;
     uint64_t now_ms = clock_ms();
     if (agent->wanted && agent->process < 0 && now_ms >= agent->next_start_ms) {
         start(agent);
@@ -119,6 +121,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
         host_wire_tend(&agent->wire);
         agent_tell_events(agent);
         qemu_bound_log(agent->node);
+        disk_cache_tend(agent->node, agent->node, now_ms, &uncache_ms);
         agent->next_look_ms = now_ms + LOOK_MS;
     }
     set->count = 0;

@@ -17,6 +17,7 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "include/agent.h"
 #include "include/boot_config.h"
@@ -67,6 +68,17 @@ static void answer_piece(struct agent *agent, uint64_t ticket, bool disk, const 
         close(descriptor);
     }
     answer(agent, ticket, text);
+}
+
+static const char *uncache(const struct agent *agent, const char *from)
+{
+    uint64_t at;
+    if (!parse_number(from, 0, DISK_BYTES_MAX, &at)) {
+        return "error INVALID a place in a file is a whole number\n";
+    }
+    return disk_cache_drop_piece(agent->node, at) == 0
+               ? "ok\n"
+               : "error IO_ERROR the host cannot open the disk\n";
 }
 
 static void answer_status(struct agent *agent, uint64_t ticket)
@@ -259,6 +271,8 @@ void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t with
         answer_piece(agent, ticket, false, what + 4);
     } else if (strncmp(what, "disk ", 5) == 0) {
         answer_piece(agent, ticket, true, what + 5);
+    } else if (strncmp(what, "uncache ", 8) == 0) {
+        answer(agent, ticket, uncache(agent, what + 8));
     } else if (strncmp(what, "kernel ", 7) == 0) {
         answer(agent, ticket, agent_take_kernel(agent, what + 7));
     } else if (strncmp(what, "bundle ", 7) == 0) {

@@ -58,7 +58,6 @@ struct replay {
     struct store_file *file;
     struct page_view *pages;
     uint64_t digest;
-    bool has_checks; /* the sum of the stored pages' checks is known */
 };
 
 /* Begin again with the pinned image; with zeros if there is none. */
@@ -72,7 +71,7 @@ static void rebase(struct replay *replay)
         replay->record = pinned->record;
         replay->digest = pinned->digest;
     }
-    replay->has_checks = replay->record.checks_epoch == replay->record.epoch;
+    replay->pages->knows_checks = replay->record.checks_epoch == replay->record.epoch;
 }
 
 static enum status take_delta(struct replay *replay, const uint8_t *bytes, size_t count)
@@ -192,15 +191,10 @@ enum status disk_knowledge_apply(const struct disk_knowledge *knowledge, struct 
     struct replay replay = {.file = file, .pages = pages};
     rebase(&replay);
     enum status status = apply_log(&replay, knowledge->log);
-    status = status == STATUS_OK ? page_view_settle(pages) : status;
     if (status != STATUS_OK || replay.record.life == WORLD_LIFE_NONE) {
         return status != STATUS_OK ? status : STATUS_EMPTY;
     }
-    const bool has_checks = replay.has_checks && replay.record.checks_epoch == replay.record.epoch;
-    if (pages->sums.digest + world_record_hash(&replay.record) != replay.digest ||
-        (has_checks && pages->sums.checks != replay.record.checks)) {
-        return STATUS_CORRUPT;
-    }
+    page_view_sort(pages);
     *record = replay.record;
     *digest = replay.digest;
     return STATUS_OK;

@@ -28,8 +28,8 @@ MUST_CHECK enum status disk_knowledge_members(const struct disk_knowledge *knowl
                                               struct disk_member members[DISK_MEMBERS_MAX],
                                               uint32_t *count);
 
-/* Add the log's changes to `pages`, a view of the file's pinned image, and verify the result.
- * EMPTY: there is no world. Otherwise what does not apply. */
+/* Add the log's changes to `pages`, a view of the file's pinned image. No page is read, so the
+ * caller verifies *digest. EMPTY: there is no world. Otherwise what does not apply. */
 MUST_CHECK enum status disk_knowledge_apply(const struct disk_knowledge *knowledge,
                                             struct store_file *file, struct page_view *pages,
                                             struct world_record *record, uint64_t *digest);

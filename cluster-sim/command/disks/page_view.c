@@ -125,11 +125,23 @@ static enum status compute_sums(const struct page_view *view, uint32_t page, str
     return status;
 }
 
-enum status page_view_settle(struct page_view *view)
+enum status page_view_find(const struct page_view *view, uint32_t page, struct page_sums *sums)
+{
+    return first_change(view, page) < first_change(view, page + 1)
+               ? compute_sums(view, page, sums)
+               : view->base.find(view->base.context, page, sums);
+}
+
+void page_view_sort(struct page_view *view)
 {
     if (view->change_count > 0) {
         qsort(view->changes, view->change_count, sizeof *view->changes, compare_changes);
     }
+}
+
+enum status page_view_settle(struct page_view *view)
+{
+    page_view_sort(view);
     for (size_t at = 0; at < view->change_count;) {
         const uint32_t page = view->changes[at].page;
         struct page_sums before, after;
@@ -165,6 +177,21 @@ enum status page_view_next(const struct page_view *view, uint32_t from, uint32_t
         }
     }
     return STATUS_EMPTY;
+}
+
+enum status page_view_recount(struct page_view *view)
+{
+    struct image_sums all = {.pages = 0};
+    struct page_sums sums;
+    enum status status;
+    for (uint32_t page = 0; (status = page_view_next(view, page, &page, &sums)) == STATUS_OK;
+         page++) {
+        all.digest += sums.hash;
+        all.checks += sums.check;
+        all.pages++;
+    }
+    view->sums = status == STATUS_EMPTY ? all : view->sums;
+    return status == STATUS_EMPTY ? STATUS_OK : status;
 }
 
 void page_view_drop_changes(struct page_view *view)

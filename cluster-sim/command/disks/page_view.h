@@ -5,6 +5,7 @@
 #ifndef EIDOLON_COMMAND_DISKS_PAGE_VIEW_H
 #define EIDOLON_COMMAND_DISKS_PAGE_VIEW_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -17,6 +18,7 @@ struct page_view {
     struct page_source base; /* never BUSY */
     uint32_t pages_max;
     struct image_sums sums; /* of the base, until page_view_settle adds the changes */
+    bool knows_checks;      /* `sums` has them */
     uint8_t *items;
     size_t item_bytes, item_bytes_max;
     struct page_change *changes;
@@ -26,8 +28,19 @@ struct page_view {
 /* Add the page items of the next delta; copied. INVALID, TRUNCATED: malformed. NO_MEMORY. */
 MUST_CHECK enum status page_view_change(struct page_view *view, const uint8_t *items, size_t bytes);
 
-/* Call once, after the last change. Reads the changed pages. CORRUPT, IO_ERROR: as the base. */
+/* After the last change, and before any read. */
+void page_view_sort(struct page_view *view);
+
+/* The same, and add the changes to `sums`, once. Reads the changed pages. CORRUPT, IO_ERROR: as the
+ * base. */
 MUST_CHECK enum status page_view_settle(struct page_view *view);
+
+/* Compute `sums` from all pages instead. Reads the whole map. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status page_view_recount(struct page_view *view);
+
+/* The sums of any page. CORRUPT, IO_ERROR. */
+MUST_CHECK enum status page_view_find(const struct page_view *view, uint32_t page,
+                                      struct page_sums *sums);
 
 /* The first page from `from` on that is not zeros. EMPTY: there is none. CORRUPT, IO_ERROR. */
 MUST_CHECK enum status page_view_next(const struct page_view *view, uint32_t from, uint32_t *page,

@@ -188,7 +188,7 @@ static enum status read_some(int descriptor, void *data, size_t bytes, size_t *g
     return STATUS_OK;
 }
 
-static enum status read_header(int descriptor, struct sealed_header *header)
+enum status sealed_read_header(int descriptor, struct sealed_header *header)
 {
     size_t got = 0;
     enum status status = read_some(descriptor, header, sizeof *header, &got);
@@ -209,14 +209,8 @@ static enum status read_header(int descriptor, struct sealed_header *header)
     return whole ? STATUS_OK : STATUS_CORRUPT;
 }
 
-enum status sealed_look(int descriptor)
-{
-    struct sealed_header header = {.magic = 0};
-    enum status status = read_header(descriptor, &header);
-    return lseek(descriptor, 0, SEEK_SET) == 0 ? status : STATUS_IO_ERROR;
-}
-
-enum status sealed_reader_open(struct sealed_reader **out, int descriptor, const char *passphrase)
+enum status sealed_reader_open(struct sealed_reader **out, int descriptor,
+                               const struct sealed_header *header, const char *passphrase)
 {
     struct sealed_reader *reader = calloc(1, sizeof *reader);
     uint8_t key[KEY_BYTES] = {0}, check[16] = {0};
@@ -224,11 +218,9 @@ enum status sealed_reader_open(struct sealed_reader **out, int descriptor, const
         return STATUS_NO_MEMORY;
     }
     reader->descriptor = descriptor;
-    enum status status = read_header(descriptor, &reader->header);
-    if (status == STATUS_OK) {
-        reader->decompressor = ZSTD_createDCtx();
-        status = reader->decompressor == NULL ? STATUS_NO_MEMORY : STATUS_OK;
-    }
+    reader->header = *header;
+    reader->decompressor = ZSTD_createDCtx();
+    enum status status = reader->decompressor == NULL ? STATUS_NO_MEMORY : STATUS_OK;
     if (status == STATUS_OK) {
         ZSTD_DCtx_setParameter(reader->decompressor, ZSTD_d_windowLogMax, WINDOW_LOG_MAX);
         status = derive(passphrase, &reader->header, key, check);

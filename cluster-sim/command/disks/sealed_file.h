@@ -45,17 +45,16 @@ MUST_CHECK int sealed_writer_end(struct sealed_writer *writer);
 void sealed_writer_free(struct sealed_writer *writer);
 
 /* FOREIGN: no such file. UNKNOWN_VERSION: a newer release's. CORRUPT: its beginning is damaged.
- * TRUNCATED: it ends within that. REFUSED: the passphrase is another one. NO_MEMORY. IO_ERROR. */
+ * TRUNCATED: it ends within that. IO_ERROR. Nothing here seeks, so a pipe will do. */
+MUST_CHECK enum status sealed_read_header(int descriptor, struct sealed_header *header);
+/* After that; it reads nothing itself. REFUSED: the passphrase is another one. NO_MEMORY. */
 MUST_CHECK enum status sealed_reader_open(struct sealed_reader **out, int descriptor,
+                                          const struct sealed_header *header,
                                           const char *passphrase);
 /* Exactly `bytes` bytes. CORRUPT: altered, or it holds less. TRUNCATED: the file was cut. IO_ERROR. */
 MUST_CHECK enum status sealed_read(struct sealed_reader *reader, void *data, size_t bytes);
 /* All has been read: is nothing behind it? */
 MUST_CHECK enum status sealed_reader_end(struct sealed_reader *reader);
 void sealed_reader_free(struct sealed_reader *reader);
-
-/* Only what needs no passphrase: the same statuses as sealed_reader_open, but REFUSED. The descriptor
- * stands at the beginning before and after. */
-MUST_CHECK enum status sealed_look(int descriptor);
 
 #endif

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "include/abi.h"
 #include "include/check.h"
+#include "replicate/store/store_rescue.h"
 
 enum { SEND_BYTES = 2 << 20 };
 
@@ -27,6 +28,8 @@ struct store_file {
     unsigned image_count;          /* 0: the source is only read */
     size_t unsent_bytes;           /* written to each since their disk was last set to work */
     int error;                     /* errno of the last write that failed */
+    struct store_file *mirror;     /* whose disk is read instead; NULL: none */
+    bool has_bad_sector, is_cut_off, is_damaged;
     struct seal_keys keys;
     struct store *store;
     struct reserved *reserved;
@@ -58,10 +61,33 @@ static void log_nothing(void *context, enum log_level level, const char *line)
     (void)line;
 }
 
+static enum status read_source(struct store_file *file, uint64_t offset, void *buffer, size_t bytes)
+{
+    const enum status status = file->is_cut_off
+                                   ? STATUS_CLOSED
+                                   : file->source.read(file->source.context, offset, buffer, bytes);
+    file->is_cut_off = status != STATUS_OK && status != STATUS_IO_ERROR;
+    return status;
+}
+
+/* A block that cannot be read becomes zeros, so it costs no more than one that does not verify. */
 static enum status read_blocks(void *context, uint64_t offset, void *buffer, size_t bytes)
 {
     struct store_file *file = context;
-    return file->source.read(file->source.context, offset, buffer, bytes);
+    file = file->mirror != NULL ? file->mirror : file;
+    const enum status status = read_source(file, offset, buffer, bytes);
+    if (status != STATUS_IO_ERROR || file->image_count > 0) {
+        return status == STATUS_OK ? STATUS_OK : STATUS_IO_ERROR;
+    }
+    for (size_t done = 0, part; done < bytes; done += part) {
+        uint8_t *block = (uint8_t *)buffer + done;
+        part = bytes - done < DISK_BLOCK_BYTES ? bytes - done : DISK_BLOCK_BYTES;
+        if (part == bytes || read_source(file, offset + done, block, part) != STATUS_OK) {
+            memset(block, 0, part);
+            file->has_bad_sector = true;
+        }
+    }
+    return file->is_cut_off ? STATUS_IO_ERROR : STATUS_OK;
 }
 
 static enum status put(int image, uint64_t offset, const void *buffer, size_t bytes)
@@ -193,6 +219,14 @@ static enum status open_store(struct store_file *file, char reason[REASON_BYTES_
     if (status != STATUS_OK || disk == STORE_DISK_OK) {
         return status;
     }
+    if (disk == STORE_DISK_CORRUPT && file->image_count == 0 && store_rescue(file->store)) {
+        file->is_damaged = true;
+        return STATUS_OK;
+    }
+    if (disk == STORE_DISK_BLANK && file->has_bad_sector) {
+        snprintf(reason, REASON_BYTES_MAX, "the first blocks of the disk cannot be read");
+        return STATUS_IO_ERROR;
+    }
     if (disk == STORE_DISK_BLANK) {
         snprintf(reason, REASON_BYTES_MAX, "its disk is blank");
         return STATUS_EMPTY;
@@ -300,6 +334,21 @@ int store_file_add_image(struct store_file *file, const char *path)
     return 0;
 }
 
+void store_file_use_mirror(struct store_file *file, struct store_file *mirror)
+{
+    file->mirror = mirror;
+}
+
+bool store_file_is_damaged(const struct store_file *file)
+{
+    return file->is_damaged;
+}
+
+bool store_file_is_cut_off(const struct store_file *file)
+{
+    return file->is_cut_off;
+}
+
 int store_file_error(const struct store_file *file)
 {
     return file->error;
@@ -338,7 +387,7 @@ const struct machine *store_file_machine(const struct store_file *file)
     return &file->machine;
 }
 
-struct store *store_file_store(struct store_file *file)
+struct store *store_file_store(const struct store_file *file)
 {
     return file->store;
 }

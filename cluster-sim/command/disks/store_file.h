@@ -17,7 +17,8 @@
 
 struct store_file;
 
-/* Where the blocks of a disk come from: `bytes` bytes from `offset` on. IO_ERROR. */
+/* Where the blocks of a disk come from: `bytes` bytes from `offset` on. IO_ERROR: a bad sector.
+ * Any other error: the disk cannot be reached. */
 struct store_source {
     enum status (*read)(void *context, uint64_t offset, void *buffer, size_t bytes);
     void *context;
@@ -26,13 +27,22 @@ struct store_source {
 
 /* Open the store that `source` has, as that of the node whose boot configuration `boot` is. Its node
  * may run meanwhile: what it overwrites no longer verifies. `reason` says what was found.
- * CORRUPT: it does not verify now. EMPTY: the disk is blank. IO_ERROR, NO_MEMORY. */
+ * CORRUPT: no superblock verifies. EMPTY: the disk is blank. IO_ERROR, NO_MEMORY. */
 MUST_CHECK enum status store_file_read(struct store_file **out, const struct store_source *source,
                                        const struct boot_config *boot,
                                        char reason[REASON_BYTES_MAX]);
 
-/* The same for the first disk of a new node, to be written: the image `path`. IO_ERROR, NO_MEMORY,
- * CORRUPT. */
+/* Read the blocks that are not cached from the same places of another disk; NULL: from its own
+ * again. The disks of a cluster begin as equal copies, and each block is verified as always. */
+void store_file_use_mirror(struct store_file *file, struct store_file *mirror);
+
+/* Is its record, its table or the root of its map damaged (replicate/store/store_rescue.h)? */
+bool store_file_is_damaged(const struct store_file *file);
+/* Has the disk become unreachable? Then all further reads fail. */
+bool store_file_is_cut_off(const struct store_file *file);
+
+/* The same as store_file_read for the first disk of a new node, to be written: the image
+ * `path`. IO_ERROR, NO_MEMORY, CORRUPT. */
 MUST_CHECK enum status store_file_write(struct store_file **out, const char *path,
                                         const struct boot_config *boot);
 
@@ -52,7 +62,7 @@ MUST_CHECK int store_file_add_image(struct store_file *file, const char *path);
 /* Those of the cluster. */
 const struct seal_keys *store_file_keys(const struct store_file *file);
 const struct machine *store_file_machine(const struct store_file *file);
-struct store *store_file_store(struct store_file *file);
+struct store *store_file_store(const struct store_file *file);
 
 /* Complete what was submitted to the disk. */
 void store_file_work(struct store_file *file);

@@ -12,6 +12,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/switch_log.h"
+#include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/placement.h"
 
 static volatile sig_atomic_t terminated;
@@ -237,11 +238,14 @@ static void serve_hosts_round(struct background *background, struct poll_set *se
 
 static void serve_round(struct background *background, struct poll_set *set)
 {
+    static uint64_t uncache_ms;
     uint64_t now_ms = clock_ms();
     set->count = 0;
     set->timeout_ms = UINT32_MAX;
     reach_nodes(background, now_ms);
     wake_for_nodes(background, set, now_ms);
+    disk_cache_tend(1, background->cluster.nodes, now_ms, &uncache_ms);
+    poll_set_wake_at(set, now_ms, uncache_ms);
     background->control_poll_index = poll_set_add(set, background_server_has_room(background) ? background->control : -1, POLLIN);
     background->taps_poll_index = poll_set_add(set, background->taps, POLLIN);
     background->wake_poll_index = poll_set_add(set, background->wake, POLLIN);

@@ -21,12 +21,14 @@ struct host_disk {
     unsigned node;
     int folder; /* the cluster's: its user may work in another one by now */
     uint64_t disk_bytes;
-    uint64_t from; /* of the window; UINT64_MAX: nothing was read */
+    uint64_t from;              /* of the window; UINT64_MAX: nothing was read */
+    size_t piece_bytes[PIECES]; /* that could be read */
     uint8_t window[WINDOW_BYTES];
     struct background_call calls[PIECES];
 };
 
-/* `disk bytes N of N`, then `data BASE64`. False: it is not that, or a piece is not whole. */
+/* `disk bytes N of N`, then `data BASE64`. False: it is not that. A piece ends early at a bad
+ * sector. */
 static bool take_piece(struct host_disk *disk, unsigned at)
 {
     const char *text = disk->calls[at].text, *data = strstr(text, "\ndata ");
@@ -39,18 +41,17 @@ static bool take_piece(struct host_disk *disk, unsigned at)
                            &got, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)) {
         return false;
     }
-    uint64_t from = disk->from + (uint64_t)at * AGENT_DISK_PIECE_BYTES;
-    uint64_t left = from < all ? all - from : 0;
     disk->disk_bytes = all;
-    return got == bytes &&
-           got == (left < AGENT_DISK_PIECE_BYTES ? left : (uint64_t)AGENT_DISK_PIECE_BYTES);
+    disk->piece_bytes[at] = got;
+    return got == bytes;
 }
 
+/* CLOSED: the agent does not answer. */
 static enum status read_window(struct host_disk *disk, uint64_t from)
 {
     const int before = folder_visit(disk->folder);
     if (before < 0) {
-        return STATUS_IO_ERROR;
+        return STATUS_CLOSED;
     }
     disk->from = from;
     for (unsigned at = 0; at < PIECES; at++) {
@@ -64,12 +65,25 @@ static enum status read_window(struct host_disk *disk, uint64_t from)
                           clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
     const bool is_back = folder_return(before);
     for (unsigned at = 0; at < PIECES; at++) {
-        if (!is_back || disk->calls[at].status != STATUS_OK || !take_piece(disk, at)) {
+        const enum status status = disk->calls[at].status;
+        disk->piece_bytes[at] = 0;
+        if (!is_back || (status == STATUS_OK ? !take_piece(disk, at) : status != STATUS_IO_ERROR)) {
             disk->from = UINT64_MAX;
-            return STATUS_IO_ERROR;
+            return STATUS_CLOSED;
         }
     }
     return STATUS_OK;
+}
+
+/* How many bytes from `offset` on one piece of the window has. */
+static size_t bytes_at(const struct host_disk *disk, uint64_t offset)
+{
+    if (offset < disk->from || offset - disk->from >= WINDOW_BYTES) {
+        return 0;
+    }
+    const size_t at = (size_t)(offset - disk->from), skipped = at % AGENT_DISK_PIECE_BYTES;
+    const size_t bytes = disk->piece_bytes[at / AGENT_DISK_PIECE_BYTES];
+    return bytes > skipped ? bytes - skipped : 0;
 }
 
 enum status host_disk_read(void *context, uint64_t offset, void *buffer, size_t bytes)
@@ -77,14 +91,15 @@ enum status host_disk_read(void *context, uint64_t offset, void *buffer, size_t 
     struct host_disk *disk = context;
     uint8_t *out = buffer;
     while (bytes > 0) {
-        bool there =
-            disk->from != UINT64_MAX && offset >= disk->from && offset - disk->from < WINDOW_BYTES;
-        if (!there && read_window(disk, offset) != STATUS_OK) {
+        if (bytes_at(disk, offset) == 0 && read_window(disk, offset) != STATUS_OK) {
+            return STATUS_CLOSED;
+        }
+        size_t part = bytes_at(disk, offset);
+        if (part == 0) {
             return STATUS_IO_ERROR;
         }
-        size_t at = (size_t)(offset - disk->from), part = WINDOW_BYTES - at;
         part = part < bytes ? part : bytes;
-        memcpy(out, disk->window + at, part);
+        memcpy(out, disk->window + (offset - disk->from), part);
         out += part;
         offset += part;
         bytes -= part;

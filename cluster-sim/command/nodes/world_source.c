@@ -1,6 +1,7 @@
 #include "cluster-sim/command/nodes/world_source.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,19 +9,21 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/disks/disk_knowledge.h"
 #include "cluster-sim/command/disks/first_world.h"
+#include "cluster-sim/command/disks/lost_files.h"
+#include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
-#include "cluster-sim/command/nodes/page_rescue.h"
 #include "cluster-sim/command/state/disk.h"
 #include "replicate/store/store_moments.h"
 
 /* --- One disk --- */
 
 static enum status open_disk(struct world_source *source, const struct cluster *cluster,
-                             unsigned node, uint32_t moment, char reason[REASON_BYTES_MAX])
+                             unsigned node, char reason[REASON_BYTES_MAX])
 {
     char path[NODE_PATH_BYTES];
     struct store_source disk;
@@ -35,20 +38,18 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         status = store_file_read(&source->file, &disk, &source->boot, reason);
     }
     if (status == STATUS_OK) {
-        source->pages =
-            (struct page_view){.base = store_pinned_source(store_file_store(source->file)),
-                               .pages_max = store_file_machine(source->file)->pages_max,
-                               .sums = store_file_pinned_sums(source->file)};
-        source->rescue = page_rescue_wrap(cluster, moment, &source->pages.base);
-        status = source->rescue == NULL ? STATUS_NO_MEMORY : STATUS_OK;
+        const struct checkpoint *checkpoint = store_checkpoint(store_file_store(source->file));
+        source->record = checkpoint->record;
+        source->digest = checkpoint->digest;
+        source->pages = (struct page_view){.pages_max = store_file_machine(source->file)->pages_max,
+                                           .sums = store_file_pinned_sums(source->file)};
     }
     return status;
 }
 
-void world_source_close(struct world_source *source)
+static void close_disk(struct world_source *source)
 {
     page_view_drop_changes(&source->pages);
-    page_rescue_free(source->rescue);
     store_file_free(source->file);
     host_disk_free(source->host_disk);
     if (source->disk >= 0) {
@@ -56,23 +57,6 @@ void world_source_close(struct world_source *source)
     }
     explicit_bzero(source, sizeof *source);
     source->disk = -1;
-}
-
-enum status world_source_open(struct world_source *out, const struct cluster *cluster,
-                              unsigned node, char reason[REASON_BYTES_MAX])
-{
-    enum status status = open_disk(out, cluster, node, 0, reason);
-    if (status == STATUS_OK) {
-        const struct checkpoint *checkpoint = store_checkpoint(store_file_store(out->file));
-        out->record = checkpoint->record;
-        out->digest = checkpoint->digest;
-        out->keep_ms = clock_ms() + COMMAND_BACKUP_KEEP_MS;
-        status = checkpoint->epoch == 0 ? STATUS_EMPTY : STATUS_OK;
-    }
-    if (status != STATUS_OK) {
-        world_source_close(out);
-    }
-    return status;
 }
 
 static enum status pin_moment(struct world_source *source, uint32_t number)
@@ -88,19 +72,143 @@ static enum status pin_moment(struct world_source *source, uint32_t number)
     return status;
 }
 
-enum status world_source_of_moment(struct world_source *out, const struct cluster *cluster,
-                                   unsigned node, uint32_t number, char reason[REASON_BYTES_MAX])
+/* --- The other disks --- */
+
+struct donor_disks {
+    struct cluster cluster;
+    int folder;      /* the cluster's: the source's user may work in another one by now */
+    uint32_t moment; /* 0: the checkpoint */
+    unsigned own;
+    unsigned absent; /* a bit for each node that is not asked */
+    struct world_source disks[COMMAND_NODES_MAX + 1];
+};
+
+/* For struct rescue_disks. A disk that lacks the restore point may still have some of its pages. */
+static struct store_file *open_donor(void *context, unsigned node)
 {
-    enum status status = open_disk(out, cluster, node, number, reason);
+    struct donor_disks *donors = context;
+    struct world_source *disk = &donors->disks[node];
+    char reason[REASON_BYTES_MAX];
+    close_disk(disk);
+    const int before = (donors->absent >> node & 1) != 0 ? -1 : folder_visit(donors->folder);
+    if (before < 0) {
+        return NULL;
+    }
+    const bool is_open = open_disk(disk, &donors->cluster, node, reason) == STATUS_OK &&
+                         (donors->moment == 0 || pin_moment(disk, donors->moment) == STATUS_OK ||
+                          node != donors->own);
+    return folder_return(before) && is_open ? disk->file : NULL;
+}
+
+/* `present`: a bit for each node whose disk is needed, and no other is asked; 0: any will do. */
+static enum status add_rescue(struct world_source *source, const struct cluster *cluster,
+                              uint32_t moment, unsigned present)
+{
+    struct donor_disks *donors = source->donors = malloc(sizeof *donors);
+    if (donors == NULL) {
+        return STATUS_NO_MEMORY;
+    }
+    *donors = (struct donor_disks){.cluster = *cluster,
+                                   .folder = open(".", O_PATH | O_CLOEXEC),
+                                   .moment = moment,
+                                   .own = source->boot.node_number,
+                                   .absent = present != 0 ? ~present : 0};
+    for (unsigned node = 0; node <= COMMAND_NODES_MAX; node++) {
+        donors->disks[node].disk = -1;
+    }
+    const struct rescue_disks disks = {.context = donors,
+                                       .count = cluster->nodes,
+                                       .own = donors->own,
+                                       .needed = present,
+                                       .open = open_donor};
+    source->rescue = page_rescue_create(source->file, &disks);
+    if (source->rescue == NULL) {
+        return STATUS_NO_MEMORY;
+    }
+    source->pages.base = page_rescue_source(source->rescue);
+    return STATUS_OK;
+}
+
+void world_source_close(struct world_source *source)
+{
+    page_rescue_free(source->rescue);
+    if (source->donors != NULL) {
+        for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+            close_disk(&source->donors->disks[node]);
+        }
+        close(source->donors->folder);
+        free(source->donors);
+    }
+    close_disk(source);
+}
+
+/* --- A checkpoint or a restore point --- */
+
+enum status world_source_open(struct world_source *out, const struct cluster *cluster,
+                              unsigned node, char reason[REASON_BYTES_MAX])
+{
+    enum status status = open_disk(out, cluster, node, reason);
     if (status == STATUS_OK) {
-        status = pin_moment(out, number);
-        (void)snprintf(reason, REASON_BYTES_MAX, "the disk of node %u %s", node,
-                       status == STATUS_NOT_FOUND ? "does not have it" : "has it damaged");
+        out->keep_ms = clock_ms() + COMMAND_BACKUP_KEEP_MS;
+        status = out->record.epoch == 0                ? STATUS_EMPTY
+                 : out->record.version == 0 /* lost */ ? STATUS_CORRUPT
+                                                       : add_rescue(out, cluster, 0, 0);
     }
     if (status != STATUS_OK) {
         world_source_close(out);
     }
     return status;
+}
+
+enum status world_source_of_moment(struct world_source *out, const struct cluster *cluster,
+                                   unsigned node, uint32_t number, char reason[REASON_BYTES_MAX])
+{
+    enum status status = open_disk(out, cluster, node, reason);
+    if (status == STATUS_OK) {
+        status = pin_moment(out, number);
+        (void)snprintf(reason, REASON_BYTES_MAX, "the disk of node %u %s", node,
+                       status == STATUS_NOT_FOUND ? "does not have it" : "has it damaged");
+    }
+    status = status == STATUS_OK ? add_rescue(out, cluster, number, 0) : status;
+    if (status != STATUS_OK) {
+        world_source_close(out);
+    }
+    return status;
+}
+
+/* --- Losses --- */
+
+static bool has_its_digest(const struct world_source *source)
+{
+    return source->pages.sums.digest + world_record_hash(&source->record) == source->digest;
+}
+
+/* The hashes below a lost map node are unknown, so the sums are computed from what is left.
+ * CORRUPT: that is nothing, or it lacks the digest although nothing is lost. */
+static enum status recount(struct world_source *source)
+{
+    enum status status;
+    do {
+        source->lost_count = page_rescue_lost_count(source->rescue);
+        status = page_view_recount(&source->pages);
+    } while (status == STATUS_OK && source->lost_count != page_rescue_lost_count(source->rescue));
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (source->lost_count > 0) {
+        source->record.checks_epoch = 0; /* a node adds the checks up itself then */
+        source->digest = source->pages.sums.digest + world_record_hash(&source->record);
+    }
+    const bool is_left =
+        source->pages.sums.pages > 0 && source->lost_count < source->pages.pages_max;
+    return is_left && has_its_digest(source) ? STATUS_OK : STATUS_CORRUPT;
+}
+
+void world_source_print_loss(const struct world_source *source)
+{
+    if (source->lost_count > 0) {
+        lost_files_print(&source->pages, page_rescue_lost(source->rescue));
+    }
 }
 
 /* --- The disks of a stopped cluster --- */
@@ -113,9 +221,12 @@ enum status world_source_moments(const struct cluster *cluster, struct moment_li
     bool found = false;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         struct world_source source;
-        status = open_disk(&source, cluster, node, 0, reason);
+        status = open_disk(&source, cluster, node, reason);
         const struct store *store = status == STATUS_OK ? store_file_store(source.file) : NULL;
-        if (store != NULL && (!found || store_checkpoint(store)->raft_index > newest)) {
+        if (store != NULL && store_file_is_damaged(source.file) &&
+            store_moments(store)->count == 0) {
+            status = STATUS_CORRUPT;
+        } else if (store != NULL && (!found || store_checkpoint(store)->raft_index > newest)) {
             newest = store_checkpoint(store)->raft_index;
             *list = *store_moments(store);
             found = true;
@@ -125,127 +236,138 @@ enum status world_source_moments(const struct cluster *cluster, struct moment_li
     return found ? STATUS_OK : status;
 }
 
-struct found {
-    struct world_source source;
-    struct disk_knowledge knowledge; /* log NULL: nothing was found */
+struct candidate {
+    struct world_source source;      /* file NULL: it is none, or was tried */
+    struct disk_knowledge knowledge; /* log NULL: it is damaged, and the checkpoint counts */
 };
 
-/* What the disk of `node` knows. EMPTY: nothing; otherwise why it is not whole. */
-static enum status look_into(struct found *found, const struct cluster *cluster, unsigned node,
-                             char reason[REASON_BYTES_MAX])
+/* What the disk of `node` knows. `why`: why it is not whole, or empty. False: it cannot be read. */
+static bool look_into(struct candidate *found, const struct cluster *cluster, unsigned node,
+                      char why[REASON_BYTES_MAX])
 {
-    found->knowledge = (struct disk_knowledge){.log = NULL};
-    enum status status = open_disk(&found->source, cluster, node, 0, reason);
-    if (status == STATUS_OK &&
-        store_superblock(store_file_store(found->source.file))->joining != 0) {
-        snprintf(reason, REASON_BYTES_MAX, "its disk is a new one, and knows nothing yet");
-        status = STATUS_EMPTY;
+    char reason[REASON_BYTES_MAX];
+    if (open_disk(&found->source, cluster, node, why) != STATUS_OK) {
+        close_disk(&found->source);
+        return false;
     }
-    if (status == STATUS_OK) {
-        status = disk_knowledge_open(&found->knowledge, found->source.file, reason);
+    const struct disk_superblock *superblock =
+        store_superblock(store_file_store(found->source.file));
+    if (superblock->joining != 0) {
+        snprintf(why, REASON_BYTES_MAX, "its disk is a new one, and knows nothing yet");
+        close_disk(&found->source);
+    } else if (disk_knowledge_open(&found->knowledge, found->source.file, reason) != STATUS_OK) {
+        text_copy(why, REASON_BYTES_MAX, reason);
+        found->knowledge =
+            (struct disk_knowledge){.term = superblock->raft_term, .index = superblock->raft_index};
+    } else if (!store_file_is_damaged(found->source.file)) {
+        why[0] = 0;
     }
-    if (status != STATUS_OK) {
-        world_source_close(&found->source);
-        found->knowledge.log = NULL;
-    }
-    return status;
+    return true;
 }
 
-/* Keep in *best what knows more; the other one is closed. True: that was *best before. */
-static bool choose(struct found *best, struct found *other)
+static bool knows_more(const struct disk_knowledge *one, const struct disk_knowledge *two)
 {
-    const struct disk_knowledge *one = &best->knowledge, *two = &other->knowledge;
-    bool better = one->log == NULL || two->term > one->term ||
-                  (two->term == one->term && two->index > one->index);
-    if (better) {
-        struct found former = *best;
-        *best = *other;
-        *other = former;
-    }
-    world_source_close(&other->source);
-    return better;
+    return one->term != two->term ? one->term > two->term : one->index > two->index;
 }
 
-static enum status apply(struct world_source *out, struct found *best,
-                         char reason[REASON_BYTES_MAX])
+/* The node whose disk knows most; of equals, one that is whole. 0: none is left. */
+static unsigned choose(const struct candidate all[], const struct world_survivors *survivors,
+                       bool needs_log)
 {
-    *out = best->source;
-    out->term = best->knowledge.term;
-    enum status status =
-        disk_knowledge_apply(&best->knowledge, out->file, &out->pages, &out->record, &out->digest);
-    if (status != STATUS_OK) {
-        snprintf(reason, REASON_BYTES_MAX, "the log does not apply: %s", status_sentence(status));
-        world_source_close(out);
-    }
-    return status;
-}
-
-enum status world_source_of_stopped(struct world_source *out, const struct cluster *cluster,
-                                    char reason[REASON_BYTES_MAX])
-{
-    struct found best = {.source = {.disk = -1}}, found;
-    char why[REASON_BYTES_MAX] = "";
-    unsigned whole = 0;
-    *out = (struct world_source){.disk = -1};
-    /* Whoever knows most among a majority has all that was ever committed. */
-    for (unsigned node = 1; node <= cluster->nodes && whole <= cluster->nodes / 2; node++) {
-        if (look_into(&found, cluster, node, why) == STATUS_OK) {
-            whole++;
-            (void)choose(&best, &found);
-        } else {
-            (void)snprintf(reason, REASON_BYTES_MAX, "node %u: %.*s", node, REASON_BYTES_MAX - 16,
-                           why);
+    unsigned best = 0;
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        const struct disk_knowledge *one = &all[node].knowledge, *two = &all[best].knowledge;
+        const bool is_sounder =
+            survivors->reasons[node][0] == 0 && survivors->reasons[best][0] != 0;
+        if (all[node].source.file != NULL && (!needs_log || one->log != NULL) &&
+            (best == 0 || knows_more(one, two) || (is_sounder && !knows_more(two, one)))) {
+            best = node;
         }
     }
-    if (whole <= cluster->nodes / 2) {
-        world_source_close(&best.source);
-        return STATUS_REFUSED;
-    }
-    return apply(out, &best, reason);
+    return best;
 }
 
-/* How many voters there are, and how many of them are among `ids`, the nodes with whole disks. */
-static enum status count_voters(const struct found *best, const uint64_t ids[],
-                                struct world_survivors *survivors)
+/* How many voters there are, how many of them have whole disks, and in *logs how many have logs. */
+static enum status count_voters(const struct candidate all[], unsigned best,
+                                struct world_survivors *survivors, unsigned *logs)
 {
     struct disk_member members[DISK_MEMBERS_MAX];
     uint32_t count;
     enum status status =
-        disk_knowledge_members(&best->knowledge, best->source.file, members, &count);
-    for (uint32_t at = 0; at < count && status == STATUS_OK; at++) {
-        bool votes = members[at].role == DISK_ROLE_VOTER;
+        disk_knowledge_members(&all[best].knowledge, all[best].source.file, members, &count);
+    for (uint32_t at = 0; status == STATUS_OK && at < count; at++) {
+        const unsigned node = raft_id_node(members[at].raft_id);
+        const bool votes = members[at].role == DISK_ROLE_VOTER;
         survivors->voters += votes;
-        survivors->whole += votes && ids[raft_id_node(members[at].raft_id)] == members[at].raft_id;
+        if (votes && node <= COMMAND_NODES_MAX &&
+            all[node].knowledge.raft_id == members[at].raft_id) {
+            (*logs)++;
+            survivors->is_whole_voter[node] = survivors->reasons[node][0] == 0;
+            survivors->whole += survivors->is_whole_voter[node];
+        }
     }
     return status;
 }
 
-/* No log is whole, so the newest checkpoint counts. EMPTY: there is none, either. */
-static enum status take_checkpoint(struct world_source *out, const struct cluster *cluster,
-                                   const bool absent[COMMAND_NODES_MAX + 1],
-                                   struct world_survivors *survivors)
+/* EMPTY: there is no world. */
+static enum status apply(struct world_source *source, const struct disk_knowledge *knowledge)
 {
-    char reason[REASON_BYTES_MAX];
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        struct world_source source = {.disk = -1};
-        if (absent[node] || open_disk(&source, cluster, node, 0, reason) != STATUS_OK) {
-            world_source_close(&source);
-            continue;
-        }
-        const struct checkpoint *checkpoint = store_checkpoint(store_file_store(source.file));
-        source.record = checkpoint->record;
-        source.digest = checkpoint->digest;
-        source.term = checkpoint->raft_term;
-        if (checkpoint->epoch > out->record.epoch) {
-            struct world_source former = *out;
-            *out = source;
-            source = former;
-            survivors->node = node;
-            survivors->checkpoint_only = true;
-        }
-        world_source_close(&source);
+    struct page_view *pages = &source->pages;
+    const struct world_record *record = &source->record;
+    enum status status = record->life == WORLD_LIFE_NONE ? STATUS_EMPTY : STATUS_OK;
+    if (knowledge->log != NULL) {
+        status =
+            disk_knowledge_apply(knowledge, source->file, pages, &source->record, &source->digest);
+        page_rescue_note_log(source->rescue, knowledge, source->digest);
     }
-    return survivors->checkpoint_only ? STATUS_OK : STATUS_EMPTY;
+    status = status == STATUS_OK ? page_view_settle(pages) : status;
+    if (status != STATUS_OK) {
+        return status == STATUS_EMPTY && store_file_is_damaged(source->file) ? STATUS_CORRUPT
+                                                                             : status;
+    }
+    if (!has_its_digest(source) || store_file_is_damaged(source->file) ||
+        page_rescue_lost_count(source->rescue) > 0) {
+        return recount(source);
+    }
+    const bool has_checks = pages->knows_checks && record->checks_epoch == record->epoch;
+    return has_checks && pages->sums.checks != record->checks ? STATUS_CORRUPT : STATUS_OK;
+}
+
+/* From the best disk that gives a world. Where a log does not apply, its checkpoint is left. */
+static enum status take_best(struct world_source *out, const struct cluster *cluster,
+                             struct candidate all[], unsigned present,
+                             struct world_survivors *survivors)
+{
+    enum status status = STATUS_EMPTY;
+    for (unsigned node; (node = choose(all, survivors, false)) != 0;) {
+        struct candidate *best = &all[node];
+        char why[REASON_BYTES_MAX];
+        *out = best->source;
+        best->source = (struct world_source){.disk = -1};
+        status = add_rescue(out, cluster, 0, present);
+        status = status == STATUS_OK ? apply(out, &best->knowledge) : status;
+        if (status == STATUS_OK) {
+            survivors->node = node;
+            survivors->checkpoint_only = best->knowledge.log == NULL;
+            return STATUS_OK;
+        }
+        world_source_close(out);
+        if (status == STATUS_IO_ERROR || status == STATUS_NO_MEMORY ||
+            (status == STATUS_EMPTY && best->knowledge.log != NULL)) {
+            return status;
+        }
+        if (survivors->reasons[node][0] == 0) {
+            snprintf(survivors->reasons[node], REASON_BYTES_MAX, "its log does not apply: %s",
+                     status_sentence(status));
+        }
+        if (best->knowledge.log != NULL &&
+            open_disk(&best->source, cluster, node, why) == STATUS_OK) {
+            const struct checkpoint *kept = store_checkpoint(store_file_store(best->source.file));
+            best->knowledge =
+                (struct disk_knowledge){.term = kept->raft_term, .index = kept->raft_index};
+        }
+    }
+    return status;
 }
 
 enum status world_source_of_survivor(struct world_source *out, const struct cluster *cluster,
@@ -253,36 +375,61 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
                                      struct world_survivors *survivors,
                                      char reason[REASON_BYTES_MAX])
 {
-    struct found best = {.source = {.disk = -1}}, found;
-    uint64_t ids[UINT8_MAX + 1] = {0}; /* [node], as any list of members may name one */
+    struct candidate all[COMMAND_NODES_MAX + 1];
+    unsigned present = 0, logs = 0, voter_logs = 0;
+    enum status status = STATUS_OK;
     *out = (struct world_source){.disk = -1};
     *survivors = (struct world_survivors){.node = 0};
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        char *why = survivors->reasons[node];
-        if (absent[node] || look_into(&found, cluster, node, why) != STATUS_OK) {
-            continue;
+    for (unsigned node = 0; node <= COMMAND_NODES_MAX; node++) {
+        struct candidate *found = &all[node];
+        *found = (struct candidate){.source = {.disk = -1}};
+        if (node >= 1 && node <= cluster->nodes && !absent[node] &&
+            look_into(found, cluster, node, survivors->reasons[node])) {
+            present |= 1u << node;
+            logs += found->knowledge.log != NULL;
         }
-        why[0] = 0;
-        ids[node] = found.knowledge.raft_id;
-        survivors->node = choose(&best, &found) ? node : survivors->node;
+        if (found->source.file != NULL && store_file_is_cut_off(found->source.file)) {
+            status = STATUS_IO_ERROR;
+        }
     }
-    if (survivors->node == 0) {
-        (void)snprintf(reason, REASON_BYTES_MAX, "no disk has a world");
-        return take_checkpoint(out, cluster, absent, survivors);
+    const struct disk_knowledge most = all[choose(all, survivors, false)].knowledge;
+    const unsigned best = choose(all, survivors, true);
+    if (status == STATUS_OK && best != 0) {
+        status = count_voters(all, best, survivors, &voter_logs);
     }
-    enum status status = count_voters(&best, ids, survivors);
-    if (status != STATUS_OK) {
-        (void)snprintf(reason, REASON_BYTES_MAX, "its list of members cannot be read: %s",
-                       status_sentence(status));
-        world_source_close(&best.source);
+    status = status == STATUS_OK ? take_best(out, cluster, all, present, survivors) : status;
+    /* Whoever knows most among a majority has all that was ever committed. */
+    out->may_be_behind = (logs <= cluster->nodes / 2 && voter_logs <= survivors->voters / 2) ||
+                         knows_more(&most, &all[survivors->node].knowledge);
+    out->term = most.term;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        close_disk(&all[node].source);
+    }
+    text_copy(reason, REASON_BYTES_MAX,
+              status == STATUS_OK         ? ""
+              : status == STATUS_EMPTY    ? "no disk has a world"
+              : status == STATUS_IO_ERROR ? "a host has stopped answering"
+                                          : status_sentence(status));
+    return status;
+}
+
+enum status world_source_of_stopped(struct world_source *out, const struct cluster *cluster,
+                                    char reason[REASON_BYTES_MAX])
+{
+    static const bool absent[COMMAND_NODES_MAX + 1];
+    struct world_survivors survivors;
+    const enum status status = world_source_of_survivor(out, cluster, absent, &survivors, reason);
+    if (!out->may_be_behind) {
         return status;
     }
-    status = apply(out, &best, reason);
-    if (status == STATUS_CORRUPT) {
-        text_copy(survivors->reasons[survivors->node], REASON_BYTES_MAX, reason);
-        return take_checkpoint(out, cluster, absent, survivors);
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (survivors.reasons[node][0] != 0) {
+            (void)snprintf(reason, REASON_BYTES_MAX, "node %u: %.*s", node, REASON_BYTES_MAX - 24,
+                           survivors.reasons[node]);
+        }
     }
-    return status;
+    world_source_close(out);
+    return STATUS_REFUSED;
 }
 
 /* --- Pages --- */
@@ -304,51 +451,48 @@ static void keep_on(struct world_source *source)
     (void)status; /* what is overwritten does not verify */
 }
 
-static bool was_lost(const struct world_source *source, uint32_t page)
-{
-    for (uint32_t at = 0; at < source->lost_count; at++) {
-        if (source->lost[at] == page) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* False: the world cannot do without this page. */
-static bool lose(struct world_source *source, uint32_t page, const struct page_sums *sums)
-{
-    if (!source->may_lose || source->lost_count == WORLD_SOURCE_LOST_MAX ||
-        !page_rescue_is_lost(source->rescue, page)) {
-        return false;
-    }
-    source->lost[source->lost_count++] = page;
-    source->pages.sums.pages--;
-    source->pages.sums.digest -= sums->hash;
-    source->record.checks -= sums->check;
-    source->digest = source->pages.sums.digest + world_record_hash(&source->record);
-    return true;
-}
-
 enum status world_source_next(struct world_source *source, uint32_t *page, struct page_sums *sums,
                               uint8_t *content)
 {
     struct page_sums unused;
-    sums = sums != NULL ? sums : &unused;
-    for (;;) {
+    enum status status;
+    uint32_t lost_before, lost;
+    do { /* again after a loss, as the page is zeros then, or has other sums */
         keep_on(source);
-        enum status status = page_view_next(&source->pages, source->next_page, page, sums);
-        if (status != STATUS_OK) {
-            return status;
+        lost_before = page_rescue_lost_count(source->rescue);
+        status =
+            page_view_next(&source->pages, source->next_page, page, sums != NULL ? sums : &unused);
+        if (status == STATUS_OK && content != NULL) {
+            status = page_view_read(&source->pages, *page, content);
         }
-        source->next_page = *page + 1;
-        if (was_lost(source, *page)) {
-            continue;
-        }
-        status = content == NULL ? STATUS_OK : page_view_read(&source->pages, *page, content);
-        if (status != STATUS_CORRUPT || !lose(source, *page, sums)) {
-            return status;
-        }
+        lost = page_rescue_lost_count(source->rescue);
+    } while (status == STATUS_OK && lost != lost_before);
+    if (lost > 0 && !source->may_lose) {
+        return STATUS_CORRUPT;
     }
+    if (status == STATUS_OK) {
+        source->next_page = *page + 1;
+    } else if (status == STATUS_EMPTY && lost != source->lost_count) {
+        status = recount(source);
+        status = status == STATUS_OK ? STATUS_EMPTY : status;
+    }
+    return status;
+}
+
+enum status world_source_verify(struct world_source *source)
+{
+    _Alignas(64) uint8_t content[STORE_BLOCK_BYTES];
+    struct progress_meter meter =
+        progress_begin("verifying the pages", (uint64_t)source->pages.sums.pages * sizeof content);
+    enum status status;
+    uint32_t page;
+    source->may_lose = true;
+    source->next_page = 0;
+    while ((status = world_source_next(source, &page, NULL, content)) == STATUS_OK) {
+        progress_add(&meter, sizeof content);
+    }
+    explicit_bzero(content, sizeof content);
+    return status == STATUS_EMPTY ? STATUS_OK : status;
 }
 
 static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES])
@@ -364,7 +508,7 @@ static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK
     }
     (void)outcome_fail(OUTCOME_FAILED,
                        "the disk of node %u does not give all of the world (near page %u: %s); "
-                       "nothing was changed; if the disk is damaged, restore a backup",
+                       "nothing was changed; try again, or restore a backup",
                        (unsigned)source->boot.node_number, source->next_page,
                        status_sentence(status));
     return STATUS_CLOSED;

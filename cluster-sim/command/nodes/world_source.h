@@ -2,7 +2,8 @@
  *
  * Of a running cluster it is the checkpoint that a node keeps; of a stopped one what the disks tell:
  * the checkpoint of the one that knows most, and the epochs of its log, applied as a standby does it.
- * Where most disks are lost, it is the same of what is left. */
+ * Where most disks are lost, it is the same of what is left. A damaged block comes from any other
+ * disk (disks/page_rescue.h). */
 #ifndef EIDOLON_COMMAND_WORLD_SOURCE_H
 #define EIDOLON_COMMAND_WORLD_SOURCE_H
 
@@ -19,8 +20,6 @@
 #include "replicate/world/moment_list.h"
 #include "replicate/world/world_record.h"
 
-enum { WORLD_SOURCE_LOST_MAX = 1024 };
-
 struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */
     struct world_record record;
@@ -31,10 +30,12 @@ struct world_source {
     struct store_file *file;
     struct page_view pages;
     struct page_rescue *rescue;
-    /* If its user sets this, pages that are damaged on all disks become zeros when they are met:
-     * `record`, `digest` and the count of pages then change. */
+    struct donor_disks *donors;
+    /* If its user sets this, pages that no disk has are zeros. At the end of a pass that has found
+     * more of them, `lost_count`, `record`, `digest` and the count of pages change. */
     bool may_lose;
-    uint32_t lost[WORLD_SOURCE_LOST_MAX], lost_count;
+    uint32_t lost_count;
+    bool may_be_behind; /* too few logs are intact to know that it has all that was committed */
     const volatile sig_atomic_t *interrupted; /* ends world_source_copy; may be NULL */
     uint32_t next_page;                       /* of world_source_next */
     int disk;                                 /* descriptor; -1: the node is on another host, */
@@ -68,7 +69,8 @@ struct world_survivors {
     unsigned node; /* whose disk knows most; 0: none is whole */
     unsigned voters,
         whole;            /* by the newest list of members there; those of them with whole disks */
-    bool checkpoint_only; /* no log is whole: the world is that of its last checkpoint */
+    bool checkpoint_only; /* its log is damaged: the world is that of its last checkpoint */
+    bool is_whole_voter[COMMAND_NODES_MAX + 1];
     char reasons[COMMAND_NODES_MAX + 1]
                 [REASON_BYTES_MAX]; /* [node]: why its disk is not; or empty */
 };
@@ -86,6 +88,12 @@ MUST_CHECK enum status world_source_of_survivor(struct world_source *out,
  * EMPTY: there are no more. CORRUPT: it is damaged, or was overwritten meanwhile. IO_ERROR. */
 MUST_CHECK enum status world_source_next(struct world_source *source, uint32_t *page,
                                          struct page_sums *sums, uint8_t *content);
+
+/* Read all pages, to find the lost ones. Sets `may_lose`. Fails as world_source_next does. */
+MUST_CHECK enum status world_source_verify(struct world_source *source);
+
+/* After a whole pass: name the lost pages and their files on stderr, if there are any. */
+void world_source_print_loss(const struct world_source *source);
 
 struct cluster_secrets;
 

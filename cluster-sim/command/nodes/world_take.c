@@ -137,15 +137,47 @@ static enum outcome take_from_nodes(const struct cluster *cluster, const struct 
                         taker->what, reason, command_name(), cluster->shown);
 }
 
-/* --- A stopped cluster --- */
+/* --- A cluster that is stopped, or has no quorum --- */
+
+/* Is there no quorum, or has the world crashed? Waits for an election. `absent` gets the nodes
+ * whose hosts do not answer. */
+static bool stands_still(const struct cluster *cluster, bool absent[COMMAND_NODES_MAX + 1])
+{
+    static struct cluster_status status;
+    const uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
+    for (;; sleep_ms(COMMAND_BACKUP_ASK_MS)) {
+        unsigned running = 0, silent = 0;
+        status_collect(cluster, &status);
+        for (unsigned node = 1; node <= cluster->nodes; node++) {
+            absent[node] = status.nodes[node].host_silent;
+            silent += absent[node];
+            running += status.nodes[node].pid != 0;
+        }
+        if (status.leader != 0 || status.world_answers || status.undeployed ||
+            silent == cluster->nodes) {
+            return strcmp(status.world_state, "stopped") == 0;
+        }
+        if (running <= cluster->nodes / 2 || clock_ms() >= deadline_ms) {
+            return true;
+        }
+    }
+}
 
 /* Nobody starts it meanwhile, and its world does not run. */
-static enum outcome take_from_disks(const struct cluster *cluster, const struct world_taker *taker)
+static enum outcome take_from_disks(const struct cluster *cluster, const struct world_taker *taker,
+                                    const bool absent[COMMAND_NODES_MAX + 1])
 {
+    struct world_survivors survivors;
     struct world_source source;
     char reason[REASON_BYTES_MAX] = "";
     bool failed = false;
-    enum status status = world_source_of_stopped(&source, cluster, reason);
+    enum status status = world_source_of_survivor(&source, cluster, absent, &survivors, reason);
+    for (unsigned node = 1; node <= cluster->nodes && source.may_be_behind; node++) {
+        if (absent[node] || survivors.reasons[node][0] != 0) {
+            progress("node %u: %s", node,
+                     absent[node] ? "its host does not answer" : survivors.reasons[node]);
+        }
+    }
     if (status == STATUS_OK) {
         status = taker->read(taker->context, &source, &failed);
         world_source_close(&source);
@@ -153,14 +185,14 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
     if (failed) {
         return OUTCOME_FAILED;
     }
-    if (status == STATUS_EMPTY) {
+    if (status == STATUS_EMPTY && !source.may_be_behind) {
         return outcome_fail(OUTCOME_FAILED, "%s failed: %s has no world yet; start it first",
                             taker->what, cluster->shown);
     }
     if (status != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s failed: the disks of %s do not hold all of its world (%s); start "
-                            "it, so that its nodes repair what they can: %s start %s",
+                            "%s failed: the disks of %s do not give its world (%s); a restore "
+                            "point may be intact: %s history %s",
                             taker->what, cluster->shown,
                             reason[0] != 0 ? reason : status_sentence(status), command_name(),
                             cluster->shown);
@@ -205,13 +237,15 @@ enum outcome world_take(struct cluster *cluster, const struct world_taker *taker
     if (taker->moment != 0) {
         return take_moment(cluster, taker);
     }
+    bool absent[COMMAND_NODES_MAX + 1] = {false};
+    const bool is_paused = !node_ops(cluster)->none_runs(cluster) && stands_still(cluster, absent);
     enum outcome outcome = cluster_lock(cluster);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    bool stopped = node_ops(cluster)->none_runs(cluster);
+    bool stopped = is_paused || node_ops(cluster)->none_runs(cluster);
     if (stopped) {
-        outcome = take_from_disks(cluster, taker);
+        outcome = take_from_disks(cluster, taker, absent);
     }
     cluster_unlock(cluster);
     return stopped ? outcome : take_from_nodes(cluster, taker);

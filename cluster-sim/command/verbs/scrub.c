@@ -1,10 +1,15 @@
 #include "cluster-sim/command/verbs/scrub.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/world_take.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/disk_cache.h"
+#include "cluster-sim/command/state/placement.h"
 
 enum { LOOK_MS = 200, STALL_MS = 120000 };
 
@@ -16,9 +21,37 @@ struct pass {
     uint64_t advanced_ms;
 };
 
-static struct pass begin_pass(unsigned number, const struct node_status *node)
+/* NULL, or why the disk may still be in its host's page cache. */
+static const char *uncache(const struct cluster *cluster, unsigned number)
 {
     static struct background_call call;
+    const uint64_t bytes = (uint64_t)cluster->disk_mib << 20;
+    for (uint64_t from = 0; from < bytes; from += DISK_CACHE_PIECE_BYTES) {
+        if (placement_of(cluster)->has_local_disks) {
+            const int error = disk_cache_drop_piece(number, from);
+            if (error != 0) {
+                return strerror(error);
+            }
+        } else if (background_request(
+                       &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+                       "manage %u %d agent uncache %llu", number, COMMAND_MANAGEMENT_DEADLINE_MS,
+                       (unsigned long long)from) != STATUS_OK) {
+            return call.status == STATUS_INVALID ? "its host needs the package of release 0.9"
+                                                 : call.sentence;
+        }
+    }
+    return NULL;
+}
+
+static struct pass begin_pass(const struct cluster *cluster, unsigned number,
+                              const struct node_status *node)
+{
+    static struct background_call call;
+    const char *cached = node->store.has_store ? uncache(cluster, number) : NULL;
+    if (cached != NULL) {
+        progress("warning: node %u may read its host's page cache instead of the disk: %s", number,
+                 cached);
+    }
     struct pass pass = {
         .state = PASS_FAILED, .before = node->store, .boot = node->boot, .advanced_ms = clock_ms()};
     if (!node->store.has_store) {
@@ -58,6 +91,35 @@ static void follow_pass(struct pass *pass, unsigned number, const struct node_st
     }
 }
 
+/* For struct world_taker. */
+static enum status print_loss(void *context, struct world_source *source, bool *failed)
+{
+    (void)context;
+    *failed = false;
+    const enum status status = world_source_verify(source);
+    if (status == STATUS_OK) {
+        world_source_print_loss(source);
+    }
+    if (status == STATUS_OK && source->lost_count == 0) {
+        progress("the present world lacks nothing: the lost blocks were overwritten, or belong to "
+                 "restore points");
+    } else if (status == STATUS_OK) {
+        progress("to repair a damaged file, delete it and write it again");
+    }
+    return status;
+}
+
+/* Nodes know pages, but no files. */
+static void name_lost_files(const struct cluster *cluster)
+{
+    static struct cluster copy; /* world_take locks it */
+    const struct world_taker taker = {.what = "the search for damaged files", .read = print_loss};
+    copy = *cluster;
+    if (secrets_prepare() != 0 || world_take(&copy, &taker) != OUTCOME_OK) {
+        progress("the damaged files are not known");
+    }
+}
+
 enum outcome scrub_cluster(const struct cluster *cluster)
 {
     static struct cluster_status status;
@@ -67,7 +129,7 @@ enum outcome scrub_cluster(const struct cluster *cluster)
         return outcome;
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        passes[node] = begin_pass(node, &status.nodes[node]);
+        passes[node] = begin_pass(cluster, node, &status.nodes[node]);
     }
     struct progress_meter meter = progress_begin("scrubbing", 0);
     unsigned running, failed;
@@ -91,6 +153,13 @@ enum outcome scrub_cluster(const struct cluster *cluster)
         (void)fflush(stdout);
         progress_add(&meter, 0);
     } while (running > 0);
+    uint64_t lost = 0;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        lost += status.nodes[node].store.lost;
+    }
+    if (lost > 0) {
+        name_lost_files(cluster);
+    }
     return failed == 0
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_DEGRADED,

@@ -106,7 +106,7 @@ class Damage(PagingCase):
             for node in 1, 2, 3:
                 self.flip(cluster, node, block)
             result = self.backup(cluster)
-            if result.returncode != FAILED:
+            if "1 lost page " in result.stderr:
                 return block, result
             for node in 1, 2, 3:
                 self.flip(cluster, node, block)

@@ -5,7 +5,7 @@ import os
 import struct
 
 import programs
-from lab import EIDOLON, FAILED, NO_QUORUM, OK, TestCase, wait_until
+from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, OK, TestCase, wait_until
 from processes import Process, wait_for
 from scenario import CATCH_UP_S
 
@@ -125,7 +125,7 @@ class Recover(TestCase):
         self.recover(FAILED, "node 3", "is not lost", "another release")
         self.lost.lose_disk(3)
         self.damage_log(2)
-        self.recover(OK, "its last checkpoint counts")
+        self.recover(DEGRADED, "its last checkpoint counts")
         self.assert_world_goes_on()
         self.lost.wait_ok()
 

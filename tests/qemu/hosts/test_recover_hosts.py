@@ -70,6 +70,14 @@ class MostHostsAreLost(OnHosts):
             "status names the way",
         )
 
+    def assert_backup_saves_what_is_left(self):
+        saved, secret = (os.path.join(self.place, name) for name in ("saved", "secret"))
+        with open(secret, "w") as file:
+            file.write("words\n")
+        self.assertExit(self.eidolon("backup", self.directory, saved, "--passphrase-file", secret),
+                        lab.DEGRADED, "its host does not answer", "may lack the latest changes")
+        self.assertTrue(os.path.exists(saved))
+
     def assert_world_goes_on(self):
         self.assertEqual(self.text_of(CHECK), "True False")
         ticks = int(self.text_of("print(ticks)"))
@@ -77,10 +85,12 @@ class MostHostsAreLost(OnHosts):
 
     def test_world_goes_on_at_once_and_old_disks_have_no_vote(self):
         self.recover(lab.FAILED, "needs no recovery")
+        self.assertNotIn("page cache", self.eidolon("scrub", self.directory).stderr)
         self.burn(0)
         back = self.hosts[1]  # is assumed lost, and turns up with its old disk
         back.die()
         self.wait_advice_to_recover()
+        self.assert_backup_saves_what_is_left()
         self.recover(lab.FAILED, self.hosts[0].address, "ago", "--yes", options=())
         self.come_back_while_it_asks(back)
         back.die()

@@ -25,12 +25,13 @@ int file_write_all(int descriptor, const void *data, size_t bytes)
     return write(descriptor, data, bytes) == (ssize_t)bytes ? 0 : EIO;
 }
 
-/* A backup is here no more than its passphrase, read from where the descriptor stands. */
-enum status sealed_reader_open(struct sealed_reader **out, int descriptor, const char *tried)
+/* A backup is here no more than its passphrase. */
+enum status sealed_reader_open(struct sealed_reader **out, int descriptor,
+                               const struct sealed_header *header, const char *tried)
 {
     char sealed_with[64] = "";
-    (void)out;
-    assert_true(read(descriptor, sealed_with, sizeof sealed_with - 1) > 0);
+    (void)out, (void)header;
+    assert_true(pread(descriptor, sealed_with, sizeof sealed_with - 1, 0) > 0);
     return strcmp(sealed_with, tried) == 0 ? STATUS_OK : STATUS_REFUSED;
 }
 
@@ -55,7 +56,7 @@ static enum outcome get(const char *content, size_t bytes, bool is_new)
 static enum status open_backup(const char *sealed_with)
 {
     int file = file_of(sealed_with, strlen(sealed_with));
-    enum status status = passphrase_open(NULL, file, passphrase);
+    enum status status = passphrase_open(NULL, file, NULL, passphrase);
     close(file);
     return status;
 }

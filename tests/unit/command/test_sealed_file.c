@@ -64,7 +64,9 @@ static enum status read_file(int file, const char *passphrase, size_t bytes)
 {
     struct sealed_reader *reader = NULL;
     assert_int_equal(lseek(file, 0, SEEK_SET), 0);
-    enum status status = sealed_reader_open(&reader, file, passphrase);
+    struct sealed_header header;
+    enum status status = sealed_read_header(file, &header);
+    status = status == STATUS_OK ? sealed_reader_open(&reader, file, &header, passphrase) : status;
     if (status != STATUS_OK) {
         return status;
     }
@@ -84,8 +86,6 @@ static void test_sealed_file_gives_back_what_was_written(void **state)
     for (unsigned at = 0; at < sizeof lengths / sizeof lengths[0]; at++) {
         int file = make_file(lengths[at]);
         assert_int_equal(read_file(file, "right", lengths[at]), STATUS_OK);
-        assert_int_equal(lseek(file, 0, SEEK_SET), 0);
-        assert_int_equal(sealed_look(file), STATUS_OK);
         close(file);
     }
 }

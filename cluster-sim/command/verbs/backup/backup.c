@@ -11,12 +11,15 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/disks/sealed_file.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 #include "cluster-sim/command/verbs/backup/passphrase.h"
+
+#define STREAM_IS_VOID "what was written is no backup"
 
 /* What is written, and where to. */
 struct target {
@@ -25,7 +28,10 @@ struct target {
     char path[PATH_MAX];    /* absolute */
     char partial[PATH_MAX]; /* until it is whole */
     int descriptor;
+    bool is_stream; /* standard output, which cannot be written twice */
     uint32_t lost_pages;
+    bool may_be_behind;
+    bool was_passed_over[COMMAND_NODES_MAX + 1];
     char passphrase[SEALED_PASSPHRASE_BYTES_MAX];
 };
 
@@ -41,7 +47,7 @@ static enum status write_once(const struct target *target, struct world_source *
                               bool *failed)
 {
     struct sealed_writer *writer = NULL;
-    int error = start_again(target);
+    int error = target->is_stream ? 0 : start_again(target);
     if (error == 0) {
         error = sealed_writer_open(&writer, target->descriptor, target->passphrase);
     }
@@ -53,25 +59,52 @@ static enum status write_once(const struct target *target, struct world_source *
     sealed_writer_free(writer);
     *failed = error != 0;
     if (*failed) {
-        (void)outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; nothing was left behind%s",
-                           target->shown, strerror(error),
+        (void)outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; %s%s", target->shown,
+                           strerror(error),
+                           target->is_stream ? STREAM_IS_VOID : "nothing was left behind",
                            error == ENOSPC ? "; choose a place with more space" : "");
     }
     return status;
 }
 
-/* For struct world_taker. The list of pages precedes them, so a loss means a second pass. */
+/* Running nodes have checkpoints of different epochs, so another one may lack nothing. A node that
+ * gets its second turn is the best there is. */
+static bool passes_over(struct target *target, const struct world_source *source)
+{
+    bool *was_passed_over = &target->was_passed_over[source->boot.node_number];
+    if (source->lost_count == 0 || source->keep_ms == UINT64_MAX || *was_passed_over ||
+        !page_rescue_saw_other_version(source->rescue)) {
+        return false;
+    }
+    *was_passed_over = true;
+    return true;
+}
+
+/* For struct world_taker. The list of pages precedes them, so a loss means another pass. */
 static enum status write_world(void *context, struct world_source *source, bool *failed)
 {
     struct target *target = context;
-    enum status status;
+    enum status status = target->is_stream ? world_source_verify(source) : STATUS_OK;
+    if (status != STATUS_OK) {
+        return status;
+    }
     source->may_lose = true;
     do {
+        if (passes_over(target, source)) {
+            return STATUS_CORRUPT;
+        }
         target->lost_pages = source->lost_count;
         status = write_once(target, source, failed);
-    } while (!*failed && source->lost_count > target->lost_pages);
-    for (uint32_t at = 0; at < source->lost_count; at++) {
-        progress("page %u of the world is damaged on every disk", source->lost[at]);
+    } while (!*failed && !target->is_stream && source->lost_count > target->lost_pages);
+    if (status == STATUS_OK) {
+        target->may_be_behind = source->may_be_behind;
+        world_source_print_loss(source);
+    } else if (target->is_stream && !*failed) {
+        *failed = true;
+        (void)outcome_fail(OUTCOME_FAILED,
+                           "backup failed: the disk of node %u: %s; " STREAM_IS_VOID
+                           "; run it again",
+                           (unsigned)source->boot.node_number, status_sentence(status));
     }
     return status;
 }
@@ -107,6 +140,28 @@ static void remove_leftovers(void)
     if (entries != NULL) {
         closedir(entries);
     }
+}
+
+static enum outcome begin_stream(const struct cluster *cluster)
+{
+    if (isatty(STDOUT_FILENO)) {
+        return outcome_fail(OUTCOME_USAGE, "`-` means standard output, which is a terminal; "
+                                           "redirect it, or name a file");
+    }
+    target = (struct target){.cluster = cluster,
+                             .shown = "standard output",
+                             .descriptor = STDOUT_FILENO,
+                             .is_stream = true};
+    return OUTCOME_OK;
+}
+
+/* A pipe has nothing to flush. */
+static enum outcome end_stream(void)
+{
+    return fsync(target.descriptor) == 0 || errno == EINVAL || errno == EROFS
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "cannot write %s: %s; " STREAM_IS_VOID, target.shown,
+                              strerror(errno));
 }
 
 static enum outcome begin_file(const struct cluster *cluster, const char *file)
@@ -167,10 +222,30 @@ static void tell(const struct cluster *cluster, const struct past_moment *moment
            cluster->shown, target.shown, (double)about.st_size / (1 << 20));
     printf("to restore it, here or on another machine: %s restore %s DIR\n", command_name(),
            target.shown);
+}
+
+static enum outcome conclude(const struct cluster *cluster, const struct past_moment *moment)
+{
+    enum outcome outcome = OUTCOME_OK;
+    if (!target.is_stream) {
+        tell(cluster, moment);
+    }
+    if (target.may_be_behind) {
+        outcome = outcome_fail(OUTCOME_DEGRADED,
+                               "the backup may lack the latest changes, as most disks are lost or "
+                               "damaged; keep your older backups");
+    }
+    if (target.lost_pages > 0) {
+        outcome = outcome_fail(OUTCOME_DEGRADED,
+                               "the backup is incomplete: it has zeros in place of %u lost page%s "
+                               "of 4 KiB; keep your older backups",
+                               target.lost_pages, target.lost_pages == 1 ? "" : "s");
+    }
     /* The age of the last backup is that of the last complete state. */
-    if (moment == NULL && target.lost_pages == 0) {
+    if (moment == NULL && outcome == OUTCOME_OK) {
         node_ops(cluster)->note_backup(cluster);
     }
+    return outcome;
 }
 
 enum outcome backup_cluster(struct cluster *cluster, const char *file, const char *passphrase_file,
@@ -182,7 +257,8 @@ enum outcome backup_cluster(struct cluster *cluster, const char *file, const cha
     if (secret != NULL && cluster_resolve(cluster, secret, resolved)) {
         secret = resolved; /* as the caller meant it */
     }
-    enum outcome outcome = begin_file(cluster, file);
+    enum outcome outcome =
+        strcmp(file, "-") == 0 ? begin_stream(cluster) : begin_file(cluster, file);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -196,19 +272,15 @@ enum outcome backup_cluster(struct cluster *cluster, const char *file, const cha
         outcome = world_take(cluster, &taker);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = end_file();
+        outcome = target.is_stream ? end_stream() : end_file();
     }
-    unlink(target.partial);
-    if (outcome == OUTCOME_OK) {
-        tell(cluster, moment);
+    if (!target.is_stream) {
+        unlink(target.partial);
     }
-    if (outcome == OUTCOME_OK && target.lost_pages > 0) {
-        outcome = outcome_fail(OUTCOME_DEGRADED,
-                               "the backup is incomplete: it has zeros in place of %u lost page%s "
-                               "of 4 KiB; keep your older backups",
-                               target.lost_pages, target.lost_pages == 1 ? "" : "s");
-    }
+    outcome = outcome == OUTCOME_OK ? conclude(cluster, moment) : outcome;
     explicit_bzero(target.passphrase, sizeof target.passphrase);
-    close(target.descriptor);
+    if (!target.is_stream) {
+        close(target.descriptor);
+    }
     return outcome;
 }

@@ -159,18 +159,16 @@ enum outcome passphrase_get(const char *file, bool twice,
     return outcome;
 }
 
-enum status passphrase_open(struct sealed_reader **out, int descriptor, const char *passphrase)
+enum status passphrase_open(struct sealed_reader **out, int descriptor,
+                            const struct sealed_header *header, const char *passphrase)
 {
     char marked[MARK_BYTES + SEALED_PASSPHRASE_BYTES_MAX];
-    enum status status = sealed_reader_open(out, descriptor, passphrase);
+    enum status status = sealed_reader_open(out, descriptor, header, passphrase);
     if (status != STATUS_REFUSED) {
         return status;
     }
-    if (lseek(descriptor, 0, SEEK_SET) != 0) {
-        return STATUS_IO_ERROR;
-    }
     (void)snprintf(marked, sizeof marked, MARK "%s", passphrase);
-    status = sealed_reader_open(out, descriptor, marked);
+    status = sealed_reader_open(out, descriptor, header, marked);
     explicit_bzero(marked, sizeof marked);
     return status;
 }

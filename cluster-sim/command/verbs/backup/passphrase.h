@@ -16,6 +16,6 @@ MUST_CHECK enum outcome passphrase_get(const char *file, bool twice,
 /* As sealed_reader_open, for a descriptor at the start of its file. Also opens a backup that
  * release 0.2 encrypted with a byte order mark before this passphrase. */
 MUST_CHECK enum status passphrase_open(struct sealed_reader **out, int descriptor,
-                                       const char *passphrase);
+                                       const struct sealed_header *header, const char *passphrase);
 
 #endif

@@ -22,6 +22,7 @@
 static struct cluster_status status;
 static struct recovery recovery;
 static bool ran[COMMAND_NODES_MAX + 1]; /* before we came */
+static bool has_loss;                   /* beyond the last changes of the lost disks */
 
 static volatile sig_atomic_t interrupted;
 
@@ -171,6 +172,20 @@ static enum outcome check_releases(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
+/* Its node takes no part, so the disk cannot help to a majority, however much of it can be read. */
+static void discount_corrupt_disks(const struct cluster *cluster)
+{
+    struct world_survivors *survivors = &recovery.survivors;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status.nodes[node];
+        if (about->answered && strcmp(about->disk_state, "corrupt") == 0 &&
+            survivors->reasons[node][0] == 0) {
+            text_copy(survivors->reasons[node], REASON_BYTES_MAX, "it has found its disk corrupt");
+            survivors->whole -= survivors->is_whole_voter[node];
+        }
+    }
+}
+
 static enum outcome read_survivor(const struct cluster *cluster)
 {
     char reason[REASON_BYTES_MAX] = "";
@@ -180,6 +195,7 @@ static enum outcome read_survivor(const struct cluster *cluster)
         return OUTCOME_FAILED;
     }
     if (found == STATUS_OK) {
+        discount_corrupt_disks(cluster);
         return OUTCOME_OK;
     }
     bool absent = false;
@@ -238,6 +254,9 @@ static void tell(const struct cluster *cluster)
         } else if (node == survivors->node && survivors->checkpoint_only) {
             progress("node %u%s has a damaged log (%s), so its last checkpoint counts", node,
                      host_of(cluster, node), survivors->reasons[node]);
+        } else if (node == survivors->node && survivors->reasons[node][0] != 0) {
+            progress("node %u%s is damaged: %s", node, host_of(cluster, node),
+                     survivors->reasons[node]);
         } else if (survivors->reasons[node][0] != 0) {
             progress("node %u%s is lost: %s", node, host_of(cluster, node),
                      survivors->reasons[node]);
@@ -256,10 +275,10 @@ static void tell(const struct cluster *cluster)
     }
 }
 
-static enum outcome ask(const struct cluster *cluster)
+static enum outcome ask(const struct cluster *cluster, const char *how)
 {
     char answer[16] = "";
-    fprintf(stderr, "Recover from node %u? [y/N] ", recovery.survivors.node);
+    fprintf(stderr, "Recover from node %u%s? [y/N] ", recovery.survivors.node, how);
     if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
         return outcome_fail(OUTCOME_FAILED, "not recovered: %s is as it was%s", cluster->shown,
                             answer[0] == 0 && !interrupted ? "; without a terminal, pass --yes"
@@ -286,10 +305,32 @@ static enum outcome look_again(const struct cluster *cluster)
 
 /* --- The whole way --- */
 
-static enum outcome replace(const struct cluster *cluster)
+/* Lost pages show only while the new disk is written, and the old disks still exist then. */
+static enum outcome accept_loss(const struct cluster *cluster, bool yes)
+{
+    world_source_print_loss(&recovery.source);
+    if (yes) {
+        return OUTCOME_OK;
+    }
+    progress("a restore point may be intact; to clone one instead, answer no: %s restore %s NEW "
+             "--at MOMENT",
+             command_name(), cluster->shown);
+    const enum outcome outcome = ask(cluster, " with zeros in place of these pages");
+    if (outcome != OUTCOME_OK) {
+        return inner_cluster_remove(cluster, RENEWAL_NEXT) == OUTCOME_OK ? outcome : OUTCOME_FAILED;
+    }
+    return look_again(cluster);
+}
+
+static enum outcome replace(const struct cluster *cluster, bool yes)
 {
     recovery.source.interrupted = &interrupted;
+    recovery.source.may_lose = true;
     enum outcome outcome = recover_make_next(cluster, &recovery);
+    has_loss = recovery.source.lost_count > 0 || recovery.survivors.checkpoint_only;
+    if (outcome == OUTCOME_OK && recovery.source.lost_count > 0) {
+        outcome = accept_loss(cluster, yes);
+    }
     if (outcome == OUTCOME_OK && interrupted) {
         outcome = outcome_fail(OUTCOME_FAILED, "interrupted; %s is as it was", cluster->shown);
     }
@@ -322,7 +363,10 @@ static enum outcome start(struct cluster *cluster, start_without_world *migrate)
     }
     printf("the world of %s goes on\n", cluster->shown);
     tell_next(cluster);
-    return OUTCOME_OK;
+    return has_loss ? outcome_fail(OUTCOME_DEGRADED,
+                                   "the recovery is incomplete because of the damage named above; "
+                                   "check your files, and keep your older backups")
+                    : OUTCOME_OK;
 }
 
 /* *begun: from here on the cluster is the new one. */
@@ -345,13 +389,13 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
     }
     if (outcome == OUTCOME_OK) {
         tell(cluster);
-        outcome = yes ? OUTCOME_OK : ask(cluster);
+        outcome = yes ? OUTCOME_OK : ask(cluster, "");
     }
     if (outcome == OUTCOME_OK) {
         outcome = look_again(cluster);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = replace(cluster);
+        outcome = replace(cluster, yes);
         *begun = outcome == OUTCOME_OK;
     }
     return outcome;
@@ -364,9 +408,10 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
     bool begun = false;
     if (cluster->nodes == 1) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s has one node, so there is no other one to recover from; restore a "
+                            "%s has one node, so there is no other one to recover from; save what "
+                            "its disk still has: %s backup %s FILE; then restore that, or an older "
                             "backup: %s restore FILE DIR",
-                            cluster->shown, command_name());
+                            cluster->shown, command_name(), cluster->shown, command_name());
     }
     enum outcome outcome = inner_cluster_tidy(cluster, false);
     if (outcome == OUTCOME_OK) {

@@ -4,7 +4,7 @@
  * the last epoch that is complete, whether a majority had it or not. What clients were told had been
  * committed, so it is in there as far as this disk ever got it. What had not been committed has
  * told nobody anything (GATE), so it contradicts nothing. Of several survivors the one that could
- * lead the others is taken (disk_knowledge.h). If no log is whole, the newest checkpoint counts.
+ * lead the others is taken (disk_knowledge.h). Of a disk with a damaged log, the checkpoint counts.
  *
  * The world goes on as a restored one does. For its clients the cluster stays what it was: keys for
  * ssh, addresses, forwards. For its nodes it is another one:
@@ -30,7 +30,7 @@
 
 /* `yes`: do not ask. FAILED: a majority is there or may be, nothing is left, or the user does not
  * want it; said, and what ran goes on. Otherwise as lifecycle_start, but OK also without the lost
- * nodes. */
+ * nodes, and DEGRADED if pages or the log were damaged on all disks. */
 MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, bool yes,
                                         start_without_world *migrate);
 

@@ -34,6 +34,9 @@ static enum outcome refuse(const char *file, enum status status)
 {
     char shown[PATH_MAX];
     text_shell_word(shown, sizeof shown, file);
+    if (strcmp(file, "-") == 0) {
+        text_copy(shown, sizeof shown, "standard input");
+    }
     switch (status) {
     case STATUS_OK:
         return OUTCOME_OK;
@@ -197,7 +200,8 @@ static enum outcome restore_from(int descriptor, const struct restore_options *o
 {
     static struct heir heir;
     char passphrase[SEALED_PASSPHRASE_BYTES_MAX] = "";
-    enum outcome outcome = refuse(options->file, sealed_look(descriptor));
+    struct sealed_header header;
+    enum outcome outcome = refuse(options->file, sealed_read_header(descriptor, &header));
     if (outcome == OUTCOME_OK) {
         outcome = passphrase_get(options->passphrase_file, false, passphrase);
     }
@@ -206,7 +210,8 @@ static enum outcome restore_from(int descriptor, const struct restore_options *o
     }
     heir.options = options;
     if (outcome == OUTCOME_OK) {
-        outcome = refuse(options->file, passphrase_open(&heir.reader, descriptor, passphrase));
+        outcome =
+            refuse(options->file, passphrase_open(&heir.reader, descriptor, &header, passphrase));
     }
     explicit_bzero(passphrase, sizeof passphrase);
     if (outcome == OUTCOME_OK) {
@@ -228,7 +233,13 @@ static enum outcome restore_from(int descriptor, const struct restore_options *o
 
 enum outcome restore_cluster(const struct restore_options *options)
 {
-    int descriptor = open(options->file, O_RDONLY | O_CLOEXEC);
+    const bool is_stdin = strcmp(options->file, "-") == 0;
+    if (is_stdin && isatty(STDIN_FILENO)) {
+        return outcome_fail(OUTCOME_USAGE, "`-` means standard input, which is a terminal; "
+                                           "redirect it, or name the backup's file");
+    }
+    int descriptor = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1)
+                              : open(options->file, O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read %s: %s", options->file, strerror(errno));
     }

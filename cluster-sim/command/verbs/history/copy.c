@@ -33,6 +33,7 @@ struct making {
     const char *home;              /* the folder from which options.directory is meant */
     struct copy *copy;             /* NULL: it is a clone */
     struct world_source *source;
+    bool has_loss;
     enum status read; /* what the source said last */
 };
 
@@ -105,14 +106,18 @@ static int serve_disk(void *context, const struct cluster *cluster,
     return copy_disk_start(making->source, secrets->incarnations[0], &making->copy->server);
 }
 
+static bool is_overlay(const struct making *making)
+{
+    return making->copy != NULL && !making->copy->is_whole;
+}
+
 /* For struct world_taker. */
 static enum status make_cluster(void *context, struct world_source *source, bool *failed)
 {
     struct making *making = context;
     const struct boot_config *boot = &source->boot;
     const struct create_heritage heritage = {.keys = draw_keys,
-                                             .disks =
-                                                 making->copy != NULL ? serve_disk : fill_disks,
+                                             .disks = is_overlay(making) ? serve_disk : fill_disks,
                                              .context = making};
     struct create_options options = making->options;
     options.memory_mib = making->from->memory_mib;
@@ -137,12 +142,17 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     }
     making->source = source;
     making->read = STATUS_OK;
+    source->may_lose = true;
     enum outcome outcome =
         chdir(making->home) == 0
             ? create_cluster(&options)
             : outcome_fail(OUTCOME_FAILED, "cannot enter %s: %s", making->home, strerror(errno));
     *failed = copy_turn_to(making->from) != OUTCOME_OK ||
               (outcome != OUTCOME_OK && making->read == STATUS_OK);
+    if (outcome == OUTCOME_OK) {
+        making->has_loss = source->lost_count > 0;
+        world_source_print_loss(source);
+    }
     return making->read;
 }
 
@@ -153,7 +163,7 @@ static enum outcome make(struct cluster *cluster, const struct past_moment *mome
                                       .moment = moment->number,
                                       .read = make_cluster,
                                       .context = making,
-                                      .after_node = making->copy != NULL ? making->copy->node : 0};
+                                      .after_node = is_overlay(making) ? making->copy->node : 0};
     making->from = cluster;
     return secrets_prepare() == 0
                ? world_take(cluster, &taker)
@@ -184,7 +194,9 @@ enum outcome copy_clone(struct cluster *cluster, const struct past_moment *momen
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "bring it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);
-    return OUTCOME_OK;
+    return making.has_loss ? outcome_fail(OUTCOME_DEGRADED, "the clone is incomplete: it has zeros "
+                                                            "in place of the pages named above")
+                           : OUTCOME_OK;
 }
 
 /* --- A copy that is only read --- */
@@ -258,6 +270,7 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
     }
     enum outcome outcome = start_remover(copy, cluster);
     outcome = outcome == OUTCOME_OK ? make(cluster, moment, "get", &making) : outcome;
+    copy->has_loss = making.has_loss;
     outcome = outcome == OUTCOME_OK ? inner_cluster_run(cluster, "start", COPY_FOLDER) : outcome;
     outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_FOLDER) : outcome;
     text_copy(copy->cluster.caller, sizeof copy->cluster.caller, cluster->caller);
@@ -278,6 +291,21 @@ bool copy_met_damage(const struct copy *copy, const struct cluster *cluster)
     }
     event_list_free(&list);
     return copy_turn_to(cluster) == OUTCOME_OK && met;
+}
+
+bool copy_has_next_disk(const struct copy *copy, const struct cluster *cluster,
+                        const struct past_moment *moment)
+{
+    char reason[REASON_BYTES_MAX];
+    struct world_source source;
+    for (unsigned node = copy->node + 1; node <= cluster->nodes; node++) {
+        if (world_source_of_moment(&source, cluster, node, (uint32_t)moment->number, reason) ==
+            STATUS_OK) {
+            world_source_close(&source);
+            return true;
+        }
+    }
+    return false;
 }
 
 void copy_close(struct copy *copy)

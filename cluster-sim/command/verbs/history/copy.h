@@ -10,7 +10,7 @@
 #include "cluster-sim/command/verbs/history/past.h"
 
 /* `restore DIR NEW --at`: a clone with keys of its own, all or nothing. Of `options` the new
- * folder and the place of its nodes count. */
+ * folder and the place of its nodes count. DEGRADED: it is made, but some pages are lost. */
 MUST_CHECK enum outcome copy_clone(struct cluster *cluster, const struct past_moment *moment,
                                    const struct restore_options *options);
 
@@ -23,6 +23,8 @@ struct copy {
     pid_t remover;
     pid_t server;  /* of its disk (copy_disk.h) */
     unsigned node; /* whose disk lies below; begins as 0 */
+    bool is_whole; /* set by its user: it gets a disk of its own, with blocks from any disk */
+    bool has_loss; /* ... and zeros in place of those that no disk has */
     int alive;     /* while this descriptor is open, the remover waits */
 };
 
@@ -31,6 +33,9 @@ MUST_CHECK enum outcome copy_open(struct copy *copy, struct cluster *cluster,
                                   const struct past_moment *moment);
 /* Has its node failed to read something from the disk below? */
 MUST_CHECK bool copy_met_damage(const struct copy *copy, const struct cluster *cluster);
+/* Does a later node's disk have the restore point? */
+MUST_CHECK bool copy_has_next_disk(const struct copy *copy, const struct cluster *cluster,
+                                   const struct past_moment *moment);
 /* Returns when it is gone. */
 void copy_close(struct copy *copy);
 

@@ -143,16 +143,17 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
         }
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
         copy_close(&copy);
+        if (outcome == OUTCOME_OK && copy.has_loss) {
+            return outcome_fail(OUTCOME_DEGRADED,
+                                "what was read may be incomplete: the restore "
+                                "point has zeros in place of the pages named above");
+        }
         if (!is_damaged) {
             return outcome;
         }
-        if (copy.node == cluster->nodes) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "get failed: no disk gives all that it needs of this restore "
-                                "point; to repair the disks: %s scrub %s",
-                                command_name(), cluster->shown);
-        }
-        progress("the disk of node %u has it damaged, or cannot be read; trying the next one",
-                 copy.node);
+        copy.is_whole = !copy_has_next_disk(&copy, cluster, &moment);
+        progress("the disk of node %u has it damaged, or cannot be read; %s", copy.node,
+                 copy.is_whole ? "copying the restore point from all disks"
+                               : "trying the next one");
     }
 }
