@@ -15,6 +15,7 @@
  *   clock      a host's clock is wrong      world      the world was stopped, or begins anew
  *   defect     the world survived a defect of its own code
  *   python     a program of the world's Python has crashed, or that Python has ended
+ *   history    a restore point was dropped or lost
  *
  * Events that the host has to tell (cluster-sim/command/state/event_file.h) have the same form
  * and further kinds. */
@@ -33,5 +34,6 @@
 #define EVENT_WORLD "world"
 #define EVENT_DEFECT "defect"
 #define EVENT_PYTHON "python"
+#define EVENT_HISTORY "history"
 
 #endif

@@ -48,6 +48,11 @@
  *                   moment NUMBER time_ms N epoch N kind scheduled|named|upgrade|rewind takes N nodes N,N...|- name NAME|-
  *                 kind upgrade, rewind: kept before one. takes: bytes that neither the present nor a later moment has.
  *                 nodes: this one and those linked to it on whose disks it can be read (replicate/store/store_moments.h)
+ *   moments hold TOKEN NUMBER
+ *   moments release TOKEN NUMBER
+ *                 (any node, since release 0.9) somebody reads this restore point on the disks. For a day, or until the
+ *                 release or this node's next boot, it is not thinned, and outlasts other scheduled ones. Repeat the
+ *                 hold to renew it. TOKEN: as below. `readers N`: how many hold it now
  *   moments every MS
  *                 moments keep themselves each MS (100..600000; 0: as usual) and age that much faster, while this node
  *                 hosts and until its next boot: for tests
@@ -61,7 +66,7 @@
  *                 keep the present under NAME (a letter, then up to 30 letters, digits, '.', '_', '-'); -: as before an
  *                 upgrade; +: as by the schedule. `kept 1 number N`: most nodes have it on their disks. `error REFUSED`:
  *                 the name is taken, or there is no world. `error FULL`: 24 have names. `error NO_SPACE`: the disk could
- *                 not keep it
+ *                 not keep it, or only at the cost of a named, undo or held one
  *   moments drop NUMBER
  *                 `dropped 1`: there is no such moment any more
  *   moments drop all
@@ -114,6 +119,9 @@
  *                 (one line, since release 0.7) when the last scrub ended, since 1970 (0: never); the
  *                 blocks of the present one, and whether `scrub` began it; damaged pages since this
  *                 boot; the pages of a checkpoint that is coming, and how long that has taken
+ *   history disk N free N lost N oldest N
+ *                 (since release 0.9) bytes of the disk that this node uses, and that are free in its page store; how
+ *                 many named and undo points are on no disk, and the number of the oldest of them
  *   paging cache N resident N unsaved N misses N misses_per_s N waited_ms N waiting_percent N
  *                 (since release 0.7) bytes that this node's RAM can hold of the world, that it holds,
  *                 and that its checkpoint lacks. misses: pages read on demand since this boot.

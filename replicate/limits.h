@@ -199,8 +199,12 @@ enum {
     MOMENTS_EVERY_MS = 10 * 60 * 1000,
     /* What the management port may put in its place, for tests: no less than a checkpoint takes. */
     MOMENTS_EVERY_MS_MIN = 100,
-    /* They take one part in so many of the page store. */
-    MOMENTS_STORE_SHARE = 4,
+    /* Room for one checkpoint stays free beside them, but at most this part of the page store. */
+    MOMENTS_RESERVE_SHARE = 8,
+    /* Readers, such as backups, that can each hold one at a time. */
+    MOMENTS_READERS_MAX = 8,
+    /* A hold outlasts a stalled destination, or a workstation that sleeps for a night. */
+    MOMENTS_HOLD_MS = 24 * 60 * 60 * 1000,
     /* Reads of a moment's blocks in one step: about 3 ms under software emulation. */
     MOMENTS_STEP_BLOCKS = 16,
     /* Blocks that a rewind verifies first, of those that differ: 64 MiB, a second or two. The scrub

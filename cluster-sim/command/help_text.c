@@ -236,10 +236,12 @@ const struct help_topic help_topics[] = {
                          "copy to this machine"}),
      .example = "get demo /srv/www --at 10m --to /srv/www.old"},
     {.name = "history keep",
-     .details = "It is kept until `history drop` deletes it.",
+     .details = "It is kept until `history drop` deletes it, or the world needs its disk space. "
+                "It is refused if the disks are too full for it.",
      .example = "history keep demo before-update"},
     {.name = "history drop",
-     .details = "MOMENT is its number or name in the output of `history`.",
+     .details = "MOMENT is its number or name in the output of `history`. Dropping a lost one "
+                "acknowledges the loss.",
      .example = "history drop demo before-update"},
     {.name = "history",
      .details = "While the world changes, one is taken every ten minutes, and before each `rewind` "

@@ -49,7 +49,7 @@ struct catchup_config {
     void (*installed)(void *context, const struct group_snapshot *snapshot);
     /* Receiver: the world has more memory than this node has for it. Called from catchup_tick. */
     void (*lacks_memory)(void *context);
-    /* Receiver: the disk cannot hold the leader's checkpoint beside its own. May be NULL. */
+    /* Receiver: the disk cannot hold the leader's checkpoint beside all that it has. May be NULL. */
     void (*lacks_room)(void *context);
     /* Giver: a page of the checkpoint can be given neither from the disk nor from memory; the next checkpoint has it anew. */
     void (*want_checkpoint)(void *context);

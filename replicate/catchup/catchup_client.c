@@ -483,7 +483,7 @@ static void make_room(struct catchup *catchup)
 {
     if (store_pinned(catchup->config.store) != NULL) {
         catchup_yield_pin(catchup);
-    } else if (!store_moment_sacrifice(catchup->config.store) && catchup->config.lacks_room != NULL) {
+    } else if (!store_reclaim(catchup->config.store) && catchup->config.lacks_room != NULL) {
         catchup->config.lacks_room(catchup->config.context);
     }
 }

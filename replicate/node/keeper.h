@@ -61,6 +61,14 @@ struct keeper_request {
     struct moment moment; /* KEEP: kind and name */
     uint32_t number;      /* REWIND; DROP, where 0 is all without a name */
     uint32_t present;     /* REWIND_KEPT: its moment */
+    bool has_room;        /* for the present; checked in this step */
+};
+
+/* Somebody reads a restore point on the disks. */
+struct keeper_reader {
+    uint64_t token;
+    uint64_t until_ns;
+    uint32_t number;
 };
 
 struct keeper {
@@ -91,9 +99,12 @@ struct keeper {
     uint64_t stamp;
     uint32_t targets[MACHINE_PEERS_MAX + 1]; /* of a rewind on each node, this one too; 0: none */
     struct keeper_report own, reports[MACHINE_PEERS_MAX + 1];
-    bool told[MACHINE_PEERS_MAX + 1];
+    bool told[MACHINE_PEERS_MAX + 1], heard[MACHINE_PEERS_MAX + 1];
     struct keeper_fetch fetch;
     struct keeper_crash crash;
+
+    struct keeper_reader readers[MOMENTS_READERS_MAX];
+    uint32_t lost[MOMENTS_MAX]; /* those that an event has called lost, then zeros */
 };
 
 /* -- keeper_apply.c: every node -- */
@@ -107,8 +118,6 @@ MUST_CHECK enum status keeper_apply(struct node *node, uint64_t index, uint64_t 
 bool keeper_delays(const struct node *node, const struct group_entry *entry);
 /* What the moments take is not known yet: the list has changed lately. */
 bool keeper_counts(const struct node *node);
-/* As store_moment_sacrifice; the management port tells of it. */
-bool keeper_sacrifice(struct node *node);
 /* No other checkpoint may begin now. */
 bool keeper_needs_store(const struct node *node);
 /* Somebody waits for the checkpoint under way. */
@@ -125,6 +134,27 @@ MUST_CHECK enum status keeper_ask(struct node *node, const struct keeper_request
 void keeper_host_tick(struct node *node);
 /* This node no longer leads, or the world goes back: the request is over. */
 void keeper_host_end(struct node *node);
+
+/* -- keeper_room.c -- */
+struct moment_uses keeper_uses(const struct node *node);
+/* Protect `number` for MOMENTS_HOLD_MS, for the reader `token`; 0 ends its hold. If all places are
+ * taken, the hold that was renewed longest ago ends. */
+void keeper_hold(struct node *node, uint64_t token, uint32_t number);
+unsigned keeper_readers(const struct node *node, uint32_t number);
+/* Can the present be kept as a restore point of `kind` at the cost of scheduled ones alone?
+ * BUSY: call again soon. NO_SPACE. */
+MUST_CHECK enum status keeper_find_room(struct node *node, enum moment_kind kind);
+/* Remove from `list` the scheduled ones that are lost, and the oldest until the rest fits. */
+void keeper_trim(const struct node *node, struct moment_list *list);
+/* This disk is full: free slots, if need be by dropping one image of rank `last` or lower, with an
+ * event. False: there is none. */
+bool keeper_sacrifice(struct node *node, enum moment_rank last);
+/* Have all nodes reported that they lack it? */
+bool keeper_is_lost(const struct node *node, const struct moment *moment);
+/* An event for each named or undo point that has become lost. For the leader. */
+void keeper_report_losses(struct node *node);
+/* The event "restore point NUMBER (NAME) `what`". */
+void keeper_event(const struct node *node, const struct moment *moment, const char *what);
 
 /* -- keeper_peers.c -- */
 /* Is the image on the disk of node `number`, which is this one or linked to it? */
@@ -150,6 +180,8 @@ void keeper_fetch_offers_changed(struct node *node);
 
 /* -- keeper_management.c -- */
 struct node_answer;
+/* The line `history` of the status. */
+void keeper_say_status(const struct node *node, const struct node_answer *answer);
 /* Answer a line that begins with the word `moments` or `rewind`. `text` is overwritten. */
 void keeper_command(struct node *node, const struct node_answer *answer, char *text);
 

@@ -54,7 +54,7 @@ static enum status keep(struct node *node, struct checkpoint *place, const struc
         return STATUS_BUSY;
     }
     enum status status = node_checkpoint_begin(node, place, &keeper->draft);
-    if (status == STATUS_NO_SPACE && node_make_room(node)) {
+    if (status == STATUS_NO_SPACE && node_make_room(node, MOMENT_RANK_NAMED)) {
         return STATUS_BUSY;
     }
     *(status == STATUS_OK ? &keeper->keeping : &keeper->unkept) = moment->number;
@@ -127,7 +127,7 @@ static void read_step(struct node *node, const struct checkpoint *place)
     }
     if (status == STATUS_OK) {
         keeper->back = BACK_WRITING;
-    } else if (status == STATUS_NO_SPACE && node_make_room(node)) {
+    } else if (status == STATUS_NO_SPACE && node_make_room(node, MOMENT_RANK_NAMED)) {
         keeper->back = BACK_NONE;
     } else if (status != STATUS_BUSY) {
         lack(node, rewind->number);
@@ -212,16 +212,6 @@ bool keeper_counts(const struct node *node)
 {
     return store_upkeep_deadline_ns(node->store) != UINT64_MAX ||
            node->keeper.list_index > store_checkpoint(node->store)->raft_index;
-}
-
-bool keeper_sacrifice(struct node *node)
-{
-    uint64_t changes = store_moments_changes(node->store);
-    bool makes_room = store_moment_sacrifice(node->store) || store_drop_part(node->store);
-    if (store_moments_changes(node->store) != changes) {
-        node->keeper.short_ms = node_clock_own_ns(node) / MS;
-    }
-    return makes_room;
 }
 
 bool keeper_needs_store(const struct node *node)

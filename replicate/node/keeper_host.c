@@ -5,13 +5,14 @@
  * applied: so clients wait for one commit. A rewind:
  *
  *   step    the world      does                                      next   when
- *   CHECK   runs           reads the moment                          KEEP   most nodes have it
+ *   CHECK   runs           finds room, and reads the moment          KEEP   most nodes have it
  *   KEEP    stands still   submits the present as a moment           KEPT   all was committed
  *   KEPT    stands still   submits the entry that goes back          end    the present is durable here
  *
  * Up to that entry it may fail, or its host may die: then the world goes on as it was. */
 #include <string.h>
 
+#include "include/event.h"
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/crash_points.h"
@@ -102,7 +103,25 @@ static bool submit(struct node *node, uint64_t epoch)
     return keeper->submitted;
 }
 
-/* Submit the present as a moment. Returns its number; 0: not yet. */
+/* False: not yet, or the request has failed. */
+static bool has_room(struct node *node, enum moment_kind kind)
+{
+    struct keeper_request *request = &node->keeper.request;
+    if (request->has_room) {
+        return true;
+    }
+    catchup_yield_moment(node->catchup);
+    const enum status status = keeper_find_room(node, kind);
+    request->has_room = status == STATUS_OK;
+    if (status == STATUS_NO_SPACE) {
+        fail(node, status,
+             "the disks are too full to keep the present as a restore point without losing "
+             "another one");
+    }
+    return status == STATUS_OK;
+}
+
+/* Submit the present as a moment. Returns its number; 0: not yet, or the request has failed. */
 static uint32_t submit_present(struct node *node, struct moment moment)
 {
     struct keeper *keeper = &node->keeper;
@@ -111,38 +130,50 @@ static uint32_t submit_present(struct node *node, struct moment moment)
         catchup_yield_moment(node->catchup);
     }
     if (!store_idle(node->store) || catchup_receiving(node->catchup) ||
+        (request->token != 0 && !has_room(node, (enum moment_kind)moment.kind)) ||
         !may_submit(node, &moment.epoch, &moment.digest)) {
         return 0;
     }
+    const struct moment_uses uses = keeper_uses(node);
     moment.world = WORLD_NUMBER;
     moment.time_ms = time_of(node).wall_ns / MS;
     crash_points_admit(&keeper->draft, &moment);
-    uint32_t number = moment_list_add(&keeper->draft, &moment, request->number);
+    const struct moment *displaced = moment_list_displaced(&keeper->draft, &uses);
+    displaced = displaced != NULL ? moment_list_find(&keeper->list, displaced->number) : NULL;
+    uint32_t number = moment_list_add(&keeper->draft, &moment, &uses);
     if (moment.kind == MOMENT_SCHEDULED) {
-        moment_list_thin(&keeper->draft, moment.time_ms, every_ms(keeper));
+        moment_list_thin(&keeper->draft, moment.time_ms, every_ms(keeper), &uses);
     }
     if (request->kind == REQUEST_KEEP && request->token != 0) {
         keeper->draft.asked_token = request->token;
         keeper->draft.asked_number = number;
     }
-    return submit(node, moment.epoch) ? number : 0;
+    if (!submit(node, moment.epoch)) {
+        return 0;
+    }
+    if (displaced != NULL) {
+        keeper_event(node, displaced, "is dropped: the list of restore points is full");
+    }
+    return number;
 }
 
-/* The oldest without a name go until the others fit. The newest stays: it is the way back from what
- * has just taken so much. */
-static void trim(const struct node *node, struct moment_list *list)
+/* Events precede the commit, so that no failover can hide a drop. */
+static void report_drops(const struct node *node)
 {
-    uint32_t slots = store_moments_slots(node->store);
-    for (uint32_t row = 0; row + 1 < list->count && slots > store_moments_slots_max(node->store);) {
-        const struct moment *moment = &list->moments[row];
-        if (moment->kind == MOMENT_NAMED) {
-            row++;
+    const struct keeper *keeper = &node->keeper;
+    for (uint32_t row = 0; row < keeper->list.count; row++) {
+        const struct moment *moment = &keeper->list.moments[row];
+        if (moment_list_find(&keeper->draft, moment->number) != NULL) {
             continue;
         }
-        uint32_t freed = store_moment_slots(node->store, moment->number);
-        slots -= freed < slots ? freed : slots;
-        moment_list_remove(list, moment->number);
-        list->short_ms = time_of(node).wall_ns / MS;
+        if (keeper->request.kind == REQUEST_TRIM) {
+            keeper_event(node, moment,
+                         keeper_is_lost(node, moment) ? "is dropped: it is on no disk any more"
+                                                      : "is dropped: the disks are nearly full");
+        } else if (moment->kind != MOMENT_SCHEDULED) {
+            node_event(node, LOG_INFO, EVENT_HISTORY, "restore point %u is dropped on request",
+                       (unsigned)moment->number);
+        }
     }
 }
 
@@ -155,7 +186,10 @@ static void drop_step(struct node *node)
         return;
     }
     if (keeper->request.kind == REQUEST_TRIM) {
-        trim(node, list);
+        const bool is_short =
+            store_moments_slots(node->store) > store_moments_slots_max(node->store);
+        keeper_trim(node, list);
+        list->short_ms = is_short ? time_of(node).wall_ns / MS : list->short_ms;
     } else if (keeper->request.number != 0) {
         moment_list_remove(list, keeper->request.number);
     } else {
@@ -164,6 +198,7 @@ static void drop_step(struct node *node)
         }
     }
     if (list->count == keeper->list.count || submit(node, epoch)) {
+        report_drops(node);
         keeper->holds = false; /* nobody needs the image as it is */
         end_request(node);
     }
@@ -183,6 +218,9 @@ static void check_step(struct node *node)
         store_moment_unload(node->store, &keeper->request);
         return; /* they take it from each other */
     }
+    if (!has_room(node, MOMENT_BEFORE_REWIND)) {
+        return;
+    }
     catchup_yield_moment(node->catchup);
     enum status status = store_moment_load(node->store, &keeper->request, number);
     if (status == STATUS_OK) {
@@ -191,6 +229,7 @@ static void check_step(struct node *node)
     if (status == STATUS_OK) {
         store_moment_unload(node->store, &keeper->request);
         keeper->request.step = REWIND_KEEP;
+        keeper->request.has_room = false; /* the world has run since */
     } else if (status != STATUS_BUSY) {
         fail(node, STATUS_CORRUPT,
              "this moment is damaged on the host's disk; if another node has it, it is taken from "
@@ -245,7 +284,7 @@ static void rewind_step(struct node *node)
         back_step(node);
     } else if (world_drained(node->world)) {
         request->present = submit_present(node, (struct moment){.kind = MOMENT_BEFORE_REWIND});
-        request->step = request->present != 0 ? REWIND_KEPT : REWIND_KEEP;
+        request->step = request->present != 0 ? REWIND_KEPT : request->step;
     }
 }
 
@@ -342,11 +381,8 @@ static bool moment_is_due(const struct node *node, const struct world_facts *wor
 static bool trim_is_due(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
-    if (store_moments_slots(node->store) <= store_moments_slots_max(node->store)) {
-        return false;
-    }
     keeper->draft = keeper->list;
-    trim(node, &keeper->draft);
+    keeper_trim(node, &keeper->draft);
     return keeper->draft.count != keeper->list.count;
 }
 
@@ -354,6 +390,7 @@ static void look(struct node *node, const struct world_facts *world)
 {
     struct keeper_request *request = &node->keeper.request;
     node->keeper.look_ns = node_now_ns(node) + (uint64_t)LOOK_MS * MS;
+    keeper_report_losses(node);
     if (keeper_counts(node)) {
         return; /* room comes before the next moment, however often that is due */
     }
@@ -369,7 +406,7 @@ static void look(struct node *node, const struct world_facts *world)
 static bool is_given_up(const struct node *node)
 {
     const struct keeper_request *request = &node->keeper.request;
-    bool forgotten = request->step == REWIND_CHECK &&
+    bool forgotten = request->step != REWIND_KEPT &&
                      node_now_ns(node) - request->asked_ns > (uint64_t)MOMENTS_REQUEST_MS * MS;
     return forgotten || node_move_deadline_ns(node) != UINT64_MAX || !all_know_moments(node);
 }
@@ -399,7 +436,7 @@ void keeper_host_tick(struct node *node)
         end_request(node);
     } else if (request->kind == REQUEST_REWIND) {
         rewind_step(node);
-    } else if (request->kind != REQUEST_KEEP) {
+    } else if (request->kind == REQUEST_DROP || request->kind == REQUEST_TRIM) {
         drop_step(node);
     }
 }

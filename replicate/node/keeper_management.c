@@ -5,6 +5,7 @@
 
 #include "include/management.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/store_inspect.h"
 #include "replicate/world/crash_points.h"
 
 enum { WORDS_MAX = 4, MOMENT_LINE_BYTES = 116 };
@@ -49,6 +50,22 @@ static void command_list(const struct node *node, const struct node_answer *answ
         say_moment(node, answer, &keeper->list.moments[row]);
     }
     node_say(answer, "ok");
+}
+
+void keeper_say_status(const struct node *node, const struct node_answer *answer)
+{
+    const struct moment_list *list = &node->keeper.list;
+    unsigned lost = 0, oldest = 0;
+    for (uint32_t row = list->count; row-- > 0;) {
+        const struct moment *moment = &list->moments[row];
+        if (moment->kind != MOMENT_SCHEDULED && keeper_is_lost(node, moment)) {
+            lost++;
+            oldest = moment->number;
+        }
+    }
+    node_say(answer, "history disk %llu free %llu lost %u oldest %u",
+             (ull)store_superblock(node->store)->disk_bytes,
+             (ull)store_free_slots(node->store) * STORE_BLOCK_BYTES, lost, oldest);
 }
 
 /* Decimal digits alone, and no more than `most`. */
@@ -172,6 +189,18 @@ static void command_every(struct node *node, const struct node_answer *answer, c
     node_say(answer, "ok");
 }
 
+static void command_hold(struct node *node, const struct node_answer *answer, char *const *words)
+{
+    struct keeper_request hold = {.kind = REQUEST_NONE};
+    if (!read_token(words[2], &hold) || !read_moment(words[3], &hold)) {
+        node_fail(answer, STATUS_INVALID, "moments hold and moments release take TOKEN NUMBER");
+        return;
+    }
+    keeper_hold(node, hold.token, strcmp(words[1], "hold") == 0 ? hold.number : 0);
+    node_say(answer, "readers %u", keeper_readers(node, hold.number));
+    node_say(answer, "ok");
+}
+
 /* NONE: these are not the words of one. */
 static struct keeper_request read_request(char *const *words, unsigned count)
 {
@@ -206,10 +235,13 @@ void keeper_command(struct node *node, const struct node_answer *answer, char *t
         command_list(node, answer);
     } else if (of_moments && count == 3 && strcmp(words[1], "every") == 0) {
         command_every(node, answer, words[2]);
+    } else if (of_moments && count == 4 &&
+               (strcmp(words[1], "hold") == 0 || strcmp(words[1], "release") == 0)) {
+        command_hold(node, answer, words);
     } else if (request.kind == REQUEST_NONE) {
         node_fail(answer, STATUS_INVALID,
                   "this is none of: moments, moments every MS, moments keep TOKEN NAME, moments "
-                  "drop NUMBER|all, rewind TOKEN NUMBER");
+                  "drop NUMBER|all, moments hold|release TOKEN NUMBER, rewind TOKEN NUMBER");
     } else if (!node->leading) {
         node_fail_not_host(node, answer);
     } else if (request.kind == REQUEST_KEEP) {

@@ -79,7 +79,7 @@ static uint32_t rewind_target_of(const struct keeper_report *report)
 
 void keeper_peer_changed(struct node *node, unsigned peer)
 {
-    node->keeper.told[peer] = false;
+    node->keeper.told[peer] = node->keeper.heard[peer] = false;
     node->keeper.targets[peer] = 0;
     memset(&node->keeper.reports[peer], 0, sizeof node->keeper.reports[peer]);
 }
@@ -92,7 +92,7 @@ enum status keeper_message(struct node *node, unsigned peer, const struct peers_
     }
     memcpy(&keeper->reports[peer], message->header, sizeof keeper->reports[peer]);
     keeper->targets[peer] = rewind_target_of(&keeper->reports[peer]);
-    keeper->speaks = true;
+    keeper->speaks = keeper->heard[peer] = true;
     keeper_fetch_offers_changed(node);
     return STATUS_OK;
 }

@@ -219,7 +219,10 @@ static void lacks_memory(void *context)
 
 static void lacks_room(void *context)
 {
-    node_await_rejoin(context, "page store: no room for the leader's checkpoint beside its own");
+    if (!keeper_sacrifice(context, MOMENT_RANK_NAMED)) {
+        node_await_rejoin(context,
+                          "page store: no room for the leader's checkpoint beside its own");
+    }
 }
 
 /* -- the world's questions -- */

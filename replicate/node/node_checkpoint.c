@@ -31,14 +31,22 @@ enum status node_checkpoint_begin(struct node *node, struct checkpoint *checkpoi
     return status;
 }
 
-bool node_make_room(struct node *node)
+static bool yield_pin(struct node *node)
 {
     if (store_pinned(node->store) == NULL) {
-        return keeper_sacrifice(node);
+        return false;
     }
     catchup_yield_pin(node->catchup);
     node_log(node, LOG_WARNING, "the page store is full: a checkpoint that was kept for a peer is given up");
     return true;
+}
+
+bool node_make_room(struct node *node, enum moment_rank last)
+{
+    const bool has_reader = node->keep_until_ns != 0; /* unlike a peer, it cannot resume */
+    return (!has_reader && yield_pin(node)) || keeper_sacrifice(node, MOMENT_RANK_SCHEDULED) ||
+           store_drop_part(node->store) ||
+           (last >= MOMENT_RANK_READ && (yield_pin(node) || keeper_sacrifice(node, last)));
 }
 
 /* Begin the wanted checkpoint when the image's captured content is that of a committed epoch. */
@@ -64,7 +72,7 @@ static void begin_checkpoint(struct node *node)
         return;
     }
     enum status status = node_checkpoint_begin(node, &checkpoint, &node->keeper.list);
-    if (status == STATUS_NO_SPACE && node_make_room(node)) {
+    if (status == STATUS_NO_SPACE && node_make_room(node, MOMENT_RANK_NAMED)) {
         node->checkpoint_retry_ns = node_now_ns(node) + (uint64_t)NODE_CHECKPOINT_ROOM_MS * 1000000u;
         return;
     }

@@ -218,8 +218,9 @@ void node_fill_step(struct node *node);
 void node_want_checkpoint(void *node); /* group_ops, catchup_config */
 /* Begin one of the last committed epoch, with `moments`. `checkpoint` says where in the log, and is completed. As store_checkpoint_begin. */
 MUST_CHECK enum status node_checkpoint_begin(struct node *node, struct checkpoint *checkpoint, const struct moment_list *moments);
-/* A checkpoint found no room: give up what is kept for a peer, or else a moment. False: there is nothing to give up. */
-bool node_make_room(struct node *node);
+/* A checkpoint found no room: give up the least valuable thing, but no restore point above rank
+ * `last`. False: there is nothing to give up. */
+bool node_make_room(struct node *node, enum moment_rank last);
 void node_checkpoint_tick(struct node *node);
 /* node_management.c: lines of an answer. */
 struct node_answer {

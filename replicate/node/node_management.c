@@ -315,6 +315,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
     say_paging(node, answer);
     repair_say_status(node, answer);
+    keeper_say_status(node, answer);
     node_say(answer, "past started_ms %llu takeovers %lu last_ms %llu waited_ms %llu from %u", (ull)node->events.started_ms,
         (unsigned long)node->events.takeovers, (ull)node->events.takeover_ms, (ull)node->events.takeover_waited_ms, node->events.takeover_from);
     say_health(node, answer, &world);

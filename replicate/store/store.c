@@ -176,13 +176,13 @@ static enum store_disk choose_superblock(struct store *store, const uint8_t bloc
     return STORE_DISK_OK;
 }
 
-/* A node that was given more memory for its world takes what its disk has grown by, too, if the page
- * store begins where it did. The next checkpoint says so on the disk. */
+/* A node uses what its disk has grown by, if the page store begins where it did. The next
+ * checkpoint records that on the disk. */
 static void take_growth(const struct store *store, struct disk_superblock *superblock)
 {
     uint64_t bytes = usable_bytes(store);
-    if (superblock->world_pages_max < store->pages_max && superblock->disk_bytes < bytes &&
-        superblock->store_offset == disk_store_offset(bytes) && geometry_valid(store, superblock)) {
+    if (superblock->disk_bytes < bytes && superblock->store_offset == disk_store_offset(bytes) &&
+        geometry_valid(store, superblock)) {
         superblock->disk_bytes = bytes;
         superblock->store_slots = disk_store_slots(bytes);
     }

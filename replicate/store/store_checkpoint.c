@@ -36,6 +36,16 @@ static void list_changes(struct store *store, const struct image *image)
     }
 }
 
+bool store_checkpoint_fits(struct store *store, const struct image *image, uint32_t spare)
+{
+    CHECK(store_idle(store));
+    commit_open(store, JOB_CHECKPOINT, PHASE_PAGES);
+    list_changes(store, image);
+    const bool fits = commit_fits(store, spare + commit_head_slots(store));
+    commit_close(store);
+    return fits;
+}
+
 enum status store_checkpoint_begin(struct store *store, struct image *image,
                                    const struct checkpoint *checkpoint)
 {

@@ -93,9 +93,8 @@ static bool takes_pages(const struct store *store)
 /* A restore point leaves room for the node's next checkpoint. */
 static bool has_room(const struct store *store)
 {
-    const uint32_t pages = store->current.totals.pages;
-    const uint32_t spare = pages < UNSAVED_PAGES_MAX ? pages : UNSAVED_PAGES_MAX;
-    return commit_fits(store, store->job == JOB_MOMENT ? spare : 0);
+    /* Half, so that a node can fetch all that fits on the leader's disk. */
+    return commit_fits(store, store->job == JOB_MOMENT ? store_headroom_slots(store) / 2 : 0);
 }
 
 uint32_t store_install_missing(struct store *store, uint32_t *cursor, uint32_t *pages, uint32_t max)

@@ -31,16 +31,22 @@ bool store_moment_held(const struct store *store, uint32_t number);
 uint64_t store_moments_changes(const struct store *store);
 /* This disk does without its image from now on; upkeep frees what it took. */
 void store_moment_forget(struct store *store, uint32_t number);
-/* For a checkpoint that finds no room: forget the oldest image, one with a name last, and say so;
- * none while upkeep is freeing slots. False: no room will come of moments. */
-bool store_moment_sacrifice(struct store *store);
+/* For a checkpoint that finds no room. True: slots are being freed without the loss of a restore
+ * point, so try again soon. Forgets an image that is incomplete or no longer listed. */
+bool store_reclaim(struct store *store);
 /* Nothing is under way, and it is known which slots are free: something may begin. */
 bool store_idle(const struct store *store);
 /* Could the checkpoint under way end with FULL, if one more epoch changed the image now? */
 bool store_copies_short(const struct store *store);
 
 /* -- room -- */
-/* Slots that moments take beside the checkpoint, and how many they may: a quarter of all. */
+/* Would a checkpoint of `image` fit now, and a rewind after it, and leave `spare` free slots? The
+ * store must be idle. O(unsaved pages). */
+bool store_checkpoint_fits(struct store *store, const struct image *image, uint32_t spare);
+/* Slots that should stay free for the next checkpoint. */
+uint32_t store_headroom_slots(const struct store *store);
+/* Slots that moments take beside the checkpoint, and how many there are for them: all that neither
+ * the checkpoint nor its headroom needs. */
 uint32_t store_moments_slots(const struct store *store);
 uint32_t store_moments_slots_max(const struct store *store);
 /* Those of one, which neither the checkpoint nor the next moment has, as upkeep measured. */

@@ -93,35 +93,39 @@ void table_purge(struct store *store)
     }
 }
 
-/* Who goes first: what is dropped already or not whole, then those without a name. */
-static unsigned worth_of(const struct store *store, uint32_t row)
+/* --- Room --- */
+
+bool store_reclaim(struct store *store)
 {
     const struct table *table = &store->past.rows.table;
-    const struct moment *moment = &table->list.moments[row];
-    if (table->images[row].state != TABLE_WHOLE ||
-        moment_list_find(&store->past.told, moment->number) == NULL) {
-        return 0;
-    }
-    return moment->kind == MOMENT_NAMED ? 2 : 1;
-}
-
-bool store_moment_sacrifice(struct store *store)
-{
     if (upkeep_makes_room(store)) {
         return true;
     }
-    uint32_t least = table_next_row(store, 0);
-    if (least == MOMENTS_MAX) {
-        return false;
+    for (uint32_t row = 0; (row = table_next_row(store, row)) < MOMENTS_MAX; row++) {
+        const uint32_t number = table->list.moments[row].number;
+        if (table->images[row].state != TABLE_WHOLE ||
+            moment_list_find(&store->past.told, number) == NULL) {
+            store_moment_forget(store, number);
+            return true;
+        }
     }
-    for (uint32_t row = least; (row = table_next_row(store, row)) < MOMENTS_MAX; row++) {
-        least = worth_of(store, row) < worth_of(store, least) ? row : least;
-    }
-    const uint32_t number = store_moments(store)->moments[least].number;
-    machine_log(store->machine, LOG_WARNING, "the page store is full: it does without moment %u",
-                (unsigned)number);
-    store_moment_forget(store, number);
-    return true;
+    return false;
+}
+
+uint32_t store_headroom_slots(const struct store *store)
+{
+    const uint32_t pages = store->current.totals.pages;
+    const uint32_t rewritten = pages < UNSAVED_PAGES_MAX ? pages : UNSAVED_PAGES_MAX;
+    const uint32_t most = store->slots.count / MOMENTS_RESERVE_SHARE;
+    return rewritten < most ? rewritten : most;
+}
+
+uint32_t store_moments_slots_max(const struct store *store)
+{
+    const struct totals *current = &store->current.totals;
+    const uint32_t needed = current->pages + current->nodes + store_headroom_slots(store) +
+                            3 * commit_head_slots(store);
+    return store->slots.count > needed ? store->slots.count - needed : 0;
 }
 
 /* --- Reading --- */

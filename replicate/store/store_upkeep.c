@@ -155,11 +155,6 @@ uint32_t store_moments_slots(const struct store *store)
     return store->past.slots;
 }
 
-uint32_t store_moments_slots_max(const struct store *store)
-{
-    return store->slots.count / MOMENTS_STORE_SHARE;
-}
-
 uint32_t store_moment_slots(const struct store *store, uint32_t number)
 {
     const struct measure *measures = store->past.rows.measures;

@@ -130,13 +130,49 @@ void moment_list_remove(struct moment_list *list, uint32_t number)
     }
 }
 
-uint32_t moment_list_add(struct moment_list *list, const struct moment *moment, uint32_t spared)
+static bool is_in_use(const struct moment *moment, const struct moment_uses *uses)
 {
-    for (uint32_t row = 0; list->count == MOMENTS_MAX; row++) {
-        CHECK(row < MOMENTS_MAX); /* not all have names */
-        if (list->moments[row].kind != MOMENT_NAMED && list->moments[row].number != spared) {
-            remove_row(list, row);
+    for (uint32_t i = 0; uses != NULL && i < MOMENTS_READERS_MAX; i++) {
+        if (uses->read[i] == moment->number) {
+            return true;
         }
+    }
+    return uses != NULL && uses->target == moment->number;
+}
+
+enum moment_rank moment_rank(const struct moment *moment, const struct moment_uses *uses)
+{
+    if (uses != NULL && uses->target == moment->number) {
+        return MOMENT_RANK_TARGET;
+    }
+    if (moment->kind == MOMENT_SCHEDULED) {
+        return is_in_use(moment, uses) ? MOMENT_RANK_READ : MOMENT_RANK_SCHEDULED;
+    }
+    return moment->kind == MOMENT_NAMED ? MOMENT_RANK_NAMED : MOMENT_RANK_UNDO;
+}
+
+const struct moment *moment_list_displaced(const struct moment_list *list,
+                                           const struct moment_uses *uses)
+{
+    if (list->count < MOMENTS_MAX) {
+        return NULL;
+    }
+    const struct moment *least = &list->moments[0];
+    for (uint32_t row = 1; row < list->count; row++) {
+        if (moment_rank(&list->moments[row], uses) < moment_rank(least, uses)) {
+            least = &list->moments[row];
+        }
+    }
+    CHECK(moment_rank(least, uses) < MOMENT_RANK_NAMED);
+    return least;
+}
+
+uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
+                         const struct moment_uses *uses)
+{
+    const struct moment *displaced = moment_list_displaced(list, uses);
+    if (displaced != NULL) {
+        moment_list_remove(list, displaced->number);
     }
     struct moment *added = &list->moments[list->count++];
     *added = *moment;
@@ -158,10 +194,12 @@ static bool is_outlived(const struct moment *moment, const struct moment *next, 
            moment_kind_of(next) != MOMENT_BEFORE_CRASH;
 }
 
-void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms)
+void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
+                      const struct moment_uses *uses)
 {
     for (uint32_t row = 0; row + 1 < list->count;) {
-        if (is_outlived(&list->moments[row], &list->moments[row + 1], now_ms, every_ms)) {
+        if (!is_in_use(&list->moments[row], uses) &&
+            is_outlived(&list->moments[row], &list->moments[row + 1], now_ms, every_ms)) {
             remove_row(list, row);
         } else {
             row++;

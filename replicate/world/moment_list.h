@@ -67,6 +67,21 @@ struct moment_list {
 static_assert(sizeof(struct moment) == 64, "moment layout");
 static_assert(sizeof(struct moment_list) == 4096, "a list is a block");
 
+/* The restore points that are in use. Not stored. 0 stands for none. */
+struct moment_uses {
+    uint32_t target; /* of a rewind */
+    uint32_t read[MOMENTS_READERS_MAX];
+};
+
+/* The order in which restore points are dropped for room. */
+enum moment_rank {
+    MOMENT_RANK_SCHEDULED,
+    MOMENT_RANK_READ, /* a scheduled one that is being read */
+    MOMENT_RANK_UNDO, /* any kind that is neither scheduled nor named */
+    MOMENT_RANK_NAMED,
+    MOMENT_RANK_TARGET, /* never dropped */
+};
+
 void moment_list_clear(struct moment_list *list);
 /* UNKNOWN_VERSION: a later release's. INVALID: a field is out of range, or out of order. */
 MUST_CHECK enum status moment_list_check(const struct moment_list *list);
@@ -81,17 +96,24 @@ const struct moment *moment_list_find(const struct moment_list *list, uint32_t n
 const struct moment *moment_list_find_name(const struct moment_list *list, const char *name);
 uint32_t moment_list_named(const struct moment_list *list);
 
-/* Append `moment` under the next number, which is returned. In a full list the oldest one without a
- * name makes room, but not the one numbered `spared`. Of named ones there is room for
- * MOMENTS_NAMED_MAX: that is the caller's to see to. */
-uint32_t moment_list_add(struct moment_list *list, const struct moment *moment, uint32_t spared);
+/* Here and below, `uses` may be NULL. */
+enum moment_rank moment_rank(const struct moment *moment, const struct moment_uses *uses);
+/* The one that moment_list_add would remove: the oldest of the lowest rank, which is never a named
+ * one. NULL: the list is not full. */
+const struct moment *moment_list_displaced(const struct moment_list *list,
+                                           const struct moment_uses *uses);
+/* Append `moment` under the next number, which is returned. The caller ensures that at most
+ * MOMENTS_NAMED_MAX have a name. */
+uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
+                         const struct moment_uses *uses);
 /* Nothing if there is none. */
 void moment_list_remove(struct moment_list *list, uint32_t number);
 /* Remove what the schedule no longer keeps at `now_ms`, where a moment is due each `every_ms`: after
  * six times as long only the last of each such "hour" stays, after 24 of these the last of each
  * "day", after 14 days none. A moment ages from the next one on, as the world may have rested in it
- * until then. */
-void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms);
+ * until then. Those in use stay. */
+void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
+                      const struct moment_uses *uses);
 
 /* Make a moment's `record`, and the `digest` of its image with it, those of the epoch in which the
  * world goes back to it. */

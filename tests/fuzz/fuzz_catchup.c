@@ -281,7 +281,7 @@ static void receive_list(struct fuzz_input *input, uint64_t id)
     static struct catchup_list message;
     message.id = id;
     moment_list_clear(&message.list);
-    (void)moment_list_add(&message.list, &last_moment, 0);
+    (void)moment_list_add(&message.list, &last_moment, NULL);
     size_t at = fuzz_short(input) % (offsetof(struct moment_list, moments) + 2 * sizeof last_moment);
     ((uint8_t *)&message.list)[at] ^= fuzz_byte(input);
     receive(CATCHUP_LIST, &message, sizeof message, NULL, 0);

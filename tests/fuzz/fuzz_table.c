@@ -67,7 +67,7 @@ static void keep(struct moment_list *list, uint8_t epoch)
     next.digest = image_digest(image) + world_record_hash(&next.record);
     const struct moment moment = {
         .kind = MOMENT_SCHEDULED, .world = WORLD_NUMBER, .epoch = epoch, .digest = next.digest};
-    (void)moment_list_add(list, &moment, 0);
+    (void)moment_list_add(list, &moment, NULL);
     store_tell_moments(store, list);
     survey();
     CHECK(store_checkpoint_begin(store, image, &next) == STATUS_OK);
@@ -230,7 +230,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     use(list.moments[(flags >> 4) % list.count].number, (flags & 2) != 0);
     if ((flags & 4) != 0 && list.last_number < UINT32_MAX - 1) {
         CHECK(fill_restart(&machine.fake, store, image) == STATUS_OK);
-        moment_list_thin(&list, fuzz_number(&input), MOMENTS_EVERY_MS);
+        moment_list_thin(&list, fuzz_number(&input), MOMENTS_EVERY_MS, NULL);
         keep(&list, MOMENTS + 2);
         CHECK(moment_list_check(&list) == STATUS_OK);
         survey();

@@ -175,8 +175,8 @@ DEFECTS = [
     own("dropped_images_forgotten_at_a_start", "replicate/store/store_ledger.c",
         "        store->dropped[store->dropped_count++] = ledger->listed[at];\n", "", "paging"),
     # 8. The world's size is granted: restore points give way.
-    own("restore_points_keep_their_room", "replicate/store/store_table.c",
-        "    if (least == MOMENTS_MAX) {", "    if (true) {", "full:3:4"),
+    own("restore_points_keep_their_room", "replicate/node/keeper_room.c",
+        "    if (least == NULL) {", "    if (true) {", "full:3:4"),
     # 9. No operation walks all pages or slots.
     own("start_walks_the_map", "replicate/store/store_ledger.c",
         "header->magic != LEDGER_MAGIC ||", "true ||", "sizes:3:1"),

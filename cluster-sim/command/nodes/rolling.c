@@ -106,6 +106,12 @@ static enum outcome start_missing(struct rolling *rolling)
 
 static enum outcome restart(struct rolling *rolling, unsigned node, bool planned)
 {
+    if (planned && rolling->before_stop != NULL) {
+        const enum outcome outcome = rolling->before_stop(rolling, node);
+        if (outcome != OUTCOME_OK) {
+            return outcome;
+        }
+    }
     progress("node %u restarts%s", node,
              rolling->cluster->nodes == 1 ? "; the world is paused until it is back" : "");
     enum outcome outcome = lifecycle_node_stop(rolling->cluster, node);

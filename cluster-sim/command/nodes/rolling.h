@@ -14,6 +14,8 @@ struct rolling {
     struct cluster_status *status; /* as it was seen last */
     const char *verb, *options;    /* of the command that makes it, for messages */
     bool (*is_changed)(const struct rolling *rolling, unsigned node);
+    /* Before a node is stopped while all are well; may be NULL. A failure is said. */
+    enum outcome (*before_stop)(const struct rolling *rolling, unsigned node);
     /* Before each start of a node. `planned`: all were well when it was stopped. FAILED: said. */
     enum outcome (*prepare)(const struct rolling *rolling, unsigned node, bool planned);
 

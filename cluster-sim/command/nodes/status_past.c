@@ -21,7 +21,7 @@ static uint64_t ms_of(const struct timespec *time)
 void status_past_take(struct node_past *past, const char *line)
 {
     unsigned long long started_ms, count, time_ms, waited_ms, used, all;
-    unsigned from;
+    unsigned from, lost, oldest;
     if (sscanf(line, "past started_ms %llu takeovers %llu last_ms %llu waited_ms %llu from %u",
                &started_ms, &count, &time_ms, &waited_ms, &from) == 5) {
         past->told = true;
@@ -35,6 +35,12 @@ void status_past_take(struct node_past *past, const char *line)
         past->memory_bytes = all;
     } else if (sscanf(line, "memory room %llu", &all) == 1) {
         past->memory_room = all;
+    } else if (sscanf(line, "history disk %llu free %llu lost %u oldest %u", &all, &count, &lost,
+                      &oldest) == 4) {
+        past->disk_bytes = all;
+        past->free_bytes = count;
+        past->lost_points = lost;
+        past->oldest_lost = oldest;
     }
 }
 
@@ -56,6 +62,7 @@ void status_past_print_node(const struct node_past *past, bool answered)
 {
     json_time_field("up_since", past->up_since_ms, answered && past->up_since_ms != 0);
     json_number_field("takeovers", past->takeovers, answered && past->told);
+    json_number_field("free_bytes", past->free_bytes, past->disk_bytes != 0);
 }
 
 void status_past_print(const struct cluster_status *status)
@@ -80,6 +87,8 @@ void status_past_print(const struct cluster_status *status)
         printf("}");
     }
     json_time_field("last_backup", status->backup_ms, status->backup_ms != 0);
+    const struct node_past *leader = &status->nodes[status->leader].past;
+    json_number_field("lost_restore_points", leader->lost_points, leader->disk_bytes != 0);
 }
 
 /* --- Backups --- */

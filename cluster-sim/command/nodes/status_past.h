@@ -21,6 +21,8 @@ struct node_past {
     unsigned takeover_from;
     uint64_t memory_used, memory_bytes; /* of the world */
     uint64_t memory_room;               /* that the node has for it; 0: it does not tell */
+    uint64_t disk_bytes, free_bytes;    /* that it uses, 0 if it does not tell; of its page store */
+    unsigned lost_points, oldest_lost;  /* named and undo points on no disk; the first's number */
 };
 
 /* A line of a node's `status` (include/management.h); others are ignored. */

@@ -16,6 +16,7 @@
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/host_disk.h"
+#include "cluster-sim/command/nodes/moment_hold.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/disk.h"
 #include "replicate/store/store_moments.h"
@@ -459,6 +460,7 @@ enum status world_source_next(struct world_source *source, uint32_t *page, struc
     uint32_t lost_before, lost;
     do { /* again after a loss, as the page is zeros then, or has other sums */
         keep_on(source);
+        moment_hold_renew();
         lost_before = page_rescue_lost_count(source->rescue);
         status =
             page_view_next(&source->pages, source->next_page, page, sums != NULL ? sums : &unused);

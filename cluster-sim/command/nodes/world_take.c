@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/moment_hold.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
 
@@ -202,26 +203,59 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
 
 /* --- A moment --- */
 
-/* It stays on the disks that have it, so nobody is asked for anything, and no majority is needed. */
+/* From one disk. Sets `reason` if it returns TURN_FAILED. */
+static enum turn read_moment(const struct cluster *cluster, unsigned node, uint32_t number,
+                             const struct world_taker *taker, char reason[REASON_BYTES_MAX])
+{
+    struct world_source source;
+    bool failed = false;
+    if (world_source_of_moment(&source, cluster, node, number, reason) != STATUS_OK) {
+        return TURN_FAILED;
+    }
+    const enum status status = taker->read(taker->context, &source, &failed);
+    world_source_close(&source);
+    (void)snprintf(reason, REASON_BYTES_MAX, "the disk of node %u: %s", node,
+                   status_sentence(status));
+    return failed ? TURN_TAKER_FAILED : status == STATUS_OK ? TURN_DONE : TURN_FAILED;
+}
+
+/* The present, by way of a temporary restore point. Unlike a checkpoint that one node keeps, it is
+ * on all disks, belongs to this reader alone, and survives a restart. */
+static enum turn take_present(const struct cluster *cluster, const struct world_taker *taker)
+{
+    static struct cluster_status status;
+    char reason[REASON_BYTES_MAX];
+    status_collect(cluster, &status);
+    const uint32_t number = status.host != 0 && strcmp(status.world_state, "stopped") != 0
+                                ? moment_hold_present(cluster, status.host)
+                                : 0;
+    if (number == 0) {
+        return TURN_FAILED;
+    }
+    enum turn result = TURN_FAILED;
+    for (unsigned turn = 0, node;
+         result == TURN_FAILED && (node = next_node(cluster, &status, turn)) != 0; turn++) {
+        result = read_moment(cluster, node, number, taker, reason);
+    }
+    moment_hold_end(cluster);
+    if (result == TURN_FAILED) {
+        progress("no disk gives restore point %u (%s); starting over", (unsigned)number, reason);
+    }
+    return result;
+}
+
+/* It stays on the disks that have it, so no majority is needed. */
 static enum outcome take_moment(const struct cluster *cluster, const struct world_taker *taker)
 {
     char reason[REASON_BYTES_MAX] = "";
     uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_MISSING_MS;
     do {
         for (unsigned node = taker->after_node + 1; node <= cluster->nodes; node++) {
-            struct world_source source;
-            bool failed = false;
-            if (world_source_of_moment(&source, cluster, node, (uint32_t)taker->moment, reason) !=
-                STATUS_OK) {
-                continue;
+            const enum turn result =
+                read_moment(cluster, node, (uint32_t)taker->moment, taker, reason);
+            if (result != TURN_FAILED) {
+                return result == TURN_DONE ? OUTCOME_OK : OUTCOME_FAILED;
             }
-            enum status status = taker->read(taker->context, &source, &failed);
-            world_source_close(&source);
-            if (failed || status == STATUS_OK) {
-                return failed ? OUTCOME_FAILED : OUTCOME_OK;
-            }
-            (void)snprintf(reason, sizeof reason, "the disk of node %u: %s", node,
-                           status_sentence(status));
         }
         sleep_ms(COMMAND_BACKUP_ASK_MS);
     } while (clock_ms() < deadline_ms && !node_ops(cluster)->none_runs(cluster));
@@ -235,7 +269,10 @@ static enum outcome take_moment(const struct cluster *cluster, const struct worl
 enum outcome world_take(struct cluster *cluster, const struct world_taker *taker)
 {
     if (taker->moment != 0) {
-        return take_moment(cluster, taker);
+        moment_hold_begin(cluster, (uint32_t)taker->moment);
+        const enum outcome outcome = take_moment(cluster, taker);
+        moment_hold_end(cluster);
+        return outcome;
     }
     bool absent[COMMAND_NODES_MAX + 1] = {false};
     const bool is_paused = !node_ops(cluster)->none_runs(cluster) && stands_still(cluster, absent);
@@ -248,5 +285,12 @@ enum outcome world_take(struct cluster *cluster, const struct world_taker *taker
         outcome = take_from_disks(cluster, taker, absent);
     }
     cluster_unlock(cluster);
-    return stopped ? outcome : take_from_nodes(cluster, taker);
+    if (stopped) {
+        return outcome;
+    }
+    const enum turn result = take_present(cluster, taker);
+    if (result == TURN_FAILED) {
+        return take_from_nodes(cluster, taker);
+    }
+    return result == TURN_DONE ? OUTCOME_OK : OUTCOME_FAILED;
 }

@@ -1,9 +1,9 @@
 /* A cluster's world, of now or of a moment, for who reads all of it while nodes run and die.
  *
- * One node is asked to keep a checkpoint on its disk, which is then read here, block by block, each
- * verified by its seal. A follower is asked first, so that the world's host has no work with it. If
- * the node dies its disk is still there; if what was kept is overwritten all the same, the next node
- * is asked. A stopped cluster stays stopped: its disks are read. So is a moment, from any that has it.
+ * The present is kept as a temporary restore point (moment_hold.h), which is then read here, block
+ * by block, each verified by its seal. A follower's disk is read first, to spare the leader; if that
+ * fails, the next. Where no restore point can be kept, one node is asked to keep a checkpoint
+ * instead. A stopped cluster stays stopped: its disks are read.
  * Works in the cluster's folder. */
 #ifndef EIDOLON_COMMAND_WORLD_TAKE_H
 #define EIDOLON_COMMAND_WORLD_TAKE_H

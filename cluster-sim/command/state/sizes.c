@@ -123,11 +123,16 @@ enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mib)
         cluster->program_mib = usual_program_mib(size_mib);
     }
     cluster->world_memory_mib = size_mib;
-    /* Restore points may take a quarter of a disk. */
+    /* The rest is room for restore points. */
     cluster->disk_mib =
         larger(cluster->disk_mib, larger(size_mib + size_mib / 3, disk_mib_least(size_mib)));
     cluster->memory_mib = larger(cluster->memory_mib, sizes_memory_mib_least(cluster));
     return OUTCOME_OK;
+}
+
+unsigned sizes_next_disk_mib(const struct cluster *cluster)
+{
+    return smaller(2 * cluster->disk_mib, COMMAND_DISK_MIB_MAX);
 }
 
 enum outcome sizes_bound_programs(struct cluster *cluster, unsigned program_mib)

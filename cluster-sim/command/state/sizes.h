@@ -28,4 +28,7 @@ bool sizes_fit_unpaged(const struct cluster *cluster, char reason[REASON_BYTES_M
 /* USAGE: the sizes of the world, the nodes and the disks do not fit each other; reported. */
 MUST_CHECK enum outcome sizes_check(const struct cluster *cluster);
 
+/* The `--disk` to suggest when the disks are full. */
+unsigned sizes_next_disk_mib(const struct cluster *cluster);
+
 #endif

@@ -27,6 +27,9 @@ void status_judge_health(struct cluster_status *status)
         (health->stalled_ms >= HANGS_MS || health->damaged_ms != 0 || health->exhausted[0] != 0)) {
         status->state = CLUSTER_DEGRADED;
     }
+    if (status->state == CLUSTER_OK && status->nodes[status->leader].past.lost_points > 0) {
+        status->state = CLUSTER_DEGRADED;
+    }
 }
 
 void status_print_isolation(const struct cluster *cluster, const struct cluster_status *status)
@@ -75,6 +78,14 @@ void status_advise_health(const struct cluster *cluster, const struct cluster_st
                "    root has a reserve; end the program or remove the files that use it up: %s "
                "shell %s\n",
                health->exhausted, name, shown);
+    }
+    const struct node_past *past = &status->nodes[status->leader].past;
+    if (past->lost_points > 0) {
+        printf("  named or undo restore points are lost: %u, of which the oldest is number %u\n"
+               "    see which, and why: %s history %s; %s events %s\n"
+               "    acknowledge each: %s history drop %s %u\n",
+               past->lost_points, past->oldest_lost, name, shown, name, shown, name, shown,
+               past->oldest_lost);
     }
     if (health->damaged_ms != 0) {
         printf("  the world may be damaged: a system call was abandoned half done (%s)\n"

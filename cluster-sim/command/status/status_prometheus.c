@@ -144,6 +144,23 @@ static void print_past(const struct cluster_status *status)
     }
 }
 
+static void print_room(const struct cluster_status *status)
+{
+    metric("eidolon_node_free_bytes", "gauge",
+           "Space on the node's disk that neither the world nor a restore point uses.");
+    for (unsigned node = 1; node <= about->nodes; node++) {
+        if (status->nodes[node].past.disk_bytes != 0) {
+            sample("eidolon_node_free_bytes", node, status->nodes[node].past.free_bytes);
+        }
+    }
+    const struct node_past *leader = &status->nodes[status->leader].past;
+    if (leader->disk_bytes != 0) {
+        metric("eidolon_lost_restore_points", "gauge",
+               "Named and undo restore points that are on no disk, and not yet dropped.");
+        sample("eidolon_lost_restore_points", 0, leader->lost_points);
+    }
+}
+
 static const struct store_metric {
     const char *name, *type, *help;
     size_t offset;
@@ -211,4 +228,5 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
     }
     print_past(status);
     print_storage(status);
+    print_room(status);
 }

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/system_bring.h"
+#include "cluster-sim/command/verbs/history/history.h"
 
 static struct background_call call;
 static struct cluster_status status;
@@ -52,6 +53,9 @@ enum outcome command_world_reset(const struct cluster *cluster, start_without_wo
                                 "%s; what to do: %s status %s",
                                 node, status.nodes[node].reason, command_name(), cluster->shown);
         }
+    }
+    if (history_keep_undo(cluster, "reset") != 0) {
+        status_collect(cluster, &status); /* another node may lead by now */
     }
     unsigned leader = status.leader;
     if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d reset",

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/sizes.h"
+#include "cluster-sim/command/verbs/history/nodes.h"
 
 enum { LOOK_MS = 100, OPTIONS_BYTES = 128 };
 
@@ -23,6 +24,41 @@ static uint64_t bytes_of(unsigned mib)
 }
 
 /* --- One node --- */
+
+/* A restore point that only `node` has; 0: there is none. */
+static uint64_t find_only_copy(const struct cluster *cluster, unsigned node)
+{
+    static struct past past;
+    const unsigned count = nodes_look(cluster, &status, &past) == STATUS_OK ? past.count : 0;
+    for (unsigned at = 0; at < count; at++) {
+        if (past.moments[at].nodes == 1u << node) {
+            return past.moments[at].number;
+        }
+    }
+    return 0;
+}
+
+/* A node whose disk was erased fetches the restore points only after it has become healthy. */
+static enum outcome await_copies(const struct rolling *rolling, unsigned node)
+{
+    const struct cluster *cluster = rolling->cluster;
+    const uint64_t deadline_ms = clock_ms() + COMMAND_MOMENT_CHANGE_MS;
+    const uint64_t disk_bytes = status.nodes[node].past.disk_bytes;
+    if (cluster->nodes == 1 || grow_keeps_disk(disk_bytes, bytes_of(cluster->disk_mib))) {
+        return OUTCOME_OK;
+    }
+    for (uint64_t number; (number = find_only_copy(cluster, node)) != 0; sleep_ms(LOOK_MS)) {
+        if (clock_ms() > deadline_ms) {
+            return outcome_fail(OUTCOME_DEGRADED,
+                                "resize stopped: the disk of node %u must be erased to grow, and "
+                                "no other has restore point %llu; wait or drop it, then: %s resize "
+                                "%s%s",
+                                node, (unsigned long long)number, command_name(), cluster->shown,
+                                rolling->options);
+        }
+    }
+    return OUTCOME_OK;
+}
 
 /* A disk may become blank, so only while all others are well. */
 static enum outcome prepare(const struct rolling *rolling, unsigned node, bool planned)
@@ -59,6 +95,15 @@ static enum outcome check_releases(const struct cluster *cluster, const struct c
             !about->store.has_paging) {
             return outcome_fail(OUTCOME_FAILED,
                                 "these sizes need release 0.7, and node %u runs %s; nothing was "
+                                "changed; first: %s upgrade %s",
+                                node, about->release, command_name(), cluster->shown);
+        }
+        /* Earlier releases use a larger disk only if the world grows, too. */
+        if (about->state == NODE_UP && about->answered && about->past.disk_bytes == 0 &&
+            larger->disk_mib > cluster->disk_mib &&
+            larger->world_memory_mib == cluster->world_memory_mib) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "--disk alone needs release 0.9, and node %u runs %s; nothing was "
                                 "changed; first: %s upgrade %s",
                                 node, about->release, command_name(), cluster->shown);
         }
@@ -157,6 +202,7 @@ static enum outcome resize(struct cluster *cluster, const char *options)
                               .verb = "resize",
                               .options = options,
                               .is_changed = has_sizes,
+                              .before_stop = await_copies,
                               .prepare = prepare};
     enum outcome outcome = rolling_run(&rolling);
     if (rolling.blamed != 0) {

@@ -150,10 +150,10 @@ static void test_crash_point_does_not_stand_in_for_a_scheduled_one(void **state)
     for (size_t at = 0; at < 3; at++) {
         struct moment moment = {.kind = (uint16_t)kinds[at], .time_ms = 1999};
         crash_points_admit(&draft, &moment);
-        (void)moment_list_add(&draft, &moment, 0);
+        (void)moment_list_add(&draft, &moment, NULL);
         assert_int_equal(moment_kind_of(&moment), kinds[at]);
     }
-    moment_list_thin(&draft, 20ull * MOMENTS_EVERY_MS, MOMENTS_EVERY_MS);
+    moment_list_thin(&draft, 20ull * MOMENTS_EVERY_MS, MOMENTS_EVERY_MS, NULL);
     assert_int_equal(draft.count, 3);
 }
 

@@ -622,23 +622,85 @@ static void fill_pages(uint32_t count, uint8_t value)
     }
 }
 
-static void test_oldest_moments_without_a_name_go_for_room(void **state)
+/* Rewrites `pages`, and keeps that state. */
+static uint32_t fill_and_keep(uint32_t pages, const char *name)
+{
+    static uint8_t value;
+    fill_pages(pages, (uint8_t)(value++ % 255 + 1));
+    (void)rest();
+    return keep(name);
+}
+
+static bool is_held(uint32_t number)
+{
+    return store_moment_held(nodes_host(nodes)->node->store, number);
+}
+
+static bool has_counted(const struct nodes *all)
+{
+    return !keeper_counts(all->node[1].node);
+}
+
+static void settle(void)
+{
+    assert_true(nodes_run(nodes, TURNS, has_counted));
+    (void)nodes_run(nodes, 200, NULL);
+}
+
+/* Rewrites `pages`, and waits for a checkpoint that nobody could refuse. */
+static void fill_and_save(uint32_t pages, uint8_t value)
+{
+    struct node *node = nodes_host(nodes)->node;
+    fill_pages(pages, value);
+    (void)rest();
+    for (unsigned turn = 0; store_checkpoint(node->store)->epoch < nodes->committed; turn++) {
+        assert_true(turn < TURNS);
+        node_want_checkpoint(node);
+        nodes_turn(nodes);
+    }
+    settle();
+}
+
+static void assert_event(const char *format, uint32_t number)
+{
+    char text[128];
+    (void)snprintf(text, sizeof text, "history restore point %u %s", (unsigned)number, format);
+    assert_true(nodes_said(nodes_host(nodes), text));
+}
+
+/* The page store has 12,032 slots. */
+static void test_nothing_is_dropped_while_a_third_of_the_disk_is_free(void **state)
 {
     (void)state;
     const struct node *node = nodes_host(nodes)->node;
-    uint32_t numbers[5];
     (void)rest();
-    for (uint8_t i = 0; i < 5; i++) {
-        fill_pages(900, i + 1);
-        (void)rest();
-        numbers[i] = keep(i == 0 ? "named" : "+");
+    for (unsigned i = 0; i < 8; i++) {
+        (void)fill_and_keep(900, i % 2 == 0 ? "-" : "+");
     }
-    (void)nodes_run(nodes, 500, NULL);
+    settle();
+    assert_true(store_moments_slots(node->store) > 12032 / 2);
+    assert_int_equal(node->keeper.list.count, 8);
+    assert_true(all_hold_all(nodes));
+    assert_says(ask(nodes_host(nodes), "moments"), "short_ms 0 ");
+}
+
+static void test_oldest_scheduled_moments_go_for_room_with_an_event(void **state)
+{
+    (void)state;
+    const struct node *node = nodes_host(nodes)->node;
+    (void)rest();
+    const uint32_t named = fill_and_keep(1100, "named"), undo = fill_and_keep(1100, "-");
+    const uint32_t oldest = fill_and_keep(1100, "+");
+    for (unsigned i = 0; i < 7; i++) {
+        (void)fill_and_keep(1100, "+");
+    }
+    settle();
     assert_true(store_moments_slots(node->store) <= store_moments_slots_max(node->store));
-    for (unsigned i = 0; i < 5; i++) {
-        assert_int_equal(store_moment_held(node->store, numbers[i]), i != 1);
-    }
+    assert_true(is_held(named) && is_held(undo) && is_held(oldest + 1));
+    assert_null(moment_list_find(&node->keeper.list, oldest));
+    assert_event("(scheduled) is dropped: the disks are nearly full", oldest);
     assert_int_not_equal(node->keeper.list.short_ms, 0);
+    assert_says(ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
 }
 
 static void test_room_is_made_though_a_moment_is_always_due(void **state)
@@ -647,34 +709,163 @@ static void test_room_is_made_though_a_moment_is_always_due(void **state)
     struct nodes_node *host = nodes_host(nodes);
     assert_string_equal(ask(host, "moments every 100"), "ok\n");
     for (uint8_t i = 0; i < 12; i++) {
-        fill_pages(1500, i + 1);
+        fill_pages(2000, i + 1);
         uint32_t number = host->node->keeper.list.last_number;
         for (unsigned turn = 0; host->node->keeper.list.last_number == number; turn++) {
             assert_true(turn < TURNS);
             nodes_turn(nodes);
         }
-        assert_true(store_moments_slots(host->node->store) <=
-                    2 * store_moments_slots_max(host->node->store));
     }
-    assert_int_equal(host->node->keeper.short_ms, 0);
+    assert_int_not_equal(host->node->keeper.list.short_ms, 0);
 }
 
-static void test_checkpoints_come_before_named_moments(void **state)
+static void test_name_is_refused_rather_than_another_one_lost(void **state)
 {
     (void)state;
-    const struct node *node = nodes_host(nodes)->node;
-    uint32_t first = 0, last = 0;
     (void)rest();
-    for (uint8_t i = 0; i < 6; i++) {
-        fill_pages(2200, i + 1);
-        (void)rest();
-        last = keep((const char[]){(char)('a' + i), 0});
-        first = first == 0 ? last : first;
+    for (uint8_t i = 0; i < 7; i++) {
+        (void)fill_and_keep(1400, (const char[]){(char)('a' + i), 0});
     }
-    assert_false(store_moment_held(node->store, first));
-    assert_true(store_moment_held(node->store, last - 1));
-    assert_true(nodes_said(nodes_host(nodes), "it does without moment"));
-    assert_null(strstr(ask(nodes_host(nodes), "moments"), "short_ms 0 "));
+    fill_pages(1400, 0xff);
+    (void)rest();
+    assert_says(request("moments keep 1000 more"), "error NO_SPACE");
+    settle();
+    assert_int_equal(nodes_host(nodes)->node->keeper.list.count, 7);
+    assert_true(all_hold_all(nodes));
+    assert_says(request("moments drop 1"), "dropped 1");
+    (void)keep("more");
+}
+
+static void test_rewind_without_room_for_its_undo_is_refused(void **state)
+{
+    (void)state;
+    (void)rest();
+    const uint32_t target = fill_and_keep(2500, "a");
+    for (unsigned i = 0; i < 3; i++) {
+        (void)fill_and_keep(2500, "-");
+    }
+    fill_pages(2000, 0xff);
+    const uint64_t now = rest();
+    assert_says(request("rewind 1000 %u", target), "error NO_SPACE");
+    assert_int_equal(nodes_host(nodes)->node->keeper.list.count, 4);
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    assert_says(request("moments drop %u", target + 1), "dropped 1");
+    const uint32_t undo = go_back(target);
+    (void)go_back(undo);
+    assert_all_count(now);
+}
+
+static void test_rewind_makes_room_but_not_with_its_target(void **state)
+{
+    (void)state;
+    (void)rest();
+    const uint32_t target = fill_and_keep(2500, "+"), other = fill_and_keep(2500, "+");
+    (void)fill_and_keep(2500, "a");
+    (void)fill_and_keep(2500, "-");
+    fill_pages(2000, 0xff);
+    (void)rest();
+    const uint32_t undo = go_back(target);
+    assert_true(is_held(target) && is_held(undo));
+    assert_false(is_held(other));
+}
+
+static void test_checkpoint_costs_scheduled_then_held_then_undo_then_named(void **state)
+{
+    (void)state;
+    (void)rest();
+    const uint32_t named = fill_and_keep(1500, "named"), undo = fill_and_keep(1500, "-");
+    const uint32_t held = fill_and_keep(1500, "+"), scheduled = fill_and_keep(1500, "+");
+    const uint32_t order[] = {scheduled, held, undo, named};
+    assert_says(request("moments hold 5 %u", held), "readers 1");
+    fill_and_save(1500, 0xff);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_true(is_held(order[i]));
+        while (is_held(order[i])) {
+            assert_true(keeper_sacrifice(nodes_host(nodes)->node, MOMENT_RANK_NAMED));
+            nodes_turn(nodes);
+        }
+    }
+}
+
+static void test_lost_name_is_reported_until_it_is_dropped(void **state)
+{
+    (void)state;
+    (void)rest();
+    const uint32_t small = keep("small"), first = fill_and_keep(2500, "first");
+    for (uint8_t i = 0; i < 3; i++) {
+        (void)fill_and_keep(2500, (const char[]){(char)('a' + i), 0});
+    }
+    fill_and_save(2500, 0xff);
+    assert_true(is_held(small) && is_held(first + 1));
+    assert_event("(first) is dropped from the disk of node 1, which is full", first);
+    assert_event("(first) is lost", first);
+    cut_all_power();
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    assert_says(ask(nodes_host(nodes), "status"), " lost 1 oldest 2\n");
+    assert_says(request("moments drop %u", first), "dropped 1");
+    assert_says(ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
+}
+
+static void test_name_is_not_lost_while_a_node_may_have_it(void **state)
+{
+    (void)state;
+    uint64_t then;
+    const uint32_t number = keep_and_go_on("a", &then);
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    struct nodes_node *absent = follower();
+    nodes_power_cut(absent);
+    store_moment_forget(other_follower()->node->store, number);
+    store_moment_forget(nodes_host(nodes)->node->store, number);
+    (void)nodes_run(nodes, 200, NULL);
+    assert_says(ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
+    nodes_power_on(absent);
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    for (unsigned node = 1; node <= nodes->count; node++) {
+        store_moment_forget(nodes->node[node].node->store, number);
+    }
+    (void)nodes_run(nodes, 200, NULL);
+    assert_says(ask(nodes_host(nodes), "status"), " lost 1 oldest 1\n");
+}
+
+static void test_held_moment_outlasts_the_schedule_and_others_until_released(void **state)
+{
+    (void)state;
+    struct nodes_node *host = nodes_host(nodes);
+    (void)rest();
+    const uint32_t number = fill_and_keep(1200, "+");
+    assert_says(request("moments hold 5 %u", number), "readers 1");
+    assert_says(request("moments hold 6 %u", number), "readers 2");
+    assert_says(request("moments hold 6 %u", number), "readers 2");
+    assert_says(request("moments release 5 %u", number), "readers 1");
+    assert_string_equal(ask(host, "moments every 100"), "ok\n");
+    for (unsigned i = 0; i < 12; i++) {
+        (void)fill_and_keep(1200, "+");
+    }
+    assert_null(strstr(ask(host, "moments"), "short_ms 0 "));
+    assert_true(is_held(number));
+    assert_int_equal(number, 1);
+    assert_says(ask(host, "moments release 6 1"), "readers 0");
+    for (unsigned i = 0; i < 12 && is_held(number); i++) {
+        (void)fill_and_keep(1200, "+");
+    }
+    assert_false(is_held(number));
+}
+
+static void test_full_list_drops_scheduled_before_undo_points_with_an_event(void **state)
+{
+    (void)state;
+    const struct moment_list *list = &nodes_host(nodes)->node->keeper.list;
+    (void)rest();
+    const uint32_t undo = keep("-"), scheduled = keep("+");
+    while (list->count < MOMENTS_MAX) {
+        (void)keep("-");
+    }
+    (void)keep("-");
+    assert_non_null(moment_list_find(list, undo));
+    assert_event("(scheduled) is dropped: the list of restore points is full", scheduled);
+    (void)go_back(undo);
+    assert_non_null(moment_list_find(list, undo));
+    assert_event("(upgrade) is dropped: the list of restore points is full", scheduled + 1);
 }
 
 /* -- releases, and what is refused -- */
@@ -728,6 +919,9 @@ static void test_bad_requests_are_refused(void **state)
                                         "moments drop 0",
                                         "moments drop 4294967296",
                                         "moments every 99",
+                                        "moments hold 1",
+                                        "moments hold 0 1",
+                                        "moments release 1 0",
                                         "rewind 1",
                                         "rewind 1 0",
                                         "rewind 1 1 1",
@@ -773,9 +967,17 @@ int main(void)
         OF_THREE(test_fetch_resumes_without_a_pause_after_the_sender_yields),
         OF_THREE(test_moments_keep_themselves_but_not_at_rest),
         OF_ONE(test_no_moment_is_due_while_the_clock_is_behind_the_last),
-        OF_ONE(test_oldest_moments_without_a_name_go_for_room),
+        OF_ONE(test_nothing_is_dropped_while_a_third_of_the_disk_is_free),
+        OF_ONE(test_oldest_scheduled_moments_go_for_room_with_an_event),
         OF_ONE(test_room_is_made_though_a_moment_is_always_due),
-        OF_ONE(test_checkpoints_come_before_named_moments),
+        OF_ONE(test_name_is_refused_rather_than_another_one_lost),
+        OF_ONE(test_rewind_without_room_for_its_undo_is_refused),
+        OF_ONE(test_rewind_makes_room_but_not_with_its_target),
+        OF_ONE(test_checkpoint_costs_scheduled_then_held_then_undo_then_named),
+        OF_ONE(test_lost_name_is_reported_until_it_is_dropped),
+        OF_THREE(test_name_is_not_lost_while_a_node_may_have_it),
+        OF_ONE(test_held_moment_outlasts_the_schedule_and_others_until_released),
+        OF_ONE(test_full_list_drops_scheduled_before_undo_points_with_an_event),
         OF_THREE(test_disks_are_of_the_older_format_before_and_after),
         OF_THREE(test_first_moment_waits_for_all_nodes_and_their_release),
         OF_ONE(test_bad_requests_are_refused),

@@ -206,8 +206,8 @@ static void keep_at(uint64_t time_ms, enum moment_kind kind)
     struct moment moment = {
         .kind = (uint16_t)kind, .world = WORLD_NUMBER, .epoch = 1, .time_ms = time_ms};
     moment.name[0] = kind == MOMENT_NAMED ? 'a' : 0;
-    (void)moment_list_add(&list, &moment, 0);
-    moment_list_thin(&list, time_ms, MOMENTS_EVERY_MS);
+    (void)moment_list_add(&list, &moment, NULL);
+    moment_list_thin(&list, time_ms, MOMENTS_EVERY_MS, NULL);
     assert_int_equal(moment_list_check(&list), STATUS_OK);
 }
 

@@ -12,7 +12,7 @@ uint32_t past_add(struct bench *bench, struct moment_list *list)
                                   .world = WORLD_NUMBER,
                                   .epoch = bench->epoch,
                                   .digest = bench_checkpoint_of(bench).digest};
-    uint32_t number = moment_list_add(list, &moment, 0);
+    uint32_t number = moment_list_add(list, &moment, NULL);
     store_tell_moments(bench->store, list);
     return number;
 }

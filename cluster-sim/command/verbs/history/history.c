@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
 static struct past past;
@@ -48,9 +49,10 @@ static void print_notes(const struct cluster *cluster)
                mib(past.bytes_max));
     }
     if (past.short_ms != 0) {
-        printf("the disks are small for this world, so it has fewer restore points: the oldest "
-               "make room, last on %s\n",
-               moment_text(past.short_ms / 1000, when));
+        printf("the disks are small for this world: restore points were dropped for room, last on "
+               "%s\nwhich ones: %s events %s; more room: %s resize %s --disk %u\n",
+               moment_text(past.short_ms / 1000, when), command_name(), cluster->shown,
+               command_name(), cluster->shown, sizes_next_disk_mib(cluster));
     }
     if (past.older != 0) {
         printf(
@@ -175,6 +177,24 @@ void history_begin(const struct cluster *cluster)
         enum status result = nodes_change(cluster, line, &call);
         (void)result;
     }
+}
+
+unsigned history_keep_undo(const struct cluster *cluster, const char *what)
+{
+    char line[MANAGEMENT_LINE_BYTES_MAX];
+    unsigned number = 0;
+    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_draw_token());
+    const enum status result = nodes_change(cluster, line, &call);
+    if (result == STATUS_OK && sscanf(call.text, "kept 1 number %9u", &number) == 1) {
+        progress("the world as it is now is kept as moment %u", number);
+        return number;
+    }
+    const char *reason = strstr(call.sentence, "reason ");
+    progress("no restore point is kept before this %s, so `rewind` cannot undo it: %s", what,
+             result == STATUS_INVALID ? "the nodes' release has no restore points"
+             : reason != NULL         ? reason + strlen("reason ")
+                                      : call.sentence);
+    return 0;
 }
 
 enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments)

@@ -2,19 +2,11 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_source.h"
-#include "include/check.h"
-
-static enum status ask(unsigned node, const char *line, struct background_call *call)
-{
-    return background_request(call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                              "manage %u %d %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, line);
-}
+#include "cluster-sim/command/state/sizes.h"
 
 static enum outcome fail_older(const struct cluster *cluster, const char *what)
 {
@@ -51,7 +43,7 @@ enum status nodes_look(const struct cluster *cluster, const struct cluster_statu
     bool asked[COMMAND_NODES_MAX + 1] = {false};
     enum status worst = STATUS_CLOSED;
     for (unsigned node; (node = find_knowing(cluster, status, asked)) != 0; asked[node] = true) {
-        enum status result = ask(node, "moments", &call);
+        enum status result = nodes_ask(node, "moments", &call);
         if (result == STATUS_OK && past_parse(past, call.text)) {
             return STATUS_OK;
         }
@@ -118,53 +110,6 @@ enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
                : outcome;
 }
 
-unsigned long long nodes_draw_token(void)
-{
-    uint64_t token;
-    CHECK(getrandom(&token, sizeof token, 0) == (ssize_t)sizeof token);
-    return token >> 2 | 1;
-}
-
-/* Is it the leader's last word? Else the node has died or leads no more, or is at other work. */
-static bool is_refusal(enum status status)
-{
-    return status == STATUS_INVALID || status == STATUS_UNSUPPORTED || status == STATUS_REFUSED ||
-           status == STATUS_FULL || status == STATUS_NO_SPACE || status == STATUS_NOT_FOUND ||
-           status == STATUS_CORRUPT;
-}
-
-enum status nodes_change(const struct cluster *cluster, const char *line,
-                         struct background_call *call)
-{
-    static struct cluster_status status;
-    uint64_t began_ms = clock_ms(), led_ms = began_ms;
-    unsigned leader = 0;
-    while (clock_ms() < began_ms + COMMAND_MOMENT_CHANGE_MS &&
-           clock_ms() < led_ms + COMMAND_MOMENT_LEADER_MS) {
-        if (leader == 0) {
-            status_collect(cluster, &status);
-            leader = status.leader;
-        }
-        enum status result = leader == 0 ? STATUS_NOT_LEADER : ask(leader, line, call);
-        const char *done = result == STATUS_OK ? strchr(call->text, ' ') : NULL;
-        if (done != NULL && done[1] == '1') {
-            return STATUS_OK;
-        }
-        if (is_refusal(result)) {
-            return result;
-        }
-        if (result == STATUS_OK || result == STATUS_BUSY) {
-            led_ms = clock_ms();
-        } else {
-            leader = 0;
-        }
-        sleep_ms(COMMAND_MOMENT_ASK_MS);
-    }
-    text_copy(call->sentence, sizeof call->sentence,
-              leader == 0 ? "no node leads a majority" : "the nodes have not finished it");
-    return STATUS_TIMED_OUT;
-}
-
 enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum status status,
                         const struct background_call *call)
 {
@@ -190,8 +135,16 @@ enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum st
         }
     }
     const char *reason = strstr(call->sentence, "reason ");
+    reason = reason == NULL ? call->sentence : reason + strlen("reason ");
+    if (status == STATUS_NO_SPACE) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s refused: %s; the world is unchanged; to make room: %s history drop "
+                            "%s MOMENT, or %s resize %s --disk %u",
+                            what, reason, command_name(), cluster->shown, command_name(),
+                            cluster->shown, sizes_next_disk_mib(cluster));
+    }
     return outcome_fail(status == STATUS_NOT_FOUND ? OUTCOME_NOT_FOUND : OUTCOME_FAILED,
-                        "%s failed: %s; nothing was changed; look at: %s %s %s", what,
-                        reason == NULL ? call->sentence : reason + 7, command_name(),
-                        status == STATUS_UNSUPPORTED ? "status" : "history", cluster->shown);
+                        "%s failed: %s; nothing was changed; look at: %s %s %s", what, reason,
+                        command_name(), status == STATUS_UNSUPPORTED ? "status" : "history",
+                        cluster->shown);
 }

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_PAST_NODES_H
 #define EIDOLON_COMMAND_PAST_NODES_H
 
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/moment_request.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/verbs/history/past.h"
@@ -21,16 +21,7 @@ MUST_CHECK enum outcome nodes_list(const struct cluster *cluster, const char *wh
 MUST_CHECK enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
                                            struct cluster_status *status);
 
-/* For requests that are to be done once, however often they are asked. */
-unsigned long long nodes_draw_token(void);
-
-/* Ask whichever node leads for `line` until its answer has 1 as its second word; that is in `call`
- * then. Says nothing. TIMED_OUT: no majority was there to do it in time, and it may still be done.
- * Otherwise what the leader refused it with; `call` has the sentence of each. */
-MUST_CHECK enum status nodes_change(const struct cluster *cluster, const char *line,
-                                    struct background_call *call);
-
-/* Say why that failed. */
+/* Say why nodes_change failed. */
 MUST_CHECK enum outcome nodes_fail(const struct cluster *cluster, const char *what,
                                    enum status status, const struct background_call *call);
 

@@ -51,6 +51,7 @@ static bool parse_moment(const char *line, struct past_moment *moment)
     moment->disks = strcmp(nodes, "-") != 0;
     for (const char *at = nodes; *at != 0; at++) {
         moment->disks += *at == ',';
+        moment->nodes |= *at >= '1' && *at <= '9' ? 1u << (*at - '0') : 0;
     }
     if (moment->kind != MOMENT_NAMED) {
         return true;

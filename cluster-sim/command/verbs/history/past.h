@@ -17,6 +17,7 @@ struct past_moment {
     uint64_t bytes;   /* of a disk, that neither the present nor a later moment has */
     enum moment_kind kind;
     unsigned disks;               /* of so many nodes have it, as far as it is known */
+    unsigned nodes;               /* which ones: bit N for node N */
     char name[MOMENT_NAME_BYTES]; /* empty but for MOMENT_NAMED */
 };
 

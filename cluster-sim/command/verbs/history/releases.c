@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/verbs/history/history.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
 static struct past past;
@@ -25,18 +26,6 @@ bool releases_may_run(const struct cluster *cluster, const char *kernel)
     }
     status_collect(cluster, &status);
     return nodes_look(cluster, &status, &past) != STATUS_OK || past.count == 0;
-}
-
-static void keep_present(const struct cluster *cluster)
-{
-    char line[MANAGEMENT_LINE_BYTES_MAX];
-    unsigned number;
-    (void)snprintf(line, sizeof line, "moments keep %llu -", nodes_draw_token());
-    if (nodes_change(cluster, line, &call) != STATUS_OK) {
-        progress("no restore point is kept before this upgrade: %s", call.sentence);
-    } else if (sscanf(call.text, "kept 1 number %u", &number) == 1) {
-        progress("the world as it is now is kept as moment %u", number);
-    }
 }
 
 static enum outcome check_names(const struct cluster *cluster)
@@ -91,10 +80,16 @@ static enum outcome drop_all(const struct cluster *cluster, const struct cluster
     return OUTCOME_OK;
 }
 
+static void warn_of_no_undo(const char *reason)
+{
+    progress("no restore point is kept before this upgrade: %s", reason);
+}
+
 enum outcome releases_prepare(const struct cluster *cluster, const struct cluster_status *status,
                               const char *kernel)
 {
     if (nodes_look(cluster, status, &past) != STATUS_OK) {
+        warn_of_no_undo("no node reports any");
         return OUTCOME_OK; /* the nodes are older ones, or `upgrade` tells what is wrong with them */
     }
     bool older = is_older(kernel);
@@ -106,7 +101,9 @@ enum outcome releases_prepare(const struct cluster *cluster, const struct cluste
         return drop_all(cluster, status);
     }
     if (status->leader != 0 && past.older == 0) {
-        keep_present(cluster);
+        (void)history_keep_undo(cluster, "upgrade");
+    } else {
+        warn_of_no_undo(past.older != 0 ? "a node's release has none" : "no node leads");
     }
     return OUTCOME_OK;
 }

@@ -56,12 +56,15 @@ static void tell_memory(const struct cluster *cluster)
 {
     status_collect(cluster, &status);
     uint64_t mib = status.nodes[status.leader].past.memory_bytes >> 20;
-    if (mib != 0 && mib < cluster->world_memory_mib) {
-        progress("it has %llu MiB of memory, as then; all of it again: %s resize %s --world-memory "
-                 "%u",
-                 (unsigned long long)mib, command_name(), cluster->shown,
-                 cluster->world_memory_mib);
+    if (mib == 0 || mib >= cluster->world_memory_mib) {
+        return;
     }
+    /* With a `--size`, `--world-memory` is the bound of the programs. */
+    const bool has_size = cluster->program_mib != 0;
+    progress("it has %llu MiB%s, as then; all of it again: %s resize %s %s %u%s",
+             (unsigned long long)mib, has_size ? "" : " of memory", command_name(), cluster->shown,
+             has_size ? "--size" : "--world-memory", cluster->world_memory_mib,
+             has_size ? "M" : "");
 }
 
 static enum outcome go_back(const struct cluster *cluster, const struct past_moment *moment)
