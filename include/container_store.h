@@ -7,15 +7,24 @@
  *   copies/HASH             a read-only file or directory of the workstation; likewise removed
  *   volumes/NAME            a named volume
  *   anonymous/KEY           a volume without a name, by service and mount point
- *   binds/KEY               a writable one, which holds data and so stays
+ *   binds/KEY               a writable file or directory of the workstation; nothing removes it
+ *   copied/KEY              what the workstation had there at the last `up` (container_edits.h)
+ *   previous/KEY-HASH       a file of binds/KEY, as it was before an edit last replaced it
+ *   projects                one line of JSON, which only the command reads (compose/projects.h)
  *   services/NAME/          spec, state, lock, rootfs/, and hosts, hostname and resolv.conf
  *   undo                    the restore point before the last update, until an update succeeds
- *   incoming/               for `apply`: services/NAME (specs), copies/ and binds/
+ *   deleted                 a volume, while it is being removed
+ *   incoming/               for `apply`: services/NAME (specs), projects, copies/, binds/, copied/
+ *                           and edits/
+ *
+ * Each project has its own suffix on the names in volumes/, anonymous/ and binds/. It is empty for
+ * the first project, and begins with `@` for the others.
  *
  * A spec is a series of KEY=VALUE, each ended by NUL. `*` marks keys that repeat. Keys with the
  * same prefix repeat equally often. Flags are present or absent. Unknown keys are ignored.
  *
  *   image_id, layer*, argument*, variable*, user, group*, directory, hostname, domainname
+ *   project                                    its project's suffix, unless that is empty
  *   host                                       its number on the bridge (container_network.h)
  *   port*                                      "PROTOCOL PORT PUBLISHED WORLD_PORT LOOPBACK_ONLY"
  *   mount.source*, .subpath*, .target*         the source is in the store, or empty for a tmpfs
@@ -33,6 +42,10 @@
  *
  *   service NAME DIGEST HOST STATE EXIT_CODE RESTARTS SINCE HEALTH IMAGE
  *   port ...                                   as in the spec, of the service above
+ *   mount file|directory SOURCE TARGET         likewise, if it mounts a whole bind or copy
+ *   external NAME, suffix SUFFIX               of the services' project
+ *   projects JSON
+ *   version NUMBER                             CONTAINER_VERSION; absent before release 0.9.0
  *
  *   has PATH                                   of the store
  *   undo MARK
@@ -43,6 +56,8 @@
 #define CONTAINER_RUNTIME "/usr/lib/eidolon/container"
 #define CONTAINER_STORE "/var/lib/eidolon/compose"
 #define CONTAINER_UNIT_PREFIX "compose-"
+
+#define CONTAINER_VERSION 2 /* 1 lacks `remove`, and its `down volumes` deletes binds/ */
 
 #define CONTAINER_SPEC_BYTES_MAX (2u << 20) /* what execve(2) takes of arguments and variables */
 

@@ -106,6 +106,9 @@ compose_tests := $(addprefix $(build)/asan/tests/unit/test_compose_,keys merge s
 $(compose_tests): $(call objects_of,asan,$(compose_reader) cluster-sim/command/base/file.c)
 $(build)/fuzz/tests/fuzz/fuzz_compose: $(call objects_of,fuzz,$(compose_reader))
 $(compose_tests) $(build)/fuzz/tests/fuzz/fuzz_compose: test_uses := -ljansson -lyaml
+$(build)/asan/tests/unit/test_compose_identity: \
+	$(call objects_of,asan,cluster-sim/command/verbs/compose/identity.c)
+$(build)/asan/tests/unit/test_compose_identity: test_uses := -ljansson
 
 # Which moment a user means, and what a node tells of them.
 $(build)/asan/tests/unit/test_past: $(call objects_of,asan, \

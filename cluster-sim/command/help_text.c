@@ -161,6 +161,7 @@ const struct help_topic help_topics[] = {
          {"--pull always|never", "fail if a registry is down, or use only cached images",
           "the registry, or else the cache"},
          {"--timeout S", "seconds to wait for the services", "as their health checks allow"},
+         {"--replace", "stop another project that the cluster has, and set its data aside", NULL},
          {"--nodes N", "of a new cluster: 1, 3 or 5", "3"},
          {"--size SIZE", "of a new cluster's world", "16G"},
          {"--memory MIB", "of each node of a new cluster", "1024"},
@@ -168,10 +169,13 @@ const struct help_topic help_topics[] = {
          {"--accel tcg|kvm|auto", "of a new cluster, as for create", "auto"}),
      .example = "up shop compose.yaml"},
     {.name = "down",
-     .details = "Volumes and images stay for the next `up`, and the nodes keep running. A cluster "
-                "has one application, so FILE is not read.",
-     .options =
-         OPTIONS({"--volumes", "also delete all volumes, after keeping a restore point", NULL}),
+     .details = "Volumes, bind mounts and images stay for the next `up`, and the nodes keep "
+                "running. With SERVICE, only those services stop. FILE must be of the project that "
+                "the cluster has.",
+     .options = OPTIONS({"--volumes",
+                         "also delete the volumes that only these services mount, after keeping a "
+                         "restore point; bind mounts stay",
+                         NULL}),
      .example = "down shop"},
     {.name = "ps",
      .details = "Runs each health check once.",

@@ -25,6 +25,7 @@
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/backup/backup.h"
 #include "cluster-sim/command/verbs/backup/recover.h"
+#include "cluster-sim/command/verbs/compose/down.h"
 #include "cluster-sim/command/verbs/compose/services.h"
 #include "cluster-sim/command/verbs/compose/up.h"
 #include "cluster-sim/command/verbs/create_command.h"
@@ -350,10 +351,10 @@ const struct command commands[] = {
      .with = monitor_command},
     {"up",
      "DIR [FILE] [--env-file FILE] [--profile LIST] [--pull always|never] [--timeout S] "
-     "[--nodes N] [--size SIZE] [--memory MIB] [--cpu LEVEL] [--accel tcg|kvm|auto]",
+     "[--replace] [--nodes N] [--size SIZE] [--memory MIB] [--cpu LEVEL] [--accel tcg|kvm|auto]",
      "start or update the application of a Compose file", .alone = up},
-    {"down", "DIR [FILE] [--volumes]", "stop the application and remove its containers",
-     .with = down_command},
+    {"down", "DIR [FILE] [SERVICE...] [--volumes]",
+     "stop the application and remove its containers", .with = down_command},
     {"ps", "DIR [-o table|json]", "list the application's services", .with = ps_command},
     {"shell", "DIR [--session NAME] [--service NAME] [--user USER] [-- PROGRAM...]",
      "open a shell in the world, or run a program there", .with = shell},

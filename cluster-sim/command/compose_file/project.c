@@ -50,7 +50,8 @@ static const char *normalize_name(struct reader *reader, const char *text)
     return name[0] != 0 ? name : "default";
 }
 
-static const char *choose_name(const struct item *documents)
+/* Empty: the user has chosen none. */
+static const char *chosen_name(const struct item *documents)
 {
     const char *name = interpolate_lookup(documents, NULL, "COMPOSE_PROJECT_NAME");
     if (name != NULL && name[0] != 0) {
@@ -63,7 +64,7 @@ static const char *choose_name(const struct item *documents)
             name = interpolate_text(item, NULL, item->text);
         }
     }
-    return name[0] != 0 ? name : strrchr(documents->directory, '/') + 1;
+    return name;
 }
 
 /* Returns an object with the enabled profiles as its keys. */
@@ -101,6 +102,34 @@ static bool is_enabled(const struct item *service, const json_t *profiles)
     return enabled;
 }
 
+static bool has_profile(const struct item *definitions, const char *name)
+{
+    for (const struct item *item = item_first(definitions); item != NULL; item = item_next(item)) {
+        const struct item *list = item_get(item, "profiles");
+        for (const struct item *profile = list != NULL ? item_first(list) : NULL; profile != NULL;
+             profile = item_next(profile)) {
+            if (profile->kind == ITEM_SCALAR && strcmp(profile->text, name) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Only for --profile: COMPOSE_PROFILES may be set for several projects. */
+static void check_profiles(const struct item *definitions, json_t *profiles)
+{
+    for (void *at = json_object_iter(profiles); at != NULL;
+         at = json_object_iter_next(profiles, at)) {
+        const char *name = json_object_iter_key(at);
+        if (name[0] != 0 && strcmp(name, "*") != 0 && !has_profile(definitions, name)) {
+            item_error(definitions, "no service has the profile \"%.128s\"; correct --profile",
+                       name);
+            return;
+        }
+    }
+}
+
 static void read_services(const struct item *definitions, const char *profile_names,
                           json_t *project)
 {
@@ -110,6 +139,9 @@ static void read_services(const struct item *definitions, const char *profile_na
         return;
     }
     json_t *profiles = enabled_profiles(definitions, profile_names), *services = json_object();
+    if (profile_names != NULL) {
+        check_profiles(definitions, profiles);
+    }
     for (const struct item *item = item_first(definitions); item != NULL; item = item_next(item)) {
         value_check_name(item, item->key, PROJECT_NAME_BYTES_MAX);
         if (!has_replicas(item)) {
@@ -136,14 +168,19 @@ static json_t *read_files(const struct item *files, const char *profiles)
     for (const struct item *file = item_first(files); file != NULL; file = item_next(file)) {
         document_load(file, file->file, files->directory, documents);
     }
-    const char *name = normalize_name(reader, choose_name(documents));
+    const char *chosen = chosen_name(documents);
+    const char *name =
+        normalize_name(reader, chosen[0] != 0 ? chosen : strrchr(files->directory, '/') + 1);
     json_object_set_new(reader->variables, "COMPOSE_PROJECT_NAME", json_string(name));
     const struct item *root = merge_documents(documents);
     if (reader_failed(reader)) {
         return NULL;
     }
-    json_t *project = json_pack("{ss ss sO s[]}", "name", name, "directory", files->directory,
-                                "volumes", reader->volumes, "inactive");
+    const char *first = reader_format(reader, "/%s", files->file);
+    json_t *project =
+        json_pack("{ss sb ss so* sO s[]}", "name", name, "is_named", chosen[0] != 0, "directory",
+                  files->directory, "file", json_string(strrchr(first, '/') + 1), "volumes",
+                  reader->volumes, "inactive");
     const struct item *services = item_get(root, "services");
     if (services != NULL && services->kind != ITEM_NULL && value_expect(services, ITEM_MAPPING)) {
         read_services(services, profiles, project);

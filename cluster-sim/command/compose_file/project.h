@@ -5,7 +5,9 @@
  * apart from each `at`, which is "FILE:LINE" for messages.
  *
  *   name       of the project
+ *   is_named   by `name` or COMPOSE_PROJECT_NAME, and not after its directory
  *   directory  absolute; relative paths in the file start here
+ *   file?      the name of the first file in it
  *   volumes    {NAME: {external: bool, at}}, those in use, by the name under which each is stored
  *   inactive   [SERVICE]: those whose profiles are not enabled
  *   services   {SERVICE: {...}}; each stands behind all that it depends on

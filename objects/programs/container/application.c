@@ -9,6 +9,7 @@
 
 #include "include/container_store.h"
 #include "objects/programs/container/base.h"
+#include "objects/programs/container/edits.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/report.h"
 #include "objects/programs/container/rollout.h"
@@ -104,36 +105,65 @@ static void install(const struct spec *old, const struct spec *spec, bool is_cha
     unit_write(spec);
 }
 
+/* Those of another project leave even if the new one has their names. */
+static struct list find_leaving(const struct specs *installed, const struct specs *incoming,
+                                const struct list *kept)
+{
+    struct list leaving = {0};
+    for (const struct spec *old = installed->all; old < installed->all + installed->count; old++) {
+        if (differs(old, incoming->all, "project") ||
+            (specs_find(incoming, old->name) == NULL && !list_has(kept, old->name)))
+            list_add(&leaving, old->name);
+    }
+    return leaving;
+}
+
+static void remove_service(const struct spec *old, const struct specs *incoming)
+{
+    say("%s: removed, since %s; its volumes stay", old->name,
+        differs(old, incoming->all, "project") ? "its project is replaced"
+                                               : "the file no longer has it");
+    unit_remove(old);
+    tree_remove(text_of("services/%s", old->name));
+}
+
 int application_apply(int64_t timeout_s, const char *undo, const struct list *kept)
 {
     begin_change();
     const struct specs installed = specs_installed(), incoming = specs_incoming();
-    struct list leaving = {0}, stopping = {0};
+    struct list stopping = {0}, repeating = {0}, resuming = {0};
     if (incoming.count == 0)
         die("the new services have not arrived; another `up` may be at work");
     store_take_incoming();
     const struct list changed = build(&installed, &incoming);
+    const struct list leaving = find_leaving(&installed, &incoming, kept);
+    edits_find_users(&installed, &stopping, &repeating);
     for (size_t at = 0; at < installed.count; at++) {
         const char *name = installed.all[at].name;
         const struct spec *next = specs_find(&incoming, name);
-        if (next == NULL && !list_has(kept, name))
-            list_add(&leaving, name);
-        if (next == NULL ? !list_has(kept, name)
-                         : list_has(&changed, name) || restarts_with(next, &changed) ||
-                               state_read(next).phase == RESTARTING)
+        const struct state state = state_read(&installed.all[at]);
+        if (list_has(&leaving, name) ||
+            (next != NULL && (list_has(&changed, name) || restarts_with(next, &changed) ||
+                              restarts_with(next, &repeating) || state.phase == RESTARTING)))
             list_add(&stopping, name);
+        else if (next == NULL && list_has(&stopping, name) && state_is_active(&state))
+            list_add(&resuming, name);
     }
     if (*undo != 0)
         file_replace("undo", undo);
     stop(&installed, &stopping);
-    for (size_t at = 0; at < leaving.count; at++) {
-        say("%s: removed, since the file no longer has it; its volumes stay", leaving.items[at]);
-        unit_remove(specs_find(&installed, leaving.items[at]));
-        tree_remove(text_of("services/%s", leaving.items[at]));
+    edits_apply(&installed, &stopping);
+    for (size_t at = 0; at < leaving.count; at++)
+        remove_service(specs_find(&installed, leaving.items[at]), &incoming);
+    for (const struct spec *spec = incoming.all; spec < incoming.all + incoming.count; spec++) {
+        install(list_has(&leaving, spec->name) ? NULL : specs_find(&installed, spec->name), spec,
+                list_has(&changed, spec->name));
+        if (list_has(&repeating, spec->name)) /* a job runs again for a file that it names */
+            tree_remove(spec_path(spec, "state"));
     }
-    for (const struct spec *spec = incoming.all; spec < incoming.all + incoming.count; spec++)
-        install(specs_find(&installed, spec->name), spec, list_has(&changed, spec->name));
     units_reload();
+    for (size_t at = 0; at < resuming.count; at++)
+        unit_start(specs_find(&installed, resuming.items[at]));
     const int code = rollout_run(&incoming, timeout_s);
     tree_remove(code == 0 ? "undo" : "incoming");
     if (code == 0) /* otherwise the user may go back to the old file, with its images and copies */
@@ -141,20 +171,29 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *ke
     return code;
 }
 
-int application_down(bool with_volumes)
+int application_down(const struct list *chosen, bool with_volumes)
 {
     begin_change();
     const struct specs installed = specs_installed();
-    const struct list names = directory_names("services");
+    struct list names = {0};
+    for (size_t at = 0; at < chosen->count; at++) {
+        if (specs_find(&installed, chosen->items[at]) == NULL)
+            die("there is no service `%s`; nothing was changed", chosen->items[at]);
+    }
+    for (size_t at = 0; at < installed.count; at++) {
+        if (chosen->count == 0 || list_has(chosen, installed.all[at].name))
+            list_add(&names, installed.all[at].name);
+    }
     stop(&installed, &names);
     store_collect();
-    for (size_t at = 0; at < installed.count; at++) {
-        unit_remove(&installed.all[at]);
-        store_switch(&installed.all[at]);
+    for (size_t at = 0; at < names.count; at++) {
+        unit_remove(specs_find(&installed, names.items[at]));
+        store_switch(specs_find(&installed, names.items[at]));
     }
     units_reload();
-    tree_remove("undo");
+    if (names.count == installed.count)
+        tree_remove("undo");
     if (with_volumes)
-        store_remove_volumes();
+        store_remove_volumes(&names);
     return 0;
 }

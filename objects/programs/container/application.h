@@ -13,7 +13,8 @@ int application_prepare(void);
 /* Makes the incoming specs the application. Services that `kept` names stay without one.
  * `undo` is the restore point to remember until an update succeeds, or empty. */
 int application_apply(int64_t timeout_s, const char *undo, const struct list *kept);
-/* Removes all containers. Their specs stay, and so their images. */
-int application_down(bool with_volumes);
+/* Removes the containers of the `chosen` services, or all if that is empty. Their specs stay, and
+ * so their images. */
+int application_down(const struct list *chosen, bool with_volumes);
 
 #endif

@@ -159,6 +159,16 @@ int tree_open(int root, const char *resolved)
                 "open %s", resolved);
 }
 
+int tree_open_directory(int root, const char *resolved)
+{
+    const uint64_t how[] = {O_PATH | O_DIRECTORY | O_CLOEXEC, 0,
+                            RESOLVE_NO_SYMLINKS | RESOLVE_IN_ROOT};
+    const long file = syscall(SYS_openat2, root, *resolved == 0 ? "/" : resolved, how, sizeof how);
+    return file < 0 && (errno == ENOENT || errno == ENOTDIR || errno == ELOOP)
+               ? -1
+               : must(file, "open %s", resolved);
+}
+
 /* Returns the text of the link `name`. NULL: it is none, and has been made if it was missing. */
 static const char *read_link_or_make(int root, const char *parent, const char *name, mode_t type)
 {

@@ -32,6 +32,8 @@ void tree_remove(const char *path);
 const char *tree_resolve(int root, const char *path, mode_t type);
 /* An O_PATH descriptor for such a result. It dies if a link has appeared since. */
 int tree_open(int root, const char *resolved);
+/* Likewise for a directory. -1: there is none, or the path has a link. */
+int tree_open_directory(int root, const char *resolved);
 /* As stat(2) for such a process. False: nothing is there. */
 bool tree_stat(int root, const char *path, struct stat *facts);
 

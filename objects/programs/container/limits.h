@@ -20,6 +20,9 @@
 #define EMULATION_EXTRA_MS_MAX \
     120000 /* a database's first start fits; a failure still shows soon */
 
+#define EDITS_NAMED_MAX 50 /* changed files, and as many conflicts; more are only counted */
+#define EDITS_PIECE_BYTES (64 << 10) /* read at once; holds any symbolic link */
+
 /* While `up` waits. */
 #define ROLLOUT_POLL_MS 100
 #define ROLLOUT_CHECK_PAUSE_MS 500 /* or twice the check's duration, which leaves time to start */

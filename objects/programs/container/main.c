@@ -20,7 +20,8 @@
 
 static const char usage[] =
     "usage: container run SERVICE | exec SERVICE USER [WORD...] | list [health] | "
-    "prepare | apply TIMEOUT UNDO [SERVICE...] | down [volumes]";
+    "prepare | apply TIMEOUT UNDO [SERVICE...] | down [volumes] | "
+    "remove containers|volumes SERVICE... | copied KEY";
 
 /* A container can reach the program that enters it, as /proc/self/exe (CVE-2019-5736). So that runs
  * from a sealed copy. A supervisor needs none: its file is busy as long as the container lives. */
@@ -66,6 +67,13 @@ int main(int count, char **words)
         return application_apply(strtol(words[2], NULL, 10), words[3],
                                  &(struct list){.items = words + 4, .count = (size_t)count - 4});
     if (strcmp(verb, "down") == 0 && (!has_argument || strcmp(words[2], "volumes") == 0))
-        return application_down(has_argument);
+        return application_down(&(struct list){0}, has_argument);
+    if (strcmp(verb, "remove") == 0 && count > 3 && text_is_one_of(words[2], "containers volumes"))
+        return application_down(&(struct list){.items = words + 3, .count = (size_t)count - 3},
+                                strcmp(words[2], "volumes") == 0);
+    if (strcmp(verb, "copied") == 0 && count == 3) {
+        report_file(text_of("copied/%s", words[2]));
+        return 0;
+    }
     die("%s", usage);
 }

@@ -1,12 +1,54 @@
 #include "objects/programs/container/report.h"
 
+#include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
+#include "include/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/enter.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/state.h"
+
+void report_file(const char *path)
+{
+    char piece[BUFSIZ];
+    const int file = must(open(path, O_RDONLY | O_CLOEXEC), "open %s", path);
+    for (int got; (got = must(read(file, piece, sizeof piece), "read %s", path)) > 0;)
+        (void)fwrite(piece, 1, (size_t)got, stdout);
+    close(file);
+    must(fflush(stdout) != 0 || ferror(stdout) ? -1 : 0, "print %s", path);
+}
+
+static void report_mounts(const struct spec *spec)
+{
+    const char *text;
+    struct stat facts;
+    for (size_t i = 0; (text = spec_at(spec, "mount.source", i)) != NULL; i++) {
+        const char *target = spec_field(spec, "mount.target", i);
+        if ((text_begins(text, "binds/") || text_begins(text, "copies/")) &&
+            *spec_field(spec, "mount.subpath", i) == 0 && strchr(target, '\n') == NULL)
+            printf("mount %s %s %s\n",
+                   stat(text, &facts) == 0 && S_ISDIR(facts.st_mode) ? "directory" : "file", text,
+                   target);
+    }
+    for (size_t i = 0; (text = spec_at(spec, "external", i)) != NULL; i++)
+        printf("external %s\n", text);
+}
+
+static void report_project(const struct specs *specs)
+{
+    if (specs->count > 0 && spec_has(specs->all, "project"))
+        printf("suffix %s\n", spec_text(specs->all, "project", ""));
+    if (file_exists("projects")) {
+        printf("projects ");
+        report_file("projects");
+        printf("\n");
+    }
+    printf("version %d\n", CONTAINER_VERSION);
+}
 
 void report_services(bool checks)
 {
@@ -24,12 +66,15 @@ void report_services(bool checks)
                state.exit_code, state.restarts, state.since, health, spec_text(spec, "image", "-"));
         for (size_t i = 0; i < ports.count; i++)
             printf("port %s\n", ports.items[i]);
+        report_mounts(spec);
     }
+    report_project(&specs);
 }
 
 void report_store(void)
 {
-    static const char *const directories[] = {"layers", "images", "copies", "binds", "volumes"};
+    static const char *const directories[] = {"layers", "images",  "copies",   "binds",
+                                              "copied", "volumes", "anonymous"};
     struct statvfs space;
     for (size_t at = 0; at < sizeof directories / sizeof *directories; at++) {
         const struct list names = directory_names(directories[at]);

@@ -7,5 +7,7 @@
 /* `checks`: each health check runs once. Otherwise, or without one, the health is `-`. */
 void report_services(bool checks);
 void report_store(void);
+/* A file of the store, as it is. */
+void report_file(const char *path);
 
 #endif

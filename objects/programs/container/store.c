@@ -20,8 +20,18 @@ static void take_all(const char *directory)
     }
 }
 
+/* The records come first, so that no bind is ever without one. */
 void store_take_incoming(void)
 {
+    const struct list keys = directory_names("incoming/copied");
+    if (file_exists("incoming/projects"))
+        file_move("incoming/projects", "projects");
+    path_make_folders("copied");
+    for (size_t i = 0; i < keys.count; i++) {
+        if (!file_exists(text_of("incoming/edits/%s", keys.items[i])))
+            file_move(text_of("incoming/copied/%s", keys.items[i]),
+                      text_of("copied/%s", keys.items[i]));
+    }
     take_all("copies");
     take_all("binds");
 }
@@ -124,16 +134,58 @@ void store_collect(void)
 {
     const struct specs specs = specs_installed();
     tree_remove("incoming");
+    tree_remove("deleted");
     collect_in(&specs, "images", "image_id", "");
     collect_in(&specs, "layers", "layer", "");
     collect_in(&specs, "copies", "mount.source", "copies/");
 }
 
-void store_remove_volumes(void)
+/* The first service that mounts `source`, among those that `names` has or among the others. */
+static const char *find_user(const struct specs *specs, const char *source,
+                             const struct list *names, bool is_named)
+{
+    for (struct spec *spec = specs->all; spec < specs->all + specs->count; spec++) {
+        if (list_has(names, spec->name) == is_named &&
+            is_used(&(struct specs){spec, 1}, "mount.source", source))
+            return spec->name;
+    }
+    return NULL;
+}
+
+/* It leaves its name first: a volume that is half deleted must not be mounted again. */
+static void remove_volume(const char *path)
+{
+    file_move(path, "deleted");
+    tree_remove("deleted");
+    say("deleted " CONTAINER_STORE "/%s", path);
+}
+
+static void remove_volumes_in(const struct specs *specs, const char *directory,
+                              const struct list *services)
+{
+    const struct list names = directory_names(directory);
+    const char *suffix = specs->count == 0 ? "" : spec_text(specs->all, "project", "");
+    for (size_t i = 0, mark = pool_mark(); i < names.count; i++, pool_back_to(mark)) {
+        const char *name = names.items[i], *path = text_of("%s/%s", directory, name);
+        const int bytes = (int)strcspn(name, "@");
+        const char *other = find_user(specs, path, services, false);
+        if (find_user(specs, path, services, true) == NULL) {
+            if (other == NULL && services->count == specs->count &&
+                strcmp(name + bytes, suffix) == 0)
+                say(CONTAINER_STORE "/%s stays, since no service of the project mounts it", path);
+        } else if (is_used(specs, "external", text_of("%.*s", bytes, name))) {
+            say(CONTAINER_STORE "/%s stays, since it is external", path);
+        } else if (other != NULL) {
+            say(CONTAINER_STORE "/%s stays, since %s also mounts it", path, other);
+        } else {
+            remove_volume(path);
+        }
+    }
+}
+
+void store_remove_volumes(const struct list *services)
 {
     const struct specs specs = specs_installed();
-    collect_in(&specs, "volumes", "external", "");
-    tree_remove("anonymous");
-    tree_remove("binds");
-    tree_remove("copies");
+    remove_volumes_in(&specs, "volumes", services);
+    remove_volumes_in(&specs, "anonymous", services);
 }

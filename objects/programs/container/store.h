@@ -4,7 +4,7 @@
 
 #include "objects/programs/container/spec.h"
 
-/* Moves the copies and binds that have come to their places. */
+/* Moves the copies and binds that have come, and their records, to their places. */
 void store_take_incoming(void);
 /* Builds the service's next root file system, and its volumes, while `old`, if any, runs. */
 void store_build(const struct spec *old, const struct spec *spec);
@@ -12,7 +12,8 @@ void store_build(const struct spec *old, const struct spec *spec);
 void store_switch(const struct spec *spec);
 /* Removes what is half made or replaced, and what no service refers to. Volumes stay. */
 void store_collect(void);
-/* With binds and copies, but not external volumes. */
-void store_remove_volumes(void);
+/* Those that only these services mount, unless they are external. Names what goes, and what stays.
+ * Binds are no volumes. */
+void store_remove_volumes(const struct list *services);
 
 #endif

@@ -4,6 +4,7 @@ import json
 import os
 import random
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -13,7 +14,7 @@ import lab
 from compose_project import HEALTHY, Project, addresses, layers, page
 from container_images import link, member
 from container_registry import Registry
-from lab import FAILED, NOT_FOUND, OK, TIMED_OUT, wait_until
+from lab import FAILED, NOT_FOUND, OK, TIMED_OUT, USAGE, wait_until
 from ssh_clients import Terminal
 
 AFTER_HEALTH = {"condition": "service_healthy"}
@@ -123,7 +124,8 @@ class Services(Compose):
 
     def setUp(self):
         self.project = Project(self.folder())
-        self.addCleanup(self.app.command, "down", "--volumes")
+        self.addCleanup(self.world, f"cd {STORE} && rm -rf binds volumes anonymous projects")
+        self.addCleanup(self.app.command, "down")
 
     def test_each_has_its_own_root_processes_and_ports(self):
         result = self.up({"one": {"ports": ["80"], "container_name": "first"},
@@ -235,24 +237,118 @@ class Services(Compose):
         self.assertExit(self.app.try_command("down", "--volumes"), OK, "rewind")
         self.assertEqual(self.world(f"ls {STORE}/volumes"), "theirs")
 
-    def test_settings_are_copied_when_they_change_and_data_once(self):
+    def test_edits_arrive_and_what_services_wrote_stays(self):
         services = {"web": {"volumes": ["./site.conf:/etc/site.conf", "./html:/html:ro",
                                         "./data:/data", "./absent:/empty", f"{self.top}:/top"]},
                     "worker": {"volumes": ["./data/jobs:/jobs", "./html/uploads:/uploads"]}}
         for version in "12":
-            for name in ("site.conf", "html/sü ß/page", "data/jobs/first"):
+            for name in ("site.conf", "html/sü ß/page", "data/jobs/first", "data/sü ß",
+                         f"data/{version}/new"):
                 self.project.write(name, version)
-            result = self.up(services, says=["copied only once"])
+            result = self.up(services, says=["its data is in the world"])
             self.sh("worker", "printf w | tee -a /jobs/first /uploads/photo")
-        self.assertEqual(self.sh("web", "cat /html/uploads/photo"), "ww")
-        self.assertEqual(self.world("cat " + re.search("stays as (.*)", result.stderr)[1]), "1")
+            shutil.rmtree(self.project.directory / "data/1", ignore_errors=True)
+        self.assertRegex(result.stderr, r"conflict: \S+/jobs/first ")
+        self.assertRegex(result.stderr, r"deletes nothing .*/1 stays")
+        old = re.search("site.conf-.* stays as (.*)", result.stderr)[1]
+        self.assertEqual(self.world(f"cat {old}"), "1")
         self.assertNotIn("worker: starting", result.stderr)
-        self.assertEqual(self.sh("web", "cat /etc/site.conf '/html/sü ß/page' /data/jobs/first; "
-                                 "ls /empty; test ! -e /top/c"), "221ww")
+        self.assertEqual(self.sh("web", "cat /html/uploads/photo"), "ww")
+        self.assertEqual(self.sh("web", "cat /etc/site.conf '/html/sü ß/page' /data/jobs/first "
+                                 "/data/sü* /data/?/new; ls /empty; test ! -e /top/c"), "221ww212")
         moved = self.project.directory.rename(os.path.join(self.folder(), "moved"))
         os.utime(moved / "site.conf", (1, 1))
         again = self.app.try_command("up", moved)
         self.assertEqual((again.returncode, "starting" in again.stderr), (OK, False), again.stderr)
+
+    def test_a_path_is_one_object_whatever_its_mode_its_name_and_the_checkout(self):
+        def up(directory):
+            self.assertExit(result := self.app.try_command("up", directory), OK)
+            return result.stderr
+
+        checkout = self.project.directory / "one/app"
+        for name in ("app/acme.json", "app/conf/site", "app/conf/gone/x", "app/html/count",
+                     "shared/seed"):
+            self.project.write(f"one/{name}", "")
+        (checkout / "alias").symlink_to("conf")
+        self.project.describe({"web": {
+            "image": f"docker-archive:{self.project.directory}/web.tar",
+            "volumes": ["./acme.json:/acme.json", "./conf:/conf", "./conf/site:/site",
+                        "./alias:/alias", "./html:/html:ro", "./html/count:/count",
+                        "../shared:/shared", "./late:/late"]}}).rename(checkout / "compose.yaml")
+        up(checkout)
+        self.sh("web", "echo live | tee /acme.json /site /count /shared/seed && "
+                "rm -r /conf/gone && ln -s /etc /conf/gone")
+        read = "cat /acme.json /conf/site /alias/site /html/count /shared/seed"
+        (checkout / "acme.json").chmod(0o600)
+        self.assertNotIn("conflict", up(checkout))
+        self.assertEqual(self.sh("web", f"{read}; stat -c %a /acme.json").split(),
+                         ["live"] * 5 + ["600"])
+        for name in ("acme.json", "conf/gone/x", "late"):
+            self.project.write(f"one/app/{name}", "edited")
+        moved = checkout.parent.rename(self.project.directory / "two")
+        said = up((moved / "app").rename(moved / "renamed"))
+        self.assertRegex(said, r"conflict: \S+/acme.json-")
+        self.assertRegex(said, r"conflict: \S+/gone/x ")
+        self.assertEqual(self.sh("web", f"{read} /late").split(), ["live"] * 5 + ["edited"])
+        self.world("test ! -e /etc/x")
+
+    def test_down_deletes_only_the_volumes_of_the_services_that_it_names(self):
+        def volumes():
+            return self.world(f"cd {STORE}; ls anonymous | wc -l; ls volumes").split()
+
+        services = {
+            "cache": {"volumes": ["cache:/cache", "both:/both", "/unnamed", "./photos:/photos"],
+                      "ports": ["80"]},
+            "db": {"volumes": ["db:/data", "both:/both", "/unnamed"], "ports": ["80"]}}
+        named = {"cache": None, "db": None, "both": None}
+        self.project.write("photos/README", "")
+        self.project.write("blog/compose.yaml", "services: {blog: {image: blog}}")
+        address = addresses(self.up(services, volumes=named))
+        self.sh("cache", "echo photo >/photos/1")
+        self.world(f"mkdir {STORE}/volumes/unused")
+        before, here = self.ps(), self.project.directory
+        for words, code in ((["cahce"], NOT_FOUND), (["cache", "bd"], NOT_FOUND), ([""], NOT_FOUND),
+                            ([here / "photos"], NOT_FOUND), ([here / "blog"], FAILED),
+                            ([self.project.file, "bd"], NOT_FOUND)):
+            self.assertExit(self.app.try_command("down", *words, "--volumes"), code,
+                            "nothing was changed")
+        self.assertExit(self.app.try_command("down", "cache", "--volumes"), OK, "rewind",
+                        "db also mounts it")
+        self.assertEqual((self.ps(), page(address["db"])), ({"db": before["db"]}, "db"))
+        self.assertNotIn(address["cache"], self.app.command("forward", "list"))
+        self.assertEqual(volumes(), ["1", "both", "db", "unused"])
+        self.assertExit(self.app.try_command("down", self.project.file, "--volumes"), OK,
+                        "unused stays")
+        self.assertEqual((self.ps(), volumes()), ({}, ["0", "unused"]))
+        self.up({"cache": services["cache"]}, volumes=named)
+        self.assertEqual(self.sh("cache", "cat /photos/1"), "photo")
+
+    def test_another_project_needs_replace_and_gets_no_data_of_the_first(self):
+        def up(name, *options, **expected):
+            return self.up({"db": {"volumes": ["db:/a", "/b", "./data:/c"]}}, *options, name=name,
+                           volumes={"db": None}, **expected)
+
+        up("shop")
+        self.sh("db", "echo orders | tee /a/file /b/file /c/file /own")
+        before = self.ps()
+        up("blog", code=FAILED, says=["the project shop", "--replace"])
+        self.assertEqual(self.ps(), before)
+        up("blog", "--replace", says=["stay in the world", "rewind"])
+        self.assertEqual(self.sh("db", "find /a /b /c -type f; test ! -e /own; touch /c/post"), "")
+        self.app.command("down", "--volumes")
+        up("shop", code=FAILED, says=["the project blog"])
+        up("shop", "--replace", says=["gets the data back"])
+        self.assertEqual(self.sh("db", "cat /a/* /b/* /c/*; ls /c").split(),
+                         ["orders"] * 3 + ["file"])
+
+    def test_options_that_could_have_no_effect_are_refused(self):
+        for option in (("--nodes", 3), ("--size", "4G"), ("--memory", 2048), ("--env-file", ""),
+                       ("--cpu", "x86-64-v3")):
+            self.up({"web": {}}, *option, code=USAGE)
+        self.up({"web": {}}, "--profile", "tools", code=FAILED, says=["no service has the profile"])
+        self.assertEqual(self.ps(), {})
+        self.up({"web": {}}, "--nodes", 1, "--size", "2048M")
 
     def test_a_new_image_replaces_only_its_service_and_layers_are_stored_once(self):
         registry = self.enterContext(Registry())

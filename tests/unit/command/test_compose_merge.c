@@ -24,6 +24,9 @@ static const struct compose_case files[] = {
     {SERVICE "\n=.env\nCOMPOSE_FILE=compose.yaml:sub/f\n=sub/f\n" SERVICE "volumes: [./d:/d]",
      .gives = "mounts/0/source='@/d'"},
     {"=sub/f\n" SERVICE, .path = "sub/f", .gives = "/name='sub'"},
+    {"=sub/f\n" SERVICE, .path = "sub/f", .gives = "/file='f'"},
+    {SERVICE, .gives = "/is_named=false"},
+    {SERVICE, .variable = "COMPOSE_PROJECT_NAME=two", .gives = "/is_named=true"},
     {"name: My.$SET\n" SERVICE "user: $COMPOSE_PROJECT_NAME", .gives = "user='myset'"},
     {"name: one\n" SERVICE, .variable = "COMPOSE_PROJECT_NAME=two", .gives = "/name='two'"},
 };
@@ -67,10 +70,11 @@ COMPOSE_TEST(test_compose_services_extend_others, extensions)
 
 static const struct compose_case profiles[] = {
     {SERVICE OTHER "profiles: [p]\n  privileged: true", .gives = "/inactive=['b']"},
-    {SERVICE OTHER "profiles: [p]", .profiles = "o,p", .gives = "/inactive=[]"},
+    {SERVICE OTHER "profiles: [p]", .profiles = "o,p", .error = "no service has the profile \"o\""},
+    {SERVICE "profiles: [o]" OTHER "profiles: [p]", .profiles = "o,p", .gives = "/inactive=[]"},
     {SERVICE OTHER "profiles: [p]\n=.env\nCOMPOSE_PROFILES=*", .gives = "/inactive=[]"},
-    {SERVICE OTHER "profiles: [p]", .variable = "COMPOSE_PROFILES=p", .profiles = "o",
-     .gives = "/inactive=['b']"},
+    {SERVICE "profiles: [o]" OTHER "profiles: [p]", .variable = "COMPOSE_PROFILES=p",
+     .profiles = "o", .gives = "/inactive=['b']"},
     {SERVICE OTHER "profiles: ['', p]", .gives = "/inactive=[]"},
     {SERVICE OTHER "deploy: {replicas: 0}\n  privileged: true", .gives = "/inactive=[]"},
     {SERVICE "profiles: [p]", .error = "no service is enabled"},

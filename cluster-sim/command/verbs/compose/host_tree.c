@@ -5,20 +5,72 @@
 #include <ftw.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/rootfs/limits.h"
+#include "include/container_edits.h"
 
 /* nftw(3) passes no context. */
 static struct walk {
     size_t root_bytes;
-    uint8_t *hash; /* NULL: it packs */
     const char *name;
+    uint8_t *hash; /* one of these three is set */
+    json_t *states;
     struct upload *upload;
+    bool is_shallow;
     uint64_t files, bytes;
     const char *wrong;
 } walk;
+
+bool host_path_is_within(const char *path, const char *top)
+{
+    const size_t bytes = strlen(top);
+    return strncmp(path, top, bytes) == 0 && (path[bytes] == 0 || path[bytes] == '/');
+}
+
+const char *host_path_portable(const char *directory, const char *path)
+{
+    if (!host_path_is_within(path, directory)) {
+        return path;
+    }
+    return strcmp(path, directory) == 0 ? "." : path + strlen(directory) + 1;
+}
+
+const char *host_path_resolve(const char *path, bool may_miss, char real[PATH_MAX])
+{
+    if (realpath(path, real) == NULL) {
+        *real = 0;
+        return errno == ENOENT && may_miss ? NULL
+                                           : fault("cannot copy %.300s: %s", path, strerror(errno));
+    }
+    return strcmp(real, "/") == 0 || host_path_is_within(real, "/proc") ||
+                   host_path_is_within(real, "/sys") || strcmp(real, "/dev") == 0
+               ? fault("%.300s belongs to this machine's system, which a world cannot see: remove "
+                       "this mount",
+                       path)
+               : NULL;
+}
+
+static const char *survey_entry(const char *name, const struct stat *facts, const char *link,
+                                int file)
+{
+    static uint8_t piece[BRING_PIECE_BYTES];
+    unsigned long long sum = container_checksum(CONTAINER_CHECKSUM_START, link, strlen(link));
+    for (off_t done = 0; file >= 0 && done < facts->st_size;) {
+        const ssize_t got = read(file, piece, sizeof piece);
+        if (got <= 0) {
+            return got < 0 ? strerror(errno) : "it became shorter while it was read";
+        }
+        sum = container_checksum(sum, piece, (size_t)got);
+        done += got;
+    }
+    json_object_set_new_nocheck(walk.states, name,
+                                json_sprintf(CONTAINER_FILE_STATE, facts->st_mode, facts->st_uid,
+                                             facts->st_gid, S_ISDIR(facts->st_mode) ? 0 : sum));
+    return NULL;
+}
 
 /* The order of a directory's entries does not count. */
 static const char *hash_entry(const char *name, const struct stat *facts, const char *link,
@@ -39,13 +91,19 @@ static const char *hash_entry(const char *name, const struct stat *facts, const 
     return got < 0 ? strerror(errno) : NULL;
 }
 
+static bool is_too_large(void)
+{
+    return walk.files > BRING_FILES_MAX || walk.bytes >> 20 >= BRING_UNPACKED_MIB_MAX;
+}
+
 static const char *take_entry(const char *path, const struct stat *facts)
 {
     char link[PATH_MAX] = "", name[2 * PATH_MAX];
     struct stretch content = {.file = -1,
                               .bytes = S_ISREG(facts->st_mode) ? (uint64_t)facts->st_size : 0};
     walk.bytes += content.bytes;
-    if (++walk.files > BRING_FILES_MAX || walk.bytes >> 20 >= BRING_UNPACKED_MIB_MAX) {
+    walk.files++;
+    if (is_too_large()) {
         return fault("a mount may bring %d files and %d MiB; use a volume, and fill it with `put`",
                      BRING_FILES_MAX, BRING_UNPACKED_MIB_MAX);
     }
@@ -57,9 +115,12 @@ static const char *take_entry(const char *path, const struct stat *facts)
         return strerror(errno);
     }
     (void)snprintf(name, sizeof name, "%s%s", walk.name, path + walk.root_bytes);
-    const char *wrong =
-        walk.hash != NULL ? hash_entry(name, facts, link, content.file)
-                          : upload_add(walk.upload, name, facts, *link == 0 ? NULL : link, content);
+    const char *wrong;
+    if (walk.upload != NULL) {
+        wrong = upload_add(walk.upload, name, facts, *link == 0 ? NULL : link, content);
+    } else {
+        wrong = (walk.hash != NULL ? hash_entry : survey_entry)(name, facts, link, content.file);
+    }
     if (content.file >= 0) {
         close(content.file);
     }
@@ -87,16 +148,17 @@ static int visit(const char *path, const struct stat *facts, int kind, struct FT
     const bool is_readable = kind != FTW_DNR && kind != FTW_NS;
     const char *wrong = is_readable ? why_left_out(path, facts->st_mode) : strerror(EACCES);
     if (is_readable && wrong != NULL && place->level > 0) {
-        if (walk.hash == NULL) {
+        if (walk.upload != NULL) {
             progress("%s", fault("%.300s is not copied: %s", path, wrong));
         }
         return FTW_SKIP_SUBTREE;
     }
     wrong = wrong != NULL ? wrong : take_entry(path, facts);
-    if (wrong != NULL) {
+    if (wrong != NULL && walk.wrong == NULL) {
         walk.wrong = fault("cannot copy %.300s: %s", path, wrong);
     }
-    return wrong == NULL ? FTW_CONTINUE : FTW_STOP;
+    const bool continues = wrong == NULL || (walk.states != NULL && !is_too_large());
+    return continues && !walk.is_shallow ? FTW_CONTINUE : FTW_STOP;
 }
 
 static const char *walk_through(const char *path, struct walk how)
@@ -117,4 +179,14 @@ const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES])
 const char *host_tree_pack(const char *path, const char *name, struct upload *upload)
 {
     return walk_through(path, (struct walk){.name = name, .upload = upload});
+}
+
+const char *host_tree_pack_one(const char *path, const char *name, struct upload *upload)
+{
+    return walk_through(path, (struct walk){.name = name, .upload = upload, .is_shallow = true});
+}
+
+const char *host_tree_survey(const char *path, json_t *states)
+{
+    return walk_through(path, (struct walk){.name = "", .states = states});
 }

@@ -4,12 +4,27 @@
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_HOST_TREE_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_HOST_TREE_H
 
+#include <jansson.h>
+#include <limits.h>
+
 #include "cluster-sim/command/verbs/compose/limits.h"
 #include "cluster-sim/command/verbs/compose/upload.h"
+
+/* Whether `path` is `top` or below it, by their names. */
+bool host_path_is_within(const char *path, const char *top);
+/* Relative to the project's `directory` if it is within that, so that the directory can move. */
+const char *host_path_portable(const char *directory, const char *path);
+/* `real` gets the path without symbolic links, or is empty if it is missing and `may_miss`. */
+const char *host_path_resolve(const char *path, bool may_miss, char real[PATH_MAX]);
 
 /* Of names, modes, owners and contents, but not of times. */
 const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES]);
 /* Adds it as `name`, and says what is left out. */
 const char *host_tree_pack(const char *path, const char *name, struct upload *upload);
+/* Adds only the file, link or empty directory. */
+const char *host_tree_pack_one(const char *path, const char *name, struct upload *upload);
+/* Adds PATH: STATE to the object `states` for each file, parents first (include/container_edits.h).
+ * It continues behind files that it cannot read, and then says what is wrong with the first. */
+const char *host_tree_survey(const char *path, json_t *states);
 
 #endif

@@ -1,150 +1,22 @@
 #include "cluster-sim/command/verbs/compose/mounts.h"
 
-#include <errno.h>
-#include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/verbs/compose/binds.h"
 #include "cluster-sim/command/verbs/compose/host_tree.h"
 #include "cluster-sim/command/verbs/compose/members.h"
 #include "include/container_store.h"
 
-#define INCOMING "incoming/"
-#define LABEL_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-
-enum { LABEL_BYTES_MAX = 64, SOURCE_BYTES = 256 };
-
-/* DIRECTORY/LABEL-HASH, by the hash of two texts. Worlds find their data by these names. */
-static void name_source(char source[SOURCE_BYTES], const char *directory, const char *path,
-                        const char *more)
-{
-    uint8_t hash[COMPOSE_KEY_BYTES];
-    char digits[2 * sizeof hash + 1];
-    crypto_generichash_state state;
-    const char *slash = strrchr(path, '/'), *label = slash == NULL ? path : slash + 1;
-    const size_t bytes = strspn(label, LABEL_LETTERS);
-    crypto_generichash_init(&state, NULL, 0, sizeof hash);
-    crypto_generichash_update(&state, (const uint8_t *)path, strlen(path) + 1);
-    crypto_generichash_update(&state, (const uint8_t *)more, strlen(more));
-    crypto_generichash_final(&state, hash, sizeof hash);
-    format_hex(hash, sizeof hash, digits);
-    (void)snprintf(source, SOURCE_BYTES, "%s/%.*s-%s", directory,
-                   bytes < LABEL_BYTES_MAX ? (int)bytes : LABEL_BYTES_MAX, label, digits);
-}
-
-/* Valid until the next call. */
-static const char *incoming(const char *source)
-{
-    static char path[sizeof INCOMING + SOURCE_BYTES];
-    (void)snprintf(path, sizeof path, INCOMING "%s", source);
-    return path;
-}
-
 /* --- Paths of this machine --- */
 
-static bool is_within(const char *path, const char *top)
-{
-    const size_t bytes = strlen(top);
-    return strncmp(path, top, bytes) == 0 && (path[bytes] == 0 || path[bytes] == '/');
-}
-
-/* Relative to the project, so that its directory can move. */
-static const char *portable(const struct plan *plan, const char *path)
-{
-    const char *top = member_text(plan->project, "directory");
-    return !is_within(path, top) ? path : strcmp(path, top) == 0 ? "." : path + strlen(top) + 1;
-}
-
-static bool is_in_world(const struct plan *plan, const char *path)
-{
-    char source[SOURCE_BYTES];
-    name_source(source, "binds", portable(plan, path), "");
-    return plan_has(plan, source);
-}
-
-static bool is_written(const struct plan *plan, const char *path)
-{
-    const json_t *mount;
-    for (size_t at = 0; at < plan->count; at++) {
-        for (size_t i = 0; (mount = member_item(plan->services[at].file, "mounts", i)) != NULL;
-             i++) {
-            if (member_is(mount, "source", path) && !member_flag(mount, "read_only")) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/* The data that the directory `path` belongs to: the nearest that the world has, or else the
- * outermost that is written. False: it is no data, since nothing writes to it or ever did. */
-static bool find_data(const struct plan *plan, const char *path, char top[PATH_MAX])
-{
-    char above[PATH_MAX];
-    bool is_data = is_in_world(plan, path), is_there = false;
-    text_copy(above, sizeof above, path);
-    for (char *slash; (slash = strrchr(above, '/')) != NULL; *slash = 0) {
-        if (!is_there && (is_in_world(plan, above) || is_written(plan, above))) {
-            text_copy(top, PATH_MAX, above);
-            is_there = is_in_world(plan, above);
-        }
-        is_data = is_data || is_written(plan, above);
-    }
-    return is_data;
-}
-
-/* `top` gets what find_data finds. False: the mount is of a file, or of no data. */
-static bool is_of_data(const struct plan *plan, const json_t *mount, char top[PATH_MAX])
-{
-    struct stat facts;
-    const char *path = member_text(mount, "source");
-    const bool is_directory = stat(path, &facts) == 0
-                                  ? S_ISDIR(facts.st_mode)
-                                  : member_flag(mount, "create") || is_in_world(plan, path);
-    return is_directory && find_data(plan, path, top);
-}
-
-/* `real` is empty for a path that is missing, and may be. */
-static const char *resolve(const json_t *mount, const char *path, char real[PATH_MAX])
-{
-    if (realpath(path, real) == NULL) {
-        *real = 0;
-        return errno == ENOENT && member_flag(mount, "create")
-                   ? NULL
-                   : fault("cannot copy %.300s: %s", path, strerror(errno));
-    }
-    return strcmp(real, "/") == 0 || is_within(real, "/proc") || is_within(real, "/sys") ||
-                   strcmp(real, "/dev") == 0
-               ? fault("%.300s belongs to this machine's system, which a world cannot see: remove "
-                       "this mount",
-                       path)
-               : NULL;
-}
-
-static const char *plan_data(struct plan *plan, const json_t *mount, const char *top,
-                             char source[SOURCE_BYTES])
-{
-    char real[PATH_MAX];
-    name_source(source, "binds", portable(plan, top), "");
-    progress(
-        "%s: %s", member_text(mount, "at"),
-        fault("%.300s is writable, so it is copied only once; in the world it is " CONTAINER_STORE
-              "/%s",
-              top, source));
-    if (!plan_claim(plan, source)) {
-        return NULL;
-    }
-    const char *wrong = resolve(mount, top, real);
-    return wrong != NULL || *real == 0 ? wrong
-                                       : host_tree_pack(real, incoming(source), &plan->upload);
-}
-
-static const char *plan_copy(struct plan *plan, const json_t *mount, char source[SOURCE_BYTES])
+static const char *plan_copy(struct plan *plan, const json_t *mount,
+                             char source[COMPOSE_SOURCE_BYTES])
 {
     uint8_t hash[COMPOSE_KEY_BYTES] = {0};
     char digits[2 * sizeof hash + 1], real[PATH_MAX];
-    const char *path = member_text(mount, "source"), *wrong = resolve(mount, path, real);
+    const char *path = member_text(mount, "source");
+    const char *wrong = host_path_resolve(path, member_flag(mount, "create"), real);
     if (wrong == NULL && *real == 0) {
         progress("%s: %s", member_text(mount, "at"),
                  fault("%.300s does not exist, so an empty directory is mounted", path));
@@ -152,26 +24,17 @@ static const char *plan_copy(struct plan *plan, const json_t *mount, char source
         wrong = host_tree_hash(real, hash);
     }
     format_hex(hash, sizeof hash, digits);
-    name_source(source, is_written(plan, path) ? "binds" : "copies", portable(plan, path), digits);
+    plan_name_source(source, "copies",
+                     host_path_portable(member_text(plan->project, "directory"), path), digits, "");
     return wrong != NULL || *real == 0 || !plan_claim(plan, source)
                ? wrong
-               : host_tree_pack(real, incoming(source), &plan->upload);
-}
-
-static const char *plan_bind(struct plan *plan, const json_t *mount, char source[SOURCE_BYTES],
-                             const char **subpath)
-{
-    char top[PATH_MAX] = "";
-    if (!is_of_data(plan, mount, top)) {
-        return plan_copy(plan, mount, source);
-    }
-    *subpath = member_text(mount, "source") + strlen(top);
-    return plan_data(plan, mount, top, source);
+               : host_tree_pack(real, plan_incoming(source), &plan->upload);
 }
 
 /* --- Other sources --- */
 
-static const char *plan_content(struct plan *plan, const json_t *mount, char source[SOURCE_BYTES])
+static const char *plan_content(struct plan *plan, const json_t *mount,
+                                char source[COMPOSE_SOURCE_BYTES])
 {
     char label[64];
     const char *content = member_text(mount, "content");
@@ -181,16 +44,20 @@ static const char *plan_content(struct plan *plan, const json_t *mount, char sou
                                .st_gid = (gid_t)member_number(mount, "gid")};
     (void)snprintf(label, sizeof label, "%o %u %u/content", facts.st_mode, facts.st_uid,
                    facts.st_gid);
-    name_source(source, "copies", label, content);
-    return plan_claim(plan, source)
-               ? upload_add_text(&plan->upload, incoming(source), &facts, content, strlen(content))
-               : NULL;
+    plan_name_source(source, "copies", label, content, "");
+    return plan_claim(plan, source) ? upload_add_text(&plan->upload, plan_incoming(source), &facts,
+                                                      content, strlen(content))
+                                    : NULL;
 }
 
-static const char *plan_volume(const struct plan *plan, const char *name, char source[SOURCE_BYTES])
+static const char *plan_volume(const struct plan *plan, const char *name,
+                               char source[COMPOSE_SOURCE_BYTES])
 {
     const json_t *volume = json_object_get(json_object_get(plan->project, "volumes"), name);
-    (void)snprintf(source, SOURCE_BYTES, "volumes/%s", name);
+    (void)snprintf(source, COMPOSE_SOURCE_BYTES, "volumes/%s%s", name, plan->suffix);
+    if (member_flag(volume, "external") && !plan_has(plan, source)) {
+        (void)snprintf(source, COMPOSE_SOURCE_BYTES, "volumes/%s", name);
+    }
     return member_flag(volume, "external") && !plan_has(plan, source)
                ? fault("the external volume %s does not exist: remove `external`, or "
                        "create " CONTAINER_STORE "/%s in the world",
@@ -231,33 +98,52 @@ static void insert(json_t *mounts, json_t *mount)
 
 static const char *add_own(struct plan *plan, struct plan_service *service, const json_t *mount)
 {
-    char source[SOURCE_BYTES] = "";
+    char source[COMPOSE_SOURCE_BYTES] = "";
     const char *wrong = NULL, *subpath = member_text(mount, "subpath");
     const bool is_volume = member_is(mount, "type", "volume");
     if (is_volume && member_is(mount, "source", "")) {
-        name_source(source, "anonymous", service->name, member_text(mount, "target"));
+        plan_name_source(source, "anonymous", service->name, member_text(mount, "target"),
+                         plan->suffix);
     } else if (is_volume) {
         wrong = plan_volume(plan, member_text(mount, "source"), source);
+    } else if (json_object_get(mount, "bind") != NULL) {
+        text_copy(source, sizeof source, member_text(json_object_get(mount, "bind"), "source"));
     } else if (member_is(mount, "type", "bind")) {
-        wrong = plan_bind(plan, mount, source, &subpath);
+        wrong = plan_copy(plan, mount, source);
     } else if (member_is(mount, "type", "content")) {
         wrong = plan_content(plan, mount, source);
     }
     insert(service->mounts,
-           json_pack("{ss ss ss ss sb sb}", "source", source, "subpath", subpath, "target",
-                     member_text(mount, "target"), "options", member_text(mount, "options"),
-                     "read_only", member_flag(mount, "read_only"), "fill",
+           json_pack("{ss so ss ss sb sb}", "source", source, "subpath",
+                     json_string_nocheck(subpath), "target", member_text(mount, "target"),
+                     "options", member_text(mount, "options"), "read_only",
+                     member_flag(mount, "read_only"), "fill",
                      is_volume && *subpath == 0 && !member_flag(mount, "nocopy")));
     return wrong;
 }
 
 /* Whether `inner` is data below the directory of `outer`, and is stored apart from it. */
-static bool is_stored_apart(const struct plan *plan, const json_t *inner, const json_t *outer)
+static bool is_stored_apart(const json_t *inner, const json_t *outer)
 {
-    char top[PATH_MAX] = "";
     const char *path = member_text(outer, "source");
-    return member_is(outer, "type", "bind") && is_within(member_text(inner, "source"), path) &&
-           is_of_data(plan, inner, top) && strlen(top) > strlen(path);
+    const char *top = member_text(json_object_get(inner, "bind"), "path");
+    return member_is(outer, "type", "bind") && host_path_is_within(top, path) &&
+           strlen(top) > strlen(path) && host_path_is_within(member_text(inner, "source"), top);
+}
+
+/* An earlier release made two files of such a path, and services may have written to both. */
+static bool stays_apart(const json_t *inner, const json_t *outer)
+{
+    const json_t *bind = json_object_get(inner, "bind");
+    if (!member_flag(bind, "is_file") || !member_flag(bind, "is_old") ||
+        !member_flag(json_object_get(outer, "bind"), "is_old")) {
+        return false;
+    }
+    progress("%s: %s", member_text(inner, "at"),
+             fault("%.300s stays a file of its own, apart from its writable directory, as an "
+                   "earlier release made it",
+                   member_text(inner, "source")));
+    return true;
 }
 
 /* A directory shows what any service writes below it. */
@@ -269,7 +155,7 @@ static const char *add_nested(struct plan *plan, struct plan_service *service, c
         for (size_t i = 0;
              wrong == NULL && (inner = member_item(plan->services[at].file, "mounts", i)) != NULL;
              i++) {
-            if (!is_stored_apart(plan, inner, outer)) {
+            if (!is_stored_apart(inner, outer) || stays_apart(inner, outer)) {
                 continue;
             }
             const char *below = member_text(inner, "source") + strlen(member_text(outer, "source"));
@@ -315,9 +201,9 @@ static void add_borrowed(const struct plan *plan, struct plan_service *service, 
 }
 
 /* An image may write `/data/` where the file has `/data`. */
-static void add_of_image(struct plan_service *service, const char *path)
+static void add_of_image(const struct plan *plan, struct plan_service *service, const char *path)
 {
-    char target[PATH_MAX] = "", copy[PATH_MAX - 1], source[SOURCE_BYTES];
+    char target[PATH_MAX] = "", copy[PATH_MAX - 1], source[COMPOSE_SOURCE_BYTES];
     size_t bytes = 0;
     text_copy(copy, sizeof copy, path);
     for (char *rest = copy; rest != NULL;) {
@@ -326,7 +212,7 @@ static void add_of_image(struct plan_service *service, const char *path)
             bytes += (size_t)snprintf(target + bytes, sizeof target - bytes, "/%s", name);
         }
     }
-    name_source(source, "anonymous", service->name, target);
+    plan_name_source(source, "anonymous", service->name, target, plan->suffix);
     if (bytes > 0) {
         insert(service->mounts,
                json_pack("{ss ss sb}", "source", source, "target", target, "fill", true));
@@ -335,6 +221,9 @@ static void add_of_image(struct plan_service *service, const char *path)
 
 enum outcome compose_mounts_plan(struct plan *plan)
 {
+    if (compose_binds_plan(plan) != OUTCOME_OK) {
+        return OUTCOME_FAILED;
+    }
     for (struct plan_service *service = plan->services; service < plan->services + plan->count;
          service++) {
         const json_t *item;
@@ -349,7 +238,7 @@ enum outcome compose_mounts_plan(struct plan *plan)
         }
         for (void *at = json_object_iter(volumes); at != NULL;
              at = json_object_iter_next(volumes, at)) {
-            add_of_image(service, json_object_iter_key(at));
+            add_of_image(plan, service, json_object_iter_key(at));
         }
     }
     return OUTCOME_OK;

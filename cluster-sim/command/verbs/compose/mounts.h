@@ -1,8 +1,8 @@
 /* Where the mounts of each service come from in the world's store.
  *
- * A world cannot see this machine, so its paths are copied. A directory that some service may write
- * to is data: it is copied once, and directories below it are parts of it. Any other path is named
- * by its content, so a change gives its services a new container. */
+ * A world cannot see this machine, so its paths are copied. A path that some service may write to is
+ * data (binds.h). Any other is named by its content, so a change gives its services a new
+ * container. */
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_MOUNTS_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_MOUNTS_H
 

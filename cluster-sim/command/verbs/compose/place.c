@@ -39,6 +39,49 @@ static enum outcome enter(struct cluster *cluster, const char *directory)
                                                       : refuse_legacy(cluster);
 }
 
+/* Where it is not, `--accel kvm` creates an emulated cluster; this prints the reason again. */
+static bool has_usable_kvm(const struct cluster *cluster)
+{
+    static struct cluster trial;
+    trial = *cluster;
+    trial.accel = ACCEL_KVM;
+    accel_settle(&trial);
+    return trial.accel == ACCEL_KVM;
+}
+
+/* The options that created the cluster may be repeated; others could have no effect. */
+static enum outcome check_options(const struct cluster *cluster, const struct arguments *arguments)
+{
+    char size[16], memory[16], nodes[16];
+    const char *cpu = cluster->cpu_level == BOOT_CPU_V3 ? "x86-64-v3" : "x86-64-v2";
+    const char *const present[CREATE_OPTIONS] = {size, memory, nodes, cpu,
+                                                 accel_name(cluster->accel)};
+    const bool is_same_number[CREATE_OPTIONS] = {
+        arguments_mib(arguments, "--size", 0) == cluster->world_memory_mib,
+        arguments_number(arguments, "--memory", 0) == cluster->memory_mib,
+        arguments_number(arguments, "--nodes", 0) == cluster->nodes};
+    (void)snprintf(size, sizeof size, "%uM", cluster->world_memory_mib);
+    (void)snprintf(memory, sizeof memory, "%u", cluster->memory_mib);
+    (void)snprintf(nodes, sizeof nodes, "%u", cluster->nodes);
+    for (size_t at = 0; at < CREATE_OPTIONS; at++) {
+        const char *option = create_options[at], *value = arguments_option(arguments, option);
+        if (value == NULL || is_same_number[at] || strcmp(value, present[at]) == 0) {
+            continue;
+        }
+        if (strcmp(option, "--accel") == 0 && strcmp(value, "kvm") == 0 &&
+            cluster->accel == ACCEL_TCG && !has_usable_kvm(cluster)) {
+            continue;
+        }
+        return outcome_fail(OUTCOME_USAGE,
+                            "%s exists with %s %s, and `up` cannot change that to %s; leave the "
+                            "option out%s",
+                            cluster->shown, option, present[at], value,
+                            present[at] == size || present[at] == memory ? ", or run `resize` first"
+                                                                         : "");
+    }
+    return OUTCOME_OK;
+}
+
 enum outcome place_find(struct cluster *cluster, const struct arguments *arguments)
 {
     char path[PATH_MAX];
@@ -47,13 +90,8 @@ enum outcome place_find(struct cluster *cluster, const struct arguments *argumen
     if (access(path, F_OK) != 0) {
         return create_check_place(directory);
     }
-    for (size_t at = 0; at < CREATE_OPTIONS; at++) {
-        if (arguments_has(arguments, create_options[at])) {
-            progress("%s is ignored, since the cluster exists; `resize` changes its sizes",
-                     create_options[at]);
-        }
-    }
-    return enter(cluster, directory);
+    const enum outcome outcome = enter(cluster, directory);
+    return outcome == OUTCOME_OK ? check_options(cluster, arguments) : outcome;
 }
 
 /* The usual size, or more where the files would take over half of it. */

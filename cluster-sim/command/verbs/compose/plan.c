@@ -1,7 +1,16 @@
 #include "cluster-sim/command/verbs/compose/plan.h"
 
+#include <sodium.h>
+#include <stdio.h>
+
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/verbs/compose/members.h"
 #include "include/check.h"
+
+#define INCOMING "incoming/"
+#define LABEL_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
+enum { LABEL_BYTES_MAX = 64 };
 
 enum outcome plan_read(struct plan *plan, const struct project_source *source)
 {
@@ -48,6 +57,30 @@ bool plan_spares(const struct plan *plan, const char *name)
         }
     }
     return false;
+}
+
+void plan_name_source(char source[COMPOSE_SOURCE_BYTES], const char *directory, const char *path,
+                      const char *more, const char *suffix)
+{
+    uint8_t hash[COMPOSE_KEY_BYTES];
+    char digits[2 * sizeof hash + 1];
+    crypto_generichash_state state;
+    const char *slash = strrchr(path, '/'), *label = slash == NULL ? path : slash + 1;
+    const size_t bytes = strspn(label, LABEL_LETTERS);
+    crypto_generichash_init(&state, NULL, 0, sizeof hash);
+    crypto_generichash_update(&state, (const uint8_t *)path, strlen(path) + 1);
+    crypto_generichash_update(&state, (const uint8_t *)more, strlen(more));
+    crypto_generichash_final(&state, hash, sizeof hash);
+    format_hex(hash, sizeof hash, digits);
+    (void)snprintf(source, COMPOSE_SOURCE_BYTES, "%s/%.*s-%s%s", directory,
+                   bytes < LABEL_BYTES_MAX ? (int)bytes : LABEL_BYTES_MAX, label, digits, suffix);
+}
+
+const char *plan_incoming(const char *source)
+{
+    static char path[sizeof INCOMING + COMPOSE_SOURCE_BYTES];
+    (void)snprintf(path, sizeof path, INCOMING "%s", source);
+    return path;
 }
 
 bool plan_has(const struct plan *plan, const char *path)

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/compose_file/project.h"
 #include "cluster-sim/command/rootfs/image/image.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/verbs/compose/limits.h"
 #include "cluster-sim/command/verbs/compose/upload.h"
 #include "include/container_network.h"
 
@@ -23,7 +24,11 @@ struct plan_service {
 struct plan {
     struct cluster *cluster; /* zeros: it is still to be created, on this machine */
     json_t *project;
-    json_t *world; /* runtime.h; its `has` also gets what the upload brings */
+    json_t *world;  /* runtime.h; its `has` also gets what the upload brings */
+    json_t *record; /* of the project, in `world` (projects.h) */
+    char suffix[COMPOSE_SUFFIX_BYTES];
+    bool replaces;  /* another project, which has containers or data */
+    bool has_edits; /* of writable bind mounts */
     struct upload upload;
     size_t count, image_count;
     struct oci_image images[BRIDGE_HOST_LAST];
@@ -36,6 +41,13 @@ MUST_CHECK enum outcome plan_read(struct plan *plan, const struct project_source
 const struct plan_service *plan_find(const struct plan *plan, const char *name);
 /* Whether the world keeps a service although the plan lacks it, since its profile is off. */
 bool plan_spares(const struct plan *plan, const char *name);
+
+/* DIRECTORY/LABEL-HASH and `suffix`, by the hash of two texts; the label is the last name in `path`.
+ * Worlds find their data by these names. */
+void plan_name_source(char source[COMPOSE_SOURCE_BYTES], const char *directory, const char *path,
+                      const char *more, const char *suffix);
+/* Where the upload puts a path of the store. Valid until the next call. */
+const char *plan_incoming(const char *source);
 
 /* Of a path in the store: whether the world has it, or gets it. */
 bool plan_has(const struct plan *plan, const char *path);

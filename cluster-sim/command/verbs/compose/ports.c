@@ -235,19 +235,43 @@ enum outcome compose_ports_open(const struct plan *plan)
     return outcome;
 }
 
-enum outcome compose_ports_close(struct cluster *cluster, const struct plan *plan)
+static bool is_published(json_t *services, const struct forward_rule *rule)
+{
+    const char *name;
+    json_t *service;
+    bool found = false;
+    json_object_foreach (services, name, service) {
+        found = found || (!member_is(service, "state", "down") &&
+                          find_in(json_object_get(service, "ports"), "world", rule) != NULL);
+    }
+    return found;
+}
+
+/* Those that neither the plan, if there is one, nor `services` need. */
+static enum outcome close_others(struct cluster *cluster, const struct plan *plan, json_t *services)
 {
     struct forward_rules rules;
     const int error = forward_rules_read(COMPOSE_FORWARDS_FILE, &rules);
     enum outcome outcome =
         error == 0 ? OUTCOME_OK : files_fail_write(cluster, COMPOSE_FORWARDS_FILE, error);
     for (unsigned at = 0; outcome == OUTCOME_OK && at < rules.count; at++) {
-        if (plan == NULL || !is_planned(plan, &rules.all[at])) {
+        if ((plan == NULL || !is_planned(plan, &rules.all[at])) &&
+            !is_published(services, &rules.all[at])) {
             outcome = forward_drop(cluster, &rules.all[at]);
             outcome = outcome == OUTCOME_OK ? record(cluster, &rules.all[at], false) : outcome;
         }
     }
     return outcome;
+}
+
+enum outcome compose_ports_close(struct cluster *cluster, const struct plan *plan)
+{
+    return close_others(cluster, plan, NULL);
+}
+
+enum outcome compose_ports_keep(struct cluster *cluster, json_t *services)
+{
+    return close_others(cluster, NULL, services);
 }
 
 bool compose_port_address(const struct cluster *cluster, const json_t *port,

@@ -24,7 +24,7 @@ enum { LINE_CHARACTERS_MAX = 1024 };
 
 json_t *runtime_empty_report(void)
 {
-    return json_pack("{s{}s{}}", "services", "has");
+    return json_pack("{s{}s{}s{}s{}}", "services", "has", "external", "projects");
 }
 
 static json_t *take_service(json_t *report, const char *line)
@@ -36,9 +36,9 @@ static json_t *take_service(json_t *report, const char *line)
                digest, &host, state, &code, &restarts, &since, health, &image) != 8) {
         return NULL;
     }
-    json_t *service = json_pack("{ss si ss si si sI ss ss s[]}", "digest", digest, "host", host,
+    json_t *service = json_pack("{ss si ss si si sI ss ss s[] s{}}", "digest", digest, "host", host,
                                 "state", state, "exit_code", code, "restarts", restarts, "since",
-                                since, "health", health, "image", line + image, "ports");
+                                since, "health", health, "image", line + image, "ports", "mounts");
     return json_object_set_new(json_object_get(report, "services"), name, service) == 0 ? service
                                                                                         : NULL;
 }
@@ -49,6 +49,7 @@ static void take_line(json_t *report, const char *line, json_t **service)
     char word[NAME_MAX + 1];
     unsigned short target, published, world, is_local;
     long long bytes;
+    int target_at = 0;
     if (strncmp(line, "service ", strlen("service ")) == 0) {
         *service = take_service(report, line);
     } else if (sscanf(line, "port %3s %5hu %5hu %5hu %1hu", word, &target, &published, &world,
@@ -57,6 +58,16 @@ static void take_line(json_t *report, const char *line, json_t **service)
                               json_pack("{ss si si si sb}", "protocol", word, "target", target,
                                         "published", published, "world", world, "loopback_only",
                                         is_local));
+    } else if (sscanf(line, "mount %*s %255s %n", word, &target_at) == 1) {
+        json_object_set_new(json_object_get(*service, "mounts"), line + target_at,
+                            json_pack("{ss sb}", "source", word, "is_file",
+                                      strncmp(line, "mount file", strlen("mount file")) == 0));
+    } else if (sscanf(line, "external %255s", word) == 1) {
+        json_object_set_new(json_object_get(report, "external"), word, json_true());
+    } else if (sscanf(line, "suffix %47s", word) == 1) {
+        json_object_set_new(report, "suffix", json_string(word));
+    } else if (sscanf(line, "version %9lld", &bytes) == 1) {
+        json_object_set_new(report, "version", json_integer(bytes));
     } else if (sscanf(line, "has %255s", word) == 1) {
         json_object_set_new(json_object_get(report, "has"), word, json_true());
     } else if (sscanf(line, "undo %255s", word) == 1) {
@@ -67,11 +78,11 @@ static void take_line(json_t *report, const char *line, json_t **service)
 }
 
 /* A file that cannot grow: the world is not trusted to end its output. */
-static int open_capture(void)
+static int open_capture(off_t bytes_max)
 {
     const int file = memfd_create("report", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-    const bool is_bounded = file >= 0 && ftruncate(file, COMPOSE_REPORT_BYTES_MAX) == 0 &&
-                            fcntl(file, F_ADD_SEALS, F_SEAL_GROW) == 0;
+    const bool is_bounded =
+        file >= 0 && ftruncate(file, bytes_max) == 0 && fcntl(file, F_ADD_SEALS, F_SEAL_GROW) == 0;
     CHECK(is_bounded);
     return file;
 }
@@ -88,17 +99,29 @@ static char *close_capture(int file)
     return text;
 }
 
+/* Records that cannot be read are null: only `up` needs them. */
+static void take_projects(json_t *report, const char *text)
+{
+    json_t *projects = json_loads(text, 0, NULL);
+    json_object_set(report, "projects", json_is_object(projects) ? projects : json_null());
+    json_decref(projects);
+}
+
 /* Returns the exit code. */
 static int ask(struct shell_program program, json_t **report)
 {
     char line[4 * LINE_CHARACTERS_MAX + 1];
     json_t *service = NULL;
-    program.output = open_capture();
+    program.output = open_capture(COMPOSE_REPORT_BYTES_MAX);
     const int code = shell_run(&program);
     char *text = close_capture(program.output);
     *report = runtime_empty_report();
     for (char *rest = text; rest != NULL;) {
         const char *raw = strsep(&rest, "\n");
+        if (strncmp(raw, "projects ", strlen("projects ")) == 0) {
+            take_projects(*report, raw + strlen("projects "));
+            continue;
+        }
         (void)plain_line(line, LINE_CHARACTERS_MAX, raw, strlen(raw));
         take_line(*report, line, &service);
     }
@@ -119,7 +142,7 @@ static enum outcome judge(const char *what, int code)
                      what);
 }
 
-static enum outcome bring_runtime(const struct cluster *cluster)
+enum outcome runtime_bring(const struct cluster *cluster)
 {
     static struct upload upload;
     char path[PATH_MAX], *program = NULL;
@@ -141,13 +164,18 @@ static enum outcome bring_runtime(const struct cluster *cluster)
 enum outcome runtime_prepare(const struct cluster *cluster, json_t **report)
 {
     char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"prepare"};
-    const enum outcome outcome = bring_runtime(cluster);
+    const enum outcome outcome = runtime_bring(cluster);
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
     const int code =
         ask((struct shell_program){.cluster = cluster, .what = "up", .words = words, .count = 2},
             report);
+    if (code == 0 && !json_is_object(json_object_get(*report, "projects"))) {
+        return outcome_fail(OUTCOME_FAILED, CONTAINER_STORE
+                            "/projects is damaged in the world, so `up` cannot "
+                            "tell whose data it has; `get --at` can fetch it from a restore point");
+    }
     return code != CONTAINER_WORLD_IS_OLD
                ? judge("up", code)
                : outcome_fail(OUTCOME_FAILED,
@@ -168,7 +196,7 @@ enum outcome runtime_list(const struct cluster *cluster, const char *what, bool 
                                           .what = what,
                                           .words = words,
                                           .count = checks ? 3 : 2,
-                                          .errors = open_capture()};
+                                          .errors = open_capture(COMPOSE_REPORT_BYTES_MAX)};
     const int code = ask(program, report);
     char *errors = close_capture(program.errors);
     if (code != CONTAINER_NO_PROGRAM && *errors != 0) {
@@ -176,6 +204,25 @@ enum outcome runtime_list(const struct cluster *cluster, const char *what, bool 
     }
     free(errors);
     return judge(what, code == CONTAINER_NO_PROGRAM ? 0 : code);
+}
+
+enum outcome runtime_read_copied(const struct cluster *cluster, const char *key, char **text,
+                                 size_t *bytes)
+{
+    char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"copied", (char *)key};
+    const struct shell_program program = {.cluster = cluster,
+                                          .what = "up",
+                                          .words = words,
+                                          .count = 3,
+                                          .output = open_capture(COMPOSE_COPIED_BYTES_MAX)};
+    const enum outcome outcome = judge("up", shell_run(&program));
+    if (outcome != OUTCOME_OK) {
+        close(program.output);
+        return outcome;
+    }
+    *bytes = (size_t)lseek(program.output, 0, SEEK_CUR);
+    *text = close_capture(program.output);
+    return OUTCOME_OK;
 }
 
 enum outcome runtime_change(const struct cluster *cluster, const char *what, const char **words,

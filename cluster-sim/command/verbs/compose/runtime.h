@@ -3,9 +3,12 @@
  *
  * Its report becomes this object, which the caller frees:
  *
- *   services  {NAME: {digest, host, state, exit_code, restarts, since, health, image, ports}}
+ *   services  {NAME: {digest, host, state, exit_code, restarts, since, health, image, ports,
+ *                     mounts: {TARGET: {source, is_file}}}}
  *   has       {PATH: true}
- *   undo?, free? */
+ *   external  {VOLUME: true}
+ *   projects  projects.h
+ *   suffix?, version?, undo?, free? */
 #ifndef EIDOLON_COMMAND_VERBS_COMPOSE_RUNTIME_H
 #define EIDOLON_COMMAND_VERBS_COMPOSE_RUNTIME_H
 
@@ -16,11 +19,16 @@
 /* That of a world without an application. */
 json_t *runtime_empty_report(void);
 
-/* Brings this release's runtime, and asks what the world has. FAILED: also if the world is too old. */
+/* Copies this release's runtime into the world. Running containers keep theirs. */
+MUST_CHECK enum outcome runtime_bring(const struct cluster *cluster);
+/* Brings it, and asks what the world has. FAILED: also if the world is too old. */
 MUST_CHECK enum outcome runtime_prepare(const struct cluster *cluster, json_t **report);
-/* Only `services`. `checks`: the health checks run. */
+/* Without `has`, `undo` and `free`. `checks`: the health checks run. */
 MUST_CHECK enum outcome runtime_list(const struct cluster *cluster, const char *what, bool checks,
                                      json_t **report);
+/* The file copied/KEY of the store, with a NUL behind it. The caller frees `*text`. */
+MUST_CHECK enum outcome runtime_read_copied(const struct cluster *cluster, const char *key,
+                                            char **text, size_t *bytes);
 /* A verb that changes the application, and goes on if this command ends. `words` begin with
  * CONTAINER_RUNTIME. TIMED_OUT, FAILED. */
 MUST_CHECK enum outcome runtime_change(const struct cluster *cluster, const char *what,

@@ -10,7 +10,6 @@
 #include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
-#include "cluster-sim/command/verbs/compose/undo.h"
 #include "include/check.h"
 #include "include/container_store.h"
 
@@ -33,37 +32,10 @@ static enum outcome list(const struct cluster *cluster, const char *what, bool c
     return outcome;
 }
 
-static void say_none(const struct cluster *cluster)
+void services_say_none(const struct cluster *cluster)
 {
     progress("%s runs no Compose services; start some with: %s up %s [FILE]", cluster->shown,
              command_name(), cluster->shown);
-}
-
-/* --- down --- */
-
-enum outcome down_command(struct cluster *cluster, const struct arguments *arguments)
-{
-    const char *words[] = {CONTAINER_RUNTIME, "down", "volumes"};
-    const bool deletes = arguments_has(arguments, "--volumes");
-    struct undo undo;
-    json_t *report = NULL;
-    enum outcome outcome = runtime_lock(cluster);
-    outcome = outcome == OUTCOME_OK ? runtime_list(cluster, "down", false, &report) : outcome;
-    const size_t count = json_object_size(json_object_get(report, "services"));
-    json_decref(report);
-    if (outcome == OUTCOME_OK && count == 0) {
-        say_none(cluster);
-        return compose_ports_close(cluster, NULL);
-    }
-    outcome = outcome == OUTCOME_OK ? undo_prepare(cluster, "down", deletes, "", &undo) : outcome;
-    outcome =
-        outcome == OUTCOME_OK ? runtime_change(cluster, "down", words, deletes ? 3 : 2) : outcome;
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    progress("the services are down, and their volumes %s", deletes ? "are deleted" : "stay");
-    undo_advise(cluster, &undo);
-    return compose_ports_close(cluster, NULL);
 }
 
 /* --- ps --- */
@@ -172,7 +144,7 @@ enum outcome ps_command(struct cluster *cluster, const struct arguments *argumen
     if (outcome == OUTCOME_OK && form != NULL && strcmp(form, "json") == 0) {
         print_json(cluster, services);
     } else if (outcome == OUTCOME_OK && json_object_size(services) == 0) {
-        say_none(cluster);
+        services_say_none(cluster);
     } else if (outcome == OUTCOME_OK) {
         print_table(cluster, services);
     }

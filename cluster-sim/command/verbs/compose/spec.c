@@ -231,9 +231,13 @@ static void put_check(struct draft *draft)
 
 /* --- All of it --- */
 
-static void put_resources(struct draft *draft, const struct plan_service *service)
+static void put_resources(struct draft *draft, const struct plan *plan,
+                          const struct plan_service *service)
 {
     const json_t *item;
+    if (*plan->suffix != 0) {
+        put(draft, "project=%s", plan->suffix);
+    }
     put(draft, "image_id=%s", service->image->id);
     for (unsigned at = 0; at < service->image->layer_count; at++) {
         put(draft, "layer=%s", service->image->layers[at].id);
@@ -306,7 +310,7 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     struct draft draft = {open_memstream(&text, &bytes), service->file, service->image->config,
                           NULL};
     CHECK(draft.stream != NULL);
-    put_resources(&draft, service);
+    put_resources(&draft, plan, service);
     put_process(&draft, service->name);
     put_settings(&draft);
     put_check(&draft);

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/verbs/compose/names.h"
 #include "cluster-sim/command/verbs/compose/place.h"
 #include "cluster-sim/command/verbs/compose/ports.h"
+#include "cluster-sim/command/verbs/compose/projects.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
 #include "cluster-sim/command/verbs/compose/spec.h"
 #include "cluster-sim/command/verbs/compose/undo.h"
@@ -35,12 +36,14 @@ static enum outcome reach_world(struct plan *plan)
 }
 
 /* The slow step comes last. */
-static enum outcome make_plan(struct plan *plan)
+static enum outcome make_plan(struct plan *plan, bool may_replace)
 {
-    enum outcome outcome = compose_names_plan(plan);
+    enum outcome outcome = projects_choose(plan, may_replace);
+    outcome = outcome == OUTCOME_OK ? compose_names_plan(plan) : outcome;
     outcome = outcome == OUTCOME_OK ? compose_ports_plan(plan) : outcome;
     outcome = outcome == OUTCOME_OK ? compose_mounts_plan(plan) : outcome;
     outcome = outcome == OUTCOME_OK ? compose_specs_pack(plan) : outcome;
+    outcome = outcome == OUTCOME_OK ? projects_pack(plan) : outcome;
     return outcome == OUTCOME_OK ? compose_images_pack(plan) : outcome;
 }
 
@@ -51,7 +54,8 @@ static enum outcome prepare(struct plan *plan, const struct arguments *arguments
     plan->world = runtime_empty_report();
     enum outcome outcome = fetch_images(plan, arguments);
     outcome = outcome == OUTCOME_OK && !is_new ? reach_world(plan) : outcome;
-    outcome = outcome == OUTCOME_OK ? make_plan(plan) : outcome;
+    outcome =
+        outcome == OUTCOME_OK ? make_plan(plan, arguments_has(arguments, "--replace")) : outcome;
     compose_images_free(plan);
     if (outcome == OUTCOME_OK && is_new) {
         outcome = place_create(plan->cluster, arguments, create_form, plan->upload.bytes);
@@ -68,7 +72,7 @@ static enum outcome prepare(struct plan *plan, const struct arguments *arguments
 static bool is_update(const struct plan *plan)
 {
     json_t *present = json_object_get(plan->world, "services");
-    bool changes = false;
+    bool changes = plan->has_edits;
     for (size_t at = 0; at < plan->count; at++) {
         changes = changes || plan->services[at].is_changed;
     }
@@ -77,7 +81,7 @@ static bool is_update(const struct plan *plan)
         const char *name = json_object_iter_key(at);
         changes = changes || (plan_find(plan, name) == NULL && !plan_spares(plan, name));
     }
-    return changes && json_object_size(present) > 0;
+    return plan->replaces || (changes && json_object_size(present) > 0);
 }
 
 static enum outcome apply(const struct plan *plan, const char *timeout_s, const struct undo *undo)
@@ -118,6 +122,11 @@ enum outcome up_command(const struct arguments *arguments, const char *create_fo
                                           .env_file = arguments_option(arguments, "--env-file"),
                                           .profiles = arguments_option(arguments, "--profile"),
                                           .environment = environ};
+    if ((source.path != NULL && *source.path == 0) ||
+        (source.env_file != NULL && *source.env_file == 0)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "the name of a file is empty; name one, or leave it out");
+    }
     enum outcome outcome = plan_read(&plan, &source);
     outcome = outcome == OUTCOME_OK ? place_find(&cluster, arguments) : outcome;
     outcome = outcome == OUTCOME_OK ? prepare(&plan, arguments, create_form) : outcome;
@@ -136,6 +145,9 @@ enum outcome up_command(const struct arguments *arguments, const char *create_fo
                            command_name(), cluster.shown, command_name(), cluster.shown);
         undo_advise(&cluster, &undo);
         return outcome;
+    }
+    if (plan.replaces || plan.has_edits) {
+        undo_advise(&cluster, &(struct undo){.number = undo.number});
     }
     outcome = compose_ports_close(&cluster, &plan);
     print_ports(&plan);

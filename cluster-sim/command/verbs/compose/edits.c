@@ -1,0 +1,205 @@
+#include "cluster-sim/command/verbs/compose/edits.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "cluster-sim/command/verbs/compose/host_tree.h"
+#include "cluster-sim/command/verbs/compose/members.h"
+#include "cluster-sim/command/verbs/compose/runtime.h"
+#include "include/check.h"
+#include "include/container_edits.h"
+#include "include/container_store.h"
+
+#define NO_FILE "0 0 0 0"
+
+struct edits {
+    struct plan *plan;
+    const char *key, *at;
+    char real[PATH_MAX]; /* empty: the workstation lacks it */
+    json_t *before, *gone,
+        *now;      /* {PATH: STATE}; `gone` is the part of `before` that was missing */
+    bool is_whole; /* `now` has all that the workstation has */
+};
+
+struct text {
+    FILE *stream;
+    char *data;
+    size_t bytes;
+};
+
+static void text_open(struct text *text)
+{
+    text->stream = open_memstream(&text->data, &text->bytes);
+    CHECK(text->stream != NULL);
+}
+
+/* Adds it to the upload, unless it is empty and `is_optional`, and frees it. */
+static const char *text_send(struct text *text, struct plan *plan, const char *path,
+                             bool is_optional)
+{
+    const char *wrong = NULL;
+    if (fclose(text->stream) != 0 || text->bytes >= COMPOSE_COPIED_BYTES_MAX) {
+        wrong = "the names of its files are too long in all; use a volume, and fill it with `put`";
+    } else if (text->bytes > 0 || !is_optional) {
+        wrong = upload_add_text(&plan->upload, path, &upload_private, text->data, text->bytes);
+    }
+    free(text->data);
+    return wrong;
+}
+
+static enum outcome read_record(struct edits *edits)
+{
+    char *text;
+    size_t bytes;
+    if (runtime_read_copied(edits->plan->cluster, edits->key, &text, &bytes) != OUTCOME_OK) {
+        return OUTCOME_FAILED;
+    }
+    for (char *record = text; record < text + bytes; record += strlen(record) + 1) {
+        const char *colon = strchr(record, ':');
+        if (colon != NULL && colon > record) {
+            json_t *state = json_stringn(record + 1, (size_t)(colon - record - 1));
+            if (*record == '-') {
+                json_object_set_nocheck(edits->gone, colon + 1, state);
+            }
+            json_object_set_new_nocheck(edits->before, colon + 1, state);
+        }
+    }
+    free(text);
+    return OUTCOME_OK;
+}
+
+/* Files that have gone stay in it, so that they are known if they return. */
+static const char *send_record(struct edits *edits, bool is_due)
+{
+    char name[PATH_MAX];
+    const char *path, *example = NULL;
+    size_t deleted = 0;
+    json_t *state;
+    struct text text;
+    text_open(&text);
+    json_object_foreach (edits->now, path, state) {
+        fprintf(text.stream, "+%s:%s%c", json_string_value(state), path, 0);
+        is_due = is_due || json_object_get(edits->gone, path) != NULL;
+    }
+    json_object_foreach (edits->before, path, state) {
+        const bool was_gone = json_object_get(edits->gone, path) != NULL;
+        if (json_object_get(edits->now, path) == NULL) {
+            fprintf(text.stream, "%c%s:%s%c", was_gone || edits->is_whole ? '-' : '+',
+                    json_string_value(state), path, 0);
+            deleted += !was_gone && edits->is_whole;
+            example = !was_gone && example == NULL ? path : example;
+        }
+    }
+    if (deleted > 0) {
+        progress("%s: %s", edits->at,
+                 fault("`up` deletes nothing in a writable mount, so " CONTAINER_STORE
+                       "/binds/%s%.300s stays; in all, %zu of its files have gone from the "
+                       "workstation",
+                       edits->key, example, deleted));
+    } else if (!is_due) {
+        rewind(text.stream);
+    }
+    (void)snprintf(name, sizeof name, "incoming/copied/%s", edits->key);
+    return text_send(&text, edits->plan, name, !is_due);
+}
+
+static struct container_file_state parse(const char *text)
+{
+    struct container_file_state state = {0};
+    return sscanf(text, CONTAINER_FILE_STATE, &state.mode, &state.uid, &state.gid,
+                  &state.checksum) == 4
+               ? state
+               : (struct container_file_state){0};
+}
+
+static const char *send_content(struct edits *edits, const char *path, size_t number)
+{
+    char name[PATH_MAX], file[2 * PATH_MAX];
+    (void)snprintf(name, sizeof name, "incoming/edits/%s/%zu", edits->key, number);
+    (void)snprintf(file, sizeof file, "%s%s", edits->real, path);
+    return host_tree_pack_one(file, name, &edits->plan->upload);
+}
+
+/* Without a record nothing counts as an edit, apart from `files`: their mounts need them. */
+static const char *send_edits(struct edits *edits, bool has_record, const json_t *files)
+{
+    char name[PATH_MAX];
+    const char *path, *wrong = NULL;
+    size_t count = 0;
+    json_t *state;
+    struct text list;
+    text_open(&list);
+    json_object_foreach (edits->now, path, state) {
+        const char *old = member_text(edits->before, path), *next = json_string_value(state);
+        if (wrong != NULL || strcmp(old, next) == 0 || !(has_record || member_flag(files, path))) {
+            continue;
+        }
+        const struct container_file_state before = parse(old), after = parse(next);
+        fprintf(list.stream, "%s %s:%s%c", before.mode == 0 ? NO_FILE : old, next, path, 0);
+        wrong = container_same_content(&before, &after) ? NULL : send_content(edits, path, count);
+        count++;
+    }
+    edits->plan->has_edits |= count > 0;
+    (void)snprintf(name, sizeof name, "incoming/edits/%s/list", edits->key);
+    if (wrong != NULL) {
+        rewind(list.stream);
+    }
+    const char *also = text_send(&list, edits->plan, name, true);
+    wrong = wrong != NULL ? wrong : also;
+    return wrong != NULL ? wrong : send_record(edits, count > 0 || !has_record);
+}
+
+static const char *send_all(struct edits *edits, const json_t *bind)
+{
+    const char *wrong = host_path_resolve(member_text(bind, "path"), true, edits->real);
+    if (wrong == NULL && *edits->real != 0) {
+        wrong = host_tree_survey(edits->real, edits->now);
+        wrong = wrong != NULL
+                    ? wrong
+                    : host_tree_pack(edits->real, plan_incoming(member_text(bind, "source")),
+                                     &edits->plan->upload);
+    }
+    return wrong != NULL ? wrong : send_record(edits, true);
+}
+
+/* The world has the data, so what cannot be read here does not stop the update. */
+static void survey(struct edits *edits, const json_t *bind)
+{
+    const char *wrong = host_path_resolve(member_text(bind, "path"), true, edits->real);
+    wrong = wrong != NULL || *edits->real == 0 ? wrong : host_tree_survey(edits->real, edits->now);
+    edits->is_whole = wrong == NULL;
+    if (wrong != NULL) {
+        progress("%s: some edits may not arrive: %s", edits->at, wrong);
+    }
+}
+
+enum outcome edits_plan(struct plan *plan, const json_t *bind, const json_t *files, const char *at)
+{
+    char record[COMPOSE_SOURCE_BYTES];
+    const char *source = member_text(bind, "source"), *wrong = NULL;
+    struct edits edits = {.plan = plan,
+                          .key = source + strcspn(source, "/") + 1,
+                          .at = at,
+                          .before = json_object(),
+                          .gone = json_object(),
+                          .now = json_object()};
+    (void)snprintf(record, sizeof record, "copied/%s", edits.key);
+    const bool is_new = plan_claim(plan, source), has_record = !is_new && plan_has(plan, record);
+    const enum outcome outcome = has_record ? read_record(&edits) : OUTCOME_OK;
+    progress("%s: %s", at,
+             fault("%.300s is writable, so its data is in the world, at " CONTAINER_STORE "/%s%s",
+                   member_text(bind, "path"), source,
+                   is_new || has_record || member_flag(bind, "is_file")
+                       ? ""
+                       : "; an earlier release copied it, so only edits from now on will arrive"));
+    if (is_new) {
+        wrong = send_all(&edits, bind);
+    } else if (outcome == OUTCOME_OK) {
+        survey(&edits, bind);
+        wrong = send_edits(&edits, has_record, files);
+    }
+    json_decref(edits.before);
+    json_decref(edits.gone);
+    json_decref(edits.now);
+    return wrong == NULL ? outcome : plan_refuse(at, wrong);
+}
