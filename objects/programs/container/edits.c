@@ -167,8 +167,8 @@ static void carry_out(struct pass *pass, const struct edit *edit)
     const char *shown = text_of(CONTAINER_STORE "/binds/%s%s", edit->key, edit->path);
     const bool is_blocked = changes(edit) && is_in_use(pass, edit);
     if ((edit->conflicts || is_blocked) && pass->conflicts++ < EDITS_NAMED_MAX)
-        say("conflict: %s has changed both in the world and on the workstation; the world's "
-            "content stays, and `put` can replace it",
+        say("conflict: %s differs from the workstation's new version, and may have been changed in "
+            "the world; it stays, and `put` can replace it",
             shown);
     if (!changes(edit) || is_blocked)
         return;

@@ -21,7 +21,7 @@
 static const char usage[] =
     "usage: container run SERVICE | exec SERVICE USER [WORD...] | list [health] | "
     "prepare | apply TIMEOUT UNDO [SERVICE...] | down [volumes] | "
-    "remove containers|volumes SERVICE... | copied KEY";
+    "remove containers|volumes SERVICE... | read PATH BYTES";
 
 /* A container can reach the program that enters it, as /proc/self/exe (CVE-2019-5736). So that runs
  * from a sealed copy. A supervisor needs none: its file is busy as long as the container lives. */
@@ -71,8 +71,8 @@ int main(int count, char **words)
     if (strcmp(verb, "remove") == 0 && count > 3 && text_is_one_of(words[2], "containers volumes"))
         return application_down(&(struct list){.items = words + 3, .count = (size_t)count - 3},
                                 strcmp(words[2], "volumes") == 0);
-    if (strcmp(verb, "copied") == 0 && count == 3) {
-        report_file(text_of("copied/%s", words[2]));
+    if (strcmp(verb, "read") == 0 && count == 4) {
+        report_file(words[2], strtoull(words[3], NULL, 10));
         return 0;
     }
     die("%s", usage);

@@ -12,12 +12,15 @@
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/state.h"
 
-void report_file(const char *path)
+void report_file(const char *path, size_t bytes_max)
 {
     char piece[BUFSIZ];
     const int file = must(open(path, O_RDONLY | O_CLOEXEC), "open %s", path);
-    for (int got; (got = must(read(file, piece, sizeof piece), "read %s", path)) > 0;)
+    for (int got = 1; got > 0; bytes_max -= (size_t)got) {
+        got = must(read(file, piece, bytes_max < sizeof piece ? bytes_max : sizeof piece),
+                   "read %s", path);
         (void)fwrite(piece, 1, (size_t)got, stdout);
+    }
     close(file);
     must(fflush(stdout) != 0 || ferror(stdout) ? -1 : 0, "print %s", path);
 }
@@ -44,7 +47,7 @@ static void report_project(const struct specs *specs)
         printf("suffix %s\n", spec_text(specs->all, "project", ""));
     if (file_exists("projects")) {
         printf("projects ");
-        report_file("projects");
+        report_file("projects", SIZE_MAX);
         printf("\n");
     }
     printf("version %d\n", CONTAINER_VERSION);

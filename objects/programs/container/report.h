@@ -3,11 +3,12 @@
 #define OBJECTS_PROGRAMS_CONTAINER_REPORT_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* `checks`: each health check runs once. Otherwise, or without one, the health is `-`. */
 void report_services(bool checks);
 void report_store(void);
-/* A file of the store, as it is. */
-void report_file(const char *path);
+/* A file of the store, as it is, but no more than `bytes_max` of it. */
+void report_file(const char *path, size_t bytes_max);
 
 #endif

@@ -2,7 +2,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/verbs/compose/host_tree.h"
 #include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/runtime.h"
@@ -47,14 +49,26 @@ static const char *text_send(struct text *text, struct plan *plan, const char *p
     return wrong;
 }
 
-static enum outcome read_record(struct edits *edits)
+/* Closes the file. Returns its content with a NUL behind it, which the caller frees. */
+static char *take_content(struct stretch content)
 {
-    char *text;
-    size_t bytes;
-    if (runtime_read_copied(edits->plan->cluster, edits->key, &text, &bytes) != OUTCOME_OK) {
+    char *text = calloc(1, content.bytes + 1);
+    CHECK(text != NULL);
+    const ssize_t got = pread(content.file, text, content.bytes, 0);
+    CHECK(got == (ssize_t)content.bytes);
+    close(content.file);
+    return text;
+}
+
+static enum outcome read_record(struct edits *edits, const char *path)
+{
+    struct stretch content;
+    if (runtime_read(edits->plan->cluster, path, COMPOSE_COPIED_BYTES_MAX, &content) !=
+        OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
-    for (char *record = text; record < text + bytes; record += strlen(record) + 1) {
+    char *text = take_content(content);
+    for (char *record = text; record < text + content.bytes; record += strlen(record) + 1) {
         const char *colon = strchr(record, ':');
         if (colon != NULL && colon > record) {
             json_t *state = json_stringn(record + 1, (size_t)(colon - record - 1));
@@ -63,6 +77,49 @@ static enum outcome read_record(struct edits *edits)
             }
             json_object_set_new_nocheck(edits->before, colon + 1, state);
         }
+    }
+    free(text);
+    return OUTCOME_OK;
+}
+
+static bool is_named_by(const struct edits *edits, const json_t *bind,
+                        const uint8_t hash[COMPOSE_KEY_BYTES])
+{
+    char digits[2 * COMPOSE_KEY_BYTES + 1], source[COMPOSE_SOURCE_BYTES];
+    const char *directory = member_text(edits->plan->project, "directory");
+    format_hex(hash, COMPOSE_KEY_BYTES, digits);
+    plan_name_source(source, "binds", host_path_portable(directory, member_text(bind, "path")),
+                     digits, "");
+    return member_is(bind, "source", source);
+}
+
+/* Earlier releases kept no record, but named a file by the hash of what they copied. That shows
+ * whether the workstation's file, or else the world's, is still the same. */
+static enum outcome recover_record(struct edits *edits, const json_t *bind)
+{
+    uint8_t hash[COMPOSE_KEY_BYTES];
+    struct stretch content;
+    struct stat facts;
+    if (stat(edits->real, &facts) != 0 || host_tree_hash(edits->real, hash) != NULL) {
+        return OUTCOME_OK;
+    }
+    if (is_named_by(edits, bind, hash)) {
+        json_object_update(edits->before, edits->now);
+        return OUTCOME_OK;
+    }
+    if (runtime_read(edits->plan->cluster, member_text(bind, "source"), COMPOSE_REPORT_BYTES_MAX,
+                     &content) != OUTCOME_OK) {
+        return OUTCOME_FAILED;
+    }
+    facts.st_size = (off_t)content.bytes;
+    const bool is_unchanged =
+        host_file_hash(content.file, &facts, hash) == NULL && is_named_by(edits, bind, hash);
+    char *text = take_content(content);
+    if (is_unchanged) {
+        json_object_set_new(
+            edits->before, "",
+            json_sprintf(CONTAINER_FILE_STATE, facts.st_mode, facts.st_uid, facts.st_gid,
+                         container_checksum(CONTAINER_CHECKSUM_START, text, content.bytes)));
     }
     free(text);
     return OUTCOME_OK;
@@ -185,7 +242,7 @@ enum outcome edits_plan(struct plan *plan, const json_t *bind, const json_t *fil
                           .now = json_object()};
     (void)snprintf(record, sizeof record, "copied/%s", edits.key);
     const bool is_new = plan_claim(plan, source), has_record = !is_new && plan_has(plan, record);
-    const enum outcome outcome = has_record ? read_record(&edits) : OUTCOME_OK;
+    enum outcome outcome = has_record ? read_record(&edits, record) : OUTCOME_OK;
     progress("%s: %s", at,
              fault("%.300s is writable, so its data is in the world, at " CONTAINER_STORE "/%s%s",
                    member_text(bind, "path"), source,
@@ -196,7 +253,10 @@ enum outcome edits_plan(struct plan *plan, const json_t *bind, const json_t *fil
         wrong = send_all(&edits, bind);
     } else if (outcome == OUTCOME_OK) {
         survey(&edits, bind);
-        wrong = send_edits(&edits, has_record, files);
+        if (!has_record && member_flag(bind, "is_file")) {
+            outcome = recover_record(&edits, bind);
+        }
+        wrong = outcome == OUTCOME_OK ? send_edits(&edits, has_record, files) : NULL;
     }
     json_decref(edits.before);
     json_decref(edits.gone);

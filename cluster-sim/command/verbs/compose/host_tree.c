@@ -176,6 +176,13 @@ const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES])
     return walk_through(path, (struct walk){.hash = hash, .name = ""});
 }
 
+const char *host_file_hash(int file, const struct stat *facts, uint8_t hash[COMPOSE_KEY_BYTES])
+{
+    memset(hash, 0, COMPOSE_KEY_BYTES);
+    walk = (struct walk){.hash = hash};
+    return hash_entry("", facts, "", file);
+}
+
 const char *host_tree_pack(const char *path, const char *name, struct upload *upload)
 {
     return walk_through(path, (struct walk){.name = name, .upload = upload});

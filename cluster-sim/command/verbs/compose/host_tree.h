@@ -19,6 +19,8 @@ const char *host_path_resolve(const char *path, bool may_miss, char real[PATH_MA
 
 /* Of names, modes, owners and contents, but not of times. */
 const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES]);
+/* Likewise of an open regular file, from its offset on, as if it had `facts`. */
+const char *host_file_hash(int file, const struct stat *facts, uint8_t hash[COMPOSE_KEY_BYTES]);
 /* Adds it as `name`, and says what is left out. */
 const char *host_tree_pack(const char *path, const char *name, struct upload *upload);
 /* Adds only the file, link or empty directory. */

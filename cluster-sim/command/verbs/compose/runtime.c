@@ -206,22 +206,26 @@ enum outcome runtime_list(const struct cluster *cluster, const char *what, bool 
     return judge(what, code == CONTAINER_NO_PROGRAM ? 0 : code);
 }
 
-enum outcome runtime_read_copied(const struct cluster *cluster, const char *key, char **text,
-                                 size_t *bytes)
+enum outcome runtime_read(const struct cluster *cluster, const char *path, unsigned bytes_max,
+                          struct stretch *content)
 {
-    char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"copied", (char *)key};
+    char bound[16];
+    char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"read", (char *)path, bound};
+    (void)snprintf(bound, sizeof bound, "%u", bytes_max);
     const struct shell_program program = {.cluster = cluster,
                                           .what = "up",
                                           .words = words,
-                                          .count = 3,
-                                          .output = open_capture(COMPOSE_COPIED_BYTES_MAX)};
+                                          .count = 4,
+                                          .output = open_capture(bytes_max)};
     const enum outcome outcome = judge("up", shell_run(&program));
     if (outcome != OUTCOME_OK) {
         close(program.output);
         return outcome;
     }
-    *bytes = (size_t)lseek(program.output, 0, SEEK_CUR);
-    *text = close_capture(program.output);
+    *content = (struct stretch){program.output, 0, (uint64_t)lseek(program.output, 0, SEEK_CUR)};
+    const bool is_ready = ftruncate(content->file, (off_t)content->bytes) == 0 &&
+                          lseek(content->file, 0, SEEK_SET) == 0;
+    CHECK(is_ready);
     return OUTCOME_OK;
 }
 

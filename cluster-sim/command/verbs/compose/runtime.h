@@ -14,6 +14,7 @@
 
 #include <jansson.h>
 
+#include "cluster-sim/command/rootfs/scratch.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* That of a world without an application. */
@@ -26,9 +27,9 @@ MUST_CHECK enum outcome runtime_prepare(const struct cluster *cluster, json_t **
 /* Without `has`, `undo` and `free`. `checks`: the health checks run. */
 MUST_CHECK enum outcome runtime_list(const struct cluster *cluster, const char *what, bool checks,
                                      json_t **report);
-/* The file copied/KEY of the store, with a NUL behind it. The caller frees `*text`. */
-MUST_CHECK enum outcome runtime_read_copied(const struct cluster *cluster, const char *key,
-                                            char **text, size_t *bytes);
+/* The first `bytes_max` of a file of the store. The caller closes `content->file`. */
+MUST_CHECK enum outcome runtime_read(const struct cluster *cluster, const char *path,
+                                     unsigned bytes_max, struct stretch *content);
 /* A verb that changes the application, and goes on if this command ends. `words` begin with
  * CONTAINER_RUNTIME. TIMED_OUT, FAILED. */
 MUST_CHECK enum outcome runtime_change(const struct cluster *cluster, const char *what,
