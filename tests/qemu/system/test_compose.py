@@ -110,6 +110,27 @@ class NewCluster(Compose):
         self.up({"web": {"image": image(40)}}, says=["grows to 16 GiB"])
         self.assertEqual(self.sh("web", "stat -c %s /large"), str(40 << 20))
 
+    def test_a_full_world_and_a_killed_up_lose_nothing_and_down_makes_room(self):
+        services = {"web": {"volumes": ["./conf:/conf", "junk:/junk"]}}
+        self.project.write("conf/site", "old")
+        self.up(services, "--nodes", 1, "--size", "128M", "--memory", 256, volumes={"junk": None})
+        self.sh("web", "echo live >/conf/state")
+        self.assertExit(self.inside("web", "dd if=/dev/zero of=/junk/all bs=1M"), 1, "No space")
+        self.project.write("conf/site", "new\n" + "\n" * (20 << 20))
+        self.up(services, code=FAILED, volumes={"junk": None})
+        self.assertEqual(self.world(f"cat {STORE}/binds/*/site"), "old")
+        self.assertExit(self.app.try_command("down", "--volumes"), OK, "deleted")
+        self.project.write("conf/site", "new\n")
+        command = [lab.EIDOLON, "up", self.app.directory, self.project.file]
+        first = self.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True,
+                                                   env=os.environ | self.app.environment))
+        self.addCleanup(first.kill)
+        self.assertIn("web: creating its container\n", first.stderr)
+        first.kill()
+        first.wait(lab.DEADLINE_S)
+        self.assertNotIn("conflict", self.up(services, volumes={"junk": None}).stderr)
+        self.assertEqual(self.sh("web", "cat /conf/site /conf/state"), "new\nlive")
+
 
 class Services(Compose):
     """The tests share a node."""
