@@ -138,7 +138,8 @@ class Services(Compose):
     @classmethod
     def setUpClass(cls):
         cls.top = cls.enterClassContext(tempfile.TemporaryDirectory())
-        cls.app = lab.Cluster(os.path.join(cls.top, "c"), {"XDG_CACHE_HOME": cls.top})
+        cache = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.app = lab.Cluster(os.path.join(cls.top, "c"), {"XDG_CACHE_HOME": cache})
         cls.app.command("create", "--system", "small", "--nodes", 1, "--size", "2G")
         cls.addClassCleanup(cls.app.command, "destroy")
         cls.app.start()
