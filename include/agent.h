@@ -23,7 +23,8 @@
  *                     `events next MS end 0|1`. MS: from when the next ones are; end 1: there are none
  *   agent monitor HEX|none
  *                     whoever holds this public key (Ed25519) may look from now on, and nobody else:
- *                     ask `status`, `agent status`, `agent events` and `agent log`
+ *                     ask `status`, `agent status`, `agent events` and `agent log`.
+ *                     `error STALE` for the last 64 keys that were replaced (since release 0.9)
  *   agent backup      a backup of the world was made just now: for those who ask when the last one was
  *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image from byte FROM on, less at its
  *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
@@ -36,6 +37,9 @@
  *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7)
  *   agent has-sizes SIZE PROGRAMS MEMORY DISK
  *                     `error STALE` unless the node runs with these
+ *   agent has-keys HEX
+ *                     `error STALE` unless this is the digest of the node's encryption key
+ *                     (cluster-sim/command/state/disk.h; since release 0.9)
  *   agent kernel FROM BASE64
  *                     a piece of another kernel, from its byte FROM on; the first one is from 0
  *   agent kernel done HEX

@@ -62,6 +62,8 @@ const char help_overview[] =
     {"--passphrase-file FILE", \
      "read the passphrase from the first line of FILE", \
      "ask at the terminal"}
+#define FORCE_OPTION \
+    {"--force", "replace the keys, sizes and kernel of an installed node, even by older ones", NULL}
 #define FOLDER_OPTION \
     {"--folder FOLDER", \
      "directory for the node's disk and keys; without root the default is below " \
@@ -118,9 +120,10 @@ const struct help_topic help_topics[] = {
     {.name = "deploy",
      .details = "For a cluster that was created with --hosts. Runs `node install` on each HOST, or "
                 "on all hosts if none is named. Each host needs eidolon, and a login as root or "
-                "sudo without a password.",
+                "sudo without a password. It refuses if DIR is an outdated copy.",
      .options =
-         OPTIONS({"--bridge BRIDGE", "the bridge on the hosts that the nodes connect to", "br0"}),
+         OPTIONS({"--bridge BRIDGE", "the bridge on the hosts that the nodes connect to", "br0"},
+                 FORCE_OPTION),
      .example = "deploy demo --bridge br1"},
     {.name = "start",
      .details = "Programs resume where they were when the cluster stopped. It waits for as long "
@@ -365,11 +368,11 @@ const struct help_topic help_topics[] = {
     {.name = "node install",
      .details = "Needs root. BUNDLE is the file DIR/HOST.node that `create --hosts` wrote for this "
                 "host, or the node's directory here.",
-     .options = OPTIONS(NETWORK_OPTIONS, FOLDER_OPTION),
+     .options = OPTIONS(NETWORK_OPTIONS, FOLDER_OPTION, FORCE_OPTION),
      .example = "node install a.node --bridge br0"},
     {.name = "node run",
      .details = "BUNDLE is as for `node install`. With --tap this needs no root.",
-     .options = OPTIONS(NETWORK_OPTIONS, FOLDER_OPTION),
+     .options = OPTIONS(NETWORK_OPTIONS, FOLDER_OPTION, FORCE_OPTION),
      .example = "node run a.node --tap tap0"},
     {.name = "node uninstall",
      .details = "BUNDLE is as for `node install`.",

@@ -338,7 +338,8 @@ static enum outcome version(const struct arguments *arguments)
 
 const struct command commands[] = {
     {"create", CREATE_FORM, "create a cluster", .alone = create_command},
-    {"deploy", "DIR [HOST...] [--bridge BRIDGE]", "install the nodes on their hosts, over ssh",
+    {"deploy", "DIR [HOST...] [--bridge BRIDGE] [--force]",
+     "install the nodes on their hosts, over ssh",
      .with = deploy_command},
     {"start", "DIR [--timeout S]", "boot all nodes, and wait until the world answers",
      .with = start},
@@ -414,9 +415,9 @@ const struct command commands[] = {
      .on_node = lose_disk_command},
     {"node manage", "DIR NODE LINE|--raw", "send a request to a node's management port",
      .with = manage},
-    {"node install", "BUNDLE [--bridge BRIDGE] [--tap TAP] [--folder FOLDER]",
+    {"node install", "BUNDLE [--bridge BRIDGE] [--tap TAP] [--folder FOLDER] [--force]",
      "on a host: install its node as a systemd service", .alone = node_command_install},
-    {"node run", "BUNDLE [--bridge BRIDGE] [--tap TAP] [--folder FOLDER]",
+    {"node run", "BUNDLE [--bridge BRIDGE] [--tap TAP] [--folder FOLDER] [--force]",
      "on a host: run its node in the foreground", .alone = node_command_run},
     {"node uninstall", "BUNDLE [--erase] [--folder FOLDER]",
      "on a host: stop and remove its node's service", .alone = node_command_uninstall},

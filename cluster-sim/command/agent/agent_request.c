@@ -23,7 +23,7 @@
 #include "include/boot_config.h"
 #include "include/release.h"
 
-enum { ANSWER_BYTES = OWNER_ANSWER_BYTES_MAX + 1, REASON_BYTES = 320 };
+enum { ANSWER_BYTES = OWNER_ANSWER_BYTES_MAX + 1, REASON_BYTES = 320, REVOKED_KEYS_MAX = 64 };
 
 static void answer(struct agent *agent, uint64_t ticket, const char *text)
 {
@@ -182,6 +182,15 @@ static const char *answer_sizes(struct agent *agent, const char *text, bool sets
     return grow_is_done(&sizes, agent->node) ? "ok\n" : "error STALE the node has other sizes\n";
 }
 
+static const char *answer_keys(const struct agent *agent, const char *digest)
+{
+    char own[DISK_KEY_DIGEST_DIGITS + 1];
+    if (disk_read_key_digest(agent->node, own) != 0) {
+        return "error IO_ERROR the node's boot.conf cannot be read\n";
+    }
+    return strcmp(own, digest) == 0 ? "ok\n" : "error STALE the node has other keys\n";
+}
+
 static void pass_raw(struct agent *agent, uint64_t ticket, const char *text, uint64_t deadline_ms)
 {
     uint8_t bytes[COMMAND_RAW_BYTES_MAX];
@@ -210,6 +219,34 @@ static bool may_look(const char *line)
            strncmp(line, "agent events ", 13) == 0 || strncmp(line, "agent log ", 10) == 0;
 }
 
+/* Note that `next` replaces the present key, so that an older copy of the cluster's directory
+ * cannot bring that one back. The newest is first. Returns NULL, or the refusal. */
+static const char *revoke_monitor(const uint8_t *next)
+{
+    uint8_t keys[1 + REVOKED_KEYS_MAX + 1][IDENTITY_PUBLIC_BYTES];
+    char text[2 * IDENTITY_PUBLIC_BYTES + 1];
+    size_t bytes = 0;
+    const bool has_key = file_read(NODE_FOLDER_MONITOR, text, sizeof text, NULL) == 0 &&
+                         parse_hex(text, keys[0], sizeof keys[0]);
+    if (has_key && next != NULL && memcmp(keys[0], next, sizeof keys[0]) == 0) {
+        return NULL;
+    }
+    if (file_read(NODE_FOLDER_REVOKED, (char *)keys + sizeof keys[0], sizeof keys - sizeof keys[0],
+                  &bytes) != 0) {
+        bytes = 0;
+    }
+    size_t count = bytes / sizeof keys[0];
+    for (size_t at = 1; next != NULL && at <= count; at++) {
+        if (memcmp(keys[at], next, sizeof keys[at]) == 0) {
+            return "error STALE that key was revoked\n";
+        }
+    }
+    count = count < REVOKED_KEYS_MAX ? count + 1 : REVOKED_KEYS_MAX;
+    return !has_key || file_write(NODE_FOLDER_REVOKED, keys, count * sizeof keys[0]) == 0
+               ? NULL
+               : "error IO_ERROR the host cannot keep it; has its disk room?\n";
+}
+
 /* The folder keeps the key for the next agent. */
 static const char *take_monitor(struct agent *agent, const char *text)
 {
@@ -217,6 +254,10 @@ static const char *take_monitor(struct agent *agent, const char *text)
     bool none = strcmp(text, "none") == 0;
     if (!none && !parse_hex(text, key, sizeof key)) {
         return "error INVALID a key has 64 hexadecimal digits\n";
+    }
+    const char *refusal = revoke_monitor(none ? NULL : key);
+    if (refusal != NULL) {
+        return refusal;
     }
     if (file_write(NODE_FOLDER_MONITOR, text, strlen(text)) != 0) {
         return "error IO_ERROR the host cannot keep it; has its disk room?\n";
@@ -260,6 +301,8 @@ void agent_asked(void *context, uint64_t ticket, const char *line, uint32_t with
         answer(agent, ticket, resize(agent, what + 7));
     } else if (strncmp(what, "set-sizes ", 10) == 0 || strncmp(what, "has-sizes ", 10) == 0) {
         answer(agent, ticket, answer_sizes(agent, what + 10, what[0] == 's'));
+    } else if (strncmp(what, "has-keys ", 9) == 0) {
+        answer(agent, ticket, answer_keys(agent, what + 9));
     } else if (strncmp(what, "events ", 7) == 0) {
         answer(agent, ticket, agent_list_events(agent, what + 7));
     } else if (strncmp(what, "monitor ", 8) == 0) {

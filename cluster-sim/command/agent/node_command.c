@@ -23,7 +23,8 @@ enum outcome node_command_run(const struct arguments *arguments)
     }
     if (outcome == OUTCOME_OK) {
         outcome = node_folder_enter(&agent.cluster, &agent.node, arguments_word(arguments, 0),
-                                    arguments_option(arguments, "--folder"), &changed);
+                                    arguments_option(arguments, "--folder"),
+                                    arguments_has(arguments, "--force"), &changed);
     }
     if (outcome == OUTCOME_OK) {
         outcome = node_folder_hold(&agent.cluster, agent.node);
@@ -53,7 +54,8 @@ enum outcome node_command_install(const struct arguments *arguments)
     }
     if (outcome == OUTCOME_OK) {
         outcome = node_folder_enter(&cluster, &node, arguments_word(arguments, 0),
-                                    arguments_option(arguments, "--folder"), &changed);
+                                    arguments_option(arguments, "--folder"),
+                                    arguments_has(arguments, "--force"), &changed);
     }
     return outcome == OUTCOME_OK ? install_node(&cluster, node, &wire, changed) : outcome;
 }

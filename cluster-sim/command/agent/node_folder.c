@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/stale_bundle.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/first_world.h"
@@ -101,9 +102,11 @@ static void remove_files(unsigned node, bool all)
     for (unsigned at = 0; at < sizeof files / sizeof files[0]; at++) {
         unlink(node_path(path, node, files[at]));
     }
+    unlink(node_path(path, node, "boot.conf.before"));
     (void)snprintf(path, sizeof path, "node%u", node);
     rmdir(path);
     unlink(NODE_FOLDER_MONITOR);
+    unlink(NODE_FOLDER_REVOKED);
     if (all) {
         unlink("cluster");
         unlink("cluster.new");
@@ -184,8 +187,27 @@ static bool same(const struct bundle *bundle, enum bundle_part part, const char 
     return equal;
 }
 
+/* It may hold the only key to the node's disk. Returns 0 or an errno value. */
+static int keep_boot_configuration(const struct bundle *bundle)
+{
+    char path[NODE_PATH_BYTES];
+    node_path(path, bundle->node, "boot.conf");
+    if (same(bundle, BUNDLE_BOOT_CONFIGURATION, "boot.conf")) {
+        return 0;
+    }
+    char content[COMMAND_SMALL_FILE_BYTES_MAX];
+    size_t bytes = 0;
+    int error = 0;
+    if (file_read(path, content, sizeof content, &bytes) == 0) {
+        error = file_write(node_path(path, bundle->node, "boot.conf.before"), content, bytes);
+    }
+    explicit_bzero(content, sizeof content);
+    return error;
+}
+
 /* The folder is there: is it this node's, and does it have the files of `bundle`? */
-static enum outcome update(struct cluster *cluster, const struct bundle *bundle, bool *changed)
+static enum outcome update(struct cluster *cluster, const struct bundle *bundle, bool force,
+                           bool *changed)
 {
     unsigned node;
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
@@ -200,8 +222,18 @@ static enum outcome update(struct cluster *cluster, const struct bundle *bundle,
         same(bundle, BUNDLE_KERNEL, "kernel.elf")) {
         return OUTCOME_OK;
     }
+    const char *difference = force ? NULL : stale_bundle_difference(cluster, bundle);
+    if (difference != NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the bundle is out of date: node %u on this host has %s; nothing was "
+                            "changed; use the copy of the cluster's directory in which that "
+                            "command was run; to run the node as it is, name %s in place of the "
+                            "bundle; if it is this host that is out of date, add --force",
+                            node, difference, cluster->shown);
+    }
     *changed = true;
-    int error = write_files(bundle);
+    int error = keep_boot_configuration(bundle);
+    error = error != 0 ? error : write_files(bundle);
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot write the files of node %u in %s: %s", node,
                             cluster->shown, strerror(error));
@@ -212,7 +244,7 @@ static enum outcome update(struct cluster *cluster, const struct bundle *bundle,
 }
 
 static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bundle,
-                                    const char *place, bool *changed)
+                                    const char *place, bool force, bool *changed)
 {
     char folder[PATH_MAX];
     struct stat about;
@@ -228,7 +260,7 @@ static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bund
                             error == EACCES ? "; name another one with --folder" : "");
     }
     outcome = cluster_enter(cluster, folder);
-    return outcome == OUTCOME_OK && !fresh ? update(cluster, bundle, changed) : outcome;
+    return outcome == OUTCOME_OK && !fresh ? update(cluster, bundle, force, changed) : outcome;
 }
 
 /* `path` is a node's folder itself. */
@@ -272,7 +304,7 @@ enum outcome node_folder_find(struct cluster *cluster, unsigned *node, const cha
 }
 
 enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const char *path,
-                               const char *place, bool *changed)
+                               const char *place, bool force, bool *changed)
 {
     *changed = false;
     struct bundle bundle;
@@ -283,7 +315,7 @@ enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const ch
         outcome = bundle_read(path, &bundle);
         if (outcome == OUTCOME_OK) {
             *node = bundle.node;
-            outcome = enter_by_bundle(cluster, &bundle, place, changed);
+            outcome = enter_by_bundle(cluster, &bundle, place, force, changed);
         }
         bundle_free(&bundle);
     }
@@ -314,7 +346,7 @@ void node_folder_erase(unsigned node)
 
 /* --- Another bundle --- */
 
-#define NEXT "next"
+#define NEXT NODE_FOLDER_NEXT
 #define NEXT_BUILDING "next.new"
 
 bool node_folder_waits(void)

@@ -4,6 +4,8 @@
  *   FOLDER/node                which node this is, and of which `cluster` in its bundle
  *   FOLDER/agent.lock          held by the agent (agent.h)
  *   FOLDER/monitor.pub         the public key of who may look (monitor.h); `none`: nobody may
+ *   FOLDER/monitor.revoked     the keys that it has replaced
+ *   FOLDER/nodeN/boot.conf.before   what the last bundle replaced
  *   FOLDER/bundle.part         what has come of a bundle that the owner sends
  *   FOLDER/next                the same files, made of it: they wait to take the place of these
  *
@@ -22,10 +24,11 @@
 /* Enter the folder of the node whose bundle, or whose folder, is at `path`, and make it the working
  * directory. A bundle makes the folder first, or brings its files up to date; the disk stays.
  * `place`: where it is to be; NULL: /var/lib/eidolon for root, else in the user's own state folder.
+ * `force`: also if the bundle is out of date (stale_bundle.h).
  * `*changed`: a node that runs does not have these files yet.
  * FAILED: said; nothing half-made stays. */
 MUST_CHECK enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const char *path,
-                                          const char *place, bool *changed);
+                                          const char *place, bool force, bool *changed);
 
 /* Is `path` a folder, and so no bundle? */
 MUST_CHECK bool node_folder_is(const char *path);
@@ -41,7 +44,9 @@ MUST_CHECK enum outcome node_folder_hold(const struct cluster *cluster, unsigned
  * waits. TAKE: let that take its place; *cluster is what it says then. If the host fails amid it, the
  * same again finishes it. DROP: remove what waits. FAILED: said. */
 #define NODE_FOLDER_PART "bundle.part"
+#define NODE_FOLDER_NEXT "next"
 #define NODE_FOLDER_MONITOR "monitor.pub"
+#define NODE_FOLDER_REVOKED "monitor.revoked"
 MUST_CHECK enum outcome node_folder_keep(const struct cluster *cluster, unsigned node);
 MUST_CHECK enum outcome node_folder_take(struct cluster *cluster, unsigned node);
 void node_folder_drop(unsigned node);

@@ -68,7 +68,8 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         }
         take_state(about, call->text);
         take_backup(status, call->text);
-        if (strstr(call->text, "\nbundle waits\n") == NULL) {
+        about->bundle_waits = strstr(call->text, "\nbundle waits\n") != NULL;
+        if (!about->bundle_waits) {
             bundle_node_was_seen(cluster, node);
         }
     }
@@ -83,6 +84,13 @@ enum outcome agents_tell_monitor(const struct cluster *cluster,
     (void)snprintf(line, sizeof line, "agent monitor %s", digits);
     ask_all(cluster, line, COMMAND_MANAGEMENT_DEADLINE_MS);
     for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (calls[node - 1].status == STATUS_STALE) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "the directory %s is out of date: its read-only key was revoked "
+                                "from another copy, and stays revoked; use that copy, or replace "
+                                "all such keys: %s monitor-key %s --new",
+                                cluster->shown, command_name(), cluster->shown);
+        }
         if (calls[node - 1].status != STATUS_OK) {
             outcome = outcome_fail(OUTCOME_DEGRADED,
                                    "the host of node %u has not heard of the key: %s; run this "

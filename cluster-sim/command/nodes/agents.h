@@ -16,6 +16,12 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
 /* The background process, which would ask them, cannot be had: nobody knows. */
 void agents_unasked(const struct cluster *cluster, struct cluster_status *status);
 
+/* Refuse the command `what` if a host that answers has newer keys or sizes than this directory, or,
+ * with `sends_kept_kernel`, another release. `status` was just collected. FAILED: reported. */
+MUST_CHECK enum outcome agents_require_current(const struct cluster *cluster,
+                                               const struct cluster_status *status,
+                                               const char *what, bool sends_kept_kernel);
+
 /* Start a node, and return when its QEMU runs. FAILED, TIMED_OUT: said. */
 MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigned node);
 
@@ -56,7 +62,7 @@ void agents_list_events(const struct cluster *cluster, struct event_list *list, 
                         const char *reasons[COMMAND_NODES_MAX]);
 
 /* From now on who holds `public_key` may look (monitor.h), and who held another one may not any more.
- * DEGRADED: a host did not hear of it; said. */
+ * DEGRADED: a host did not hear of it. FAILED: the key was revoked. Both are reported. */
 MUST_CHECK enum outcome agents_tell_monitor(const struct cluster *cluster,
                                             const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
 

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "include/release.h"
 
 /* A whole file in memory; `data` is freed with free(). */
 struct content {
@@ -33,6 +34,17 @@ bool kernel_has_text(const char *kernel, const char *text)
                memmem(content.data, content.bytes, text, strlen(text)) != NULL;
     free(content.data);
     return has;
+}
+
+/* The number is a string of its own in the kernel; the first release had none. */
+bool kernel_may_be_release(const char *kernel, const char *release)
+{
+    struct content content = {0};
+    bool may = strcmp(release, RELEASE_TEXT_FIRST) == 0 ||
+               (content_read(kernel, &content) &&
+                memmem(content.data, content.bytes, release, strlen(release) + 1) != NULL);
+    free(content.data);
+    return may;
 }
 
 /* By what it would answer on its management port. */

@@ -33,6 +33,9 @@ MUST_CHECK bool kernel_of_node(unsigned node, char path[PATH_MAX]);
 /* Is `text` somewhere in that file? False also if it cannot be read. */
 MUST_CHECK bool kernel_has_text(const char *kernel, const char *text);
 
+/* False: that file is not the kernel of a node that reports `release`. */
+MUST_CHECK bool kernel_may_be_release(const char *kernel, const char *release);
+
 /* False: it is of an earlier release, or no kernel of ours. */
 MUST_CHECK bool kernel_runs_linux(const char *kernel);
 

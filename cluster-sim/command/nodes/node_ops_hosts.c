@@ -176,12 +176,15 @@ static enum outcome resize(const struct cluster *cluster, unsigned node)
     return outcome;
 }
 
-/* The last kernel that this command gave it: its directory here keeps a copy. */
+/* The last kernel that this command gave it: its directory here keeps a copy. An upgrade from
+ * another copy of the directory has made that one useless. */
 static bool find_kernel(const struct cluster_status *status, unsigned node, char path[PATH_MAX])
 {
     char kept[NODE_PATH_BYTES];
     text_copy(path, PATH_MAX, node_path(kept, node, "kernel.elf"));
-    return status->nodes[node].pid != 0 && access(path, R_OK) == 0;
+    const struct node_status *about = &status->nodes[node];
+    return about->pid != 0 && access(path, R_OK) == 0 &&
+           (!about->answered || kernel_may_be_release(path, about->release));
 }
 
 static enum outcome give_kernel(const struct cluster *cluster, unsigned node)

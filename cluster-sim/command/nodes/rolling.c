@@ -11,8 +11,10 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
+#include "cluster-sim/command/state/placement.h"
 
 enum {
     STARTS_MAX =
@@ -266,6 +268,9 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
                             verb, command_name(), cluster->shown);
     }
     enum outcome outcome = be_alone(cluster);
+    if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
+        outcome = agents_require_current(cluster, status, verb, false);
+    }
     if (outcome == OUTCOME_OK) {
         struct sigaction action = {.sa_handler = on_interrupt};
         sigaction(SIGINT, &action, NULL);

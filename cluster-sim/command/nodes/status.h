@@ -69,6 +69,7 @@ struct node_status {
     pid_t pid;                               /* 0: no QEMU */
     bool host_silent;                        /* of a cluster on hosts: the agent did not answer, so no one knows whether QEMU runs */
     bool never_seen;                         /* ... nor did any agent ever tell of the node */
+    bool bundle_waits;                       /* on its host: `recover` or `world renew` has not finished */
     bool unknown;                            /* nobody tells of the node: `state` says down */
     char absence[STATUS_REASON_BYTES];       /* why there is no QEMU, or no answer */
     bool answered;                           /* its management port did; what follows is then set */

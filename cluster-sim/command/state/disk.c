@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -253,6 +254,22 @@ int disk_read_boot_configuration(const char *path, struct boot_config *config)
         memcpy(config, content, sizeof *config);
     }
     explicit_bzero(content, sizeof content);
+    return error;
+}
+
+int disk_read_key_digest(unsigned node, char digest[DISK_KEY_DIGEST_DIGITS + 1])
+{
+    static const uint8_t purpose[] = "key digest";
+    char path[NODE_PATH_BYTES];
+    struct boot_config config;
+    uint8_t hash[DISK_KEY_DIGEST_DIGITS / 2];
+    int error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &config);
+    if (error == 0) {
+        (void)crypto_generichash(hash, sizeof hash, purpose, sizeof purpose, config.sealing_key,
+                                 sizeof config.sealing_key);
+        format_hex(hash, sizeof hash, digest);
+    }
+    explicit_bzero(&config, sizeof config);
     return error;
 }
 

@@ -83,4 +83,9 @@ MUST_CHECK int disk_write_blank(const struct cluster *cluster, const char *path)
  * reads a sentence. Returns NULL, or what is wrong with it. */
 const char *disk_check_boot_configuration(const struct cluster *cluster, unsigned node, const char *path);
 
+/* A digest of the encryption key in the boot configuration of `node`, in hexadecimal. It does not
+ * reveal the key. Returns 0 or an errno value. */
+enum { DISK_KEY_DIGEST_DIGITS = 32 };
+MUST_CHECK int disk_read_key_digest(unsigned node, char digest[DISK_KEY_DIGEST_DIGITS + 1]);
+
 #endif

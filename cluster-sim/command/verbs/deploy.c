@@ -5,18 +5,22 @@
 #include <string.h>
 
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/host_shell.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 
 /* The bundle comes by standard input, so it stands in no command line. The name of the bridge is
- * the only word that is put in, and it has letters only that mean nothing to a shell. */
+ * the only word of the user's that is put in, and it has letters only that mean nothing to a shell. */
 static const char script[] =
     HOST_SHELL_BEGIN "command -v qemu-system-x86_64 >/dev/null || exit 92; "
                      "file=$(mktemp) && cat >\"$file\" || exit 94; "
-                     "$as \"$eidolon\" node install \"$file\" --bridge %s; "
+                     "$as \"$eidolon\" node install \"$file\" --bridge %s%s; "
                      "status=$?; rm -f \"$file\"; exit $status" HOST_SHELL_END;
+
+/* Hosts up to release 0.8 do not know the option, and do not need it. */
+static const char force_word[] = " $(\"$eidolon\" help node install | grep -o -e --force | head -1)";
 
 /* The name of a bridge goes into the script, so it has plain letters only. */
 static enum outcome check_bridge(const char *bridge)
@@ -65,9 +69,10 @@ static enum outcome explain(const struct cluster *cluster, unsigned node, int en
     }
 }
 
-static enum outcome deploy_node(const struct cluster *cluster, unsigned node, const char *bridge)
+static enum outcome deploy_node(const struct cluster *cluster, unsigned node, const char *bridge,
+                                bool force)
 {
-    char command[sizeof script + IFNAMSIZ], kernel[NODE_PATH_BYTES];
+    char command[sizeof script + IFNAMSIZ + sizeof force_word], kernel[NODE_PATH_BYTES];
     char bundle[COMMAND_HOST_NAME_BYTES_MAX + 8];
     const char *host = cluster->hosts.names[node - 1];
     /* What changed in the folder since `create` goes along. */
@@ -76,7 +81,7 @@ static enum outcome deploy_node(const struct cluster *cluster, unsigned node, co
         return outcome_fail(OUTCOME_FAILED, "cannot write the bundle of %s in %s: %s", host,
                             cluster->shown, strerror(error));
     }
-    (void)snprintf(command, sizeof command, script, bridge);
+    (void)snprintf(command, sizeof command, script, bridge, force ? force_word : "");
     progress("%s: node %u", host, node);
     int end = host_shell_run(host, command, bundle_name(cluster, node, bundle));
     if (end == OUTCOME_OK || end == OUTCOME_DEGRADED) {
@@ -96,9 +101,23 @@ static bool is_wanted(const struct arguments *arguments, const char *host)
     return wanted;
 }
 
+/* Before the first node was seen, no host has anything to lose. */
+static enum outcome check_current(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (bundle_node_is_known(node)) {
+            status_collect(cluster, &status);
+            return agents_require_current(cluster, &status, "deploy", true);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *bridge = arguments_option(arguments, "--bridge");
+    const bool force = arguments_has(arguments, "--force");
     enum outcome worst = OUTCOME_OK;
     int named = 0;
     bridge = bridge == NULL ? "br0" : bridge;
@@ -112,9 +131,13 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
                             "is created: %s create DIR --hosts a,b,c ...",
                             cluster->shown, command_name());
     }
+    outcome = force ? OUTCOME_OK : check_current(cluster);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         if (is_wanted(arguments, cluster->hosts.names[node - 1])) {
-            outcome = deploy_node(cluster, node, bridge);
+            outcome = deploy_node(cluster, node, bridge, force);
             worst = worst == OUTCOME_FAILED || outcome == OUTCOME_OK ? worst : outcome;
             named++;
         }

@@ -97,7 +97,7 @@ enum outcome monitor_command(struct cluster *cluster, const struct arguments *ar
     outcome = agents_tell_monitor(cluster, identity.public_key);
     identity_wipe(&identity);
     explicit_bzero(&key, sizeof key);
-    if (folder != NULL) {
+    if (folder != NULL && outcome != OUTCOME_FAILED) {
         progress("%s has read-only access, wherever you copy it: %s status %s", folder,
                  command_name(), folder);
     }

@@ -1,6 +1,7 @@
 #include "cluster-sim/command/verbs/upgrade.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/own_files.h"
@@ -14,6 +15,7 @@
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/releases.h"
 #include "cluster-sim/command/verbs/upgrade_world.h"
+#include "include/release.h"
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"
@@ -171,12 +173,42 @@ static enum outcome check_fit(const struct cluster *cluster)
                               reason, command_name());
 }
 
+/* The three numbers of a release as one, for comparing. */
+static unsigned long release_rank(const char *text)
+{
+    unsigned long rank = 0;
+    for (unsigned part = 0; part < 3; part++) {
+        char *end;
+        rank = rank << 8 | strtoul(text, &end, 10);
+        text = *end == '.' ? end + 1 : end;
+    }
+    return rank;
+}
+
+/* A workstation with an older command must not downgrade the nodes unasked. */
+static enum outcome check_not_older(const struct cluster *cluster, const char *kernel)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const char *release = status.nodes[node].release;
+        if (release_rank(release) > release_rank(RELEASE_TEXT) &&
+            kernel_may_be_release(kernel, RELEASE_TEXT)) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "upgrade refused: node %u runs release %s, and this command is of "
+                                "the older release " RELEASE_TEXT "; install the newer one here; "
+                                "to downgrade on purpose: %s upgrade %s --to %s",
+                                node, release, command_name(), cluster->shown, kernel);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 static enum outcome upgrade(struct cluster *cluster, const char *named)
 {
     char path[PATH_MAX];
     enum outcome outcome = OUTCOME_OK;
     if (named == NULL) {
         outcome = own_file_find(OWN_FILE_KERNEL, path);
+        outcome = outcome == OUTCOME_OK ? check_not_older(cluster, path) : outcome;
     } else if (!cluster_resolve(cluster, named, path)) {
         outcome = outcome_fail(OUTCOME_USAGE, "the name of the kernel is too long");
     }

@@ -78,6 +78,12 @@ class MostHostsAreLost(OnHosts):
                         lab.DEGRADED, "its host does not answer", "may lack the latest changes")
         self.assertTrue(os.path.exists(saved))
 
+    def assert_bundle_is_refused(self, host, directory):
+        bundle = os.path.join(directory, f"{host.address}.node")
+        result = host.run(EIDOLON, "node", "run", bundle, "--bridge", "br0", "--folder",
+                          self.files(host))
+        self.assertExit(result, lab.FAILED, "out of date", "other keys")
+
     def assert_world_goes_on(self):
         self.assertEqual(self.text_of(CHECK), "True False")
         ticks = int(self.text_of("print(ticks)"))
@@ -86,6 +92,9 @@ class MostHostsAreLost(OnHosts):
     def test_world_goes_on_at_once_and_old_disks_have_no_vote(self):
         self.recover(lab.FAILED, "needs no recovery")
         self.assertNotIn("page cache", self.eidolon("scrub", self.directory).stderr)
+        older = os.path.join(self.place, "older")
+        shutil.copytree(self.directory, older,
+                        ignore=shutil.ignore_patterns("*.sock", "control", "*.pid"))
         self.burn(0)
         back = self.hosts[1]  # is assumed lost, and turns up with its old disk
         back.die()
@@ -97,6 +106,8 @@ class MostHostsAreLost(OnHosts):
         self.recover(lab.OK, f"deploy {self.directory} {self.hosts[0].address} {back.address}")
         self.assert_world_goes_on()
         self.assertEqual(self.ask("len(root.kept)"), "1000")  # the user's own ssh, by the same keys
+        self.assertExit(self.eidolon("upgrade", older), lab.FAILED, "out of date", "other keys")
+        self.assert_bundle_is_refused(self.hosts[2], older)
         self.assertIn(
             f"deploy {self.directory} {back.address}", self.eidolon("status", self.directory).stdout
         )
@@ -107,6 +118,7 @@ class MostHostsAreLost(OnHosts):
         wait_until(lambda: self.status()["nodes"][1]["pid"], "the old disk's node runs")
         self.start(self.hosts[2])
         self.wait_state("ok")
+        self.assert_bundle_is_refused(back, older)
         self.assert_world_goes_on()
         self.hosts[2].die()
         wait_until(lambda: self.ask("len(root.kept)") == "1000", "the other two have all")

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -417,6 +418,9 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
     if (outcome == OUTCOME_OK) {
         look(cluster);
         outcome = check_alone(cluster);
+    }
+    if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
+        outcome = agents_require_current(cluster, &status, "recover", false);
     }
     if (outcome == OUTCOME_OK && waits_on_hosts(cluster)) {
         return start(cluster, migrate);

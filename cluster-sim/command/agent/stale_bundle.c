@@ -1,0 +1,98 @@
+#include "cluster-sim/command/agent/stale_bundle.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster-sim/command/agent/node_folder.h"
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/disk.h"
+#include "include/hash64.h"
+
+/* False: it is missing or damaged. */
+static bool read_boot(const char *path, struct boot_config *boot)
+{
+    return disk_read_boot_configuration(path, boot) == 0 &&
+           boot->checksum ==
+               hash64(BOOT_CONFIG_MAGIC, boot, offsetof(struct boot_config, checksum));
+}
+
+static bool has_same_key(const struct boot_config *one, const struct boot_config *other)
+{
+    return memcmp(one->sealing_key, other->sealing_key, sizeof one->sealing_key) == 0;
+}
+
+/* An interrupted `recover` or `world renew` has left these very keys here. */
+static bool is_waiting(unsigned node, const struct boot_config *offered)
+{
+    char file[NODE_PATH_BYTES], path[NODE_PATH_BYTES + sizeof NODE_FOLDER_NEXT];
+    struct boot_config next;
+    (void)snprintf(path, sizeof path, NODE_FOLDER_NEXT "/%s", node_path(file, node, "boot.conf"));
+    const bool waits = read_boot(path, &next) && has_same_key(&next, offered);
+    explicit_bzero(&next, sizeof next);
+    return waits;
+}
+
+static bool replaces_lost_node(const struct bundle *bundle, const struct boot_config *offered,
+                               const struct boot_config *boot)
+{
+    return memcmp(offered->identity_seed, boot->identity_seed, sizeof boot->identity_seed) != 0 &&
+           bundle->parts[BUNDLE_FIRST_DISK].bytes > 0 &&
+           bundle->parts[BUNDLE_FIRST_DISK].data[0] == 0;
+}
+
+static bool has_older_sizes(const struct cluster *installed, const struct cluster *offered)
+{
+    if (offered->world_memory_mib != installed->world_memory_mib ||
+        offered->disk_mib != installed->disk_mib) {
+        return offered->world_memory_mib < installed->world_memory_mib ||
+               offered->disk_mib < installed->disk_mib;
+    }
+    return offered->memory_mib != installed->memory_mib ||
+           offered->program_mib != installed->program_mib;
+}
+
+static bool has_other_kernel(const struct bundle *bundle)
+{
+    char path[NODE_PATH_BYTES], *kernel;
+    size_t bytes;
+    node_path(path, bundle->node, "kernel.elf");
+    if (file_load(path, COMMAND_KERNEL_BYTES_MAX, &kernel, &bytes) != 0) {
+        return false;
+    }
+    const bool differs = bytes != bundle->parts[BUNDLE_KERNEL].bytes ||
+                         memcmp(kernel, bundle->parts[BUNDLE_KERNEL].data, bytes) != 0;
+    free(kernel);
+    return differs;
+}
+
+/* `boot`: that of the installed node; NULL: it has none. */
+static const char *compare(const struct cluster *installed, const struct boot_config *boot,
+                           const struct bundle *bundle, const struct boot_config *offered)
+{
+    if (is_waiting(bundle->node, offered)) {
+        return NULL;
+    }
+    if (boot != NULL && !has_same_key(boot, offered)) {
+        return replaces_lost_node(bundle, offered, boot) ? NULL : "other keys (`recover`)";
+    }
+    if (has_older_sizes(installed, &bundle->cluster) ||
+        (boot != NULL && offered->world_memory_bytes < boot->world_memory_bytes)) {
+        return "other sizes (`resize`)";
+    }
+    return has_other_kernel(bundle) ? "another kernel (`upgrade`)" : NULL;
+}
+
+const char *stale_bundle_difference(const struct cluster *installed, const struct bundle *bundle)
+{
+    char path[NODE_PATH_BYTES];
+    struct boot_config boot, offered = {0};
+    const size_t bytes = bundle->parts[BUNDLE_BOOT_CONFIGURATION].bytes;
+    memcpy(&offered, bundle->parts[BUNDLE_BOOT_CONFIGURATION].data,
+           bytes < sizeof offered ? bytes : sizeof offered);
+    const bool has_boot = read_boot(node_path(path, bundle->node, "boot.conf"), &boot);
+    const char *difference = compare(installed, has_boot ? &boot : NULL, bundle, &offered);
+    explicit_bzero(&boot, sizeof boot);
+    explicit_bzero(&offered, sizeof offered);
+    return difference;
+}

@@ -1,0 +1,90 @@
+/* Is this copy of the cluster's directory current? The agents are asked before a command sends
+ * them anything from it. Hosts check bundles themselves (agent/stale_bundle.h), but a blank host
+ * has nothing to compare with, and those of release 0.8 and earlier do not compare. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/sizes.h"
+
+static struct background_call call;
+
+static enum status ask(unsigned node, const char *line)
+{
+    return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
+                              "manage %u %d agent %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, line);
+}
+
+static enum status ask_sizes(const struct cluster *sizes, unsigned node)
+{
+    char line[80];
+    (void)snprintf(line, sizeof line, "has-sizes %u %u %u %u", sizes->world_memory_mib,
+                   sizes->program_mib, sizes->memory_mib, sizes->disk_mib);
+    return ask(node, line);
+}
+
+/* An interrupted `resize` has changed DIR/cluster, but not the bundles of the nodes that it did not
+ * reach. A node that is down, or refuses its disk, never confirms its sizes. */
+static bool has_other_sizes(const struct cluster *cluster, unsigned node, bool runs)
+{
+    static struct bundle bundle;
+    char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
+    const enum status answer = ask_sizes(cluster, node);
+    if (answer != STATUS_STALE || !runs) {
+        /* An agent also refuses a memory that only earlier releases allowed. */
+        return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
+    }
+    const bool is_unreached =
+        bundle_read(bundle_name(cluster, node, name), &bundle) == OUTCOME_OK &&
+        ask_sizes(&bundle.cluster, node) == STATUS_OK;
+    bundle_free(&bundle);
+    return !is_unreached;
+}
+
+/* An agent that accepts us has its identity from this directory, and `recover` gives new keys to
+ * all such agents. So if the keys differ, the host's are the newer ones. */
+static bool has_other_keys(unsigned node)
+{
+    char line[sizeof "has-keys " + DISK_KEY_DIGEST_DIGITS] = "has-keys ";
+    return disk_read_key_digest(node, line + strlen(line)) == 0 && ask(node, line) == STATUS_STALE;
+}
+
+enum outcome agents_require_current(const struct cluster *cluster,
+                                    const struct cluster_status *status, const char *what,
+                                    bool sends_kept_kernel)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status->nodes[node];
+        char kernel[NODE_PATH_BYTES];
+        const char *difference = NULL;
+        if (about->host_silent || about->bundle_waits) {
+            continue;
+        }
+        if (has_other_keys(node)) {
+            difference = "other keys (`recover`)";
+        } else if (has_other_sizes(cluster, node, strcmp(about->disk_state, "ok") == 0)) {
+            difference = "other sizes (`resize`)";
+        } else if (sends_kept_kernel && about->answered &&
+                   !kernel_may_be_release(node_path(kernel, node, "kernel.elf"), about->release)) {
+            difference = "another kernel (`upgrade`)";
+        }
+        if (difference != NULL) {
+            char folder[HOSTS_NODE_FOLDER_BYTES];
+            return outcome_fail(
+                OUTCOME_FAILED,
+                "%s refused: the directory %s is out of date: node %u on %s has %s; nothing was "
+                "changed; use the copy of the directory in which that command was run; if it is "
+                "lost, update this one from each host: copy the files cluster, node%u/boot.conf "
+                "and node%u/kernel.elf from %s (see docs/hosts.md)",
+                what, cluster->shown, node, hosts_address_of(cluster->hosts.names[node - 1]),
+                difference, node, node, hosts_node_folder(cluster->id, node, folder));
+        }
+    }
+    return OUTCOME_OK;
+}
