@@ -22,6 +22,8 @@ rack, seen = connect(), []
 @control.task(20)
 def scan(t): seen.append((%s))
 """
+# Pauses of minutes stand for a failover here. test_control_outage.py has the real outages.
+NO_OUTAGES = "control.outage.OUTAGE_MS = 10000000"
 QUALITY = "rack.quality, rack.inputs[0]"
 
 
@@ -179,6 +181,7 @@ lamp = control.device("10.0.2.2", port={self.coupler.port}, unit=2, read_bits=(4
 
     def test_failover_just_after_a_scan_has_asked_for_one_is_not_the_devices_fault(self):
         self.run_source(WATCH.replace("connect()", "connect(bad_ms=300000)") % "rack.quality")
+        self.run_source(NO_OUTAGES)
         self.wait_value("seen[-1:]", "['good']")
         self.coupler.answers.clear()
         self.wait_value("seen[-1]", "'stale'")
@@ -198,6 +201,7 @@ lamp = control.device("10.0.2.2", port={self.coupler.port}, unit=2, read_bits=(4
     def test_time_in_which_the_world_stood_is_not_the_devices(self):
         patient = "connect(stale_ms=50, bad_ms=300000)"
         self.run_source(WATCH.replace("connect()", patient) % "rack.quality")
+        self.run_source(NO_OUTAGES)
         self.wait_value("seen[-1:]", "['good']")
         self.run_source("del seen[:-1]")  # scans before the first answer
         connections = dict(self.coupler.server.active_connections)

@@ -237,7 +237,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
         report_old_background(cluster);
     }
     return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX
-               ? upgrade_world(cluster)
+               ? upgrade_world(cluster, &status)
                : outcome;
 }
 

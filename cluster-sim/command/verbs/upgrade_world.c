@@ -11,6 +11,7 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/verbs/upgrade_control.h"
 
 static enum outcome add_python(const struct cluster *cluster, const struct system_look *look)
 {
@@ -76,7 +77,7 @@ static enum outcome warn_of_secrets(const struct cluster *cluster)
     return ask_renew(cluster, "renew warned\n", line, sentence);
 }
 
-enum outcome upgrade_world(const struct cluster *cluster)
+enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_status *status)
 {
     char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
     struct system_look look;
@@ -93,6 +94,9 @@ enum outcome upgrade_world(const struct cluster *cluster)
     system_look_warn(cluster, &look);
     if (look.random == RANDOM_WAS_BROKEN) {
         outcome = warn_of_secrets(cluster);
+    }
+    if (outcome == OUTCOME_OK && look.python >= PYTHON_THERE) {
+        outcome = upgrade_control(cluster, status);
     }
     return outcome == OUTCOME_OK ? add_python(cluster, &look) : outcome;
 }

@@ -4,7 +4,8 @@ A task (tasks.py) runs a scan on a grid of time. Around each scan, the process i
 take what clients wrote, and give out what the scan did. A server (server.py) shows an image by
 Modbus TCP (protocol.py). A device (device.py) is one that the program itself asks (client.py). A
 broker (mqtt.py) is told what scans say, and tells what they read. A cluster goes on with all of it
-when a machine dies: nothing here saves or restores anything.
+when a machine dies: nothing here saves or restores anything. After a long pause, what it knows of
+the plant is out of date (outage.py).
 """
 
 from . import panel  # the desktop's

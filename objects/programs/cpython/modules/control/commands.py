@@ -7,12 +7,14 @@ of a register do: a scan gets all that came since, in their order.
 A scan that raises gives back what it took, for the version before it or the next cycle. Any of
 these may be why it raised. So they are handed out a second time one by one, a single one to a scan,
 whatever blocks they are of. One at which a scan raises again is dropped, and told (dropped.py).
+So are those that have waited through an outage: nobody may want them any more.
 """
 
 from __future__ import annotations
 
 from .dropped import tell_dropped
 from .limits import COMMANDS_MAX
+from .outage import outages
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -33,6 +35,8 @@ class Commands:
         self._ready: "list[Any]" = []
         self._returned = 0  # so many of the first that are ready were taken by a scan that raised
         self._taken: "list[Any]" = []  # by the scan that runs
+        self._outages = self._ready_outages = outages.look()  # when those arrived, and were ready
+        self._expired: "list[Any]" = []  # arrived before an outage; not reported yet
 
     def take(self) -> "list[Any]":
         """The commands that came until this scan began: numbers, or tuples of several words."""
@@ -57,18 +61,35 @@ class Commands:
                 return TAKEN
             if ahead == 0 or ahead > 32767:
                 return OLD
-        if len(self._arrived) + len(self._ready) >= self._waiting_max:
+        self._expire_arrived()
+        if len(self._expired) + len(self._arrived) + len(self._ready) >= self._waiting_max:
             return BUSY
         self._last = words
         self._arrived.append(words[1] if self.words == 1 else words[1:])
         return TAKEN
 
-    def begin(self) -> None:
+    def _expire_arrived(self) -> None:
+        count = outages.look()
+        if count != self._outages:
+            self._expired, self._arrived, self._outages = self._expired + self._arrived, [], count
+
+    def begin(self) -> "list[Any]":
+        """Returns what is dropped, as it has waited through an outage."""
+        expired: "list[Any]" = []
+        if self._arrived or self._ready or self._expired:
+            self._expire_arrived()
+            if self._ready_outages != self._outages:
+                expired, self._ready, self._returned = self._ready + self._expired, [], 0
+                self._expired = []
+        self._ready_outages = self._outages
+        for command in expired:
+            tell_dropped(self.name, command)
         if self._returned:
             self._returned -= len(self._taken)
         self._ready += self._arrived
         self._arrived, self._taken = [], []
         _second_time.clear()
+        return expired
 
     def undo(self) -> "list[Any]":
         """Returns what is dropped: one command at most."""

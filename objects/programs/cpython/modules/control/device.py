@@ -8,6 +8,9 @@ thus measures the time since the last commit.
 
 A scan that raised writes nothing, not even the heartbeat, unless its `safe` has set outputs here.
 
+After an outage the inputs are bad until they are read again, and nothing is written until a scan
+has seen those: it would undo what the device's watchdog has switched off.
+
 A connection that was of use and ended has a new one at once. Where it brought nothing, or a wrong
 answer, the device has RECONNECT_MS from one connection to the next: couplers have few.
 """
@@ -33,6 +36,7 @@ from .limits import (
     WRITE_BITS_MAX,
     WRITE_WORDS_MAX,
 )
+from .outage import outages
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -67,6 +71,9 @@ class Device:
         self._driven = False  # the program has set an output: before that it has nothing to write
         self._beat = self._beat_told = 0  # scans that ended well
         self._thread: Any = None
+        # The count of outages when the inputs were asked for; of the inputs that the present scan
+        # has; and of those that the last complete scan had.
+        self._heard_outages = self._scan_outages = self._given_outages = outages.look()
 
     def __repr__(self) -> str:
         return "<%s: %s>" % (self.name, self.quality)
@@ -93,8 +100,11 @@ class Device:
         """Until there are inputs for the next scan, or it is known why not, or for so long."""
         self._fails, end_ms = False, now_ms() + FIRST_ANSWER_MS
         self._ask()
-        while not self._heard and not self._fails and now_ms() < end_ms:
+        while not self._is_read() and not self._fails and now_ms() < end_ms:
             self._tried.acquire(True, max(0, end_ms - now_ms()) / 1000)
+
+    def _is_read(self) -> bool:
+        return self._heard and self._heard_outages == outages.look()
 
     # --- what tasks call, around each scan
 
@@ -104,7 +114,12 @@ class Device:
             if self._standstill.was() and self._waits_from_ms is not None:
                 self._waits_from_ms = now_ms()
             waits_ms = 0 if self._waits_from_ms is None else max(0, now - self._waits_from_ms)
-            if not self._heard or waits_ms > self._bad_ms:
+            self._scan_outages = self._heard_outages
+            if self._heard and not self._is_read():
+                self.quality = "bad"
+                self.error = self.error or "not read since an outage"
+                self._hear(self._safe)
+            elif not self._heard or waits_ms > self._bad_ms:
                 self.quality = "bad"
                 self.error = self.error or "no answer for %d ms" % waits_ms
                 self._hear(self._safe)
@@ -134,6 +149,7 @@ class Device:
             self._see_whether_driven()
             if not self._raised or self._is_set():
                 self._beat += 1
+                self._given_outages = self._scan_outages
             self._raised = False
             for table in self.tables:
                 table._give()
@@ -187,7 +203,11 @@ class Device:
                 # The connection may have ended long ago: a new one tells.
 
     def _talk(self) -> None:
+        if self._driven and self._beat != self._beat_told:
+            # Without a quorum a write would wait in the log, and leave when the quorum returns.
+            eidolon.commit()
         with self.lock:
+            given_outages = self._given_outages
             beat, read, write, heartbeat = self._beat, self._read, self._write, self._heartbeat
             has_news = self._driven and beat != self._beat_told
             words, bits = [
@@ -200,20 +220,22 @@ class Device:
             for address, value in self._setup:
                 self._client.write_one(address, value)
         if has_news:
-            if words:
+            if words and given_outages == outages.look():
                 self._client.write(write[0][0], words)
-            if bits:
+            if bits and given_outages == outages.look():
                 self._client.write_bits(write[1][0], bits)
-            if heartbeat is not None:
+            if heartbeat is not None and given_outages == outages.look():
                 self._client.write_one(heartbeat, beat & 65535)
             self._beat_told = beat
+        asked_outages = outages.look()
         told = (
             self._client.read(*read[0]) if read[0][2] else (),
             self._client.read_bits(*read[1]) if read[1][2] else (),
         )
         with self.lock:
-            if read != self._read:
+            if read != self._read or asked_outages != outages.look():
                 return
+            self._heard_outages = asked_outages
             self._hear(told)
             self._heard = True
             self._waits_from_ms = None if self._asked.locked() else now_ms()

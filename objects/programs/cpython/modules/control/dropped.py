@@ -1,4 +1,4 @@
-"""Commands that were dropped, as two scans raised that had taken them.
+"""Commands that were dropped, as two scans raised that had taken them, or after an outage.
 
 Of each place the last one is told, as an alarm that is over, until somebody has acknowledged it.
 """

@@ -9,6 +9,9 @@ STATUS_REGISTERS = 8  # of a task
 
 HANGS_MS = 1000  # longer than a takeover takes; a scan as late as that is told as overdue
 
+OUTAGE_MS = 5000  # a longer pause is an outage; a failover on a busy machine is well below
+OUTAGE_PERIODS = 10  # that a task must also be late by, if the world has not resumed
+
 HAND_ON_US = 100  # that a task pauses which is due again at once: others that wait get their turn
 
 # By which a cycle is begun ahead. Nothing else runs meanwhile, so it is a part of a period at most.

@@ -30,10 +30,13 @@ from .limits import (
 from .mqtt_connection import Connection
 from .mqtt_outbox import Outbox, message_bytes, topic_bytes
 from .mqtt_topics import TopicCommands, Value
+from .outage import outages
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
+
+_UNHEARD = "not heard since an outage"
 
 _brokers: "dict[Any, Broker]" = {}
 
@@ -53,6 +56,7 @@ class Broker:
         self.outbox, self.bell = Outbox(), Bell()
         self.unread: "list[bytes]" = []  # topics that the broker was not asked for yet
         self.waits_from_ms: Any = now_ms()  # for an answer; None: it does not
+        self.heard_outages = outages.look()  # their count when the last answered ping was sent
         self._standstill = Standstill()
         self._topics: "dict[bytes, Any]" = {}
         self._lock = _thread.allocate_lock()  # held for what topics told
@@ -128,14 +132,20 @@ class Broker:
         self.leave_out_standstill()
         from_ms = self.waits_from_ms  # the connection's thread may change it at any time
         waits_ms = 0 if from_ms is None else now - from_ms
-        if waits_ms > self.settings[-1] or (self.error and not self._is_told):
+        if self.error is _UNHEARD:
+            self.error = None
+        if self.heard_outages != outages.look():
+            self.quality, self.error = "bad", self.error or _UNHEARD
+            self.bell.ring()
+        elif waits_ms > self.settings[-1] or (self.error and not self._is_told):
             self.quality = "bad"
         else:
             is_late = waits_ms > self._stale_ms or not self._is_told
             self.quality = "stale" if is_late else "good"
         with self._lock:
             for topic in self._topics.values():
-                topic.begin()
+                for command in topic.begin():
+                    self._drop(topic.topic, "it waited through an outage: %r" % command[:40])
 
     def give(self) -> None:
         if self.outbox.give():
@@ -192,7 +202,7 @@ class Broker:
         """The broker has answered whether it will tell some topics."""
         if refused:
             self.error = "the broker refuses to tell " + refused[0].decode()
-        self._is_told = self.error is None
+        self._is_told = self.error in (None, _UNHEARD)
 
     def arrive(self, topic: bytes, message: Any, first: int) -> None:
         """`message`: None if it is too long."""

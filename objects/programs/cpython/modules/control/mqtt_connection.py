@@ -30,6 +30,7 @@ from .mqtt_protocol import (
     published,
     subscribe,
 )
+from .outage import outages
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -47,7 +48,7 @@ class Connection:
         self._acknowledgements: "list[bytes]" = []
         self._is_accepted = False
         self._subscribed: "dict[int, Any]" = {}  # topics without an answer yet, by number
-        self._pings = 0  # without an answer yet
+        self._pings: "list[int]" = []  # without an answer yet: the count of outages at each
         self._ping_ms = 0  # when the next one is due
 
     def talk(self) -> None:
@@ -136,9 +137,11 @@ class Connection:
             number = self._broker.outbox.lend_number()
             self._subscribed[number] = topics
             packets.append(subscribe(number, topics))
-        if now_ms() >= self._ping_ms:
+        # After an outage, the answer comes behind all that the broker has kept meanwhile.
+        count = outages.look()
+        if now_ms() >= self._ping_ms or count not in (self._broker.heard_outages, *self._pings):
             self._ping_ms = now_ms() + self._keep_alive_s * 1000 // 3
-            self._pings += 1
+            self._pings.append(count)
             packets.append(PINGREQ)
         packets.append(self._broker.outbox.take())
         self._account(False)
@@ -169,7 +172,7 @@ class Connection:
         elif first == PUBACK and len(body) == 2:
             self._broker.outbox.acknowledge(body[0] << 8 | body[1])
         elif first == PINGRESP and not body and self._pings:
-            self._pings -= 1
+            self._broker.heard_outages = self._pings.pop(0)
         elif first == SUBACK and len(body) > 2:
             topics = self._subscribed.pop(body[0] << 8 | body[1], [])
             self._broker.outbox.return_number(body[0] << 8 | body[1])

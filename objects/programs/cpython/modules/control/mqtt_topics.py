@@ -70,9 +70,10 @@ class Value:
         self._arrived = value
         return None
 
-    def begin(self) -> None:
+    def begin(self) -> "list[Any]":
         if self._arrived is not None:
             self.value, self._arrived = self._arrived, None
+        return []
 
     def undo(self) -> "list[Any]":
         return []

@@ -62,6 +62,11 @@ def runs() -> bool:
     return any([task.state(alive) != "stopped" for task in list(tasks)])
 
 
+def notices_outages() -> bool:
+    """`eidolon upgrade` looks for this: the module of release 0.8 and earlier did not."""
+    return True
+
+
 def trend_rows(name: str, ended: int) -> Any:
     """(how many stretches have ended, the last SHOWN_MAX rows); None: as many as `ended`, or there
     is no such trend."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from .outage import outages
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
@@ -11,7 +13,10 @@ class PID:
     """`kp`: gain, negative where more output lowers the value. `ti`, `td`: the integral's and the
     derivative's time in seconds; 0 leaves that part out. The output stays from `low` to `high`,
     and the integral does not grow while it is held there. The derivative follows the actual value,
-    so a new set point gives no kick."""
+    so a new set point gives no kick. Neither does an outage: the loop was open then."""
+
+    _outages = 0  # their count at the last call
+    _unsettled = 0  # changes of the value that are not followed: to a safe input, to a new one
 
     def __init__(
         self, kp: float, ti: float = 0, td: float = 0, low: float = 0, high: float = 100
@@ -26,6 +31,11 @@ class PID:
 
     def __call__(self, actual: float, set_point: float, dt: float) -> float:
         """The output for `actual`; `dt`: seconds since the last call, as a task's `dt` tells."""
+        if self._outages != outages.count and self._last is not None:
+            dt, self._unsettled = 0, 2
+        self._outages = outages.count
+        if self._unsettled and actual != self._last:
+            self._last, self._unsettled = actual, self._unsettled - 1
         change = 0.0 if self._last is None or dt <= 0 else (actual - self._last) / dt
         self._last = actual
         step = self.kp * (set_point - actual) * dt / self.ti if self.ti else 0.0

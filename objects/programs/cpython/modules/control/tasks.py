@@ -39,6 +39,7 @@ from .limits import (
     UNRETURNED_MS_MIN,
 )
 from .notices import Notice
+from .outage import outages
 from .programs import defines
 
 TYPE_CHECKING = False
@@ -71,12 +72,13 @@ class _Version:
 
 class Task:
     """What `task` makes of a function. `dt`: seconds from the last cycle that ran to this one, by
-    the grid; `ms`: the period."""
+    the grid, but one period after an outage; `ms`: the period; `outages`: how many it has seen."""
 
     def __init__(self, name: str, place: int) -> None:
         self.name, self.ms, self.dt = name, 0, 0.0
         self.runs = self.missed = self.failed = self.late_ms = self.late_ms_max = 0
-        self.takeovers = self.gap_ms = self.gap_ms_max = 0
+        self.takeovers = self.gap_ms = self.gap_ms_max = self.outages = 0
+        self._outages = 0  # the session's count at the last cycle
         self.error: Any = None  # the last traceback
         self._version: Any = None
         self._former: Any = None  # takes over when the version raises
@@ -123,6 +125,7 @@ class Task:
             "late_ms_max": self.late_ms_max,
             "overdue_ms": 0 if state == "stopped" else max(0, now_ms() - self._due_ms),
             "takeovers": self.takeovers,
+            "outages": self.outages,
             "gap_ms": self.gap_ms,
             "gap_ms_max": self.gap_ms_max,
             "error": self.error,
@@ -170,6 +173,7 @@ class Task:
             self._thread, self._due_ms = thread_number(), now_ms()
             self._place = eidolon.node(), eidolon.time_off()
             self._notice.renew("runs", self._due_ms)
+            self._outages = outages.look()
         try:
             while self._run is run:
                 wait_us = self._wait_us()
@@ -185,6 +189,7 @@ class Task:
                     if self._run is run:
                         self._hurries, due_ms = hurries, self._due_ms
                         error = self._cycle(due_ms)
+                        outages.next_scans[run] = self._due_ms, self.ms
                         self._is_new = False
                         self._notice.renew(self.state((self._thread,)), self._due_ms)
                         lead.learn(due_ms, _control.was_early(), _shortest_ms)
@@ -195,6 +200,7 @@ class Task:
         except SystemExit:
             pass
         finally:
+            outages.next_scans.pop(run, None)
             if self._run is None or self._run is run:
                 self._run = None
                 self._notice.renew("stopped", 0)
@@ -251,6 +257,10 @@ class Task:
         if resumed != self._resumed:
             self._note_place(late_ms)
             self._resumed = resumed
+        count = outages.look()
+        if count != self._outages:
+            self._outages, missed = count, 0
+            self.outages += 1
         self.dt = ((self.ms or period_ms) + missed * period_ms) / 1000
         self.ms = period_ms
 
@@ -265,9 +275,14 @@ class Task:
     def _call(self, function: Any, limit_ms: Any, due_ms: int = 0) -> None:
         writer[0], self._begun = self, (thread_number(), now_ms())
         try:
+            outages.is_scanning = True
             _control.call(self._enter, function, limit_ms, due_ms)
         finally:
             writer[0] = self._begun = None
+            try:
+                outages.look()
+            finally:
+                outages.is_scanning = False
 
     def _enter(self, function: Any) -> None:
         """Only from here on does `_control.hurry` reach the call."""

@@ -10,6 +10,7 @@ import time
 from array import array
 
 from .limits import TREND_ROWS_MAX, TRENDS_MAX
+from .outage import outages
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -25,14 +26,14 @@ class Trend:
         self.name, self.seconds, self.rows = name, seconds, rows
         self._numbers = array("d", bytes(8 * ROW * (rows + 1)))
         self.ended = 0  # stretches, of which the last `rows` are kept
-        self._stretch: Any = None  # the one that goes on, by its number; None: no value came yet
+        self._stretch: Any = None  # the one that goes on, which an outage ends; None: no value yet
         self._began = self._least = self._greatest = self._sum = 0.0
         self._count = 0
 
     def __call__(self, value: float) -> None:
         """To be told the value in each scan."""
         value = float(value)
-        stretch = time.monotonic_ns() // round(self.seconds * 1000000000)
+        stretch = time.monotonic_ns() // round(self.seconds * 1000000000), outages.count
         if stretch != self._stretch:
             if self._stretch is not None:
                 at = self.ended % (self.rows + 1) * ROW

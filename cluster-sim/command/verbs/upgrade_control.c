@@ -1,0 +1,207 @@
+#include "cluster-sim/command/verbs/upgrade_control.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/tar_head.h"
+#include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/client/system.h"
+
+#define LIBRARY "usr/lib/eidolon/python/lib/python3.11/"
+#define PACKAGE LIBRARY "control/"
+/* It tells the new module from the old one, so it is sent last. */
+#define LAST_FILE PACKAGE "__init__.py"
+#define DEFECT "after a long outage it drives the plant from the inputs of before"
+
+enum { TEXT_BYTES = 16384, ARCHIVE_BYTES_MAX = 256 << 20, ASK_S = 60 };
+
+/* Prints `old NAME` for each session that has the old module, or does not answer. A session with a
+ * process of its own is asked as the desktop asks it. */
+static const char find_sessions[] =
+    "import _browser\n"
+    "for name, module in _browser.loaded('control'):\n"
+    "    try:\n"
+    "        if hasattr(type(module), 'ask'):\n"
+    "            module.ask('notices_outages')\n"
+    "        elif hasattr(module, 'modbus_server'):\n"
+    "            module.panel.notices_outages()\n"
+    "    except (AttributeError, ValueError):\n"
+    "        print('old', name)\n";
+
+/* --- The files --- */
+
+/* The beginning of a file of the world; empty if it cannot be read. */
+static enum outcome read_text(struct remote *remote, const char *path, char text[TEXT_BYTES])
+{
+    static struct remote_thing thing;
+    static char rest[TEXT_BYTES];
+    enum status status;
+    bool over = true;
+    memset(text, 0, TEXT_BYTES);
+    enum outcome outcome = remote_ask(remote, "get", path);
+    outcome = outcome == OUTCOME_OK ? remote_take(remote, &thing, &over, &status) : outcome;
+    if (outcome != OUTCOME_OK || over) {
+        return outcome;
+    }
+    for (uint64_t done = 0, step; done < thing.bytes && outcome == OUTCOME_OK; done += step) {
+        step = thing.bytes - done < TEXT_BYTES - 1 ? thing.bytes - done : TEXT_BYTES - 1;
+        outcome = remote_read(remote, done == 0 ? text : rest, (size_t)step);
+    }
+    return outcome == OUTCOME_OK ? remote_finish(remote, &status) : outcome;
+}
+
+/* *fits: the world's Python has all that the new module calls, as since release 0.4. */
+static enum outcome look(const struct cluster *cluster, bool *is_old, bool *fits)
+{
+    static struct remote remote;
+    static char package[TEXT_BYTES], calls[TEXT_BYTES];
+    enum outcome outcome = remote_open(&remote, cluster, "upgrade");
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    outcome = read_text(&remote, LAST_FILE, package);
+    outcome = outcome == OUTCOME_OK ? read_text(&remote, LIBRARY "_control.py", calls) : outcome;
+    remote_close(&remote);
+    *is_old = calls[0] != 0 && strstr(package, "outage.py") == NULL;
+    *fits = strstr(calls, "was_early") != NULL;
+    return outcome;
+}
+
+/* Append the package's members of a tar archive to `to`: LAST_FILE, or all others. Returns 0 or an
+ * errno value. */
+static int copy_members(const char *archive, size_t archive_bytes, bool last, int to)
+{
+    int error = 0;
+    uint64_t bytes;
+    for (size_t at = 0; error == 0 && archive_bytes - at >= TAR_BLOCK_BYTES; at += bytes) {
+        const struct tar_head *head = (const struct tar_head *)(archive + at);
+        if (!tar_head_read(head, &bytes)) {
+            break;
+        }
+        bytes = (bytes + 2 * TAR_BLOCK_BYTES - 1) / TAR_BLOCK_BYTES * TAR_BLOCK_BYTES;
+        if (bytes > archive_bytes - at) {
+            return EINVAL;
+        }
+        if (strncmp(head->name, PACKAGE, strlen(PACKAGE)) == 0 &&
+            (strncmp(head->name, LAST_FILE, sizeof head->name) == 0) == last) {
+            error = file_write_all(to, head, bytes);
+        }
+    }
+    return error;
+}
+
+static int pack(const char *path, int to)
+{
+    static const char end[2 * TAR_BLOCK_BYTES];
+    char *archive;
+    size_t bytes;
+    int error = file_map(path, ARCHIVE_BYTES_MAX, &archive, &bytes);
+    if (error != 0) {
+        return error;
+    }
+    error = copy_members(archive, bytes, false, to);
+    error = error != 0 ? error : copy_members(archive, bytes, true, to);
+    file_unmap(archive, bytes);
+    return error != 0 ? error : file_write_all(to, end, sizeof end);
+}
+
+static enum outcome replace_files(const struct cluster *cluster)
+{
+    char path[PATH_MAX];
+    enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    const int tar = memfd_create("control", MFD_CLOEXEC);
+    const int error = tar < 0 ? errno : pack(path, tar);
+    outcome = error == 0
+                  ? system_add(cluster, "upgrade", tar)
+                  : outcome_fail(OUTCOME_FAILED, "cannot read %s: %s", path, strerror(error));
+    if (tar >= 0) {
+        close(tar);
+    }
+    if (outcome != OUTCOME_OK) {
+        return outcome_fail(outcome,
+                            "the world still has the old module `control`: " DEFECT
+                            "; fix the error above, then: %s upgrade %s",
+                            command_name(), cluster->shown);
+    }
+    printf("the Python module `control` is updated for sessions that import it from now on\n");
+    return OUTCOME_OK;
+}
+
+/* --- Sessions --- */
+
+static bool has_tasks(const struct cluster_status *status)
+{
+    const struct node_status *leader = &status->nodes[status->host];
+    for (unsigned at = 0; at < leader->notice_count; at++) {
+        if (strstr(leader->notices[at].text, "task ") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void print_restart(const struct cluster *cluster, const char *session)
+{
+    printf("  %s session end %s %s\n  %s exec %s --session %s - <PROGRAM.py\n", command_name(),
+           cluster->shown, session, command_name(), cluster->shown, session);
+}
+
+static void warn_of_sessions(const struct cluster *cluster)
+{
+    char session[COMMAND_SESSION_NAME_BYTES_MAX + 1], *answer;
+    size_t bytes;
+    struct exec_request request = {.cluster = cluster,
+                                   .what = "upgrade",
+                                   .target = "/run/upgrade",
+                                   .greeting = "run 1",
+                                   .source = find_sessions,
+                                   .bytes = sizeof find_sessions - 1,
+                                   .timeout_s = ASK_S,
+                                   .session = session};
+    if (exec_ask(&request, &answer, &bytes) != OUTCOME_OK) {
+        printf("warning: Python does not report its sessions. Those that imported `control` before "
+               "release 0.9 still run the old module: " DEFECT ". To replace it in each:\n");
+        print_restart(cluster, "NAME");
+    }
+    char *rest = answer;
+    for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
+        if (strncmp(line, "old ", 4) == 0) {
+            printf("warning: session %s still runs the old module `control`: " DEFECT
+                   ".\nTo replace it, end the session and run its program again. That stops its "
+                   "tasks and drops its variables, so choose a safe time:\n",
+                   line + 4);
+            print_restart(cluster, line + 4);
+        }
+    }
+    free(answer);
+}
+
+enum outcome upgrade_control(const struct cluster *cluster, const struct cluster_status *status)
+{
+    bool is_old, fits;
+    enum outcome outcome = look(cluster, &is_old, &fits);
+    if (outcome == OUTCOME_OK && is_old && !fits) {
+        printf("warning: the world keeps the old Python module `control`: " DEFECT
+               ".\nIts Python is too old for the new one. Run control loops in a new cluster: %s "
+               "create NEW_DIR\n",
+               command_name());
+        return OUTCOME_OK;
+    }
+    if (outcome == OUTCOME_OK && is_old) {
+        outcome = replace_files(cluster);
+    }
+    if (outcome == OUTCOME_OK && (is_old || has_tasks(status))) {
+        warn_of_sessions(cluster);
+    }
+    return outcome;
+}

@@ -1,0 +1,27 @@
+"""`upgrade` of a world whose control loop runs the module of release 0.8.5."""
+
+import re
+import shlex
+
+import compat
+from lab import OK, TestCase, eidolon
+
+LOOP = "import control\n@control.task(200)\ndef scan(t): pass\n"
+
+
+class OldModule(TestCase):
+    @compat.needs_compat
+    def test_upgrade_names_its_sessions_and_the_printed_commands_replace_it(self):
+        cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
+                                          release=compat.RELEASE_0_8_5)
+        cluster.execute(LOOP + "root.kept = 42")
+        cluster.execute("import control", session="idle")
+        cluster.execute("6 * 7", session="other")
+        for _ in range(2):
+            told = cluster.command("upgrade")
+            self.assertEqual(sorted(re.findall(r"session (\S+) still runs the old", told)),
+                             ["idle", "main"])
+        for line in re.findall(r"^  \S*eidolon (.*)", told, re.M):
+            self.assertExit(eidolon(*shlex.split(line.split("<")[0]), input=LOOP), OK)
+        self.assertEqual(cluster.execute("print(scan.outages, root.kept)").strip(), "0 42")
+        self.assertNotIn("control", cluster.command("upgrade"))
