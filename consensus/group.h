@@ -104,6 +104,8 @@ void group_image_missing(struct group *group, bool missing);
 void group_stuck(struct group *group);
 /* The disk does not answer, or is far slower than the others': this node leaves elections to others for a while. */
 void group_disk_unwell(struct group *group, bool unwell);
+/* This node must not run the world: as with a missing image, but it may last. If it is elected all the same, the caller hands the leadership on. */
+void group_cannot_lead(struct group *group, bool cannot);
 void group_own_hello(struct group *group, unsigned peer, struct peers_hello *hello);
 /* The hello of a node whose disk is damaged and whose group is stopped or never started. It shows an id that exists nowhere, and is never accepted: a leader
  * with a majority that does without this node refuses it with PEERS_REASON_REPAIR, everyone else with NOT_NOW. */

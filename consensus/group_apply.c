@@ -122,7 +122,7 @@ bool group_apply_pending(const struct group *group)
 
 bool group_unready(const struct group *group)
 {
-    return group->image_missing ||
+    return group->image_missing || group->cannot_lead ||
            group->applied_index + GROUP_HOST_LAG_ENTRIES < raft_commit_index(&group->raft);
 }
 
@@ -237,6 +237,12 @@ void group_disk_unwell(struct group *group, bool unwell)
 {
     group->disk_unwell = unwell;
     group->poked = true;
+}
+
+void group_cannot_lead(struct group *group, bool cannot)
+{
+    group->poked |= group->cannot_lead != cannot;
+    group->cannot_lead = cannot;
 }
 
 void group_image_missing(struct group *group, bool missing)

@@ -119,6 +119,7 @@ struct group {
     bool image_missing;
     bool stuck;                       /* group_stuck */
     bool disk_unwell;
+    bool cannot_lead;
     uint64_t apply_retry_ns;
 
     bool was_leader;                /* as of the last step */

@@ -244,7 +244,7 @@ uint64_t group_stands_ns(const struct group *group)
         if ((lags && !group->stuck) || !group_barrier_room(group)) {
             return UINT64_MAX;
         }
-        at_ns += group->image_missing || group->disk_unwell ? (uint64_t)GROUP_FILLING_TIMEOUTS * group->config.boot->election_timeout_ms * 1000000u : 0;
+        at_ns += group->image_missing || group->disk_unwell || group->cannot_lead ? (uint64_t)GROUP_FILLING_TIMEOUTS * group->config.boot->election_timeout_ms * 1000000u : 0;
     }
     return awake_machine_ns(&group->awake, at_ns);
 }

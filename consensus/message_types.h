@@ -25,6 +25,8 @@ enum {
     NODE_MESSAGE_REPAIR = 72,
     NODE_MESSAGE_REPAIR_ANSWER = 73,
     NODE_MESSAGE_WARM = 74,
+    /* lane 0, with CAPABILITY_FEATURES: the sender's processor (replicate/node/node_features.h). */
+    NODE_MESSAGE_FEATURES = 80,
 };
 
 #endif

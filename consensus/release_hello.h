@@ -40,6 +40,7 @@ enum {
     /* pages its world: understands outlines, repairs and lists of warm pages, and has room for
      * worlds of any size */
     CAPABILITY_PAGING = 1u << 7,
+    CAPABILITY_FEATURES = 1u << 12, /* understands NODE_MESSAGE_FEATURES, and sends it */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \

@@ -13,6 +13,9 @@
  *   grow          give the world all the memory that this node has for it (host only). `error BUSY`
  *                 until that is committed: ask again. A node that has less stands aside then.
  *                 `error UNSUPPORTED`: the world's code cannot use that much; upgrade it first
+ *   accept-features
+ *                 within the next 30 s this node may resume the world although its processor lacks
+ *                 features; the world then forgets those (replicate/node/node_features.h)
  *   leave         this node is to end: give the world to another one. `left 1`: nothing keeps it any more; the world is elsewhere, or nobody can take
  *                 it. `left 0`: ask again, soon
  *   ping TEXT     `pong TEXT`
@@ -90,6 +93,8 @@
  *   node N raft_id HEX incarnation HEX boot N uptime_ms N
  *   processor lacks WORD,WORD...|-
  *                 what its processor lacks of fsgsbase, smep and smap, to run worlds of Linux programs (not said by release 0.2)
+ *   features missing WORD,WORD...
+ *                 only if its processor lacks features that the world has seen: it does not run it
  *   raft role leader|follower|candidate|joining term N commit_index N applied_index N last_index N leader N voter 0|1 majority 0|1
  *   disk state ok|blank|corrupt|foreign|small|failed reason TEXT
  *   disk_health ok|slow|silent|refusing takes_us N others_us N

@@ -17,6 +17,7 @@
 #include "include/boot_first.h"
 #include "include/boot_network.h"
 #include "include/boot_ssh.h"
+#include "include/cpu_features.h"
 #include "include/release.h"
 #include "kernel/boot_info.h"
 #include "kernel/epitaph.h"
@@ -31,6 +32,7 @@
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
 #include "replicate/node/node.h"
+#include "replicate/node/node_features.h"
 
 /* From boot.S: long mode, interrupts off, on the kernel's stack. `start_info` is the physical address of what the loader tells. */
 _Noreturn void kernel_main(uint64_t start_info);
@@ -166,6 +168,7 @@ static struct node *create_node(const struct boot *given)
     create_pool(machine);
     isolation_choose();
     node_set_last_words(node, epitaph_last_words());
+    node_features_set(node, cpu_features_read());
     node_set_ssh(node, given->ssh);
     node_set_network(node, given->network);
     node_set_first(node, read_boot_first(boot));

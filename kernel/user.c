@@ -14,6 +14,7 @@
 #include "replicate/world/world_record.h"
 
 static_assert(sizeof(struct user_registers) == WORLD_REGISTERS_BYTES, "the block of the world record");
+static_assert(offsetof(struct user_registers, cpu_features) == WORLD_REGISTERS_FEATURES_OFFSET, "the node writes it");
 
 /* Carry, parity, adjust, zero, sign, overflow, direction: what a program may have of its own. */
 #define RFLAGS_OF_PROGRAM 0xcd5ull

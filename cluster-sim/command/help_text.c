@@ -292,6 +292,10 @@ const struct help_topic help_topics[] = {
      .example = "forward demo 8080:80"},
     {.name = "move",
      .details = "NODE is a node's number. Connections stay open.",
+     .options = OPTIONS({"--force",
+                         "even if its processor lacks features that the world has seen; programs "
+                         "that use them are killed",
+                         NULL}),
      .example = "move demo 2"},
     {.name = "ntp",
      .details = "ADDRESS is IPV4[:PORT]. Nodes on hosts use their hosts' clocks instead.",

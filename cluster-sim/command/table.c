@@ -167,6 +167,17 @@ static enum outcome ntp(struct cluster *cluster, const struct arguments *argumen
     return command_ntp(cluster, arguments_word(arguments, 1));
 }
 
+static enum outcome move(struct cluster *cluster, const struct arguments *arguments)
+{
+    unsigned node;
+    enum outcome outcome = cluster_parse_node(cluster, arguments_word(arguments, 1), &node);
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    return arguments_has(arguments, "--force") ? move_world_by_force(cluster, node)
+                                               : move_world(cluster, node);
+}
+
 static enum outcome upgrade(struct cluster *cluster, const struct arguments *arguments)
 {
     return upgrade_cluster(cluster, arguments_option(arguments, "--to"));
@@ -390,8 +401,8 @@ const struct command commands[] = {
      .with = forward_remove},
     {"forward", "DIR [--node N] " ARGUMENT_MAPPING, "forward a local port to PORT of the world",
      .with = forward_add},
-    {"move", "DIR NODE", "move the world to another node: a planned switchover",
-     .ask_node = move_world},
+    {"move", "DIR NODE [--force]", "move the world to another node: a planned switchover",
+     .with = move},
     {"ntp", "DIR [ADDRESS|none]", "show or set the nodes' time server", .with = ntp},
     {"upgrade", "DIR [--to KERNEL]", "upgrade a running cluster to this command's release",
      .with = upgrade},

@@ -83,6 +83,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
     if (lane == PEERS_LANE_RAFT && !node_awaits_repair(node)) {
         group_peer_up(node->group, peer, hello);
         node_clock_peer_up(node, peer);
+        node_features_peer_up(node, peer);
         keeper_peer_changed(node, peer);
     } else if (lane == PEERS_LANE_BULK) {
         repair_peer_up(node);
@@ -138,6 +139,9 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane, con
     }
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_DISK_HEALTH) {
         return node_disk_message(node, peer, message);
+    }
+    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_FEATURES) {
+        return node_features_message(node, peer, message);
     }
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_CLOCK) {
         return node_clock_message(node, peer, message);
@@ -515,7 +519,8 @@ void node_tick(struct node *node)
     if (takes_part(node) && !node->filling) {
         node_paging_tick(node);
     }
-    if (takes_part(node) && node->leading && !node->filling && !world_hosting(node->world)) {
+    if (takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
+        node_features_allow_resume(node)) {
         resume_world(node);
     }
     if (takes_part(node)) {
@@ -523,6 +528,7 @@ void node_tick(struct node *node)
         world_tick(node->world);
         peers_flush(node->peers); /* the others work on an epoch while our own disk does */
         group_write(node->group);
+        node_features_tick(node);
         node_disk_health_tick(node);
         node_move_tick(node);
         node_checkpoint_tick(node);
@@ -565,6 +571,7 @@ uint64_t node_deadline_ns(const struct node *node)
     deadline = earlier(deadline, catchup_deadline_ns(node->catchup));
     deadline = earlier(deadline, world_deadline_ns(node->world));
     deadline = earlier(deadline, node_move_deadline_ns(node));
+    deadline = earlier(deadline, node_features_deadline_ns(node));
     deadline = earlier(deadline, node_disk_health_deadline_ns(node));
     deadline = earlier(deadline, node_agreement_deadline_ns(node));
     deadline = earlier(deadline, node_probe_deadline_ns(node));
@@ -699,4 +706,5 @@ void node_set_ssh(struct node *node, const struct boot_ssh *ssh)
 void node_set_network(struct node *node, const struct boot_network *network)
 {
     world_set_network(node->world, network);
+    node->features.is_exempt = network != NULL && network->history == ABI_HISTORY_STILL;
 }

@@ -13,6 +13,7 @@
 #include "replicate/node/disk_watch.h"
 #include "replicate/node/keeper.h"
 #include "replicate/node/node.h"
+#include "replicate/node/node_features.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/repair.h"
 #include "replicate/store/store.h"
@@ -178,6 +179,7 @@ struct node {
     struct node_disk_report disk_reports[MACHINE_PEERS_MAX + 1];
     uint64_t disk_told_ns, disk_escape_ns; /* when it was told last; when the world may be given away again */
 
+    struct node_features features;
     struct node_clock clock;
     struct node_events events;
     struct agreement agreement;

@@ -294,6 +294,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
         (ull)group.incarnation, (ull)group.boot_number, (ull)((node_now_ns(node) - node->started_ns) / 1000000u));
     const char *lacks = world_processor_lacks(node->machine, boot_config_abi(node->boot));
     node_say(answer, "processor lacks %s", lacks != NULL ? lacks : "-");
+    node_features_say_status(node, answer);
     node_say(answer, "raft role %s term %llu commit_index %llu applied_index %llu last_index %llu leader %u voter %d majority %d", role_word(group.role),
         (ull)group.term, (ull)group.commit_index, (ull)group.applied_index, (ull)group.last_index, raft_id_node(group.leader_id), group.voter ? 1 : 0,
         group.majority ? 1 : 0);
@@ -540,7 +541,7 @@ static void command_move(struct node *node, const struct node_answer *answer, co
         node_fail(answer, STATUS_NOT_FOUND, "that node is down or not connected");
         break;
     default:
-        node_fail(answer, STATUS_BUSY, "that node is not a voter yet, its disk is not well, or a move is under way");
+        node_fail(answer, STATUS_BUSY, "that node is not a voter yet, its disk is not well, its processor lacks features, or a move is under way");
         break;
     }
 }
@@ -626,6 +627,9 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         keeper_command(node, &answer, text);
     } else if (strcmp(text, "leave") == 0) {
         command_leave(node, &answer);
+    } else if (strcmp(text, "accept-features") == 0 && part) {
+        node_features_accept(node);
+        node_say(&answer, "ok");
     } else if (strcmp(text, "grow") == 0 && part) {
         command_grow(node, &answer);
     } else if (strcmp(text, "scrub") == 0 && part) {

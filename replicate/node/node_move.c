@@ -39,7 +39,7 @@ int64_t node_move_request(struct node *node, uint64_t target)
         return -ABI_ENOENT;
     }
     bool worse = node->disk_health == DISK_HEALTH_OK && node_disk_unwell(node, (unsigned)target);
-    if (member.role != DISK_ROLE_VOTER || worse) {
+    if (member.role != DISK_ROLE_VOTER || worse || !node_features_allow_move(node, (unsigned)target)) {
         return -ABI_EAGAIN;
     }
     node->move = (struct move){.state = MOVE_APPROACHING, .target = (unsigned)target, .started_ns = node_now_ns(node)};

@@ -17,6 +17,10 @@ enum { WORLD_NUMBER = 1 };
 
 enum { WORLD_SEGMENTS_MAX = 12, WORLD_REGISTERS_BYTES = 1024, WORLD_REASON_BYTES = 216 };
 
+/* In `registers`, where earlier releases keep zeros: 8 bytes with the processor features that the
+ * world has seen (include/cpu_features.h). */
+enum { WORLD_REGISTERS_FEATURES_OFFSET = 288 };
+
 enum world_life { WORLD_LIFE_NONE = 0, WORLD_LIFE_RUNNING = 1, WORLD_LIFE_STOPPED = 2 };
 
 /* Why the kernel stopped the world. A world that ends itself puts a number of its own there (ABI_CALL_EXIT). */

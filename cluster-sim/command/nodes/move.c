@@ -114,6 +114,13 @@ enum outcome move_world(const struct cluster *cluster, unsigned node)
                             node, node_state_name(status.nodes[node].state),
                             status.nodes[node].reason);
     }
+    if (status.nodes[node].missing_features[0] != 0) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "the world cannot move to node %u: its processor lacks %s, which the "
+                            "world's programs may use; what to do: %s status %s",
+                            node, status.nodes[node].missing_features, command_name(),
+                            cluster->shown);
+    }
     for (unsigned attempt = 1;; attempt++) {
         const unsigned from = status.host;
         outcome = request_move(cluster, node);
@@ -129,4 +136,23 @@ enum outcome move_world(const struct cluster *cluster, unsigned node)
         progress("node %u won the election instead of node %u; the move continues from there",
                  status.host, node);
     }
+}
+
+enum outcome move_world_by_force(const struct cluster *cluster, unsigned node)
+{
+    status_collect(cluster, &status);
+    if (status.nodes[node].missing_features[0] == 0) {
+        return move_world(cluster, node);
+    }
+    if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
+                           "manage %u %d accept-features", node,
+                           COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the world cannot move to node %u: %s; look at: %s status %s", node,
+                            call.sentence, command_name(), cluster->shown);
+    }
+    progress("warning: node %u lacks %s; running programs that use these are killed by SIGILL; to "
+             "restart all programs: %s world reboot %s",
+             node, status.nodes[node].missing_features, command_name(), cluster->shown);
+    return move_world(cluster, node);
 }

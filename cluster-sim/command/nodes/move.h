@@ -7,4 +7,7 @@
 /* Prints the result. DEGRADED: that node is not up. Every failure is reported. */
 MUST_CHECK enum outcome move_world(const struct cluster *cluster, unsigned node);
 
+/* The same, even if that node's processor lacks features that the world has seen. */
+MUST_CHECK enum outcome move_world_by_force(const struct cluster *cluster, unsigned node);
+
 #endif

@@ -34,10 +34,10 @@ static void on_interrupt(int signal_number)
 
 /* --- Looking --- */
 
-/* Has the node all that it needs to vote, and to run the world? */
+/* Has the node all that it needs to vote, and to run the world if its processor can? */
 static bool is_whole(const struct node_status *node)
 {
-    return node->state == NODE_UP && node->reason[0] == 0 &&
+    return node->state == NODE_UP && (node->reason[0] == 0 || node->need == NEED_FEATURES) &&
            strcmp(node->world_state, "filling") != 0;
 }
 
@@ -47,6 +47,29 @@ static unsigned find_unwell(const struct rolling *rolling)
     for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
         if (!is_whole(&rolling->status->nodes[node])) {
             return node;
+        }
+    }
+    return 0;
+}
+
+/* Given that all nodes are whole. No upgrade or resize can fix a processor, so none waits for that. */
+static bool is_well(const struct rolling *rolling)
+{
+    const struct cluster_status *status = rolling->status;
+    bool lacks_features = false;
+    for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
+        lacks_features |= status->nodes[node].need == NEED_FEATURES;
+    }
+    return status->state == CLUSTER_OK ||
+           (lacks_features && status->background_alive && status->host != 0);
+}
+
+/* Another node that can run the world; 0: there is none. */
+static unsigned find_heir(const struct rolling *rolling, unsigned node)
+{
+    for (unsigned heir = 1; heir <= rolling->cluster->nodes; heir++) {
+        if (heir != node && rolling->status->nodes[heir].need != NEED_FEATURES) {
+            return heir;
         }
     }
     return 0;
@@ -115,7 +138,9 @@ static enum outcome restart(struct rolling *rolling, unsigned node, bool planned
         }
     }
     progress("node %u restarts%s", node,
-             rolling->cluster->nodes == 1 ? "; the world is paused until it is back" : "");
+             rolling->cluster->nodes == 1 || (node == rolling->status->host && planned)
+                 ? "; the world is paused until it is back"
+                 : "");
     enum outcome outcome = lifecycle_node_stop(rolling->cluster, node);
     return outcome == OUTCOME_OK ? start_node(rolling, node, planned) : outcome;
 }
@@ -146,7 +171,7 @@ static enum outcome await_well(struct rolling *rolling)
     for (;;) {
         status_collect(cluster, rolling->status);
         unsigned unwell = find_unwell(rolling);
-        if (rolling->status->state == CLUSTER_OK && unwell == 0) {
+        if (unwell == 0 && is_well(rolling)) {
             memset(rolling->starts, 0, sizeof rolling->starts);
             return OUTCOME_OK;
         }
@@ -154,6 +179,7 @@ static enum outcome await_well(struct rolling *rolling)
             return fail_interrupted(rolling);
         }
         if (!rolling->status->background_alive ||
+            (unwell == 0 && status_lacks_features(cluster, rolling->status)) ||
             strcmp(rolling->status->world_state, "stopped") == 0) {
             return status_require_world(cluster, rolling->status, rolling->verb);
         }
@@ -200,8 +226,7 @@ unsigned rolling_next(const struct rolling *rolling)
 /* Let the world leave `node`. One that it cannot leave now is asked again when all are well. */
 static enum outcome move_away(struct rolling *rolling, unsigned node)
 {
-    unsigned to = node == 1 ? 2 : 1;
-    enum outcome outcome = move_world(rolling->cluster, to);
+    enum outcome outcome = move_world(rolling->cluster, find_heir(rolling, node));
     return outcome == OUTCOME_OK || ++rolling->moves < MOVES_MAX ? OUTCOME_OK : outcome;
 }
 
@@ -216,7 +241,7 @@ enum outcome rolling_run(struct rolling *rolling)
         if (interrupted) {
             return fail_interrupted(rolling);
         }
-        outcome = node == rolling->status->host && rolling->cluster->nodes > 1
+        outcome = node == rolling->status->host && find_heir(rolling, node) != 0
                       ? move_away(rolling, node)
                       : restart(rolling, node, true);
         if (outcome != OUTCOME_OK) {

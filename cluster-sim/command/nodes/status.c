@@ -129,6 +129,8 @@ static void parse_line(struct node_status *node, const char *line)
     } else if (strncmp(line, "processor ", 10) == 0) {
         get_word(line, "lacks", node->lacks);
         node->lacks[0] = node->lacks[0] == '-' ? 0 : node->lacks[0];
+    } else if (strncmp(line, "features missing ", 17) == 0) {
+        text_copy(node->missing_features, sizeof node->missing_features, line + 17);
     } else if (strncmp(line, "raft ", 5) == 0) {
         get_word(line, "role", node->role);
         node->term = get_number(line, "term");
@@ -387,6 +389,14 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
             OUTCOME_NO_QUORUM,
             "%s failed: no quorum in %s, so the world is paused; look at: %s status %s", what,
             cluster->shown, command_name(), cluster->shown);
+    }
+    if (status_lacks_features(cluster, status)) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "%s failed: the world is paused, and intact: it has seen processor "
+                            "features that no running node has; node %u lacks %s; what to do: %s "
+                            "status %s",
+                            what, status->leader, status->nodes[status->leader].missing_features,
+                            command_name(), cluster->shown);
     }
     if (strcmp(status->world_state, "stopped") == 0) {
         return outcome_fail(

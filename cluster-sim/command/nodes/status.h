@@ -32,6 +32,7 @@ enum node_need {
     NEED_DISK_MENDED,  /* reads or writes failed */
     NEED_DISK_FASTER,  /* slow, silent or refusing; the node still takes part */
     NEED_PROCESSOR,    /* its own cannot run what this cluster's world runs */
+    NEED_FEATURES,     /* its processor lacks some that the world has seen; it stores and votes */
     NEED_RELEASE,      /* another release wrote its disk, which is whole */
     NEED_UPGRADE,      /* it cannot join: its release knows no moments, and the others have some */
     NEED_OWN_DISK,     /* the disk is another one, or cut short */
@@ -76,6 +77,7 @@ struct node_status {
     char release[STATUS_WORD_BYTES];
     char reason[STATUS_REASON_BYTES];        /* why it is not well; empty if it is */
     char lacks[STATUS_WORD_BYTES];           /* include/management.h, `processor`; empty: nothing, or an older release */
+    char missing_features[STATUS_REASON_BYTES]; /* the same, `features` */
     char role[STATUS_WORD_BYTES];
     uint64_t term;
     uint64_t commit_index;
@@ -165,6 +167,9 @@ MUST_CHECK enum outcome status_reach_world(const struct cluster *cluster,
 
 /* The world is needed for `what` and is not there: say why and what to do. Returns the outcome; OK if it is there. */
 MUST_CHECK enum outcome status_require_world(const struct cluster *cluster, const struct cluster_status *status, const char *what);
+
+/* Is there a quorum, but no node in it whose processor can run the world? */
+bool status_lacks_features(const struct cluster *cluster, const struct cluster_status *status);
 
 /* Does the cluster wait for a world of an earlier release's kind, which its nodes cannot bear? */
 static inline bool status_needs_new_world(const struct cluster *cluster,

@@ -97,6 +97,14 @@ static void judge_answer(const struct cluster *cluster, struct node_status *node
     if (node->reason[0] == 0 && !node->majority) {
         text_copy(node->reason, sizeof node->reason, "it does not hear a majority");
     }
+    if (node->reason[0] == 0 && node->missing_features[0] != 0) {
+        char missing[sizeof node->missing_features];
+        text_copy(missing, sizeof missing, node->missing_features);
+        (void)snprintf(node->reason, sizeof node->reason,
+                       "it stores and votes, but cannot run the world: its processor lacks %.200s",
+                       missing);
+        node->need = NEED_FEATURES;
+    }
 }
 
 static void judge_node(const struct cluster *cluster, struct node_status *node, bool quorum)
@@ -170,6 +178,12 @@ static void judge_world(struct cluster_status *status, unsigned leader)
         text_copy(status->world_state, sizeof status->world_state, about->world_state);
         text_copy(status->world_reason, sizeof status->world_reason, about->world_reason);
     }
+    if (about->missing_features[0] != 0) {
+        text_copy(status->world_state, sizeof status->world_state, "none");
+        text_copy(status->world_reason, sizeof status->world_reason,
+                  "it is intact, and waits for a node whose processor has the features that it "
+                  "has seen");
+    }
 }
 
 /* Who has no other need is to be looked at if there is a reason. One that no agent ever told of, nor
@@ -228,6 +242,17 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
     judge_world(status, leader);
     complete_needs(cluster, status);
     status->state = judge_cluster(cluster, status);
+}
+
+bool status_lacks_features(const struct cluster *cluster, const struct cluster_status *status)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        const struct node_status *about = &status->nodes[node];
+        if ((about->pid != 0 || about->host_silent) && about->missing_features[0] == 0) {
+            return false;
+        }
+    }
+    return status->leader != 0;
 }
 
 /* Those that are silent, and nodes that hear a majority, would be it. */

@@ -42,6 +42,13 @@ static const struct advice advices[NODE_NEEDS] = {
          "; of physical machines, which must all have the same, Intel's since Broadwell or AMD's "
          "since Zen",
          NULL},
+    [NEED_FEATURES] =
+        {"node @n: @r",
+         "the world has run on a processor that has these, and its programs may rely on them: "
+         "give this node such a processor, or the same CPU model as the other nodes\n"
+         "    if there is none, run it here anyway; programs that use them are killed by SIGILL, "
+         "and Python may lose its objects: @e move @d @n --force",
+         NULL},
     [NEED_RELEASE] = {"node @n takes no part: @r", NULL, NULL}, /* advise_release */
     [NEED_UPGRADE] = {"node @n: @r; bring it to this one: @e upgrade @d", NULL, NULL},
     [NEED_OWN_DISK] = {"node @n takes no part: @r", "put its own disk back, as @f",
@@ -129,8 +136,8 @@ static bool others_have_all(const struct cluster *cluster, const struct cluster_
     unsigned well = 0;
     for (unsigned other = 1; other <= cluster->nodes; other++) {
         const struct node_status *about = &status->nodes[other];
-        well += other != node && about->answered && about->need == NEED_NOTHING &&
-                about->state == NODE_UP;
+        well += other != node && about->answered && about->state == NODE_UP &&
+                (about->need == NEED_NOTHING || about->need == NEED_FEATURES);
     }
     return status->leader != 0 && well > cluster->nodes / 2;
 }

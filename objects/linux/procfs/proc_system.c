@@ -2,6 +2,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
+#include "include/cpu_features.h"
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/files/file.h"
@@ -148,26 +149,16 @@ static int64_t fill_load(struct text *text, const struct node *node)
 
 /* --- The processor ------------------------------------------------------------------------------ */
 
+/* The processor may have AVX although this world does not; then CPUID lacks OSXSAVE. */
 static void add_flags(struct text *text)
 {
-    static const struct {
-        uint8_t word, bit;
-        char name[10];
-    } flags[] = {{3, 0, "fpu"},      {3, 4, "tsc"},     {3, 8, "cx8"},       {3, 15, "cmov"},
-                 {3, 19, "clflush"}, {3, 23, "mmx"},    {3, 24, "fxsr"},     {3, 25, "sse"},
-                 {3, 26, "sse2"},    {2, 0, "pni"},     {2, 1, "pclmulqdq"}, {2, 9, "ssse3"},
-                 {2, 12, "fma"},     {2, 13, "cx16"},   {2, 19, "sse4_1"},   {2, 20, "sse4_2"},
-                 {2, 22, "movbe"},   {2, 23, "popcnt"}, {2, 25, "aes"},      {2, 26, "xsave"},
-                 {2, 28, "avx"},     {2, 29, "f16c"},   {2, 30, "rdrand"},   {5, 3, "bmi1"},
-                 {5, 5, "avx2"},     {5, 8, "bmi2"},    {5, 19, "adx"},      {5, 29, "sha_ni"},
-                 {10, 0, "lahf_lm"}, {10, 5, "abm"}};
-    uint32_t words[12] = {[0] = 1, [4] = 7, [8] = 0x80000001}; /* eax to edx of three leaves */
-    for (uint32_t *at = words; at < words + 12; at += 4)
-        __asm__("cpuid" : "+a"(at[0]), "=b"(at[1]), "+c"(at[2]), "=d"(at[3]));
-    text_add(text, "flags\t\t:");
-    for (unsigned i = 0; i < sizeof flags / sizeof *flags; i++) {
-        if ((words[flags[i].word] >> flags[i].bit & 1) != 0)
-            text_add(text, " %s", flags[i].name);
+    enum { OSXSAVE = 1 << 27 };
+    const bool has_avx = (cpu_features_word(1, 0, CPU_ECX) & OSXSAVE) != 0;
+    const uint64_t features = cpu_features_usable(cpu_features_read(), has_avx);
+    text_add(text, "flags\t\t: fpu tsc cx8 cmov clflush mmx fxsr sse sse2");
+    for (unsigned i = 0; i < CPU_FEATURES_COUNT; i++) {
+        if ((features >> i & 1) != 0)
+            text_add(text, " %s", cpu_features[i].name);
     }
     text_add(text, " syscall nx lm\n");
 }

@@ -8,11 +8,13 @@ import compat
 import programs
 import system_files
 from clients import CounterClient
-from lab import EIDOLON, ROOT, USAGE, TestCase, altered_hardware, eidolon, wait_until
+from lab import (DEGRADED, EIDOLON, OK, ROOT, USAGE, Cluster, TestCase, altered_hardware, eidolon,
+                 wait_until)
 
 KERNEL = os.path.join(ROOT, "build", "kernel.elf")
 LESSER = ("\n-cpu\n[^\n]*\n", "\n-cpu\nWestmere,+fsgsbase,+rdrand\n")
 GREATER = ("\n-cpu\n[^\n]*\n", "\n-cpu\nmax\n")
+WITH_ADX = (r"(-cpu\n.*)", r"\1,+adx")
 MODEL = "Westmere,+fsgsbase"  # as it begins; cluster-sim/command/state/accel.h has all of it
 HOLD_YMM = os.path.join(ROOT, "build", "tests", "processor", "hold_ymm")
 
@@ -68,6 +70,47 @@ class Processor(TestCase):
         self.assertIn("node 1: its processor lacks smep,smap", told)
         self.assertIn(f"the model {MODEL}", told)
 
+    def test_a_world_waits_for_the_features_that_it_has_seen_unless_it_is_forced(self):
+        cluster = self.cluster(1, environment=altered_hardware(WITH_ADX))
+        cluster.execute("root.kept = 42")
+        backup = os.path.join(self.folder(), "backup")
+        passphrase = os.path.join(self.folder(), "passphrase")
+        with open(passphrase, "w") as file:
+            file.write("a long passphrase\n")
+        cluster.command("backup", backup, "--passphrase-file", passphrase)
+        cluster.stop()
+        cluster.environment = {}
+        self.assertExit(cluster.try_command("start"), DEGRADED, "intact", "lacks adx")
+
+        cluster.stop()
+        restored = Cluster(os.path.join(self.folder(), "restored"))
+        self.addCleanup(self.remove_cluster, restored)
+        eidolon("restore", backup, restored.directory, "--passphrase-file", passphrase)
+        self.assertExit(restored.try_command("start"), DEGRADED, "lacks adx")
+        told = restored.try_command("status")
+        self.assertEqual(told.returncode, DEGRADED)
+        self.assertIn("its processor lacks adx", told.stdout)
+        self.assertIn(f"move {restored.directory} 1 --force", told.stdout)
+        self.assertExit(restored.try_command("move", 1, "--force"), OK, "SIGILL")
+        self.assertEqual(restored.execute("print(root.kept)").strip(), "42")
+        restored.wait_ok()
+
+    def test_a_lesser_node_votes_takes_no_world_and_does_not_hold_up_an_upgrade(self):
+        greater = altered_hardware(WITH_ADX)
+        cluster = self.cluster(environment=greater)
+        cluster.execute("root.kept = 42")
+        first = cluster.wait_host()
+        lesser, heir = cluster.others(first)
+        cluster.command("node", "stop", lesser)
+        cluster.environment = {}
+        cluster.start_node(lesser)
+        wait_until(lambda: "lacks adx" in (cluster.node(lesser)["reason"] or ""), "status says why")
+        self.assertExit(cluster.try_command("move", lesser), DEGRADED, "lacks adx")
+        self.assertExit(cluster.try_command("upgrade"), OK)
+        cluster.kill(first)
+        self.assertEqual(cluster.wait_host(other_than=first), heir)
+        self.assertEqual(cluster.execute("print(root.kept)").strip(), "42")
+
 
 class Avx(TestCase):
     def test_two_processes_keep_their_registers_through_signals_and_a_failover(self):
@@ -94,6 +137,8 @@ class Avx(TestCase):
         cluster.command("put", HOLD_YMM, "--to", "/tmp/")
         self.assertExit(cluster.try_command("shell", "--", "/tmp/hold_ymm", "/"),
                         128 + signal.SIGILL)
+        flags = set(cluster.command("shell", "--", "grep", "^flags", "/proc/cpuinfo").split())
+        self.assertEqual(flags & {"avx", "avx2", "fma", "f16c", "xsave", "bmi2"}, {"bmi2"})
 
     def test_another_level_is_refused(self):
         result = eidolon("create", os.path.join(self.folder(), "c"), "--cpu", "x86-64-v4")

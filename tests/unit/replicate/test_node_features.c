@@ -1,0 +1,229 @@
+/* A world never resumes on a processor with fewer features than it has seen
+ * (replicate/node/node_features.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "include/elf.h"
+#include "tests/unit/support/node_cluster.h"
+
+enum { TURNS = 20000, WATCH_TURNS = 4000, SEED = 5, NOTE_OFFSET = 1024, ELF_NOTE = 4 };
+
+/* Sets of include/cpu_features.h. UNSET: as a node of release 0.8. */
+enum { UNSET = 0, LESSER = 1, GREATER = LESSER | 2, WITH_FMA = LESSER | 8 };
+
+static struct nodes *nodes;
+static char answer[8192];
+static uint8_t elf[2 * 4096];
+
+/* The cluster's world, with a note that makes it one of Linux programs. */
+static int set_up(void **state)
+{
+    const struct {
+        uint32_t name_bytes, content_bytes, type;
+        char name[(sizeof ABI_NOTE_NAME + 3) / 4 * 4];
+        uint32_t version;
+    } note = {sizeof ABI_NOTE_NAME, 4, ABI_NOTE_VERSION, ABI_NOTE_NAME, ABI_VERSION_PROGRAMS};
+    const struct elf_program program = {
+        .type = ELF_NOTE, .offset = NOTE_OFFSET, .file_bytes = sizeof note};
+    struct elf_header header;
+    (void)state;
+    nodes = nodes_create(3, SEED);
+    memcpy(elf, nodes->node[1].fake.machine.world_elf, sizeof elf);
+    memcpy(&header, elf, sizeof header);
+    memcpy(elf + header.program_offset + header.program_count++ * sizeof program, &program,
+           sizeof program);
+    memcpy(elf, &header, sizeof header);
+    memcpy(elf + NOTE_OFFSET, &note, sizeof note);
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        nodes->node[number].fake.machine.world_elf = elf;
+    }
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    nodes_destroy(nodes);
+    return 0;
+}
+
+static void keep_answer(void *context, const char *line)
+{
+    (void)context;
+    (void)snprintf(answer + strlen(answer), sizeof answer - strlen(answer), "%s\n", line);
+}
+
+static bool answers(unsigned number, const char *line, const char *text)
+{
+    answer[0] = '\0';
+    node_management_line(nodes->node[number].node, line, strlen(line), keep_answer, NULL);
+    return strstr(answer, text) != NULL;
+}
+
+static void restart(unsigned number, uint64_t features)
+{
+    nodes_power_cut(&nodes->node[number]);
+    nodes_power_on(&nodes->node[number]);
+    if (features != UNSET) {
+        node_features_set(nodes->node[number].node, features);
+    }
+}
+
+static unsigned host(void)
+{
+    return nodes_host(nodes) == NULL ? 0 : nodes_host(nodes)->number;
+}
+
+/* Returns when that node has committed an epoch. */
+static void move(unsigned number)
+{
+    char line[16];
+    (void)snprintf(line, sizeof line, "move %u", number);
+    assert_true(answers(host(), line, "ok"));
+    for (unsigned turn = 0;
+         host() != number || world_committed_record(nodes_host(nodes)->node->world)->host_node != number;
+         turn++) {
+        assert_true(turn < TURNS);
+        nodes_turn(nodes);
+    }
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+}
+
+/* All three have `features`, and the world has run on node 1 last. */
+static void begin(uint64_t features)
+{
+    for (unsigned number = 1; number <= 3; number++) {
+        restart(number, features);
+    }
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    move(1);
+}
+
+/* The world never runs elsewhere, and in the end on that node; 0: on none. */
+static void assert_runs_only_on(unsigned number)
+{
+    for (unsigned turn = 0; turn < WATCH_TURNS || (host() != number && turn < TURNS); turn++) {
+        nodes_turn(nodes);
+        assert_true(host() == 0 || host() == number);
+    }
+    assert_int_equal(host(), number);
+}
+
+static void test_features_lesser_node_votes_and_is_no_target(void **state)
+{
+    (void)state;
+    begin(GREATER);
+    restart(2, LESSER);
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    assert_true(answers(2, "status", "features missing pclmulqdq\n"));
+    assert_true(nodes_said(&nodes->node[2], "its processor lacks pclmulqdq"));
+    assert_false(answers(3, "status", "features missing"));
+    assert_true(answers(1, "move 2", "error BUSY"));
+    nodes_power_cut(&nodes->node[1]);
+    assert_runs_only_on(3);
+}
+
+static void test_features_lesser_node_with_longest_log_hands_over(void **state)
+{
+    (void)state;
+    begin(GREATER);
+    restart(2, LESSER);
+    nodes_power_cut(&nodes->node[3]);
+    const uint64_t committed = nodes->committed;
+    (void)nodes_run(nodes, WATCH_TURNS, NULL);
+    assert_true(nodes->committed > committed);
+    nodes_power_cut(&nodes->node[1]);
+    restart(3, GREATER);
+    assert_runs_only_on(3);
+    assert_true(nodes_said(&nodes->node[2], "offers the leadership to node 3"));
+}
+
+static void test_features_cold_start_on_lesser_nodes_waits_for_owner(void **state)
+{
+    (void)state;
+    begin(GREATER);
+    for (unsigned number = 1; number <= 3; number++) {
+        restart(number, LESSER);
+    }
+    assert_runs_only_on(0);
+    assert_true(answers(2, "accept-features", "ok"));
+    assert_runs_only_on(2);
+    assert_false(answers(3, "status", "features missing"));
+}
+
+static void test_features_of_later_leader_are_added(void **state)
+{
+    (void)state;
+    begin(LESSER);
+    restart(2, GREATER);
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    assert_false(answers(1, "status", "features missing"));
+    move(2);
+    assert_true(answers(1, "status", "features missing pclmulqdq\n"));
+}
+
+static void test_features_that_need_avx_do_not_count_without_it(void **state)
+{
+    (void)state;
+    begin(WITH_FMA);
+    restart(2, LESSER);
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    assert_false(answers(2, "status", "features missing"));
+}
+
+static void test_features_of_older_record_are_those_of_its_writer(void **state)
+{
+    (void)state;
+    begin(UNSET);
+    nodes_power_cut(&nodes->node[1]);
+    restart(2, LESSER);
+    restart(3, LESSER);
+    assert_runs_only_on(0);
+    restart(1, GREATER);
+    assert_runs_only_on(1);
+}
+
+static void test_features_older_record_resumes_without_its_writer(void **state)
+{
+    (void)state;
+    begin(UNSET);
+    nodes_power_cut(&nodes->node[1]);
+    restart(2, LESSER);
+    restart(3, LESSER);
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+}
+
+static void test_features_survive_leader_of_older_release(void **state)
+{
+    (void)state;
+    begin(GREATER);
+    restart(2, UNSET);
+    restart(3, LESSER);
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+    nodes_power_cut(&nodes->node[1]);
+    assert_runs_only_on(2);
+    assert_true(answers(3, "status", "features missing pclmulqdq\n"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_features_lesser_node_votes_and_is_no_target),
+        TEST(test_features_lesser_node_with_longest_log_hands_over),
+        TEST(test_features_cold_start_on_lesser_nodes_waits_for_owner),
+        TEST(test_features_of_later_leader_are_added),
+        TEST(test_features_that_need_avx_do_not_count_without_it),
+        TEST(test_features_of_older_record_are_those_of_its_writer),
+        TEST(test_features_older_record_resumes_without_its_writer),
+        TEST(test_features_survive_leader_of_older_release),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
