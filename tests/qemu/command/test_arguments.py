@@ -27,6 +27,7 @@ NODE = {"NODE": "DIR 9 => no node 9"}
 FORMAT = {"-o": "DIR -o xml => xml"}
 MAPPING = {"[LOCAL:]PORT[/udp]": "DIR 80/sctp => 80/sctp", "--node": "DIR 80 --node 9 => no node 9"}
 WIRE = {"BUNDLE": "test_host_command", "--folder": "test_host_command",
+        "--force": "test_stale_hosts",
         "--bridge": "NEW --bridge a/b => a/b", "--tap": "NEW --tap a/b => a/b"}
 
 
@@ -51,7 +52,8 @@ ARGUMENTS = {
                "--system": "NEW --system missing => missing", "--env": "NEW --env A => --env takes",
                "--package": "NEW --package less => --package", "--cpu": "NEW --cpu v9 => v9",
                "--protection-keys": "test_system", **place_options("NEW")},
-    "deploy": {"HOST": "test_host_command", "--bridge": "DIR --bridge a/b => a/b"},
+    "deploy": {"HOST": "test_host_command", "--bridge": "DIR --bridge a/b => a/b",
+               "--force": "test_stale_hosts"},
     "start": {"--timeout": "test_lab"},
     "status": FORMAT,
     "events": {"--since": "DIR --since never => never", **FORMAT},
@@ -93,7 +95,7 @@ ARGUMENTS = {
     "forward list": FORMAT,
     "forward remove": MAPPING,
     "forward": MAPPING,
-    "move": NODE,
+    "move": {**NODE, "--force": "test_processor"},
     "ntp": {"ADDRESS": "DIR somewhere => somewhere"},
     "upgrade": {"--to": "test_upgrade"},
     "resize": dict.fromkeys(["--size", "--memory", "--world-memory", "--disk"], "test_resize"),
