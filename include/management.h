@@ -120,10 +120,11 @@
  *   memory used N of N          bytes of the world's memory                                     (this one and the next: not said by older releases)
  *   memory room N               bytes that this node has for the world (not said by release 0.2.0)
  *   store scrubbed_ms N scrub_done N scrub_blocks N scrubbing 0|1 repaired N lost N catchup_done N
- *         catchup_left N catchup_ms N
+ *         catchup_left N catchup_ms N damaged N
  *                 (one line, since release 0.7) when the last scrub ended, since 1970 (0: never); the
- *                 blocks of the present one, and whether `scrub` began it; damaged pages since this
- *                 boot; the pages of a checkpoint that is coming, and how long that has taken
+ *                 blocks of the present one, and whether `scrub` began it; damaged blocks since this
+ *                 boot; the pages of a checkpoint that is coming, and how long that has taken; the
+ *                 blocks that are lost now (since release 0.9)
  *   history disk N free N lost N oldest N
  *                 (since release 0.9) bytes of the disk that this node uses, and that are free in its page store; how
  *                 many named and undo points are on no disk, and the number of the oldest of them

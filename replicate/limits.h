@@ -94,8 +94,10 @@ enum {
     STORE_ROUND_PAGES = 32768,
     /* A node with fewer frames has the smallest cache of map nodes, and rounds of its pool's size. */
     STORE_SMALL_POOL_FRAMES = 4096,
-    /* Damaged pages that a store remembers. Others are found again. */
+    /* Damaged blocks that a store remembers. Others are found again. */
     STORE_DAMAGED_MAX = 64,
+    /* Repaired blocks that it keeps in memory. One that stays unreadable is repaired again. */
+    STORE_REWRITTEN_MAX = 8,
     /* A step that waits is tried again after a completion, or after so long. */
     STORE_RETRY_MS = 10,
     /* Blocks sealed in one step: sealing one takes 0.04 ms under software emulation. Then as many times as long for others: a fifth of the time. */

@@ -104,6 +104,17 @@ static bool fails_now(struct sim_node *node)
     return fails;
 }
 
+static bool meets_bad_sector(struct sim_disk *disk, const struct block_request *request)
+{
+    if (disk->unreadable_at == 0 || disk->unreadable_at - request->offset >= request->bytes) {
+        return false;
+    }
+    if (request->operation == BLOCK_WRITE && !disk->stays_unreadable) {
+        disk->unreadable_at = 0;
+    }
+    return request->operation == BLOCK_READ;
+}
+
 static bool has_no_room(struct sim_node *node, uint64_t offset, size_t bytes)
 {
     bool none = node->disk.full_until_ns > node->sim->now_ns && !ever_written(&node->disk, offset, bytes, true);
@@ -213,6 +224,7 @@ static enum status submit(void *context, struct block_request *request)
         .node = node, .life = node->life, .request = request, .flush_order = node->disk.completed, .fails = fails_now(node)};
     completion->no_room = request->operation == BLOCK_WRITE && has_no_room(node, request->offset, request->bytes);
     completion->fails = completion->fails || completion->no_room;
+    completion->fails |= meets_bad_sector(&node->disk, request);
     node->disk.outstanding++;
     uint64_t delay = request->operation == BLOCK_FLUSH ? 100000 + sim_below(sim, 400000) : 20000 + sim_below(sim, 200000);
     if (node->disk.slow_until_ns > sim->now_ns) {

@@ -58,6 +58,8 @@ static const struct scenario {
     {.name = "scattered", .faults = "none", .pause_ms = 2000, .script = sim_scattered_run, .prepare = sim_passes_prepare},
     {.name = "full", .faults = "none", .pause_ms = 2000, .script = sim_full_run, .prepare = sim_passes_prepare},
     {.name = "cold-rot", .faults = "none", .pause_ms = 2000, .script = sim_cold_rot_run, .prepare = sim_passes_prepare},
+    {.name = "spread-rot", .faults = "none", .pause_ms = 2000, .moments = true,
+     .script = sim_spread_rot_run, .prepare = sim_spread_rot_prepare},
     {.name = "sizes", .faults = "none", .pause_ms = 2000, .moments = true, .script = sim_sizes_run, .prepare = sim_sizes_prepare},
 };
 

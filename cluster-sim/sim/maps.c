@@ -5,6 +5,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/substitute.h"
 
 enum { FANOUT_BITS = 6, OPENED_NODES = 4096, SECTORS = SIM_PAGE_BYTES / MACHINE_SECTOR_BYTES };
 
@@ -41,10 +42,9 @@ static const struct opened *open_node(const struct sim_node *node, uint32_t leve
     if (!node->disk.harmed && memcmp(&opened->identity, &identity, sizeof identity) == 0) {
         return opened;
     }
-    const struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
     opened->identity.reference.slot = 0;
-    if (seal_open_body(&node->node->keys, &context, reference.nonce, cipher, SIM_PAGE_BYTES,
-                       reference.tag, &opened->plain) != STATUS_OK) {
+    if (substitute_open_node(&node->node->keys, level, index, &reference, cipher, &opened->plain) !=
+        STATUS_OK) {
         return NULL;
     }
     opened->identity = identity;
@@ -146,6 +146,23 @@ bool sim_map_find(struct sim_node *node, const struct store_holder *holder, uint
         }
     }
     return true;
+}
+
+static bool find_slot(void *user, const struct sim_block *block)
+{
+    struct sim_block *wanted = user;
+    if (block->level == wanted->level && block->index == wanted->index) {
+        wanted->slot = block->slot;
+    }
+    return block->level > wanted->level &&
+           block->index == wanted->index >> FANOUT_BITS * (block->level - wanted->level);
+}
+
+uint32_t sim_map_slot(struct sim_node *node, uint32_t level, uint32_t page)
+{
+    const struct store_holder map = sim_map_of(store_superblock(node->node->store));
+    struct sim_block wanted = {.level = level, .index = page >> FANOUT_BITS * level};
+    return sim_map_walk(node, &map, find_slot, &wanted) ? wanted.slot : 0;
 }
 
 struct store_holder sim_map_of(const struct disk_superblock *superblock)

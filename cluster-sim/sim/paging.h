@@ -94,6 +94,8 @@ bool sim_map_verify(struct sim_node *node, const struct store_holder *holder);
 /* False: a map node does not verify. */
 bool sim_map_find(struct sim_node *node, const struct store_holder *holder, uint32_t page,
                   struct store_page_reference *out);
+/* Of the block of that level above `page` in the checkpoint; 0: there is none. */
+uint32_t sim_map_slot(struct sim_node *node, uint32_t level, uint32_t page);
 struct store_holder sim_map_of(const struct disk_superblock *superblock);
 /* The first bytes of the page's captured content, resident or not. False: the disk is damaged. */
 bool sim_page_peek(struct sim_node *node, uint32_t page, void *data, size_t bytes);
@@ -120,6 +122,8 @@ void sim_passes_prepare(struct sim *sim);
 void sim_scattered_run(struct sim *sim);
 void sim_full_run(struct sim *sim);
 void sim_cold_rot_run(struct sim *sim);
+void sim_spread_rot_prepare(struct sim *sim);
+void sim_spread_rot_run(struct sim *sim);
 void sim_sizes_prepare(struct sim *sim);
 void sim_sizes_run(struct sim *sim);
 

@@ -200,6 +200,139 @@ void sim_cold_rot_run(struct sim *sim)
     }
 }
 
+/* --- Damage on all disks at once --- */
+
+/* A flipped bit, or a sector that gives EIO. */
+static void damage_block(struct sim_node *node, uint32_t level, uint32_t page)
+{
+    struct sim *sim = node->sim;
+    const uint32_t slot = sim_map_slot(node, level, page);
+    CHECK(slot != 0);
+    const uint64_t at = store_slot_offset(node->node->store, slot) + sim_below(sim, SIM_PAGE_BYTES);
+    node->disk.unreadable_at = sim_chance(sim, 40) ? at : 0;
+    node->disk.stays_unreadable = sim_chance(sim, 50);
+    node->disk.harmed = true;
+    sim_disk_flip(node, at);
+    sim_note(sim, node->number, "FAULT level %u above page %u %s in slot %u", level, page,
+             node->disk.unreadable_at != 0 ? "is unreadable" : "rots", slot);
+}
+
+/* Each node but `spared` in another leaf of the worker's last pages, which nothing else changes.
+ * One may lose the node above them all, if the others can make up for that. */
+static void damage_all(struct sim *sim, const struct sim_node *spared)
+{
+    const uint32_t end = SIM_PASS_PAGE_FIRST + sim->paging.pass_pages;
+    const uint32_t leaves = SMALL_PAGES / STORE_FANOUT, first = (uint32_t)sim_below(sim, leaves);
+    const uint64_t inner = spared == NULL ? sim_below(sim, 2ull * sim->node_count) : 0;
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        const uint32_t page =
+            end - 1 - (first + i) % leaves * STORE_FANOUT - (uint32_t)sim_below(sim, STORE_FANOUT);
+        if (&sim->nodes[i] != spared) {
+            damage_block(&sim->nodes[i], i == inner ? 2 : sim_chance(sim, 70), page);
+        }
+    }
+}
+
+/* Scrubs each node that is not whole, and does not scrub already. */
+static bool all_are_whole(struct sim *sim)
+{
+    bool whole = is_at_rest(sim);
+    for (unsigned i = 1; i <= sim->node_count && whole; i++) {
+        whole = !sim->nodes[i].node->repair.scrubs_fast &&
+                store_upkeep_deadline_ns(sim->nodes[i].node->store) == UINT64_MAX;
+    }
+    for (unsigned i = 1, looks = whole; i <= sim->node_count && looks; i++) {
+        struct sim_node *node = &sim->nodes[i];
+        struct store_holder holder;
+        for (uint32_t at = 0; store_holder(node->node->store, at, &holder); at++) {
+            if (!sim_map_verify(node, &holder)) {
+                sim_scrub(node);
+                whole = false;
+                break;
+            }
+        }
+        whole &= store_moment_held(node->node->store, 1) && !store_leaks(node->node->store);
+    }
+    return whole;
+}
+
+static void await_repairs(struct sim *sim)
+{
+    wait_until(sim, all_are_whole, "the repairs");
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        sim->nodes[i].disk.unreadable_at = 0;
+    }
+}
+
+/* The power failure empties the caches. No node counts as damaged, as in sim_cold_rot_run. */
+static void rot_cold_blocks(struct sim *sim, bool rebuilds)
+{
+    struct sim_node *blank = rebuilds ? &sim->nodes[1 + sim_below(sim, sim->node_count)] : NULL;
+    damage_all(sim, blank);
+    if (blank != NULL) {
+        sim_replace_disk(blank);
+    }
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        if (&sim->nodes[i] != blank) {
+            sim_crash(&sim->nodes[i], 100 * SIM_MS);
+        }
+    }
+    wait_until(sim, is_at_rest, "a start");
+    for (unsigned i = 1; i <= sim->node_count && sim->failed == 0 && sim_chance(sim, 70); i++) {
+        sim_scrub(&sim->nodes[i]);
+    }
+    if (sim->failed == 0 && sim_chance(sim, 50)) { /* it may interrupt a repair */
+        sim_run_until(sim, sim->now_ns + sim_below(sim, 400 * SIM_MS));
+        cut_power(sim);
+    }
+    if (sim_chance(sim, 50)) {
+        run_pass(sim, SIM_VALUE_ONE);
+    }
+    await_repairs(sim);
+}
+
+/* Two nodes lose the first leaf, which each epoch changes, so the peers have only other versions.
+ * They cannot even apply the log, and must rejoin in turn. */
+static void rot_hot_leaves(struct sim *sim)
+{
+    const unsigned first = (unsigned)sim_below(sim, sim->node_count);
+    for (unsigned i = 0; i < sim->node_count; i++) {
+        sim_clients_rouse(sim, 100);
+        sim_run_until(sim, sim->now_ns + SIM_SECOND);
+        sim_want_checkpoint(&sim->nodes[(first + i) % sim->node_count + 1]);
+    }
+    sim_run_until(sim, sim->now_ns + SIM_SECOND);
+    for (unsigned i = 0; i < 2 && sim->failed == 0; i++) {
+        struct sim_node *node = &sim->nodes[(first + i) % sim->node_count + 1];
+        damage_block(node, 1, 0);
+        node->damaged = node->rotten = true;
+        node->damaged_id = node->known_id;
+        node->disk.stays_unreadable = false;
+        sim_power_off(node);
+        sim_boot(node);
+    }
+    await_repairs(sim);
+}
+
+/* The map has three levels, so the node above the worker's last pages is not its root. */
+void sim_spread_rot_prepare(struct sim *sim)
+{
+    prepare_passes(sim, 2 * SMALL_PAGES);
+}
+
+void sim_spread_rot_run(struct sim *sim)
+{
+    run_pass(sim, SIM_VALUE_ONE);
+    keep_restore_point(sim);
+    for (unsigned round = 0; round < 3 && sim->node_count > 2 && sim->failed == 0; round++) {
+        save_all(sim);
+        rot_cold_blocks(sim, round == 1);
+    }
+    if (sim->node_count > 2 && sim->failed == 0) {
+        rot_hot_leaves(sim);
+    }
+}
+
 /* --- What operations cost --- */
 
 static void fail_over(struct sim *sim)

@@ -88,6 +88,8 @@ struct sim_disk {
     bool harmed;                     /* it has rotted or lied since it was blank */
     uint64_t rotten_at;              /* a byte of a stored page that has rotted; 0: none */
     uint8_t rotten_byte;             /* what it should be */
+    uint64_t unreadable_at;          /* a byte whose sector gives EIO; 0: none */
+    bool stays_unreadable;           /* a write does not cure that */
     uint8_t *older;                  /* a copy from a former day; NULL: none */
     uint64_t older_boot;             /* boot number when it was taken */
     uint64_t older_id;

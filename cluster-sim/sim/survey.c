@@ -10,6 +10,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/substitute.h"
 
 struct sim_mark {
     uint32_t surveyed, guarded; /* the number of the walk that met it last */
@@ -162,11 +163,13 @@ static bool verify_rewrite(void *user, const struct sim_block *block)
 {
     struct rewrite *rewrite = user;
     if (block->slot == rewrite->slot) {
-        const struct seal_context context =
-            seal_context_map_node(WORLD_NUMBER, block->level, block->index);
+        struct disk_block_reference reference = {.slot = block->slot};
+        union store_node plain;
+        memcpy(reference.nonce, block->nonce, sizeof reference.nonce);
+        memcpy(reference.tag, block->tag, sizeof reference.tag);
         rewrite->verifies =
-            seal_verify_body(&rewrite->node->node->keys, &context, block->nonce, rewrite->cipher,
-                             SIM_PAGE_BYTES, block->tag) == STATUS_OK;
+            substitute_open_node(&rewrite->node->node->keys, block->level, block->index, &reference,
+                                 rewrite->cipher, &plain) == STATUS_OK;
     }
     return true;
 }

@@ -260,6 +260,7 @@ enum status client_pages(struct catchup *catchup, unsigned peer, const struct pe
     for (uint32_t i = 0; i < pages.count; i++) {
         struct sealed_page *page = catchup->page;
         *page = (struct sealed_page){.page = pages.pages[i].page, .hash = pages.pages[i].hash};
+        page->is_lost = pages.pages[i].is_lost;
         memcpy(page->nonce, pages.pages[i].nonce, sizeof page->nonce);
         memcpy(page->tag, pages.pages[i].tag, sizeof page->tag);
         memcpy(page->cipher, message->body + (size_t)i * STORE_BLOCK_BYTES, STORE_BLOCK_BYTES);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "replicate/catchup/catchup_private.h"
+#include "replicate/store/store_repair.h"
 
 static bool is_same(const struct catchup_want_outline *want, uint32_t level, uint32_t index)
 {
@@ -110,7 +111,8 @@ enum status outlines_serve(struct catchup *catchup, unsigned peer)
         struct catchup_want_outline *want = &transfer->outlines[at];
         const enum status status =
             store_pinned_outline(catchup->config.store, want->level, want->index, &answer.outline);
-        if (status == STATUS_BUSY) {
+        if (status == STATUS_BUSY ||
+            (status == STATUS_CORRUPT && store_repairs_map(catchup->config.store))) {
             at++;
             continue;
         }

@@ -118,7 +118,7 @@ struct catchup_want {
 
 struct catchup_page {
     uint32_t page;
-    uint32_t reserved;
+    uint32_t is_lost; /* as in struct sealed_page; releases up to 0.8 refuse such a page */
     uint64_t hash;
     uint8_t nonce[24];
     uint8_t tag[16];

@@ -46,7 +46,7 @@ static void fail_transfer(struct catchup *catchup, unsigned peer, enum status st
     const bool is_ours = status == STATUS_CORRUPT || status == STATUS_IO_ERROR;
     catchup_log(catchup, LOG_ERROR, "catch-up: a block cannot be given to node %u: %s", peer,
                 status_sentence(status));
-    if (is_ours && catchup->given_moment != 0) {
+    if (is_ours && catchup->given_moment != 0 && !store_lists_damage(catchup->config.store)) {
         store_moment_forget(catchup->config.store, catchup->given_moment);
     }
     tell_gone(catchup, peer, catchup->transfers[peer].id, 0);
@@ -295,7 +295,8 @@ static bool send_hashes(struct catchup *catchup, unsigned peer, enum catchup_typ
         transfer->phase =
             type == CATCHUP_HASHES && transfer->tells_checks ? TRANSFER_CHECKS : TRANSFER_END;
         transfer->next_page = 0;
-    } else if (status != STATUS_OK && status != STATUS_BUSY) {
+    } else if (status != STATUS_OK && status != STATUS_BUSY &&
+               !store_repairs_map(catchup->config.store)) {
         fail_transfer(catchup, peer, status);
     }
     if (status != STATUS_OK) {
@@ -453,11 +454,26 @@ static bool seal_from_memory(struct catchup *catchup, uint32_t page)
     return true;
 }
 
+/* A lost page into scratch, so that it costs the taker only that page. False: it is not lost for
+ * certain, or the world has changed it, and the next checkpoint will have it intact. */
+static bool take_lost_page(struct catchup *catchup, uint32_t page)
+{
+    const struct page_source base = store_source(catchup->config.store);
+    struct page_sums sums;
+    if (!store_pinned_lost_page(catchup->config.store, page, catchup->page)) {
+        return false;
+    }
+    return catchup->given_moment != 0 ||
+           (!image_knows(catchup->config.image, page) &&
+            base.find(base.context, page, &sums) == STATUS_OK && sums.hash == catchup->page->hash);
+}
+
 static void add_to_answer(struct catchup *catchup)
 {
     uint32_t at = catchup->answer.count++;
     struct catchup_page *entry = &catchup->answer.pages[at];
     *entry = (struct catchup_page){.page = catchup->page->page, .hash = catchup->page->hash};
+    entry->is_lost = catchup->page->is_lost;
     memcpy(entry->nonce, catchup->page->nonce, sizeof entry->nonce);
     memcpy(entry->tag, catchup->page->tag, sizeof entry->tag);
     memcpy(catchup->answer_body + (size_t)at * STORE_BLOCK_BYTES, catchup->page->cipher, STORE_BLOCK_BYTES);
@@ -502,7 +518,7 @@ static bool assemble_step(struct catchup *catchup)
             read_ahead(catchup, want, at + 1);
             return false;
         }
-        if (status != STATUS_OK) {
+        if (status != STATUS_OK && !(status == STATUS_CORRUPT && take_lost_page(catchup, page))) {
             fail_transfer(catchup, peer, status);
             return true;
         }

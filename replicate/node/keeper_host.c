@@ -232,8 +232,8 @@ static void check_step(struct node *node)
         keeper->request.has_room = false; /* the world has run since */
     } else if (status != STATUS_BUSY) {
         fail(node, STATUS_CORRUPT,
-             "this moment is damaged on the host's disk; if another node has it, it is taken from "
-             "there: try again");
+             "a block of this restore point is damaged, and no node that answers has a good copy; "
+             "`restore --at` saves the rest");
     }
 }
 

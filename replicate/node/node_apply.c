@@ -55,7 +55,9 @@ static void give_up_on(struct node *node, const struct group_entry *entry, enum 
 /* BUSY: the epoch stays assembled, and its last part is to be offered again. */
 static enum status apply_epoch(struct node *node, const struct group_entry *entry)
 {
+    node->repair.is_applying = true;
     enum status status = world_apply_delta(node->world, node->assembly_bytes);
+    node->repair.is_applying = false;
     if (status == STATUS_BUSY || status == STATUS_FULL) {
         node->assembly_reads = status == STATUS_BUSY;
         return STATUS_BUSY;

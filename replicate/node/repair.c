@@ -9,12 +9,27 @@
 
 enum {
     ASK_MS = 200,
-    GIVE_UP_MS = 3000,     /* a peer that is behind has caught up by then */
+    GIVE_UP_MS = 3000, /* a peer that is behind has caught up by then */
+    RETRY_MS = 5000,
     SCRUB_STEP_BLOCKS = 8, /* on average, at least */
     EVENTS_MAX = 100,      /* of each kind; then one in so many */
 };
 
 /* --- The image's source --- */
+
+static struct store_damage_facts damage_facts(const struct node *node)
+{
+    struct store_damage_facts facts;
+    store_damage_facts(node->store, &facts);
+    return facts;
+}
+
+/* Does the world need a lost block that it may get by rejoining? */
+static bool wants_rejoin(const struct node *node)
+{
+    return node->repair.gives_way ||
+           (node->repair.has_map_doubts && damage_facts(node).checkpoint_lacks);
+}
 
 static enum status filter(struct node *node, uint32_t page, enum status status)
 {
@@ -24,8 +39,9 @@ static enum status filter(struct node *node, uint32_t page, enum status status)
     if (store_broken(node->store) != NULL || store_repairs(node->store, page)) {
         return STATUS_BUSY;
     }
-    node->repair.gives_way |= node->leading && node->repair.has_doubts;
-    return node->repair.gives_way ? STATUS_BUSY : status;
+    node->repair.gives_way |= (node->leading && node->repair.has_doubts) ||
+                              (node->repair.is_applying && node->boot->node_count > 1);
+    return wants_rejoin(node) ? STATUS_BUSY : status;
 }
 
 static enum status source_find(void *context, uint32_t page, struct page_sums *out)
@@ -61,11 +77,16 @@ struct page_source repair_source(struct node *node)
 
 /* --- Giving --- */
 
-/* OK, BUSY, NOT_FOUND. */
-static enum status find_here(struct node *node, uint32_t page, struct page_sums sums,
-                             uint32_t *cursor, uint8_t *content)
+/* OK, BUSY, NOT_FOUND; CORRUPT as store_find_outline. */
+static enum status find_here(struct node *node, const struct store_damage *wanted, uint32_t *cursor,
+                             uint8_t *content)
 {
     const struct image *image = world_image(node->world);
+    const struct page_sums sums = wanted->sums;
+    const uint32_t page = wanted->page;
+    if (wanted->level > 0) {
+        return store_find_outline(node->store, wanted, cursor, content);
+    }
     if (page >= node->machine->pages_max || sums.hash == 0) {
         return STATUS_NOT_FOUND;
     }
@@ -88,40 +109,87 @@ static void send_to(struct node *node, unsigned peer, uint8_t type,
     (void)status; /* the request is repeated */
 }
 
+static struct store_damage wanted_by(const struct repair_message *message)
+{
+    struct store_damage wanted = {.page = message->page};
+    if (message->hash != 0) {
+        wanted.sums = (struct page_sums){.hash = message->hash, .check = message->check};
+    } else {
+        wanted.level = message->check;
+        memcpy(wanted.summary, message->summary, sizeof wanted.summary);
+    }
+    return wanted;
+}
+
+static struct seal_context context_of(const struct store_damage *wanted)
+{
+    return wanted->level == 0 ? seal_context_page(WORLD_NUMBER, wanted->page)
+                              : seal_context_map_node(WORLD_NUMBER, wanted->level, wanted->page);
+}
+
+/* Outlines exist only in checkpoints. So a node whose own is older than the asker's makes one. */
+static void deny(struct node *node, struct repair_message *message, enum status status)
+{
+    const uint64_t applied = world_committed_record(node->world)->epoch;
+    const uint64_t saved = store_checkpoint(node->store)->epoch;
+    const bool is_behind =
+        catchup_receiving_checkpoint(node->catchup) ||
+        (applied == 0 && saved == 0 && store_superblock(node->store)->joining != 0);
+    const bool has_damage = store_repairs_map(node->store) || node->repair.gives_way ||
+                            damage_facts(node).checkpoint_lacks;
+    if (message->hash == 0 && saved < message->epoch && message->epoch <= applied) {
+        node_want_checkpoint(node);
+    }
+    message->epoch = message->hash == 0 ? saved : applied;
+    message->flags = (has_damage ? (uint32_t)REPAIR_HAS_DAMAGE : 0) |
+                     (is_behind || status == STATUS_CORRUPT ? (uint32_t)REPAIR_HAS_NONE : 0);
+}
+
 static void answer_peer(struct node *node, unsigned peer)
 {
     struct repair_request *request = &node->repair.requests[peer];
     struct repair_message *message = &request->message;
     uint8_t *content = node->repair.answer;
-    const struct page_sums sums = {.hash = message->hash, .check = message->check};
-    const enum status status = find_here(node, message->page, sums, &request->cursor, content);
+    const struct store_damage wanted = wanted_by(message);
+    const enum status status = find_here(node, &wanted, &request->cursor, content);
     if (status == STATUS_BUSY) {
         return;
     }
     if (status == STATUS_OK) {
-        const struct seal_context context = seal_context_page(WORLD_NUMBER, message->page);
+        const struct seal_context context = context_of(&wanted);
         node->machine->entropy(node->machine->context, message->nonce, sizeof message->nonce);
         seal_body(&node->keys, &context, message->nonce, content, STORE_BLOCK_BYTES, content,
                   message->tag);
+    } else {
+        deny(node, message, status);
     }
-    message->epoch = world_committed_record(node->world)->epoch;
     send_to(node, peer, NODE_MESSAGE_REPAIR_ANSWER, message, status == STATUS_OK ? content : NULL);
     request->is_open = false;
 }
 
 /* --- Taking --- */
 
+static bool is_about(const struct repair_message *message, const struct store_damage *damage)
+{
+    const struct store_damage wanted = wanted_by(message);
+    return wanted.page == damage->page && wanted.level == damage->level &&
+           wanted.sums.hash == damage->sums.hash;
+}
+
 static enum status take_answer(struct node *node, unsigned peer,
                                const struct repair_message *message, const uint8_t *sealed)
 {
     struct repair *repair = &node->repair;
-    const struct seal_context context = seal_context_page(WORLD_NUMBER, message->page);
-    if (repair->damage.slot == 0 || repair->giver != 0 || message->page != repair->damage.page ||
-        message->hash != repair->damage.sums.hash) {
+    const struct seal_context context = context_of(&repair->damage);
+    const uint32_t bit = 1u << peer;
+    if (repair->damage.slot == 0 || repair->giver != 0 || !is_about(message, &repair->damage)) {
         return STATUS_OK;
     }
     if (sealed == NULL) {
-        repair->denied |= message->epoch >= repair->epoch ? 1u << peer : 0;
+        repair->have_none |= (message->flags & REPAIR_HAS_NONE) != 0 ? bit : 0;
+        repair->denied |= message->epoch >= repair->epoch ? bit : repair->have_none;
+        repair->have_damage &= ~bit;
+        repair->have_damage |= (message->flags & REPAIR_HAS_DAMAGE) != 0 ? bit : 0;
         return STATUS_OK;
     }
     const enum status status = seal_open_body(&node->keys, &context, message->nonce, sealed,
@@ -143,7 +211,7 @@ enum status repair_message(struct node *node, unsigned peer, const struct peers_
         return take_answer(node, peer, &header, has_page ? message->body : NULL);
     }
     struct repair_request *request = &node->repair.requests[peer];
-    if (!request->is_open || request->message.page != header.page) {
+    if (!request->is_open || memcmp(&request->message, &header, sizeof header) != 0) {
         *request = (struct repair_request){.is_open = true, .message = header};
     }
     return STATUS_OK;
@@ -158,7 +226,7 @@ static void write_content(struct node *node)
 {
     struct repair *repair = &node->repair;
     const enum status status = store_repair(node->store, &repair->damage, repair->content);
-    if (status == STATUS_OK && is_told(++repair->repaired)) {
+    if (status == STATUS_OK && !repair->damage.of_map && is_told(++repair->repaired)) {
         node_event(node, LOG_WARNING, EVENT_DISK,
                    "node %u repaired page %u in slot %u of its disk with a copy from node %u",
                    (unsigned)node->boot->node_number, (unsigned)repair->damage.page,
@@ -168,16 +236,36 @@ static void write_content(struct node *node)
     repair->giver = status == STATUS_BUSY ? repair->giver : 0;
 }
 
-static void give_up(struct node *node, bool is_certain)
+static void tell_rebuilt(struct node *node)
 {
     struct repair *repair = &node->repair;
-    store_damage_give_up(node->store, &repair->damage);
-    repair->has_doubts |= !is_certain;
-    if (is_told(++repair->lost)) {
-        node_event(node, LOG_ERROR, EVENT_DISK,
-                   "node %u cannot repair page %u in slot %u of its disk: no node %shas a copy",
-                   (unsigned)node->boot->node_number, (unsigned)repair->damage.page,
-                   (unsigned)repair->damage.slot, is_certain ? "" : "that answers ");
+    const struct store_damage_facts facts = damage_facts(node);
+    if (facts.rebuilt != repair->rebuilt && is_told(++repair->repaired)) {
+        node_event(node, LOG_WARNING, EVENT_DISK,
+                   "node %u repaired the map block in slot %u of its disk",
+                   (unsigned)node->boot->node_number, (unsigned)facts.rebuilt_slot);
+    }
+    repair->rebuilt = facts.rebuilt;
+}
+
+static void give_up(struct node *node, uint32_t peers, uint64_t now_ns)
+{
+    struct repair *repair = &node->repair;
+    const struct store_damage *damage = &repair->damage;
+    const bool is_certain = repair->denied == peers;
+    repair->has_doubts |= !damage->of_map && !is_certain;
+    repair->has_map_doubts |= damage->of_map && repair->have_none != peers;
+    repair->retry_ns = now_ns + RETRY_MS * MS;
+    if (store_damage_give_up(node->store, damage, is_certain)) {
+        node_want_checkpoint(node); /* the world may have overwritten the block */
+        if (is_told(++repair->lost)) {
+            node_event(node, LOG_ERROR, EVENT_DISK,
+                       "node %u cannot repair %spage %u in slot %u of its disk: no node %shas a "
+                       "copy",
+                       (unsigned)node->boot->node_number,
+                       damage->of_map ? "the map block above " : "", (unsigned)damage->page,
+                       (unsigned)damage->slot, is_certain ? "" : "that answers ");
+        }
     }
     repair->damage.slot = 0;
 }
@@ -185,15 +273,20 @@ static void give_up(struct node *node, bool is_certain)
 static void ask_peers(struct node *node, uint64_t now_ns)
 {
     struct repair *repair = &node->repair;
+    const struct store_damage *damage = &repair->damage;
     const uint32_t peers = ((2u << node->boot->node_count) - 2) & ~(1u << node->boot->node_number);
-    const struct repair_message message = {.page = repair->damage.page,
-                                           .check = repair->damage.sums.check,
-                                           .hash = repair->damage.sums.hash};
+    struct repair_message message = {
+        .page = damage->page,
+        .check = damage->level > 0 ? damage->level : damage->sums.check,
+        .hash = damage->sums.hash,
+        .epoch = repair->epoch,
+    };
+    memcpy(message.summary, damage->summary, sizeof message.summary);
     if (!node_majority(node)) { /* nothing runs anyway, and the others may come */
         repair->since_ns = now_ns;
     }
     if (repair->denied == peers || now_ns - repair->since_ns >= GIVE_UP_MS * MS) {
-        give_up(node, repair->denied == peers);
+        give_up(node, peers, now_ns);
         return;
     }
     if (now_ns < repair->ask_ns) {
@@ -211,15 +304,14 @@ static void ask_peers(struct node *node, uint64_t now_ns)
 static void repair_step(struct node *node, const struct store_damage *damage, uint64_t now_ns)
 {
     struct repair *repair = &node->repair;
-    if (damage->slot != repair->damage.slot || damage->sums.hash != repair->damage.sums.hash) {
+    if (!store_damage_same(damage, &repair->damage)) {
         repair->damage = *damage;
         repair->since_ns = repair->ask_ns = now_ns;
         repair->epoch = store_checkpoint(node->store)->epoch;
-        repair->cursor = repair->giver = repair->denied = 0;
+        repair->cursor = repair->giver = repair->denied = repair->have_none = 0;
     }
     if (repair->giver == 0 && repair->cursor != UINT32_MAX) {
-        const enum status status =
-            find_here(node, damage->page, damage->sums, &repair->cursor, repair->content);
+        const enum status status = find_here(node, damage, &repair->cursor, repair->content);
         if (status == STATUS_BUSY) {
             return;
         }
@@ -236,8 +328,62 @@ static void repair_step(struct node *node, const struct store_damage *damage, ui
 void repair_peer_up(struct node *node)
 {
     store_damage_retry(node->store);
-    node->repair.has_doubts = false;
+    node->repair.has_doubts = node->repair.has_map_doubts = node->repair.gives_way = false;
     node->repair.ask_ns = 0;
+}
+
+/* --- Giving the disk up --- */
+
+/* They must be a majority of voters, and one of them must be able to give a checkpoint. Of two
+ * damaged nodes the one with the lower number goes first. */
+static bool others_suffice(const struct node *node)
+{
+    unsigned staying = 0, intact = 0;
+    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+        struct group_member_facts member;
+        group_member(node->group, peer, &member);
+        const struct peers_hello *hello =
+            member.link ? peers_hello_of(node->peers, peer, PEERS_LANE_RAFT) : NULL;
+        const bool has_damage = (node->repair.have_damage >> peer & 1) != 0;
+        /* A peer that rejoins has a new id, which this node's list of members may still lack. */
+        if (hello != NULL && hello->raft_id == member.raft_id && member.role == DISK_ROLE_VOTER) {
+            staying += !has_damage || peer > node->boot->node_number;
+            intact += !has_damage;
+        }
+    }
+    return staying > node->boot->node_count / 2 && intact > 0;
+}
+
+/* A peer with another version of the block can run the world, and give it to a blank node. */
+static void pass_leadership(struct node *node)
+{
+    struct repair *repair = &node->repair;
+    struct group_facts facts;
+    group_facts(node->group, &facts);
+    for (unsigned tried = 0; tried < node->boot->node_count && facts.role == GROUP_LEADER;
+         tried++) {
+        const unsigned peer = repair->successor = repair->successor % node->boot->node_count + 1;
+        if (peer != node->boot->node_number && (repair->have_damage >> peer & 1) == 0 &&
+            peers_is_up(node->peers, peer, PEERS_LANE_RAFT) &&
+            (node->leading ? node_move_request(node, peer) == 0
+                           : group_give_way(node->group, peer) == STATUS_OK)) {
+            return;
+        }
+    }
+}
+
+static void rejoin_step(struct node *node, uint64_t now_ns)
+{
+    struct repair *repair = &node->repair;
+    if (others_suffice(node)) {
+        node_await_repair(node, repair->gives_way ? "page store: a page does not verify"
+                                                  : "page store: a map node does not verify");
+    } else if (now_ns >= repair->retry_ns) {
+        if (!repair->gives_way || !node->leading) {
+            pass_leadership(node);
+        }
+        repair_peer_up(node);
+    }
 }
 
 /* --- The scrub --- */
@@ -245,6 +391,9 @@ void repair_peer_up(struct node *node)
 void repair_scrub_now(struct node *node)
 {
     if (!node->repair.scrubs_fast) {
+        if (damage_facts(node).lost > 0) { /* their files may have been deleted */
+            node_want_checkpoint(node);
+        }
         store_scrub_restart(node->store);
         node->repair.scrubs_fast = true;
     }
@@ -279,10 +428,20 @@ void repair_tick(struct node *node)
     const uint64_t now_ns = node_now_ns(node);
     const char *broken = store_broken(node->store);
     struct store_damage damage;
-    if (broken != NULL || node->repair.gives_way) {
-        node_await_repair(node, broken != NULL ? broken : "page store: a page does not verify");
+    if (broken != NULL) {
+        node_await_repair(node, broken);
         return;
     }
+    if (wants_rejoin(node)) {
+        rejoin_step(node, now_ns);
+    }
+    if (node->disk != STORE_DISK_OK) {
+        return;
+    }
+    if (damage_facts(node).lost_before) { /* only the count was stored */
+        repair_scrub_now(node);
+    }
+    tell_rebuilt(node);
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         if (node->repair.requests[peer].is_open) {
             answer_peer(node, peer);
@@ -300,7 +459,7 @@ uint64_t repair_deadline_ns(const struct node *node)
 {
     const struct repair *repair = &node->repair;
     struct store_damage damage;
-    bool waits = store_damage_next(node->store, &damage);
+    bool waits = store_damage_next(node->store, &damage) || wants_rejoin(node);
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         waits |= repair->requests[peer].is_open;
     }
@@ -319,9 +478,9 @@ void repair_say_status(const struct node *node, const struct node_answer *answer
     catchup_facts(node->catchup, &catchup);
     node_say(answer,
              "store scrubbed_ms %llu scrub_done %u scrub_blocks %u scrubbing %d repaired %llu "
-             "lost %llu catchup_done %u catchup_left %u catchup_ms %llu",
+             "lost %llu catchup_done %u catchup_left %u catchup_ms %llu damaged %u",
              (ull)scrub.ended_ms, (unsigned)scrub.done, (unsigned)scrub.blocks,
              node->repair.scrubs_fast, (ull)node->repair.repaired, (ull)node->repair.lost,
              (unsigned)catchup.pages_done, (unsigned)catchup.pages_left,
-             (ull)(catchup.elapsed_ns / MS));
+             (ull)(catchup.elapsed_ns / MS), (unsigned)damage_facts(node).lost);
 }

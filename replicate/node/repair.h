@@ -1,8 +1,11 @@
-/* Repairs of damaged pages, and the scrub that finds them in cold data. A part of struct node.
+/* Repairs of damaged blocks, and the scrub that finds them in cold data. A part of struct node.
  *
- * A node looks for the content in its own memory and images, and then asks its peers. It takes one
- * page at a time, and whoever needs that page waits. A page is *lost* when nobody has it. A damaged
- * map differs from disk to disk, so the node then gives its disk up (node_await_repair). */
+ * A node looks for what its store wants in its own memory and images, and then asks its peers. It
+ * takes one page or outline at a time, and whoever needs that block waits. It keeps voting and
+ * giving meanwhile. A block is *lost* when nobody has it.
+ *
+ * The peers may have a newer version, or be away. A node whose world needs such a block gives its
+ * disk up and rejoins (node_await_repair), but only once the others can do without it. */
 #ifndef EIDOLON_REPLICATE_REPAIR_H
 #define EIDOLON_REPLICATE_REPAIR_H
 
@@ -12,13 +15,28 @@
 struct node;
 struct node_answer;
 
-/* The header of NODE_MESSAGE_REPAIR, and of its answer, whose body is the sealed page or empty. */
+enum {
+    REPAIR_HAS_DAMAGE = 1u << 0, /* the sender may have to rejoin itself */
+    REPAIR_HAS_NONE = 1u << 1, /* it has no intact version of that block, and its log brings none */
+};
+
+/* The header of NODE_MESSAGE_REPAIR, and of its answer, whose body is the sealed page or outline,
+ * or empty. Releases up to 0.8 deny each outline, and return `flags` as they got it. */
 struct repair_message {
-    uint32_t page, check;
-    uint64_t hash;
-    uint64_t epoch; /* answer: the sender has applied so far */
-    uint8_t nonce[SEAL_NONCE_BYTES];
-    uint8_t tag[SEAL_TAG_BYTES];
+    uint32_t page;
+    uint32_t check; /* of a page; the level of an outline */
+    uint64_t hash;  /* 0: an outline */
+    /* Request for an outline: of the asker's checkpoint. Answer: the sender has applied so far, or
+     * for an outline, has a checkpoint of it. */
+    uint64_t epoch;
+    union {
+        uint8_t nonce[SEAL_NONCE_BYTES];      /* with a body */
+        uint8_t summary[STORE_SUMMARY_BYTES]; /* request for an outline */
+    };
+    union {
+        uint8_t tag[SEAL_TAG_BYTES]; /* with a body */
+        uint32_t flags;              /* without one; 0 in a request */
+    };
 };
 static_assert(sizeof(struct repair_message) == 64, "no padding");
 
@@ -28,9 +46,15 @@ struct repair {
     uint64_t epoch;  /* of the checkpoint then */
     uint32_t cursor; /* of the search here; UINT32_MAX: it is over */
     unsigned giver;  /* the node from which `content` is; 0: none yet */
-    uint32_t denied; /* a bit for each peer that should have the page, and does not */
-    bool has_doubts; /* a page was given up without the word of all peers */
-    bool gives_way;  /* the world needs a lost page, which another node may have */
+    /* A bit for each peer: it should have the block, and does not; REPAIR_HAS_NONE; _HAS_DAMAGE. */
+    uint32_t denied, have_none, have_damage;
+    bool has_doubts;     /* a page was given up without the word of all peers */
+    bool has_map_doubts; /* a map node was, of which a peer may have some version */
+    bool gives_way;      /* the world needs a lost page, which another node may have */
+    bool is_applying;    /* the present read is for a committed delta */
+    uint64_t retry_ns;   /* while it cannot give its disk up: when it asks again */
+    unsigned successor;  /* to which it last tried to pass its leadership */
+    uint32_t rebuilt;    /* map nodes that have been reported */
     uint64_t repaired, lost;
     struct repair_request {
         bool is_open;
@@ -42,7 +66,7 @@ struct repair {
     uint8_t content[STORE_BLOCK_BYTES], answer[STORE_BLOCK_BYTES];
 };
 
-/* The store's source, but BUSY while a page is being repaired. */
+/* The store's source, but BUSY while a block is being repaired. */
 struct page_source repair_source(struct node *node);
 void repair_tick(struct node *node);
 uint64_t repair_deadline_ns(const struct node *node);

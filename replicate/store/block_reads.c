@@ -140,8 +140,9 @@ enum status reads_get(struct store *store, const struct disk_block_reference *ru
     if (need == READ_NOW) {
         read->unread &= ~(1u << at);
     }
-    *sealed = read->buffer + (size_t)at * STORE_BLOCK_BYTES;
-    return read->status;
+    *sealed = read->status == STATUS_OK ? read->buffer + (size_t)at * STORE_BLOCK_BYTES
+                                        : repairs_rewritten(store, run);
+    return *sealed != NULL ? STATUS_OK : STATUS_IO_ERROR;
 }
 
 static enum status open_block(const struct store *store, const struct seal_context *context,

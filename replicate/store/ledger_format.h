@@ -56,7 +56,8 @@ struct measure {
 struct scrub_position {
     uint64_t ended_ms;
     uint32_t moment; /* 0: the checkpoint */
-    uint32_t cursor, done, reserved;
+    uint32_t cursor, done;
+    uint32_t lost; /* blocks that could not be repaired; 0 up to release 0.8 */
 };
 
 struct ledger_header {

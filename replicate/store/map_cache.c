@@ -1,5 +1,6 @@
 /* The map nodes that were used last. Entries count from 1; entry 0 closes the ring of their ages. */
 #include "replicate/store/store_private.h"
+#include "replicate/store/substitute.h"
 
 struct cached_node {
     uint64_t tag;
@@ -113,15 +114,16 @@ static enum status load(struct store *store, uint32_t level, uint32_t index,
                         const struct disk_block_reference *reference, enum read_need need,
                         const union store_node **out)
 {
-    const struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
     const uint8_t *sealed;
+    if (store->config.awaits_repairs && repairs_find(store, reference->slot) != NULL) {
+        return STATUS_CORRUPT;
+    }
     enum status status = reads_get(store, reference, 1, need, &sealed);
     if (status != STATUS_OK) {
         return status;
     }
     union store_node *node = evict(&store->cache);
-    status = seal_open_body(store->config.keys, &context, reference->nonce, sealed, sizeof *node,
-                            reference->tag, node);
+    status = substitute_open_node(store->config.keys, level, index, reference, sealed, node);
     status = status == STATUS_OK ? enter(store, level, index, reference) : status;
     if (status == STATUS_OK) {
         reads_forget(store, reference);

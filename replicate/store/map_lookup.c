@@ -29,19 +29,19 @@ enum status map_node(struct store *store, const struct tree *tree, uint32_t leve
         return map_cache_get(store, level, index, &none, need, out);
     }
     struct disk_block_reference reference = tree->root;
+    uint8_t summary[STORE_SUMMARY_BYTES] = {0};
     for (uint32_t at = tree->levels;; at--) {
         const uint32_t above = map_index(index, at - level);
         const enum status status = map_cache_get(store, at, above, &reference, need, out);
         if (status == STATUS_CORRUPT || status == STATUS_IO_ERROR) {
-            repairs_note_node(store, at, above);
-        }
-        if (status == STATUS_CORRUPT) {
-            holders_note_damage(store, tree, at, above, reference.slot);
+            return repairs_note_node(store, tree, at, above, &reference, summary, status);
         }
         if (status != STATUS_OK || at == level) {
             return status;
         }
-        reference = (*out)->nodes[map_index(index, at - 1 - level) % STORE_FANOUT];
+        const uint32_t child = map_index(index, at - 1 - level) % STORE_FANOUT;
+        reference = (*out)->nodes[child];
+        memcpy(summary, (*out)->summaries[child], sizeof summary);
     }
 }
 

@@ -55,7 +55,7 @@ static bool reserve_all(struct store *store)
            store_reserve(store, &saving->spare, changes->count_max, sizeof *saving->spare) &&
            store_reserve(store, &saving->copies, STORE_COPIES_MAX, STORE_BLOCK_BYTES) &&
            store_reserve(store, &saving->copied, STORE_COPIES_MAX, sizeof *saving->copied) &&
-           store_reserve(store, &store->repairs.buffer, 1, STORE_BLOCK_BYTES) &&
+           store_reserve(store, &store->repairs.buffers, STORE_REWRITTEN_MAX, STORE_BLOCK_BYTES) &&
            store_reserve(store, &store->control_buffer, 4, STORE_BLOCK_BYTES) &&
            store_reserve(store, &store->scratch, 1, STORE_BLOCK_BYTES);
 }
@@ -79,7 +79,7 @@ static void forget(struct store *store)
     store->checks = (struct tally){0};
     store->scrub = (struct scrub_position){0};
     store->upkeep = (struct upkeep){0};
-    store->ledger.warm_count = 0;
+    store->ledger.warm_count = store->repairs.lost_before = 0;
     store->scrubbing = (struct scrubbing){0};
     reads_forget_all(store);
     map_cache_clear(store);

@@ -39,7 +39,7 @@ struct checkpoint {
 /* A sealed page as it stands in a slot and travels to a peer. */
 struct sealed_page {
     uint32_t page;
-    uint32_t reserved;
+    uint32_t is_lost; /* 1: no node has the content, and `cipher` is zeros */
     uint64_t hash;                    /* image_page_hash of the content */
     uint8_t nonce[24];
     uint8_t tag[16];

@@ -26,7 +26,8 @@ uint64_t pace_deadline_ns(const struct store *store, const struct pace *pace)
 
 uint64_t store_deadline_ns(const struct store *store)
 {
-    if (store->job == JOB_NONE || store->job == JOB_UPKEEP || store->commit.status == STATUS_BUSY) {
+    if (store->job == JOB_NONE || store->job == JOB_UPKEEP || store->job == JOB_REBUILD ||
+        store->commit.status == STATUS_BUSY) {
         return UINT64_MAX;
     }
     return pace_deadline_ns(store, &store->commit.pace);

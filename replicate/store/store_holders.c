@@ -1,6 +1,4 @@
 /* Who holds slots (store_private.h, invariants 1 and 3). */
-#include <stdio.h>
-
 #include "include/check.h"
 #include "replicate/store/store_private.h"
 
@@ -87,16 +85,11 @@ void holders_set(struct store *store, struct stored_image *holder, const struct 
     }
 }
 
-void holders_note_damage(struct store *store, const struct tree *tree, uint32_t level,
-                         uint32_t index, uint32_t slot)
+bool holders_is_needed(const struct store *store, const struct tree *tree)
 {
     const bool is_leaving = tree == &store->stale.base; /* no page will be read from it again */
-    if (tree->root.slot == store->current.tree.root.slot ||
-        (tree->root.slot == store->base.tree.root.slot && !is_leaving)) {
-        (void)snprintf(store->broken, sizeof store->broken,
-                       "page store: map node %u of level %u in slot %u: %s", (unsigned)index,
-                       (unsigned)level, (unsigned)slot, status_sentence(STATUS_CORRUPT));
-    }
+    return tree->root.slot == store->current.tree.root.slot ||
+           (tree->root.slot == store->base.tree.root.slot && !is_leaving);
 }
 
 void holders_lose(struct store *store, const struct tree *tree, enum status status)

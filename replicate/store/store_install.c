@@ -117,8 +117,14 @@ static enum status open_page(struct store *store, const struct sealed_page *page
                              struct store_page_reference *wanted)
 {
     const struct seal_context context = seal_context_page(WORLD_NUMBER, page->page);
-    if (writes_birth(store, page->nonce) > store->writes.era || /* younger than its map */
-        seal_open_body(store->config.keys, &context, page->nonce, page->cipher, STORE_BLOCK_BYTES,
+    if (writes_birth(store, page->nonce) > store->writes.era) { /* younger than its map */
+        return STATUS_CORRUPT;
+    }
+    if (page->is_lost == 1) { /* each read of it will fail, as on the giver */
+        store->intake.lost++;
+        return STATUS_OK;
+    }
+    if (seal_open_body(store->config.keys, &context, page->nonce, page->cipher, STORE_BLOCK_BYTES,
                        page->tag, store->scratch) != STATUS_OK) {
         return STATUS_CORRUPT;
     }
@@ -210,6 +216,9 @@ static enum status pull_step(struct store *store)
     if (store->writes.failed) {
         return STATUS_IO_ERROR;
     }
+    if (intake->loads && store_repairs_map(store)) { /* a rebuild needs the store idle */
+        return STATUS_CORRUPT;
+    }
     if (intake->is_cut_short && (store->writes.fresh_count == 0 || !commit_fits(store, 0))) {
         return STATUS_EMPTY;
     }
@@ -256,12 +265,14 @@ enum status store_install_step(struct store *store)
     }
     const bool read_failed =
         status == STATUS_IO_ERROR && !store->writes.failed && store->phase <= PHASE_NODES;
-    if ((status == STATUS_CORRUPT || read_failed) && store->work.tree.levels != 0) {
+    if ((status == STATUS_CORRUPT || read_failed) && store->work.tree.levels != 0 &&
+        !store_repairs_map(store)) {
         holders_lose(store, &store->work.tree, status);
     }
     if (status == STATUS_INVALID && store->job == JOB_INSTALL) { /* the part may be to blame */
         (void)store_drop_part(store);
     }
+    store->repairs.lost_before += status == STATUS_EMPTY ? store->intake.lost : 0;
     commit_close(store);
     return status;
 }

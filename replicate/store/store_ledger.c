@@ -79,6 +79,7 @@ bool ledger_open(struct store *store, const struct ledger_header *header)
     store->part = header->part;
     store->part_index = header->part_index;
     store->scrub = header->scrub;
+    store->repairs.lost_before = header->scrub.lost;
     memcpy(store->past.rows.measures, header->measures, sizeof header->measures);
     memcpy(ledger->references, header->references, sizeof header->references);
     memset(ledger->listed, 0, sizeof ledger->listed);
@@ -296,6 +297,9 @@ void ledger_describe(const struct store *store, struct ledger_header *out)
         .part_index = store->commit.part_index,
         .scrub = store->scrub,
     };
+    struct store_damage_facts damage;
+    store_damage_facts(store, &damage);
+    out->scrub.lost = damage.lost;
     memcpy(out->measures, store->past.next.measures, sizeof out->measures);
     memcpy(out->references, ledger->next_references, sizeof out->references);
 }

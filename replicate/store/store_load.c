@@ -61,8 +61,8 @@ enum status load_step(struct store *store)
         }
         status = count_step(store, load);
     }
-    if (status == STATUS_BUSY) {
-        return status;
+    if (status == STATUS_BUSY || (status != STATUS_OK && store_repairs_map(store))) {
+        return STATUS_BUSY;
     }
     if (status == STATUS_OK &&
         (load->image.state == TABLE_PART ||
@@ -82,11 +82,12 @@ static bool is_loading(const struct store *store, const void *who)
 enum status store_moment_load(struct store *store, const void *who, uint32_t number)
 {
     const bool is_held = store_moment_held(store, number);
-    if (!is_held || store->past.load.number != number) {
+    const bool yields = store_repairs_map(store); /* a rebuild needs the store idle */
+    if (!is_held || yields || store->past.load.number != number) {
         store_moment_unload(store, who);
     }
-    if (!is_held) {
-        return STATUS_NOT_FOUND;
+    if (!is_held || yields) {
+        return is_held ? STATUS_BUSY : STATUS_NOT_FOUND;
     }
     if (store->phase == PHASE_IDLE) { /* reading needs no bitmap */
         load_begin(store, who, table_row(store, number));
@@ -133,7 +134,7 @@ static enum status verify_next(struct store *store, struct tally *tally)
     }
     enum status status = walk_next(store, &tally->walk, &scope, tally->cursor, &visit);
     if (status != STATUS_OK) {
-        return status;
+        return status != STATUS_EMPTY && store_repairs_map(store) ? STATUS_BUSY : status;
     }
     status = pages_verify(store, &visit, &tally->cursor, &tally->totals.pages);
     if (status == STATUS_EMPTY) {
@@ -155,7 +156,9 @@ enum status store_moment_verify(struct store *store)
         return status == STATUS_EMPTY ? STATUS_OK : STATUS_BUSY;
     }
     commit_close(store);
-    table_lose(store, store->past.load.number, status);
+    if (!store_lists_damage(store)) {
+        table_lose(store, store->past.load.number, status);
+    }
     return STATUS_CORRUPT;
 }
 

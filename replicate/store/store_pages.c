@@ -24,7 +24,12 @@ static enum status fetch(struct store *store, const union store_node *leaf, uint
             break;
         }
     }
-    return reads_get(store, run, count, need, sealed);
+    const enum status status = reads_get(store, run, count, need, sealed);
+    if (status != STATUS_IO_ERROR) {
+        return status;
+    }
+    repairs_note(store, page, pages); /* a write usually cures an unreadable sector */
+    return store->config.awaits_repairs ? STATUS_CORRUPT : status;
 }
 
 static uint64_t pages_ahead(uint32_t page, uint32_t ahead)
@@ -87,8 +92,6 @@ enum status pages_verify(struct store *store, const struct visit *visit, uint32_
         enum status status = fetch(store, visit->leaf, *cursor, left, READ_NOW, &sealed);
         if (status == STATUS_OK) {
             status = verify(store, *cursor, &visit->leaf->pages[at], sealed);
-        } else if (status == STATUS_IO_ERROR) { /* a write also cures an unreadable sector */
-            repairs_note(store, *cursor, &visit->leaf->pages[at]);
         }
         if (status != STATUS_OK) {
             return status;
@@ -176,6 +179,9 @@ enum status store_rebase(struct store *store, struct image_sums *out)
     if (status == STATUS_OK) {
         store->saving.base_replaced = true;
         store->stale.was_overtaken = false;
+        for (uint32_t at = 0; at < store->repairs.count; at++) {
+            store->repairs.blocks[at].in_checkpoint = false; /* until a read shows it */
+        }
         holders_set(store, &store->base, &store->current);
         *out = (struct image_sums){
             .digest = store->base.totals.hashes,
@@ -275,7 +281,7 @@ enum status store_pinned_page(struct store *store, uint32_t page, uint32_t ahead
     status = verify(store, page, reference, sealed);
     if (status == STATUS_OK) {
         out->page = page;
-        out->reserved = 0;
+        out->is_lost = 0;
         out->hash = reference->hash;
         memcpy(out->nonce, reference->nonce, sizeof out->nonce);
         memcpy(out->tag, reference->tag, sizeof out->tag);

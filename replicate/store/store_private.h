@@ -52,8 +52,16 @@ enum store_phase {
     PHASE_SEAL,
 };
 
-/* UPKEEP writes only table and ledger. */
-enum store_job { JOB_NONE, JOB_CHECKPOINT, JOB_REWIND, JOB_INSTALL, JOB_MOMENT, JOB_UPKEEP };
+/* UPKEEP writes only table and ledger. It and REBUILD are stepped by store_upkeep_step. */
+enum store_job {
+    JOB_NONE,
+    JOB_CHECKPOINT,
+    JOB_REWIND,
+    JOB_INSTALL,
+    JOB_MOMENT,
+    JOB_UPKEEP,
+    JOB_REBUILD,
+};
 
 enum {
     HOLDERS_NAMED = STORE_ROLE_MOMENT,
@@ -99,6 +107,7 @@ struct intake {
     bool loads;      /* the image to build upon */
     uint32_t cursor; /* all pages below are compared */
     uint32_t added;  /* pages of this round that the work lacks altogether */
+    uint32_t lost;   /* pages that came without their content */
     bool is_cut_short;
     bool awaits_outline;
     struct compared {
@@ -164,25 +173,43 @@ struct upkeep {
     bool salvages;     /* the survey is of a part that store_rejoin has left */
     uint32_t verified; /* ... whose pages below this have been read */
     struct tally survey;
-    uint32_t surveyed; /* holders */
+    uint32_t surveyed;  /* holders */
+    struct tally trial; /* reads the maps before a survey */
+    uint32_t tried;     /* holders */
     struct tally measuring;
     uint64_t measuring_changes; /* store_moments_changes when that began */
     uint64_t measured_version;  /* of the holders */
 };
 
 struct repairs {
-    struct damaged_page {
-        uint32_t page;
+    struct damaged_block {
+        uint32_t level; /* 0: a page */
+        uint32_t page;  /* of a map node: the first below it */
         enum { DAMAGE_NEW, DAMAGE_WRITTEN, DAMAGE_LOST } state;
-        struct store_page_reference reference;
-    } pages[STORE_DAMAGED_MAX];
+        bool was_lost, is_certain;
+        bool in_checkpoint;                    /* a read of the checkpoint or base met this node */
+        struct store_page_reference reference; /* of a map node: without sums */
+        uint8_t summary[STORE_SUMMARY_BYTES];  /* of a map node */
+    } blocks[STORE_DAMAGED_MAX];
     uint32_t count;
+    uint32_t lost_before; /* as the ledger told at the start, and those that an install brought */
+    uint32_t rebuilt, rebuilt_slot;
     /* A ring of the first pages below map nodes that could not be read. Other maps may share them. */
     uint32_t node_pages[STORE_DAMAGED_MAX];
     uint32_t nodes_noted;
     struct block_request request;
     struct disk_block_reference written; /* slot 0: no write is under way */
-    uint8_t *buffer;
+    /* A ring of the last blocks that were rewritten. They stand in for sectors that stay unreadable. */
+    struct disk_block_reference rewritten[STORE_REWRITTEN_MAX];
+    union store_node *buffers;
+    uint32_t next_buffer;
+};
+
+struct rebuild {
+    uint32_t slot; /* of the damaged node */
+    struct store_damage wanted;
+    enum { REBUILD_PULL, REBUILD_HAS_ALL, REBUILD_GRAFT, REBUILD_FLUSH } stage;
+    struct store_outline path[STORE_LEVELS_MAX]; /* above the page at hand; level 0: none yet */
 };
 
 struct store {
@@ -229,6 +256,7 @@ struct store {
     struct ledger ledger;
     struct upkeep upkeep;
     struct repairs repairs;
+    struct rebuild rebuild;
     struct scrub_position scrub;
     struct scrubbing {
         struct walk walk;
@@ -274,9 +302,8 @@ void holders_drop(struct store *store, struct tree tree);
 /* `image` NULL: the empty one. */
 void holders_set(struct store *store, struct stored_image *holder,
                  const struct stored_image *image);
-/* A node of this map does not verify. */
-void holders_note_damage(struct store *store, const struct tree *tree, uint32_t level,
-                         uint32_t index, uint32_t slot);
+/* Is this the map of the checkpoint or of the base? */
+bool holders_is_needed(const struct store *store, const struct tree *tree);
 /* This map cannot be read: do without its image if that is a restore point or the part. */
 void holders_lose(struct store *store, const struct tree *tree, enum status status);
 /* Take, or retire, the slots of store_heads. */
@@ -336,6 +363,9 @@ void ledger_adopt(struct store *store);
 
 /* --- store_survey.c: rebuilding the bitmap by a walk of all maps --- */
 void survey_begin(struct store *store);
+/* A survey discards the bitmap first, and no node can be rebuilt without that. So one that can wait
+ * begins only when all maps have been read. OK, BUSY. */
+MUST_CHECK enum status survey_try_step(struct store *store);
 /* OK, BUSY. */
 MUST_CHECK enum status survey_step(struct store *store);
 
@@ -392,15 +422,37 @@ MUST_CHECK enum status install_check(const struct store *store,
 
 /* --- store_repair.c --- */
 void repairs_note(struct store *store, uint32_t page, const struct store_page_reference *reference);
-void repairs_note_node(struct store *store, uint32_t level, uint32_t index);
+/* A read of `tree` has failed with `status` at the node that `reference` and `summary` describe.
+ * Returns the status for the reader. */
+enum status repairs_note_node(struct store *store, const struct tree *tree, uint32_t level,
+                              uint32_t index, const struct disk_block_reference *reference,
+                              const uint8_t summary[STORE_SUMMARY_BYTES], enum status status);
+bool repairs_list_nodes(const struct store *store);
 /* The children of a node below which damage has been seen, in any map. */
 uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index);
 /* NULL: no damage of the slot is known. */
-struct damaged_page *repairs_find(struct store *store, uint32_t slot);
+struct damaged_block *repairs_find(struct store *store, uint32_t slot);
 void repairs_forget(struct store *store, uint32_t slot);
-/* Write a block again. As store_repair. */
-MUST_CHECK enum status repairs_rewrite(struct store *store, const struct seal_context *context,
-                                       const struct disk_block_reference *reference,
-                                       const void *plain);
+/* Lost blocks count as intact until they are read again. */
+void repairs_forget_lost(struct store *store);
+/* As store_damage_give_up. */
+bool repairs_lose(struct store *store, uint32_t slot);
+/* Write a node again: as it was if `node` is that, else as a substitute. OK, BUSY. */
+MUST_CHECK enum status repairs_rewrite_node(struct store *store, uint32_t level, uint32_t index,
+                                            const struct disk_block_reference *reference,
+                                            const union store_node *node);
+/* The sealed block as a repair wrote it lately, borrowed until the next repair; or NULL. */
+const uint8_t *repairs_rewritten(const struct store *store,
+                                 const struct disk_block_reference *reference);
+
+/* --- store_rebuild.c --- */
+/* As store_damage_next and store_repair, for map nodes. */
+bool rebuild_wants(const struct store *store, struct store_damage *out);
+MUST_CHECK enum status rebuild_take(struct store *store, const struct store_damage *wanted,
+                                    const uint8_t *content);
+/* End the job if it is that of `slot`. */
+void rebuild_cancel(struct store *store, uint32_t slot);
+/* Of JOB_REBUILD; in phase PULL only when no dropped image is left. OK, BUSY. */
+MUST_CHECK enum status rebuild_step(struct store *store);
 
 #endif

@@ -1,11 +1,16 @@
-/* The damaged pages that are known, and their repair. An entry goes when its slot is freed. */
-#include "replicate/store/store_private.h"
+/* The damaged blocks that are known, and their repair. An entry goes when its slot is freed. */
+#include <stdio.h>
 
-struct damaged_page *repairs_find(struct store *store, uint32_t slot)
+#include "replicate/store/store_private.h"
+#include "replicate/store/substitute.h"
+
+/* --- The list --- */
+
+struct damaged_block *repairs_find(struct store *store, uint32_t slot)
 {
     for (uint32_t at = 0; at < store->repairs.count; at++) {
-        if (store->repairs.pages[at].reference.slot == slot) {
-            return &store->repairs.pages[at];
+        if (store->repairs.blocks[at].reference.slot == slot) {
+            return &store->repairs.blocks[at];
         }
     }
     return NULL;
@@ -14,44 +19,58 @@ struct damaged_page *repairs_find(struct store *store, uint32_t slot)
 void repairs_forget(struct store *store, uint32_t slot)
 {
     struct repairs *repairs = &store->repairs;
-    struct damaged_page *entry = repairs_find(store, slot);
+    struct damaged_block *entry = repairs_find(store, slot);
     if (entry != NULL) {
-        const struct damaged_page *last = &repairs->pages[--repairs->count];
+        const struct damaged_block *last = &repairs->blocks[--repairs->count];
         memmove(entry, entry + 1, (size_t)(last - entry) * sizeof *entry);
     }
 }
 
-/* False: no page is lost. */
+/* False: no block is lost. */
 static bool forget_oldest_lost(struct store *store)
 {
     for (uint32_t at = 0; at < store->repairs.count; at++) {
-        if (store->repairs.pages[at].state == DAMAGE_LOST) {
-            repairs_forget(store, store->repairs.pages[at].reference.slot);
+        if (store->repairs.blocks[at].state == DAMAGE_LOST) {
+            repairs_forget(store, store->repairs.blocks[at].reference.slot);
             return true;
         }
     }
     return false;
 }
 
-void store_damage_retry(struct store *store)
+void repairs_forget_lost(struct store *store)
 {
     while (forget_oldest_lost(store)) {
     }
 }
 
-void repairs_note(struct store *store, uint32_t page, const struct store_page_reference *reference)
+void store_damage_retry(struct store *store)
 {
-    struct repairs *repairs = &store->repairs;
-    if (repairs_find(store, reference->slot) == NULL &&
-        (repairs->count < STORE_DAMAGED_MAX || forget_oldest_lost(store))) {
-        repairs->pages[repairs->count++] = (struct damaged_page){page, DAMAGE_NEW, *reference};
+    for (uint32_t at = 0; at < store->repairs.count; at++) {
+        struct damaged_block *entry = &store->repairs.blocks[at];
+        entry->state = entry->state == DAMAGE_LOST ? DAMAGE_NEW : entry->state;
     }
 }
 
-void repairs_note_node(struct store *store, uint32_t level, uint32_t index)
+/* The entry of that slot, which may be an earlier one. NULL: the list is full. */
+static struct damaged_block *note(struct store *store, const struct damaged_block *block)
 {
     struct repairs *repairs = &store->repairs;
-    const uint32_t page = (uint32_t)(index * map_span(level));
+    struct damaged_block *entry = repairs_find(store, block->reference.slot);
+    if (entry == NULL && (repairs->count < STORE_DAMAGED_MAX || forget_oldest_lost(store))) {
+        entry = &repairs->blocks[repairs->count++];
+        *entry = *block;
+    }
+    return entry;
+}
+
+void repairs_note(struct store *store, uint32_t page, const struct store_page_reference *reference)
+{
+    (void)note(store, &(struct damaged_block){.page = page, .reference = *reference});
+}
+
+static void note_place(struct repairs *repairs, uint32_t page)
+{
     for (uint32_t at = 0; at < repairs->nodes_noted && at < STORE_DAMAGED_MAX; at++) {
         if (repairs->node_pages[at] == page) {
             return;
@@ -59,6 +78,49 @@ void repairs_note_node(struct store *store, uint32_t level, uint32_t index)
     }
     repairs->node_pages[repairs->nodes_noted++ % STORE_DAMAGED_MAX] = page;
 }
+
+enum status repairs_note_node(struct store *store, const struct tree *tree, uint32_t level,
+                              uint32_t index, const struct disk_block_reference *reference,
+                              const uint8_t summary[STORE_SUMMARY_BYTES], enum status status)
+{
+    struct damaged_block block = {.level = level,
+                                  .page = (uint32_t)(index * map_span(level)),
+                                  .reference.slot = reference->slot};
+    const bool is_needed = holders_is_needed(store, tree);
+    note_place(&store->repairs, block.page);
+    if (store->config.awaits_repairs && map_summary_known(summary) &&
+        store->ledger.state != LEDGER_SURVEYING && !holders_is_dropped(store, tree)) {
+        memcpy(block.reference.nonce, reference->nonce, sizeof reference->nonce);
+        memcpy(block.reference.tag, reference->tag, sizeof reference->tag);
+        memcpy(block.summary, summary, sizeof block.summary);
+        struct damaged_block *entry = note(store, &block);
+        if (entry != NULL) {
+            entry->in_checkpoint |= is_needed;
+        }
+        return STATUS_CORRUPT;
+    }
+    if (status == STATUS_CORRUPT && is_needed) {
+        (void)snprintf(store->broken, sizeof store->broken,
+                       "page store: map node %u of level %u in slot %u: %s", (unsigned)index,
+                       (unsigned)level, (unsigned)reference->slot, status_sentence(status));
+    }
+    return status;
+}
+
+bool repairs_lose(struct store *store, uint32_t slot)
+{
+    struct damaged_block *entry = repairs_find(store, slot);
+    if (entry == NULL || entry->state != DAMAGE_NEW) {
+        return false;
+    }
+    const bool is_news = !entry->was_lost;
+    entry->state = DAMAGE_LOST;
+    entry->was_lost = true;
+    store->upkeep.commit_wanted |= is_news; /* the ledger tells the next boot */
+    return is_news;
+}
+
+/* --- Questions --- */
 
 static uint64_t child_above(uint32_t page, uint32_t level, uint32_t index)
 {
@@ -70,7 +132,7 @@ uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index
     const struct repairs *repairs = &store->repairs;
     uint64_t children = 0;
     for (uint32_t at = 0; at < repairs->count; at++) {
-        children |= child_above(repairs->pages[at].page, level, index);
+        children |= child_above(repairs->blocks[at].page, level, index);
     }
     for (uint32_t at = 0; at < repairs->nodes_noted && at < STORE_DAMAGED_MAX; at++) {
         children |= child_above(repairs->node_pages[at], level, index);
@@ -78,28 +140,23 @@ uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index
     return children;
 }
 
-bool store_damage_next(const struct store *store, struct store_damage *out)
+bool repairs_list_nodes(const struct store *store)
 {
     for (uint32_t at = 0; at < store->repairs.count; at++) {
-        const struct damaged_page *entry = &store->repairs.pages[at];
-        if (entry->state == DAMAGE_NEW) {
-            *out = (struct store_damage){
-                .page = entry->page,
-                .slot = entry->reference.slot,
-                .sums = {.hash = entry->reference.hash, .check = entry->reference.check},
-            };
+        if (store->repairs.blocks[at].level > 0) {
             return true;
         }
     }
     return false;
 }
 
-bool store_repairs(const struct store *store, uint32_t page)
+/* `page` UINT32_MAX: no page. */
+static bool is_pending(const struct store *store, uint32_t page)
 {
     uint32_t pending = 0;
     for (uint32_t at = 0; at < store->repairs.count && store->config.awaits_repairs; at++) {
-        const struct damaged_page *entry = &store->repairs.pages[at];
-        if (entry->state != DAMAGE_LOST && entry->page == page) {
+        const struct damaged_block *entry = &store->repairs.blocks[at];
+        if (entry->state != DAMAGE_LOST && (entry->level > 0 || entry->page == page)) {
             return true;
         }
         pending += entry->state != DAMAGE_LOST;
@@ -107,39 +164,80 @@ bool store_repairs(const struct store *store, uint32_t page)
     return pending == STORE_DAMAGED_MAX; /* then it could not be noted yet */
 }
 
+bool store_repairs(const struct store *store, uint32_t page)
+{
+    return is_pending(store, page);
+}
+
+bool store_repairs_map(const struct store *store)
+{
+    return is_pending(store, UINT32_MAX);
+}
+
+bool store_lists_damage(const struct store *store)
+{
+    return store->config.awaits_repairs && store->repairs.count > 0;
+}
+
+void store_damage_facts(const struct store *store, struct store_damage_facts *out)
+{
+    const struct repairs *repairs = &store->repairs;
+    *out = (struct store_damage_facts){.lost_before = repairs->lost_before > 0,
+                                       .rebuilt = repairs->rebuilt,
+                                       .rebuilt_slot = repairs->rebuilt_slot};
+    for (uint32_t at = 0; at < repairs->count; at++) {
+        const struct damaged_block *entry = &repairs->blocks[at];
+        out->lost += entry->was_lost;
+        out->checkpoint_lacks |= entry->state == DAMAGE_LOST && entry->in_checkpoint;
+    }
+    out->lost = out->lost > repairs->lost_before ? out->lost : repairs->lost_before;
+}
+
+const char *store_broken(const struct store *store)
+{
+    return store->broken[0] != '\0' ? store->broken : NULL;
+}
+
+/* --- Writing in place --- */
+
+/* A disk that cannot write the block has failed. The entry stays, so no reader is told of a loss. */
 static void rewrite_done(struct block_request *request, enum status status)
 {
     struct store *store = request->context;
     struct disk_block_reference *written = &store->repairs.written;
-    struct damaged_page *entry = repairs_find(store, written->slot);
     reads_forget(store, written);
     if (status == STATUS_OK) {
         repairs_forget(store, written->slot);
-    } else if (entry != NULL) {
-        entry->state = DAMAGE_LOST;
     }
+    store->failed |= status != STATUS_OK;
     written->slot = 0;
     store->completions++;
 }
 
-enum status repairs_rewrite(struct store *store, const struct seal_context *context,
-                            const struct disk_block_reference *reference, const void *plain)
+static union store_node *take_buffer(struct repairs *repairs)
+{
+    repairs->rewritten[repairs->next_buffer].slot = 0;
+    return &repairs->buffers[repairs->next_buffer];
+}
+
+/* False: `plain` is another content. The nonce would be used twice, so the result is discarded. */
+static bool seal_again(const struct store *store, const struct seal_context *context,
+                       const struct disk_block_reference *reference, const void *plain,
+                       union store_node *buffer)
+{
+    uint8_t tag[SEAL_TAG_BYTES];
+    seal_body(store->config.keys, context, reference->nonce, plain, STORE_BLOCK_BYTES, buffer, tag);
+    return memcmp(tag, reference->tag, sizeof tag) == 0;
+}
+
+/* Of the buffer that was taken. OK, BUSY. */
+static enum status submit(struct store *store, const struct disk_block_reference *reference)
 {
     struct repairs *repairs = &store->repairs;
-    uint8_t tag[SEAL_TAG_BYTES];
-    if (repairs->written.slot != 0) {
-        return STATUS_BUSY;
-    }
-    /* With another content the nonce would be used twice, so that result never leaves memory. */
-    seal_body(store->config.keys, context, reference->nonce, plain, STORE_BLOCK_BYTES,
-              repairs->buffer, tag);
-    if (memcmp(tag, reference->tag, sizeof tag) != 0) {
-        return STATUS_CORRUPT;
-    }
     repairs->request = (struct block_request){
         .operation = BLOCK_WRITE,
         .offset = store_slot_offset(store, reference->slot),
-        .buffer = repairs->buffer,
+        .buffer = &repairs->buffers[repairs->next_buffer],
         .bytes = STORE_BLOCK_BYTES,
         .done = rewrite_done,
         .context = store,
@@ -148,7 +246,17 @@ enum status repairs_rewrite(struct store *store, const struct seal_context *cont
     if (status == STATUS_FULL) {
         return STATUS_BUSY;
     }
-    repairs->written = *reference;
+    for (uint32_t at = 0; at < STORE_REWRITTEN_MAX; at++) {
+        if (repairs->rewritten[at].slot == reference->slot) {
+            repairs->rewritten[at].slot = 0;
+        }
+    }
+    struct damaged_block *entry = repairs_find(store, reference->slot);
+    if (entry != NULL) {
+        entry->state = DAMAGE_WRITTEN;
+    }
+    repairs->written = repairs->rewritten[repairs->next_buffer] = *reference;
+    repairs->next_buffer = (repairs->next_buffer + 1) % STORE_REWRITTEN_MAX;
     store->written_bytes += STORE_BLOCK_BYTES;
     if (status != STATUS_OK) {
         rewrite_done(&repairs->request, status);
@@ -156,37 +264,106 @@ enum status repairs_rewrite(struct store *store, const struct seal_context *cont
     return STATUS_OK;
 }
 
-static struct damaged_page *find_new(struct store *store, const struct store_damage *damage)
+static enum status rewrite_page(struct store *store, const struct damaged_block *entry,
+                                const uint8_t *content)
 {
-    struct damaged_page *entry = repairs_find(store, damage->slot);
-    const bool is_it = entry != NULL && entry->page == damage->page &&
-                       entry->reference.hash == damage->sums.hash && entry->state == DAMAGE_NEW;
-    return is_it ? entry : NULL;
+    const struct seal_context context = seal_context_page(WORLD_NUMBER, entry->page);
+    const struct disk_block_reference reference = map_block_of(&entry->reference);
+    if (store->repairs.written.slot != 0) {
+        return STATUS_BUSY;
+    }
+    return seal_again(store, &context, &reference, content, take_buffer(&store->repairs))
+               ? submit(store, &reference)
+               : STATUS_CORRUPT;
+}
+
+enum status repairs_rewrite_node(struct store *store, uint32_t level, uint32_t index,
+                                 const struct disk_block_reference *reference,
+                                 const union store_node *node)
+{
+    const struct seal_context context = seal_context_map_node(WORLD_NUMBER, level, index);
+    if (store->repairs.written.slot != 0) {
+        return STATUS_BUSY;
+    }
+    union store_node *buffer = take_buffer(&store->repairs);
+    if (!seal_again(store, &context, reference, node, buffer)) {
+        uint8_t nonce[SEAL_NONCE_BYTES];
+        store->machine->entropy(store->machine->context, nonce, sizeof nonce);
+        substitute_seal(store->config.keys, level, index, reference, node, nonce, buffer);
+    }
+    return submit(store, reference);
+}
+
+const uint8_t *repairs_rewritten(const struct store *store,
+                                 const struct disk_block_reference *reference)
+{
+    for (uint32_t at = 0; at < STORE_REWRITTEN_MAX; at++) {
+        const struct disk_block_reference *kept = &store->repairs.rewritten[at];
+        if (kept->slot == reference->slot &&
+            memcmp(kept->tag, reference->tag, sizeof kept->tag) == 0) {
+            return store->repairs.buffers[at].bytes;
+        }
+    }
+    return NULL;
+}
+
+/* --- Taking --- */
+
+bool store_damage_next(const struct store *store, struct store_damage *out)
+{
+    for (uint32_t at = 0; at < store->repairs.count; at++) {
+        const struct damaged_block *entry = &store->repairs.blocks[at];
+        if (entry->state == DAMAGE_NEW && entry->level == 0) {
+            *out = (struct store_damage){
+                .page = entry->page,
+                .slot = entry->reference.slot,
+                .sums = {.hash = entry->reference.hash, .check = entry->reference.check},
+            };
+            return true;
+        }
+    }
+    return rebuild_wants(store, out);
+}
+
+bool store_damage_same(const struct store_damage *one, const struct store_damage *other)
+{
+    return one->slot == other->slot && one->level == other->level && one->page == other->page &&
+           one->sums.hash == other->sums.hash &&
+           memcmp(one->summary, other->summary, sizeof one->summary) == 0;
+}
+
+static bool is_wanted(struct store *store, const struct store_damage *damage)
+{
+    const struct damaged_block *entry = repairs_find(store, damage->slot);
+    struct store_damage wanted;
+    if (damage->of_map) {
+        return rebuild_wants(store, &wanted) && store_damage_same(&wanted, damage);
+    }
+    return entry != NULL && entry->page == damage->page &&
+           entry->reference.hash == damage->sums.hash && entry->state == DAMAGE_NEW;
 }
 
 enum status store_repair(struct store *store, const struct store_damage *damage,
                          const uint8_t *content)
 {
-    const struct seal_context context = seal_context_page(WORLD_NUMBER, damage->page);
-    struct damaged_page *entry = find_new(store, damage);
-    if (entry == NULL) {
+    if (!is_wanted(store, damage)) {
         return STATUS_STALE;
     }
-    const struct disk_block_reference reference = map_block_of(&entry->reference);
-    const enum status status = repairs_rewrite(store, &context, &reference, content);
-    if (status == STATUS_OK && entry->state == DAMAGE_NEW) {
-        entry->state = DAMAGE_WRITTEN;
-    }
-    return status;
+    return damage->of_map ? rebuild_take(store, damage, content)
+                          : rewrite_page(store, repairs_find(store, damage->slot), content);
 }
 
-void store_damage_give_up(struct store *store, const struct store_damage *damage)
+bool store_damage_give_up(struct store *store, const struct store_damage *damage, bool is_certain)
 {
-    struct damaged_page *entry = find_new(store, damage);
-    if (entry != NULL) {
-        entry->state = DAMAGE_LOST;
+    if (!is_wanted(store, damage)) {
+        return false;
     }
+    repairs_find(store, damage->slot)->is_certain = is_certain;
+    rebuild_cancel(store, damage->slot);
+    return repairs_lose(store, damage->slot);
 }
+
+/* --- Giving --- */
 
 enum status store_find_content(struct store *store, uint32_t page, const struct page_sums *sums,
                                uint32_t *cursor, uint8_t *content)
@@ -213,7 +390,53 @@ enum status store_find_content(struct store *store, uint32_t page, const struct 
     return STATUS_NOT_FOUND;
 }
 
-const char *store_broken(const struct store *store)
+enum status store_find_outline(struct store *store, const struct store_damage *wanted,
+                               uint32_t *cursor, uint8_t *content)
 {
-    return store->broken[0] != '\0' ? store->broken : NULL;
+    const struct tree *holders[HOLDERS_MAX];
+    const uint32_t count = holders_list(store, NULL, holders);
+    struct store_outline outline;
+    if (wanted->level < 1 || wanted->level > store->levels || wanted->page >= store->pages_max ||
+        store->upkeep.salvages) {
+        return STATUS_NOT_FOUND;
+    }
+    const uint32_t index = map_index(wanted->page, wanted->level);
+    for (; *cursor < count; (*cursor)++) {
+        uint8_t summary[STORE_SUMMARY_BYTES];
+        const enum status status =
+            holders_is_dropped(store, holders[*cursor])
+                ? STATUS_NOT_FOUND
+                : map_outline(store, holders[*cursor], wanted->level, index, &outline);
+        if (status == STATUS_BUSY) {
+            return status;
+        }
+        if (status != STATUS_OK) {
+            continue;
+        }
+        seal_summary(store->config.keys, &outline, sizeof outline, summary);
+        if (memcmp(summary, wanted->summary, sizeof summary) == 0) {
+            memset(content, 0, STORE_BLOCK_BYTES);
+            memcpy(content, &outline, sizeof outline);
+            return STATUS_OK;
+        }
+    }
+    const enum status status =
+        map_outline(store, &store->current.tree, wanted->level, index, &outline);
+    return status == STATUS_BUSY || status == STATUS_CORRUPT ? status : STATUS_NOT_FOUND;
+}
+
+bool store_pinned_lost_page(struct store *store, uint32_t page, struct sealed_page *out)
+{
+    struct store_page_reference reference;
+    if (map_page(store, &store->pin.tree, page, &reference) != STATUS_OK) {
+        return false;
+    }
+    const struct damaged_block *entry = repairs_find(store, reference.slot);
+    if (entry == NULL || entry->state != DAMAGE_LOST || !entry->is_certain) {
+        return false;
+    }
+    *out = (struct sealed_page){.page = page, .is_lost = 1, .hash = reference.hash};
+    memcpy(out->nonce, reference.nonce, sizeof out->nonce);
+    memcpy(out->tag, reference.tag, sizeof out->tag);
+    return true;
 }

@@ -1,41 +1,73 @@
-/* Damage in a page store: finding it, and repairing pages in place.
+/* Damage in a page store: finding it, and repairing blocks in place.
  *
- * Every read of a page that does not verify is noted here. A repair seals the same content with the
- * nonce of the page's reference, so the block is again what every image that shares it expects. */
+ * A block that does not verify, or that the disk cannot read, is listed here. The caller supplies
+ * what the repair wants, from wherever it finds that, or gives up: then the block is *lost*.
+ *
+ * A page is sealed again with the nonce of its reference. A map node is rebuilt from the outlines
+ * and pages below it (store_rebuild.c). Either way every image that shares the block is repaired. */
 #ifndef EIDOLON_REPLICATE_STORE_REPAIR_H
 #define EIDOLON_REPLICATE_STORE_REPAIR_H
 
-#include "replicate/store/store.h"
+#include "replicate/store/store_transfer.h"
 
+/* What a repair wants next: a page, or the outline of a map node. */
 struct store_damage {
-    uint32_t page, slot;
-    struct page_sums sums;
+    uint32_t slot;                        /* of the damaged block */
+    bool of_map;                          /* that is a map node */
+    uint32_t level;                       /* of what is wanted; 0: a page */
+    uint32_t page;                        /* that page, or the first one below that node */
+    struct page_sums sums;                /* of a page */
+    uint8_t summary[STORE_SUMMARY_BYTES]; /* of an outline */
 };
 
-/* The oldest damaged page whose repair has neither begun nor been given up. False: none. */
+/* Damaged pages come first, the oldest first. False: nothing is wanted now. */
 bool store_damage_next(const struct store *store, struct store_damage *out);
-/* OK: the write has begun. BUSY: call again soon. STALE: the slot is no longer in use.
- * CORRUPT: `content` is not that page's. */
+bool store_damage_same(const struct store_damage *one, const struct store_damage *other);
+/* `content` is a block: the page, or a struct store_outline at its start. OK: it is taken.
+ * BUSY: call again soon. STALE: it is not wanted any more. CORRUPT: it is something else. */
 MUST_CHECK enum status store_repair(struct store *store, const struct store_damage *damage,
                                     const uint8_t *content);
-/* Nobody has that content. */
-void store_damage_give_up(struct store *store, const struct store_damage *damage);
-/* Pages that were given up count as damaged again when they are read next. */
+/* Nobody has that content; `is_certain`: and no node is away. Returns whether the loss is new. */
+bool store_damage_give_up(struct store *store, const struct store_damage *damage, bool is_certain);
+/* The repairs of lost blocks begin again. */
 void store_damage_retry(struct store *store);
-/* Is a repair of `page` still to come, or under way? Only with `awaits_repairs`. */
+
+/* The next three are false without `awaits_repairs`. */
+/* May a read of `page` that has failed succeed after a repair that is to come, or under way? */
 bool store_repairs(const struct store *store, uint32_t page);
+/* The same for a read of any map. */
+bool store_repairs_map(const struct store *store);
+/* Is a damaged block listed? Then an image that cannot be read is kept, as a repair may heal it. */
+bool store_lists_damage(const struct store *store);
+
+struct store_damage_facts {
+    uint32_t lost;         /* blocks that are lost now */
+    bool lost_before;      /* some are only counted, until a scrub has found them */
+    bool checkpoint_lacks; /* one of them is a map node that the checkpoint needs */
+    uint32_t rebuilt;      /* map nodes, since store_create */
+    uint32_t rebuilt_slot; /* of the last one */
+};
+void store_damage_facts(const struct store *store, struct store_damage_facts *out);
+
 /* Look for that content in all images, for a peer. NOT_FOUND. BUSY: call again with the same
  * *cursor, which begins at 0. */
 MUST_CHECK enum status store_find_content(struct store *store, uint32_t page,
                                           const struct page_sums *sums, uint32_t *cursor,
                                           uint8_t *content);
-/* What is wrong with the checkpoint's map, which no repair of a page can fix; NULL: nothing. */
+/* The same for the outline that `wanted` names. CORRUPT instead of NOT_FOUND: the checkpoint's node
+ * at that place is damaged. */
+MUST_CHECK enum status store_find_outline(struct store *store, const struct store_damage *wanted,
+                                          uint32_t *cursor, uint8_t *content);
+/* A page of the pin that is lost for certain, as a sealed page without its content. A peer stores it
+ * as a damaged block, which a later repair can still heal. False: it is no such page. */
+MUST_CHECK bool store_pinned_lost_page(struct store *store, uint32_t page, struct sealed_page *out);
+/* What is wrong with the checkpoint's map, which no repair in place can fix; NULL: nothing. */
 const char *store_broken(const struct store *store);
 
 /* Verify the next few blocks of a pass over all images. Its position is kept with each checkpoint.
  * OK; BUSY: call again soon; EMPTY: a pass has ended, and `now_ms` is noted as its time. */
 MUST_CHECK enum status store_scrub_step(struct store *store, uint64_t now_ms);
-/* The next step begins a new pass. */
+/* The next step begins a new pass, which reads lost blocks again. */
 void store_scrub_restart(struct store *store);
 struct store_scrub_facts {
     uint64_t ended_ms;     /* of the last whole pass, since 1970; 0: never */

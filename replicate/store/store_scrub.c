@@ -2,12 +2,13 @@
  * the checkpoints as they come, so it keeps no slot in use. */
 #include "include/machine_log.h"
 #include "replicate/store/store_private.h"
+#include "replicate/store/substitute.h"
 
 void store_scrub_restart(struct store *store)
 {
     store->scrub = (struct scrub_position){.ended_ms = store->scrub.ended_ms};
     store->scrubbing = (struct scrubbing){0};
-    store_damage_retry(store);
+    repairs_forget_lost(store);
 }
 
 void store_scrub_facts(const struct store *store, struct store_scrub_facts *out)
@@ -24,14 +25,20 @@ void store_scrub_facts(const struct store *store, struct store_scrub_facts *out)
 static enum status scrub_node(struct store *store, const struct tree *tree,
                               const struct visited_node *at)
 {
-    const struct seal_context context = seal_context_map_node(WORLD_NUMBER, at->level, at->index);
     const union store_node *node;
-    enum status status = reads_open(store, &context, &at->reference, store->scratch);
+    const uint8_t *sealed;
+    enum status status = reads_get(store, &at->reference, 1, READ_NOW, &sealed);
+    if (status == STATUS_OK) {
+        status = substitute_open_node(store->config.keys, at->level, at->index, &at->reference,
+                                      sealed, (union store_node *)store->scratch);
+    }
     if (status == STATUS_OK || status == STATUS_BUSY) {
         return status;
     }
     status = map_node(store, tree, at->level, at->index, READ_NOW, &node);
-    status = status == STATUS_OK ? repairs_rewrite(store, &context, &at->reference, node) : status;
+    if (status == STATUS_OK) {
+        status = repairs_rewrite_node(store, at->level, at->index, &at->reference, node);
+    }
     if (status == STATUS_OK) {
         machine_log(store->machine, LOG_WARNING,
                     "page store: the damaged map node in slot %u is rewritten from memory",
@@ -109,6 +116,7 @@ static enum status next_image(struct store *store, uint64_t now_ms)
         }
     }
     store->scrub = (struct scrub_position){.ended_ms = now_ms};
+    store->repairs.lost_before = 0;
     store->past.differs = true; /* the table is written again instead of being read */
     store->upkeep.commit_wanted |= store->checkpoint.epoch != 0;
     return STATUS_EMPTY;
@@ -119,7 +127,8 @@ enum status store_scrub_step(struct store *store, uint64_t now_ms)
     const struct tree *trees = store->past.rows.trees, *others[2] = {&store->current.tree};
     struct walk_scope scope = {.tree = &store->current.tree, .others = others};
     struct store_damage damage;
-    if (store->config.awaits_repairs && store_damage_next(store, &damage)) {
+    if (store_repairs_map(store) ||
+        (store->config.awaits_repairs && store_damage_next(store, &damage))) {
         return STATUS_BUSY;
     }
     if (store->scrub.moment != 0) {
@@ -146,8 +155,13 @@ enum status store_scrub_step(struct store *store, uint64_t now_ms)
     case STATUS_EMPTY:
         return next_image(store, now_ms);
     default:
+        if (store_repairs_map(store)) {
+            return STATUS_BUSY;
+        }
         store->failed |= status == STATUS_IO_ERROR && visit.damaged == &store->current.tree;
-        holders_lose(store, visit.damaged, status);
+        if (!store_lists_damage(store)) {
+            holders_lose(store, visit.damaged, status);
+        }
         store->scrub.cursor = visit.end;
         return STATUS_OK;
     }

@@ -13,7 +13,26 @@ void survey_begin(struct store *store)
     ledger_clear(store);
     store->ledger.state = LEDGER_SURVEYING;
     store->upkeep.survey = (struct tally){.walk.version = store->holders_version};
-    store->upkeep.surveyed = 0;
+    store->upkeep.trial = (struct tally){0};
+    store->upkeep.surveyed = store->upkeep.tried = 0;
+}
+
+enum status survey_try_step(struct store *store)
+{
+    struct upkeep *upkeep = &store->upkeep;
+    const struct tree *holders[HOLDERS_MAX], *damaged;
+    if (!store->config.awaits_repairs || upkeep->tried >= holders_list(store, NULL, holders)) {
+        upkeep->survey_wanted = false;
+        survey_begin(store);
+        return STATUS_OK;
+    }
+    const struct walk_scope scope = {holders[upkeep->tried], holders, upkeep->tried, false};
+    const enum status status = tally_step(store, &upkeep->trial, &scope, &damaged);
+    if (status != STATUS_OK && status != STATUS_BUSY) {
+        upkeep->tried = repairs_list_nodes(store) ? 0 : upkeep->tried + 1;
+        upkeep->trial = (struct tally){0};
+    }
+    return status == STATUS_BUSY ? STATUS_BUSY : STATUS_OK;
 }
 
 static void own_visit(struct store *store, const struct visit *visit)

@@ -15,6 +15,7 @@ enum chore {
     CHORE_LOAD,
     CHORE_SURVEY,
     CHORE_COMMIT,
+    CHORE_REBUILD,
     CHORE_BEGIN_COMMIT,
     CHORE_RELEASE,
     CHORE_BEGIN_SURVEY,
@@ -62,7 +63,9 @@ static enum status release_step(struct store *store)
         release_visit(store, &visit);
     } else if (status != STATUS_EMPTY) { /* what might be shared stays */
         store->ledger.leaks = true;
-        holders_lose(store, visit.damaged, status);
+        if (!store_lists_damage(store)) {
+            holders_lose(store, visit.damaged, status);
+        }
     }
     if (status == STATUS_EMPTY || visit.end == map_span(tree->levels)) {
         store->dropped_count--;
@@ -140,7 +143,7 @@ static enum status measure_step(struct store *store)
     if (status == STATUS_OK || status == STATUS_BUSY) {
         return status;
     }
-    if (status != STATUS_EMPTY) {
+    if (status != STATUS_EMPTY && !store_lists_damage(store)) {
         holders_lose(store, damaged, status);
     }
     const struct totals *totals = &upkeep->measuring.totals;
@@ -208,10 +211,11 @@ bool upkeep_makes_room(struct store *store)
     if (store->failed || store_broken(store) != NULL) {
         return false;
     }
-    if (store->ledger.state != LEDGER_READY || store->dropped_count > 0) {
+    if (store->ledger.state != LEDGER_READY || store->dropped_count > 0 ||
+        store_repairs_map(store)) {
         return true;
     }
-    store->upkeep.survey_wanted = store->ledger.leaks;
+    store->upkeep.survey_wanted = store->ledger.leaks && !repairs_list_nodes(store);
     store->upkeep.commit_wanted |= store->slots.retired_count > 0 || has_forgotten(store);
     return store->upkeep.survey_wanted || store->upkeep.commit_wanted;
 }
@@ -224,6 +228,9 @@ static enum chore next_chore(const struct store *store)
     const bool repairs = store->repairs.written.slot != 0; /* that slot must stay in use */
     if (store->job == JOB_UPKEEP) {
         return CHORE_COMMIT;
+    }
+    if (store->job == JOB_REBUILD && (store->phase > PHASE_PULL || store->dropped_count == 0)) {
+        return CHORE_REBUILD;
     }
     if (store->failed || store_broken(store) != NULL) {
         return CHORE_NONE;
@@ -239,7 +246,7 @@ static enum chore next_chore(const struct store *store)
     if (store->dropped_count > 0) {
         return repairs || store->phase >= PHASE_TABLE ? CHORE_WAIT : CHORE_RELEASE;
     }
-    if (store->ledger.leaks && store_idle(store) &&
+    if (store->ledger.leaks && store_idle(store) && !repairs_list_nodes(store) &&
         (upkeep->survey_wanted || store->slots.owned_count <= PROMPT_SURVEY_SLOTS)) {
         return CHORE_BEGIN_SURVEY;
     }
@@ -270,15 +277,15 @@ static enum status do_chore(struct store *store)
         return survey_step(store);
     case CHORE_COMMIT:
         return step_commit(store);
+    case CHORE_REBUILD:
+        return rebuild_step(store);
     case CHORE_BEGIN_COMMIT:
         begin_commit(store);
         return STATUS_OK;
     case CHORE_RELEASE:
         return release_step(store);
     case CHORE_BEGIN_SURVEY:
-        store->upkeep.survey_wanted = false;
-        survey_begin(store);
-        return STATUS_OK;
+        return survey_try_step(store);
     case CHORE_MEASURE:
         return measure_step(store);
     case CHORE_NONE:

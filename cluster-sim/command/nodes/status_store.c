@@ -39,6 +39,7 @@ void status_store_take(struct node_store *store, const char *line)
         store->scrub_blocks = number_of(line, "scrub_blocks");
         store->repaired = number_of(line, "repaired");
         store->lost = number_of(line, "lost");
+        store->damaged = number_of(line, strstr(line, " damaged ") != NULL ? "damaged" : "lost");
         store->catchup_done = number_of(line, "catchup_done");
         store->catchup_left = number_of(line, "catchup_left");
         store->catchup_ms = number_of(line, "catchup_ms");

@@ -15,6 +15,7 @@ struct node_store {
     uint64_t misses, misses_per_s, waited_ms, waiting_percent;
     uint64_t scrubbed_ms; /* since 1970; 0: never */
     uint64_t scrubbing, scrub_done, scrub_blocks, repaired, lost;
+    uint64_t damaged; /* blocks that are lost now; from releases up to 0.8, all since the boot */
     uint64_t catchup_done, catchup_left, catchup_ms;
 };
 

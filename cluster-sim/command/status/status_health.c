@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/moment.h"
+#include "cluster-sim/command/status/status_storage.h"
 
 /* The world's own code has computed for so long without progress. The watchdog waits longer. */
 enum { HANGS_MS = 2000 };
@@ -24,7 +25,8 @@ void status_judge_health(struct cluster_status *status)
 {
     const struct world_health *health = health_of(status);
     if (status->state == CLUSTER_OK &&
-        (health->stalled_ms >= HANGS_MS || health->damaged_ms != 0 || health->exhausted[0] != 0)) {
+        (health->stalled_ms >= HANGS_MS || health->damaged_ms != 0 || health->exhausted[0] != 0 ||
+         status_has_lost_blocks(status))) {
         status->state = CLUSTER_DEGRADED;
     }
     if (status->state == CLUSTER_OK && status->nodes[status->leader].past.lost_points > 0) {

@@ -172,6 +172,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     }
     status_advise(cluster, status, stdout);
     status_advise_health(cluster, status);
+    status_advise_storage(cluster, status);
 }
 
 /* --- JSON --- */

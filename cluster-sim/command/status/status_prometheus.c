@@ -179,6 +179,8 @@ static const struct store_metric {
      offsetof(struct node_store, repaired), sample},
     {"eidolon_node_lost_blocks_total", "counter", "Damaged blocks that the node could not repair.",
      offsetof(struct node_store, lost), sample},
+    {"eidolon_node_damaged_blocks", "gauge", "Blocks that are damaged now, and have no good copy.",
+     offsetof(struct node_store, damaged), sample},
     {"eidolon_node_last_scrub_timestamp_seconds", "gauge",
      "When the node's last scrub ended, since 1970; 0 if none has.",
      offsetof(struct node_store, scrubbed_ms), sample_seconds},

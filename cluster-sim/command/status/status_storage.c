@@ -43,13 +43,31 @@ static void print_scrub(const struct cluster *cluster, const struct cluster_stat
         printf("last scrub: %s; blocks repaired: %llu\n",
                oldest_ms == 0 ? "none yet" : moment_text(oldest_ms / 1000, when), repaired);
     }
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (status->nodes[node].store.lost > 0) {
-            printf("  node %u found damaged blocks that it could not repair: %llu; see: %s events "
-                   "%s\n",
-                   node, (unsigned long long)status->nodes[node].store.lost, command_name(),
-                   cluster->shown);
+}
+
+bool status_has_lost_blocks(const struct cluster_status *status)
+{
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        if (status->nodes[node].store.damaged > 0) {
+            return true;
         }
+    }
+    return false;
+}
+
+void status_advise_storage(const struct cluster *cluster, const struct cluster_status *status)
+{
+    const char *name = command_name(), *shown = cluster->shown;
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (status->nodes[node].store.damaged > 0) {
+            printf("  node %u found damaged blocks that it could not repair: %llu\n", node,
+                   (unsigned long long)status->nodes[node].store.damaged);
+        }
+    }
+    if (status_has_lost_blocks(status)) {
+        printf("    try again, and name the damaged files: %s scrub %s\n"
+               "    save all the rest before you delete them: %s backup %s FILE\n",
+               name, shown, name, shown);
     }
 }
 
@@ -86,6 +104,7 @@ void status_print_store_json(const struct node_store *store)
     json_time_field("last_scrub", store->scrubbed_ms, store->scrubbed_ms != 0);
     json_number_field("repaired_blocks", store->repaired, store->has_store);
     json_number_field("lost_blocks", store->lost, store->has_store);
+    json_number_field("damaged_blocks", store->damaged, store->has_store);
     json_number_field("catchup_done_bytes", store->catchup_done * ABI_PAGE_BYTES,
                       store->catchup_left > 0);
     json_number_field("catchup_left_bytes", store->catchup_left * ABI_PAGE_BYTES,

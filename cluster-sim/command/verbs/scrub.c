@@ -86,8 +86,8 @@ static void follow_pass(struct pass *pass, unsigned number, const struct node_st
     } else if (now->has_store && now->scrubbing == 0) {
         printf("node %u: scrubbed; blocks repaired: %llu, lost: %llu\n", number,
                (unsigned long long)(now->repaired - pass->before.repaired),
-               (unsigned long long)now->lost);
-        pass->state = now->lost == 0 ? PASS_CLEAN : PASS_FAILED;
+               (unsigned long long)now->damaged);
+        pass->state = now->damaged == 0 ? PASS_CLEAN : PASS_FAILED;
     }
 }
 
@@ -155,7 +155,7 @@ enum outcome scrub_cluster(const struct cluster *cluster)
     } while (running > 0);
     uint64_t lost = 0;
     for (unsigned node = 1; node <= cluster->nodes; node++) {
-        lost += status.nodes[node].store.lost;
+        lost += status.nodes[node].store.damaged;
     }
     if (lost > 0) {
         name_lost_files(cluster);

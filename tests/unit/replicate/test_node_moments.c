@@ -417,8 +417,8 @@ static void test_rewind_to_a_rotten_moment_leaves_the_world_as_it_is(void **stat
     uint64_t now = rest();
     rot_a_page(nodes_host(nodes), moment);
     assert_says(request("rewind %llu %u", (unsigned long long)++token, moment), "error CORRUPT");
-    assert_says(request("rewind %llu %u", (unsigned long long)++token, moment), "error REFUSED");
-    assert_says(ask(nodes_host(nodes), "moments"), "nodes - name before\n");
+    assert_says(request("rewind %llu %u", (unsigned long long)++token, moment), "error CORRUPT");
+    assert_says(ask(nodes_host(nodes), "moments"), "nodes 1 name before\n");
     assert_all_count(now);
     work(50);
     assert_true(rest() > now);

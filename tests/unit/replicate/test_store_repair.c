@@ -130,7 +130,7 @@ static void test_damage_that_was_given_up_is_not_offered_again(void **state)
 {
     (void)state;
     struct store_damage damage = damage_and_scrub(0, OWN);
-    store_damage_give_up(bench->store, &damage);
+    assert_true(store_damage_give_up(bench->store, &damage, true));
     assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
     assert_false(store_damage_next(bench->store, &damage));
     assert_false(store_repairs(bench->store, OWN));

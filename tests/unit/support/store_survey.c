@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "replicate/store/store_moments.h"
+#include "replicate/store/substitute.h"
 
 /* Stores take the lowest free slots, and no test fills more. */
 enum { SLOTS_MAX = 1 << 20, LEVEL_BITS = 6, HEAD_LEVEL = 99 };
@@ -32,12 +33,11 @@ struct walk {
 static bool open_block(const struct survey *survey, const struct disk_block_reference *reference,
                        uint32_t level, uint32_t index, union store_node *out)
 {
-    const struct seal_context context = level == 0
-                                            ? seal_context_page(WORLD_NUMBER, index)
-                                            : seal_context_map_node(WORLD_NUMBER, level, index);
+    const struct seal_context context = seal_context_page(WORLD_NUMBER, index);
     const uint8_t *cipher = survey->disk + store_slot_offset(survey->store, reference->slot);
-    return seal_open_body(survey->keys, &context, reference->nonce, cipher, sizeof *out,
-                          reference->tag, out->bytes) == STATUS_OK;
+    return (level > 0 ? substitute_open_node(survey->keys, level, index, reference, cipher, out)
+                      : seal_open_body(survey->keys, &context, reference->nonce, cipher,
+                                       sizeof *out, reference->tag, out->bytes)) == STATUS_OK;
 }
 
 static struct disk_block_reference child_of(const union store_node *node, uint32_t level,

@@ -1,4 +1,4 @@
-/* A check of a page store's slots that shares no code with the store: it reads the maps of all
+/* A check of a page store's slots that shares only the ciphers with the store: it reads the maps of all
  * holders from the bytes of the disk, and compares what it meets with the bitmap. */
 #ifndef EIDOLON_TESTS_STORE_SURVEY_H
 #define EIDOLON_TESTS_STORE_SURVEY_H

@@ -1,0 +1,73 @@
+"""Running nodes repair damaged blocks from each other, and survive those that nobody has."""
+
+import os
+import struct
+
+import large_files
+from lab import DEGRADED, OK, Cluster, TestCase, wait_until
+
+BLOCK = 4096
+MIB = 40  # of /cold, which no cache holds
+# A clone's disks are equal: the pages in order, then the map. These count back from its root.
+LEAVES, PAGE = (30, 60, 90), 2000
+
+
+class Repair(TestCase):
+    def make_clone(self, nodes):
+        first = self.cluster(nodes, size="320M", memory=163)
+        self.clone = Cluster(os.path.join(self.folder(), "c"))
+        self.addCleanup(self.remove_cluster, self.clone)
+        first.command("shell", "--", "sh", "-c", "echo wanted >/other")
+        large_files.write(first, "/cold", MIB)
+        first.command("history", "keep", "written")
+        first.stop()
+        self.assertExit(first.try_command("restore", self.clone.directory, "--at", "written"), OK)
+        with open(f"{self.clone.directory}/node1/disk.img", "rb") as disk:
+            store, slot = struct.unpack_from("<Q184xI", disk.read(BLOCK), 80)
+        self.root_offset = store + (slot - 1) * BLOCK
+        return self.clone
+
+    def flip(self, node, block):
+        with open(f"{self.clone.directory}/node{node}/disk.img", "r+b") as disk:
+            offset = self.root_offset - block * BLOCK
+            os.pwrite(disk.fileno(), bytes([os.pread(disk.fileno(), 1, offset)[0] ^ 1]), offset)
+
+    def counts(self, field):
+        return [node[field] for node in self.clone.status()["nodes"]]
+
+    def test_leaves_are_repaired_and_a_lost_page_does_not_stop_a_rebuild(self):
+        clone = self.make_clone(3)
+        for node, leaf in enumerate(LEAVES, 1):
+            self.flip(node, leaf)
+        clone.start()
+        clone.wait_ok()
+        incarnations = self.counts("incarnation")
+        clone.command("scrub")
+        self.assertEqual(self.counts("repaired_blocks"), [1, 1, 1])
+        self.assertEqual(self.counts("incarnation"), incarnations)
+        large_files.verify(clone, "/cold", MIB)
+
+        clone.stop()
+        self.flip(1, PAGE)
+        self.flip(2, PAGE)
+        clone.lose_disk(3)
+        clone.start()
+        wait_until(lambda: self.counts("state") == ["up"] * 3 and self.counts("damaged_blocks")[2],
+                   "node 3 votes, and knows of the lost page", large_files.patience_s(MIB))
+        self.assertExit(clone.try_command("status"), DEGRADED)
+        clone.command("shell", "--", "rm", "/cold")
+        self.assertExit(clone.try_command("scrub"), OK)
+        self.assertExit(clone.try_command("status"), OK)
+
+    def test_single_node_loses_only_the_pages_of_a_leaf(self):
+        clone = self.make_clone(1)
+        self.flip(1, LEAVES[1])
+        clone.start()
+        self.assertExit(clone.try_command("scrub"), DEGRADED)
+        self.assertExit(clone.try_command("shell", "--", "sh", "-c", "cat /cold >/dev/null"), 1)
+        clone.stop()
+        clone.try_command("start")
+        self.assertEqual(clone.command("shell", "--", "cat", "/other"), "wanted\n")
+        status = clone.try_command("status")
+        self.assertExit(status, DEGRADED)
+        self.assertIn("damaged blocks that it could not repair: 1", status.stdout)
