@@ -17,7 +17,7 @@ const char help_overview[] =
     "  status, events, log           show health, past events or a log\n"
     "  monitor-key                   create a read-only key for a monitor\n"
     "Backup and recovery\n"
-    "  history, rewind               list or keep restore points; roll back to one\n"
+    "  history, rewind, object       restore points; roll back; restore objects\n"
     "  backup, restore               write an encrypted backup; restore or clone it\n"
     "  scrub, recover, world         verify disks; survive their loss; reset a world\n"
     "Nodes and failover\n"
@@ -256,6 +256,11 @@ const struct help_topic help_topics[] = {
                 "disks, so they do not replace a backup.",
      .options = OPTIONS(OUTPUT_OPTION),
      .example = "history demo"},
+    {.name = "object restore",
+     .details = "Restores the objects below `root` and the variables of sessions, as after the end "
+                "of the world's Python. Files stay as they are. If a name is in use, the old "
+                "object becomes NAME_at_N, where N is the restore point's number. " MOMENT_TEXT,
+     .example = "object restore demo 17"},
     {.name = "rewind",
      .details = "Files and running programs return to that state, and connections end. The present "
                 "is kept as a restore point first. For a single file use `get --at`. " MOMENT_TEXT,
@@ -338,7 +343,8 @@ const struct help_topic help_topics[] = {
          "program can read and change all memory of the world. It takes effect at once.",
      .example = "world isolation demo off"},
     {.name = "world acknowledge",
-     .details = "A world counts as damaged after a system call was abandoned half done. This "
+     .details = "A world counts as damaged after a system call was abandoned half done, or its "
+                "Python has ended and the objects are not restored. This "
                 "repairs nothing: it only lets `status` report `ok` again.",
      .example = "world acknowledge demo"},
     {.name = "world reset",

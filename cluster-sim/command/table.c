@@ -35,6 +35,7 @@
 #include "cluster-sim/command/verbs/events.h"
 #include "cluster-sim/command/verbs/forward.h"
 #include "cluster-sim/command/verbs/history/history.h"
+#include "cluster-sim/command/verbs/history/objects.h"
 #include "cluster-sim/command/verbs/history/rewind.h"
 #include "cluster-sim/command/verbs/history/thing.h"
 #include "cluster-sim/command/verbs/image.h"
@@ -392,6 +393,8 @@ const struct command commands[] = {
     {"history", "DIR [-o table|json]", "list the restore points", .with = history_list},
     {"rewind", "DIR MOMENT [--yes]", "roll the whole world back to a restore point",
      .with = rewind_command},
+    {"object restore", "DIR MOMENT", "bring all Python objects back from a restore point",
+     .with = objects_restore},
     {"desktop", "DIR [--open]", "print a link to the world's desktop for your browser",
      .prompt = true, .with = desktop},
     {"screen", "DIR [--user NAME] [--open] [--vnc] [--install]",

@@ -8,6 +8,8 @@
 
 enum { PLACES = ABI_NOTICES_MAX - 1, MORE = PLACES };
 
+#define KEY_OF_WORLD 1 /* without a session */
+
 /* Whose notice stands in which place. */
 static struct owner {
     const struct session *session; /* NULL: nobody's */
@@ -63,6 +65,24 @@ void notice_put(const struct session *session, unsigned key, uint64_t until_ns, 
     (void)snprintf(line, sizeof line, "%s %.*s", session_name(session),
                    (int)(bytes < sizeof line ? bytes : sizeof line), text);
     write_notice(place, until_ns, line);
+}
+
+void notice_put_of_world(const char *text)
+{
+    unsigned place = find(NULL, KEY_OF_WORLD);
+    if (text[0] == 0) {
+        if (place < PLACES)
+            take_back(place);
+        return;
+    }
+    if (place == PLACES)
+        place = find(NULL, 0);
+    if (place == PLACES) {
+        place = 0;
+        write_notice(MORE, 0, "- more");
+    }
+    owners[place] = (struct owner){NULL, KEY_OF_WORLD};
+    write_notice(place, 0, text);
 }
 
 void notices_forget(const struct session *session)

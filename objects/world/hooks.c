@@ -7,6 +7,7 @@
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/world/defects.h"
 #include "objects/world/python/desktop.h"
+#include "objects/world/python/loss.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/requests.h"
 #include "objects/world/services/boot.h"
@@ -39,4 +40,6 @@ const struct syscall_hooks syscall_hooks = {.clone = seats_hand_on,
                                             .undone = defects_forbid_call,
                                             .close = seats_note_close,
                                             .may_map = seats_may_take,
-                                            .unmapped = seats_give_back};
+                                            .unmapped = seats_give_back,
+                                            .ending = loss_begin,
+                                            .survives = loss_hold_task};

@@ -1,5 +1,6 @@
 /* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
- * has seen that the world was damaged (../health.h). `set reboot`, `set forced-reboot`: begin a
+ * has seen that the world was damaged (../health.h) or has lost its objects (python/loss.h).
+ * `set restored-N`: those of restore point N are back. `set reboot`, `set forced-reboot`: begin a
  * reboot (services/boot.h).
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
@@ -10,6 +11,7 @@
 #include "objects/session/port.h"
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
+#include "objects/world/python/loss.h"
 #include "objects/world/services/boot.h"
 
 static bool matches(struct words words)
@@ -23,6 +25,13 @@ static const char *apply(struct word word)
 {
     if (word_is(word, "acknowledged")) {
         health_acknowledge();
+        loss_acknowledge();
+        return NULL;
+    }
+    struct word rest = word;
+    size_t number;
+    if (word_skip(&rest, "restored-") && word_number(rest, &number)) {
+        loss_note_restored(number);
         return NULL;
     }
     if (word_is(word, "reboot") || word_is(word, "forced-reboot")) {

@@ -118,6 +118,13 @@ static unsigned worth_of(const struct node *node, const struct moment *moment,
     return 2 * (unsigned)rank + (rank >= MOMENT_RANK_UNDO && is_small);
 }
 
+/* Of these the newer one goes first: in a crash loop the oldest has the objects. */
+static bool are_crash_points(const struct moment *one, const struct moment *other)
+{
+    return moment_kind_of(one) == MOMENT_BEFORE_CRASH &&
+           moment_kind_of(other) == MOMENT_BEFORE_CRASH;
+}
+
 bool keeper_sacrifice(struct node *node, enum moment_rank last)
 {
     if (store_reclaim(node->store)) {
@@ -132,7 +139,8 @@ bool keeper_sacrifice(struct node *node, enum moment_rank last)
         const enum moment_rank rank = moment_rank(moment, &uses);
         const unsigned worth = worth_of(node, moment, rank);
         if (rank <= last && store_moment_held(node->store, moment->number) &&
-            (least == NULL || worth < least_worth)) {
+            (least == NULL || worth < least_worth ||
+             (worth == least_worth && are_crash_points(least, moment)))) {
             least = moment;
             least_worth = worth;
         }

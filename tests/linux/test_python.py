@@ -120,8 +120,8 @@ class Processes(PythonTest):
     def test_an_interpreter_that_has_ended_is_told_of_and_starts_anew(self):
         prompt = self.world.session("other")
         self.run_source("root.note = 'stays'; root.number = 5")
-        self.raises("has ended by signal 11", "import ctypes; ctypes.string_at(0)")
-        prompt.expect("has ended by signal 11")
+        self.raises("has ended with status 3", "import ctypes; ctypes.CDLL(None)._exit(3)")
+        prompt.expect("has ended with status 3")
         prompt.send("root.keys()\n")
         prompt.expect(r"\['note'\]\n")
 

@@ -168,7 +168,7 @@ class Programs(Renewing, DesktopTest):
 
     def test_the_page_comes_back_after_the_interpreter_has_ended(self):
         self.client.watch([])
-        self.raises("has ended", "root.t = 'text'; __import__('ctypes').string_at(0)")
+        self.raises("has ended", "root.t = 'text'; __import__('ctypes').CDLL(None)._exit(3)")
         self.assertEqual(self.client.socket.close_code(), 1012)
         socket = self.client.browser.open("/ws")
         self.addCleanup(socket.close)

@@ -14,7 +14,8 @@
 int overlay_open(struct overlay *overlay, const char *path, const struct store_source *below,
                  uint64_t own_bytes)
 {
-    *overlay = (struct overlay){.below = *below, .own_bytes = own_bytes};
+    *overlay =
+        (struct overlay){.below = *below, .own_bytes = own_bytes, .disk_bytes = below->disk_bytes};
     overlay->written = calloc(below->disk_bytes / DISK_BLOCK_BYTES / 8 + 1, 1);
     overlay->file = open(path, O_RDWR | O_CLOEXEC);
     return overlay->file < 0 ? errno : overlay->written == NULL ? ENOMEM : 0;
@@ -22,7 +23,7 @@ int overlay_open(struct overlay *overlay, const char *path, const struct store_s
 
 static bool is_inside(const struct overlay *overlay, uint64_t offset, size_t bytes)
 {
-    return offset <= overlay->below.disk_bytes && bytes <= overlay->below.disk_bytes - offset;
+    return offset <= overlay->disk_bytes && bytes <= overlay->disk_bytes - offset;
 }
 
 bool overlay_write(struct overlay *overlay, uint64_t offset, const void *data, size_t bytes)
@@ -31,7 +32,9 @@ bool overlay_write(struct overlay *overlay, uint64_t offset, const void *data, s
         pwrite(overlay->file, data, bytes, (off_t)offset) != (ssize_t)bytes) {
         return false;
     }
-    for (uint64_t block = offset / DISK_BLOCK_BYTES; block < (offset + bytes) / DISK_BLOCK_BYTES;
+    for (uint64_t block = offset / DISK_BLOCK_BYTES;
+         block < (offset + bytes) / DISK_BLOCK_BYTES &&
+         block < overlay->below.disk_bytes / DISK_BLOCK_BYTES;
          block++) {
         overlay->written[block / 8] |= (uint8_t)(1u << block % 8);
     }
@@ -45,7 +48,8 @@ static bool read_bytes(const struct overlay *overlay, uint64_t offset, uint8_t *
         const uint64_t block = offset / DISK_BLOCK_BYTES;
         part = DISK_BLOCK_BYTES - offset % DISK_BLOCK_BYTES;
         part = part < bytes ? part : bytes;
-        good = offset < overlay->own_bytes || (overlay->written[block / 8] >> block % 8 & 1) != 0
+        good = offset < overlay->own_bytes || offset >= overlay->below.disk_bytes ||
+                       (overlay->written[block / 8] >> block % 8 & 1) != 0
                    ? pread(overlay->file, data, part, (off_t)offset) == (ssize_t)part
                    : overlay->below.read(overlay->below.context, offset, data, part) == STATUS_OK;
     }
@@ -99,7 +103,7 @@ static bool negotiate(const struct overlay *overlay, int client, uint8_t *payloa
                 uint64_t bytes;
                 uint16_t flags;
                 uint8_t zeros[124];
-            } disk = {htobe64(overlay->below.disk_bytes), htobe16(NBD_FLAG_HAS_FLAGS), {0}};
+            } disk = {htobe64(overlay->disk_bytes), htobe16(NBD_FLAG_HAS_FLAGS), {0}};
             return file_write_all(client, &disk, sizeof disk) == 0;
         }
         const struct __attribute__((packed)) {

@@ -11,9 +11,10 @@
 
 struct overlay {
     struct store_source below;
-    uint64_t own_bytes; /* at the start of the disk, which never come from below */
+    uint64_t own_bytes;  /* at the start of the disk, which never come from below */
+    uint64_t disk_bytes; /* as below; its user may raise it up to the size of the file */
     int file;
-    uint8_t *written; /* a bit for each block */
+    uint8_t *written; /* a bit for each block of the disk below */
 };
 
 /* `path` exists, and holds the first `own_bytes`. Returns 0 or an errno value; close it anyway. */

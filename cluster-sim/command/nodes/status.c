@@ -110,6 +110,10 @@ static void parse_notice(struct node_status *node, const char *line)
         const char *text = strstr(line, " reason ");
         notice->overdue = get_number(line, "overdue") == 1;
         text_copy(notice->text, sizeof notice->text, text == NULL ? "" : text + strlen(" reason "));
+        if (strncmp(notice->text, "- objects ", 10) == 0) {
+            node->health.objects_lost_ms = get_number(notice->text, "lost_ms");
+            node->health.objects_point = get_number(notice->text, "point");
+        }
     }
 }
 

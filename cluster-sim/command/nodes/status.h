@@ -60,6 +60,7 @@ struct world_health {                        /* include/management.h, `health` *
     char isolation[STATUS_WORD_BYTES];       /* empty: an older release, or it does not run the world */
     uint64_t stalled_ms, damaged_ms;
     char exhausted[STATUS_REASON_BYTES];     /* empty: nothing */
+    uint64_t objects_lost_ms, objects_point; /* objects/session/notices.h; 0: none */
     uint64_t throttled_pid;                  /* 0: none */
     char throttled[STATUS_WORD_BYTES];
 };

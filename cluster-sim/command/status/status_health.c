@@ -26,7 +26,7 @@ void status_judge_health(struct cluster_status *status)
     const struct world_health *health = health_of(status);
     if (status->state == CLUSTER_OK &&
         (health->stalled_ms >= HANGS_MS || health->damaged_ms != 0 || health->exhausted[0] != 0 ||
-         status_has_lost_blocks(status))) {
+         health->objects_lost_ms != 0 || status_has_lost_blocks(status))) {
         status->state = CLUSTER_DEGRADED;
     }
     if (status->state == CLUSTER_OK && status->nodes[status->leader].past.lost_points > 0) {
@@ -64,6 +64,25 @@ void status_print_throttled(const struct cluster_status *status)
     }
 }
 
+static void advise_on_lost_objects(const struct cluster *cluster, const struct world_health *health)
+{
+    const char *name = command_name(), *shown = cluster->shown;
+    char when[MOMENT_BYTES];
+    printf("  the world's Python has ended, and its objects are gone (%s)\n",
+           moment_text(health->objects_lost_ms / 1000, when));
+    if (health->objects_point != 0) {
+        printf("    bring them all back, and leave files as they are: %s object restore %s %llu\n",
+               name, shown, (unsigned long long)health->objects_point);
+    } else {
+        printf("    no restore point was kept then; `%s object restore` takes an earlier one: %s "
+               "history %s\n",
+               name, name, shown);
+    }
+    printf("    see why, and whether it has ended again since: %s events %s\n"
+           "    or continue without them: %s world acknowledge %s\n",
+           name, shown, name, shown);
+}
+
 void status_advise_health(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct world_health *health = health_of(status);
@@ -89,6 +108,9 @@ void status_advise_health(const struct cluster *cluster, const struct cluster_st
                past->lost_points, past->oldest_lost, name, shown, name, shown, name, shown,
                past->oldest_lost);
     }
+    if (health->objects_lost_ms != 0) {
+        advise_on_lost_objects(cluster, health);
+    }
     if (health->damaged_ms != 0) {
         printf("  the world may be damaged: a system call was abandoned half done (%s)\n"
                "    see which one, and please report it: %s events %s\n"
@@ -110,4 +132,6 @@ void status_print_health_json(const struct cluster_status *status)
     json_string_field("throttled", health->throttled, health->throttled_pid != 0);
     json_number_field("throttled_pid", health->throttled_pid, health->throttled_pid != 0);
     json_number_field("damaged_ms", health->damaged_ms, health->damaged_ms != 0);
+    json_number_field("objects_lost_ms", health->objects_lost_ms, health->objects_lost_ms != 0);
+    json_number_field("objects_restore_point", health->objects_point, health->objects_point != 0);
 }

@@ -68,3 +68,15 @@ enum outcome command_world_acknowledge(const struct cluster *cluster)
     }
     return outcome;
 }
+
+enum outcome command_world_note_restored(const struct cluster *cluster, uint64_t number)
+{
+    static struct cluster_status status;
+    char request[64];
+    enum outcome outcome = status_await_world(cluster, &status, "object restore", 0);
+    if (outcome != OUTCOME_OK || status.nodes[status.host].health.objects_lost_ms == 0) {
+        return outcome; /* older code reports no loss, and would refuse the request */
+    }
+    (void)snprintf(request, sizeof request, "set restored-%llu\n", (unsigned long long)number);
+    return ask(cluster, "object restore", request);
+}

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 struct file;
+struct process;
 struct task;
 
 struct syscall_hooks {
@@ -31,6 +32,11 @@ struct syscall_hooks {
     bool (*may_map)(uint64_t bytes);
     /* Unmapping has freed so much memory. */
     void (*unmapped)(uint64_t bytes);
+    /* The process is about to be marked as ending. This one may run in any task, or in none. */
+    void (*ending)(struct process *process);
+    /* The task is about to end, and has released nothing yet. It may be held here, outside of a
+     * system call. True: the end of its process was taken back, so it continues. */
+    bool (*survives)(void);
 };
 
 extern const struct syscall_hooks syscall_hooks;

@@ -327,6 +327,8 @@ int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t env
 {
     if ((flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
         return -EINVAL;
+    if (process_current()->is_builtin) /* its memory holds the world's data */
+        return -EPERM;
     struct loading *loading;
     int64_t error = find_file(from, path, flags, &loading);
     if (error != 0)

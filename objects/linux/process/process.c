@@ -10,6 +10,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/space.h"
@@ -289,6 +290,8 @@ void process_end(struct process *process, int status)
 {
     if (process->ending && status != SIGKILL)
         return;
+    if (process->is_builtin && !process->ending)
+        syscall_hooks.ending(process);
     process->ends_at_once = process->ending;
     process->status = process->ending ? process->status : status;
     process->ending = true;

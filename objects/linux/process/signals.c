@@ -6,6 +6,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
@@ -342,7 +343,7 @@ static void settle_call(struct task *task, const struct signal_action *action)
 static bool next_signal(struct task *task, unsigned *taken, struct signal_info *info)
 {
     for (;;) {
-        if (task_is_ending(task))
+        if (task_is_ending(task) && !(task->process->is_builtin && syscall_hooks.survives()))
             task_exit();
         if (task->is_traced && stops_serve(task, info))
             return true;

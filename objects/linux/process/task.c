@@ -8,6 +8,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/calls.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/budget.h"
@@ -308,6 +309,12 @@ _Noreturn void task_exit(void)
 {
     struct task *task = task_current();
     struct process *process = task->process;
+    if (process->is_builtin && syscall_hooks.survives()) {
+        /* The caller cannot continue, so the program does, in a signal handler. */
+        task->record.call = 0;
+        signals_deliver(task->registers, -1);
+        entry_go(task->registers);
+    }
     while (process->dumps_core)
         task_hold(&process->dumps_core, REST_PROGRAM);
     stops_before_exit(task);

@@ -17,7 +17,7 @@ cpython_flags := -std=gnu17 $(own_warnings) -I. -DNDEBUG --sysroot=$(cpython_roo
 	$(addprefix -isystem $(cpython_root)/usr/include/,python$(cpython_version) x86_64-linux-gnu) \
 	-isystem $(linux_include)$(plain_defaults)
 cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
-	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after
+	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after pthread_create
 cpython_modules := $(shell find objects/programs/cpython -name '*.py')
 
 $(build)/cpython/python3: $(cpython_sources) $(wildcard objects/programs/cpython/*.h) objects/world/python/requests.h \

@@ -103,6 +103,12 @@ static void leave(struct call *call)
         (void)syscall(SYS_timer_delete, call->timer);
 }
 
+void deadlines_abandon(void)
+{
+    if (own != NULL)
+        leave(own);
+}
+
 PyObject *deadlines_call(PyObject *module, PyObject *arguments)
 {
     PyObject *function, *argument, *span;

@@ -21,4 +21,7 @@ PyObject *deadlines_was_early(PyObject *module, PyObject *none);
  * it had more. */
 PyObject *deadlines_bring_forward(PyObject *module, PyObject *arguments);
 
+/* The calling thread has crashed: a call that it was making never returns. With the GIL. */
+void deadlines_abandon(void);
+
 #endif

@@ -19,6 +19,8 @@ static Py_ssize_t grown_old; /* since the last whole collection */
 static PyGC_Head slice;
 static Py_ssize_t slice_weight;
 static bool is_slicing, is_whole_due;
+static volatile bool is_postponed;
+static pid_t collector;      /* the thread between the callbacks of a collection; 0: none */
 static long room_before;     /* the most that was free since the last whole collection */
 static size_t unseen_bytes;  /* allocated since the last look at that */
 static _PyTime_t calm_until; /* so long refusals cause no whole collection */
@@ -262,6 +264,12 @@ static PyObject *after_collection(PyObject *module, PyObject *arguments)
     (void)module;
     if (!PyArg_ParseTuple(arguments, "sO!", &phase, &PyDict_Type, &facts))
         return NULL;
+    collector = strcmp(phase, "stop") == 0 ? 0 : (pid_t)PyThreadState_Get()->native_thread_id;
+    if (is_postponed && collector == 0 && !is_slicing) {
+        is_postponed = false;
+        STATE->generations[NEW].count = -CRASH_CALM_OBJECTS;
+        Py_RETURN_NONE;
+    }
     PyObject *generation = PyDict_GetItemString(facts, "generation");
     if (is_slicing || !STATE->collecting || strcmp(phase, "stop") != 0 || generation == NULL)
         Py_RETURN_NONE;
@@ -279,6 +287,18 @@ static PyObject *after_collection(PyObject *module, PyObject *arguments)
         (void)collect_slice(NULL);
     }
     Py_RETURN_NONE;
+}
+
+bool garbage_is_collecting_here(void)
+{
+    return (STATE->collecting || is_slicing) &&
+           (collector != 0 ? collector == gettid() : PyGILState_Check());
+}
+
+void garbage_postpone(void)
+{
+    is_postponed = true; /* a collection that has just begun is still to reset the count */
+    STATE->generations[NEW].count = -CRASH_CALM_OBJECTS;
 }
 
 PyObject *garbage_watch(PyObject *module, PyObject *none)

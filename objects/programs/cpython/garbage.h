@@ -15,6 +15,7 @@
 #define OBJECTS_PROGRAMS_CPYTHON_GARBAGE_H
 
 #include <Python.h>
+#include <stdbool.h>
 
 /* watch_garbage(): from now on it is so. Once. */
 PyObject *garbage_watch(PyObject *module, PyObject *none);
@@ -26,5 +27,10 @@ PyObject *garbage_collect_from(PyObject *module, PyObject *objects);
 
 /* tidy(): a program has ended, and its session waits. */
 PyObject *garbage_tidy(PyObject *module, PyObject *none);
+
+/* Has the calling thread begun a collection that is not over? Also in a signal handler. */
+bool garbage_is_collecting_here(void);
+/* After that one, none begins for CRASH_CALM_OBJECTS allocations. Also in a signal handler. */
+void garbage_postpone(void);
 
 #endif

@@ -104,6 +104,11 @@ static void expose(bool on)
     interrupts_look();
 }
 
+void interrupts_shelter(void)
+{
+    expose(false);
+}
+
 static PyObject *call(bool exposed, PyObject *const *arguments, Py_ssize_t count)
 {
     if (count < 1)

@@ -31,4 +31,7 @@ PyObject *interrupts_send(PyObject *module, PyObject *arguments);
 /* The calling thread has just got the lock. */
 void interrupts_look(void);
 
+/* The calling thread has crashed, and runs our own code from now on. */
+void interrupts_shelter(void);
+
 #endif

@@ -13,6 +13,17 @@
 #define SLICE_OBJECTS_FOR_ONE 2 /* that has grown old: garbage stays about as much as what lives */
 #define SLICE_SESSION_WEIGHT_MAX 20000 /* around the names of one that has ended: some 3 ms */
 
+/* Crashes (crashes.h). */
+#define CRASH_HANDLER_STACK_BYTES (64u << 10) /* a few signal frames, and taking the GIL */
+#define CRASH_STACK_GUARD_BYTES (128u << 10)
+#define CRASH_STACK_GRANT_BYTES (64u << 10) /* of the guard; a collection needs a few KiB */
+#define CRASH_STACK_SLACK_BYTES (64u << 10) /* glibc and thread-local variables take less */
+#define CRASH_CALM_OBJECTS 10000 /* more than a recursion allocates in a page of its stack */
+#define CRASH_PROBE_BYTES 2048   /* too large for the cache that needs no lock */
+#define CRASH_PROBE_S 3          /* no other thread holds the lock of malloc so long */
+#define CRASHES_IN_ROW_MAX 4     /* destructors of a crashed program may crash, too */
+#define CRASH_FRAMES_MAX 200     /* in a traceback */
+
 #define HASHES_BLOCKS_MAX (1u << 18) /* addresses that objects have during a start: 4 times more */
 
 /* Whole collections. */

@@ -193,6 +193,15 @@ int __wrap_pthread_cond_signal(pthread_cond_t *condition)
     return 0;
 }
 
+bool lock_is_changing_hands(void)
+{
+    const uintptr_t self = (uintptr_t)PyGILState_GetThisThreadState();
+    const bool is_holder = _Py_atomic_load_relaxed(&LOCK->locked) == 1 && self != 0 &&
+                           _Py_atomic_load_relaxed(&LOCK->last_holder) == self;
+    return has_waited || (is_holder && !PyGILState_Check()) ||
+           LOCK->mutex.__data.__owner == gettid() || LOCK->switch_mutex.__data.__owner == gettid();
+}
+
 void lock_note_return(void)
 {
     was_asked = false;

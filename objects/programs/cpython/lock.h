@@ -29,6 +29,9 @@ bool lock_has_first(void);
 /* Would it hold somebody up to keep the lock for long: such a one, or one that waits? */
 bool lock_is_wanted(void);
 
+/* Is the calling thread in the midst of taking or giving the lock? Also in a signal handler. */
+bool lock_is_changing_hands(void);
+
 /* The calling thread had given the lock away by itself, and is about to ask for it. */
 void lock_note_return(void);
 /* It has just got the lock. Never returns if PYTHON_SIGNAL_STAND has come for it. */

@@ -1,7 +1,7 @@
 /* The world's interpreter. With PYTHON_SERVES it is that of all sessions; else it is `python3`.
  *
- * The linker leads three of CPython's own calls here, and four to lock.c (cpython.mk). That is
- * all that is changed. */
+ * The linker leads three of CPython's own calls here, four to lock.c and one to crashes.c
+ * (cpython.mk). That is all that is changed. */
 #define Py_BUILD_CORE
 #include <Python.h>
 

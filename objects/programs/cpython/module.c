@@ -8,6 +8,7 @@
 #include "objects/programs/cpython/ahead.h"
 #include "objects/programs/cpython/ask.h"
 #include "objects/programs/cpython/contexts.h"
+#include "objects/programs/cpython/crashes.h"
 #include "objects/programs/cpython/deadlines.h"
 #include "objects/programs/cpython/garbage.h"
 #include "objects/programs/cpython/interrupts.h"
@@ -92,6 +93,13 @@ static bool write_gathered(void)
     memcpy(text, gathered.text, bytes);
     gathered.bytes = 0;
     return write_all(PYTHON_WRITE, gathered.stream, text, bytes);
+}
+
+void module_abandon_print(void)
+{
+    gathered.is_on = false;
+    if (!write_gathered())
+        PyErr_Clear();
 }
 
 static PyObject *print(PyObject *module, PyObject *values, PyObject *options)
@@ -228,6 +236,9 @@ static PyMethodDef functions[] = {
     {"call_within", deadlines_call, METH_VARARGS, NULL},
     {"was_early", deadlines_was_early, METH_NOARGS, NULL},
     {"hurry", deadlines_bring_forward, METH_VARARGS, NULL},
+    {"contain_crashes", crashes_contain, METH_O, NULL},
+    {"release_frames", crashes_release_frames, METH_NOARGS, NULL},
+    {"forget_crashes", crashes_forget, METH_NOARGS, NULL},
     {"watch_garbage", garbage_watch, METH_NOARGS, NULL},
     {"collect_from", garbage_collect_from, METH_O, NULL},
     {"tidy", garbage_tidy, METH_NOARGS, NULL},
@@ -241,7 +252,7 @@ static const struct {
     long value;
 } constants[] = {REQUEST(JOB_PROMPT) REQUEST(JOB_PROGRAM) REQUEST(JOB_FORGET) REQUEST(JOB_HISTORY)
                      REQUEST(BEGIN_OWN) REQUEST(BEGIN_BESIDE) REQUEST(BEGIN_WISH)
-                         PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
+                         REQUEST(SIGNAL_END) PYTHON_REQUESTS(REQUEST) PYTHON_FACTS(FACT)};
 
 PyObject *module_make(void)
 {

@@ -14,4 +14,7 @@
 
 PyObject *module_make(void);
 
+/* The calling thread has crashed, perhaps in `print`: writes what that has gathered. */
+void module_abandon_print(void);
+
 #endif

@@ -13,6 +13,7 @@
 #include "objects/session/session.h"
 #include "objects/world/python/desktop.h"
 #include "objects/world/python/jobs.h"
+#include "objects/world/python/loss.h"
 #include "objects/world/python/plants.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/seats.h"
@@ -266,6 +267,8 @@ static int64_t answer_about_jobs(const struct asked *asked)
     case PYTHON_DONE:
     case PYTHON_END:
         return jobs_done((int)asked->number, asked->request == PYTHON_END);
+    case PYTHON_CRASHED:
+        return loss_report_crash(asked->number, asked->buffer, asked->bytes);
     case PYTHON_PART:
         return plants_part();
     case PYTHON_PLANT:

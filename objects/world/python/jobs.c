@@ -21,6 +21,7 @@
 #include "objects/session/session.h"
 #include "objects/world/port/run_start.h"
 #include "objects/world/python/limits.h"
+#include "objects/world/python/loss.h"
 #include "objects/world/python/plants.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/seats.h"
@@ -35,6 +36,7 @@ struct job {
     size_t source_bytes;
     int status;
     bool ends_session;
+    bool awaits_start; /* it was posted while the interpreter was ending: the next one takes it */
     uint64_t reserved[2];
 };
 
@@ -114,6 +116,12 @@ struct process *jobs_start_interpreter(char *reason)
     return process;
 }
 
+static void take_as_shared(const struct process *process)
+{
+    python->process = process->id;
+    loss_note_start();
+}
+
 static void start(struct job *job)
 {
     char reason[PYTHON_SENTENCE_BYTES];
@@ -121,12 +129,12 @@ static void start(struct job *job)
     if (process == NULL)
         fail(job, reason);
     else
-        python->process = process->id;
+        take_as_shared(process);
 }
 
 bool jobs_is_shared(const struct process *process)
 {
-    return process->id == python->process;
+    return python != NULL && process->id == python->process;
 }
 
 /* Has it the session's names? */
@@ -139,13 +147,9 @@ static bool holds(const struct process *process, const struct session *session)
 void jobs_lose_interpreter(const struct process *process)
 {
     char sentence[PYTHON_SENTENCE_BYTES];
-    bool by_signal = (process->status & 127) != 0, is_shared = jobs_is_shared(process);
-    (void)snprintf(sentence, sizeof sentence,
-                   "%s Python has ended %s %d. Its objects are gone, files stay, and it "
-                   "starts anew with the next line. `eidolon history DIR` lists moments before.\n",
-                   is_shared ? "The world's" : "This plant's",
-                   by_signal ? "by signal" : "with status",
-                   by_signal ? process->status & 127 : process->status >> 8 & 255);
+    bool is_shared = jobs_is_shared(process);
+    loss_report(process, sentence, sizeof sentence - 1);
+    memcpy(sentence + strlen(sentence), "\n", 2);
     for (struct session *session = next_session(NULL); session != NULL;
          session = next_session(session)) {
         struct python_session *own = python_session_of(session);
@@ -156,7 +160,11 @@ void jobs_lose_interpreter(const struct process *process)
             session_print(session, sentence, strlen(sentence));
         }
         for (struct job *job = python->jobs; job < JOBS_END; job++) {
-            if (job->thread != NULL && job->thread->session == session && job->stage != JOB_DONE)
+            if (job->thread == NULL || job->thread->session != session || job->stage == JOB_DONE)
+                continue;
+            if (job->awaits_start && job->stage == JOB_POSTED)
+                thread_wake(job->thread);
+            else
                 fail(job, sentence);
         }
         if (is_shared)
@@ -166,12 +174,23 @@ void jobs_lose_interpreter(const struct process *process)
     }
 }
 
+void jobs_abandon_own(int status)
+{
+    const struct thread *face = seats_face();
+    struct job *job = face == NULL ? NULL : job_of(face);
+    if (job != NULL && job->stage == JOB_JOINED) {
+        fail(job, "This program had ended the world's Python, and does not continue.\n");
+        job->status = (status & 127) != 0 ? 128 + (status & 127) : status >> 8 & 255;
+    }
+    seats_leave(task_current());
+}
+
 void jobs_start_shared(void)
 {
     char reason[PYTHON_SENTENCE_BYTES];
     const struct process *process = python->process == 0 ? jobs_start_interpreter(reason) : NULL;
     if (process != NULL)
-        python->process = process->id;
+        take_as_shared(process);
 }
 
 bool jobs_have_interpreter(void)
@@ -226,6 +245,8 @@ uint64_t python_poll(uint64_t now_ns)
         bury(process);
     uint64_t plants_due_ns = plants_poll(now_ns), places_due_ns = places_poll(now_ns);
     uint64_t due_ns = plants_due_ns < places_due_ns ? plants_due_ns : places_due_ns;
+    uint64_t loss_due_ns = loss_poll(now_ns);
+    due_ns = loss_due_ns < due_ns ? loss_due_ns : due_ns;
     execs_poll();
     uint64_t stalls_due_ns = python->has_stalls ? end_stalls(now_ns) : ABI_NEVER;
     return stalls_due_ns < due_ns ? stalls_due_ns : due_ns;
@@ -308,6 +329,8 @@ int64_t jobs_join(uint32_t number, uint64_t to, uint64_t bytes)
     free(job->source);
     job->source = NULL;
     job->stage = JOB_JOINED;
+    if (jobs_is_shared(process_current()))
+        loss_note_use();
     seats_take(thread);
     return 0;
 }
@@ -379,6 +402,20 @@ static void park(const void *awaited)
         (void)thread_park(awaited, ABI_NEVER);
 }
 
+static bool interpreter_is_ending(void)
+{
+    const struct process *process = process_of(python->process);
+    return process != NULL && process->ending;
+}
+
+static void start_if_needed(struct job *job)
+{
+    const bool is_for_shared = plants_process_of(job->thread->session) == 0;
+    job->awaits_start = is_for_shared && interpreter_is_ending();
+    if (is_for_shared && python->process == 0)
+        start(job);
+}
+
 /* `source` is taken. */
 static struct job *post(enum python_job_kind kind, char *source, size_t bytes)
 {
@@ -386,8 +423,7 @@ static struct job *post(enum python_job_kind kind, char *source, size_t bytes)
     CHECK(job != NULL); /* there is one for each thread that can post */
     *job = (struct job){
         .thread = thread_current(), .kind = kind, .source = source, .source_bytes = bytes};
-    if (python->process == 0 && plants_process_of(job->thread->session) == 0)
-        start(job);
+    start_if_needed(job);
     task_event(python);
     return job;
 }
@@ -395,8 +431,12 @@ static struct job *post(enum python_job_kind kind, char *source, size_t bytes)
 /* Returns what is left of it; its place is free. */
 static struct job wait_until_done(struct job *job, const void *awaited)
 {
-    while (job->stage != JOB_DONE)
-        park(awaited);
+    while (job->stage != JOB_DONE) {
+        if (!job->awaits_start || interpreter_is_ending())
+            park(awaited);
+        else
+            start_if_needed(job);
+    }
     struct job done = *job;
     *job = (struct job){.thread = NULL};
     struct thread *thread = thread_current();
@@ -520,14 +560,26 @@ void python_look_for_interpreter(void)
         sessions_init(&language_python);
 }
 
+/* Jobs of then must not begin in a copy that is only read. */
+static void withhold_jobs(void)
+{
+    for (struct job *job = python->jobs; job < JOBS_END; job++) {
+        if (job->thread != NULL && job->stage < JOB_JOINED)
+            job->stage = JOB_JOINED;
+    }
+}
+
 void python_begin_history(void)
 {
     if (python == NULL)
         return;
     python->has_new_history = python->process != 0;
     plants_begin_history();
-    if (abi_info()->history == ABI_HISTORY_STILL)
+    loss_begin_history();
+    if (abi_info()->history == ABI_HISTORY_STILL) {
         seats_stand_still();
+        withhold_jobs();
+    }
     task_event(python);
 }
 

@@ -38,6 +38,8 @@ bool jobs_have_interpreter(void);
 struct process *jobs_start_interpreter(char *reason);
 /* This one has ended: the jobs of its sessions fail. */
 void jobs_lose_interpreter(const struct process *process);
+/* The current task never continues: its job fails as if the interpreter had ended with `status`. */
+void jobs_abandon_own(int status);
 /* Other jobs of the current task's session are posted anew: those that have not begun, and a prompt
  * that waits. -EBUSY: something else of it runs. */
 int64_t jobs_call_others_back(void);

@@ -10,6 +10,18 @@
 
 #define PYTHON_SENTENCE_BYTES 400 /* why an interpreter has ended, or cannot start */
 
+/* The interpreter's end waits for a crash point: as long as a checkpoint of a slow disk may take. */
+#define PYTHON_CRASH_POINT_WAIT_MS 120000u
+#define PYTHON_CRASH_POINT_ASK_MS 20u
+#define PYTHON_CRASH_PLACE_BYTES 128 /* file, line and function, in an event */
+
+#define PYTHON_REVIVAL_ROOM_BYTES (1ull << 20)  /* for signal frames and a few new threads */
+#define PYTHON_REVIVAL_STACK_BYTES (1ull << 20) /* the first thread runs Python on it */
+#define PYTHON_REVIVAL_LOOK_MS 250u
+/* A call that is cut short may leave its object half changed, so it gets time to return. */
+#define PYTHON_REVIVAL_PATIENCE_MS 10000u
+#define PYTHON_REVIVAL_WATCH_MS 60000u /* as long as the command waits for a copy's Python */
+
 #define PYTHON_PLANTS_MAX SESSIONS_MAX /* memory ends before */
 /* For its tasks' safe values, and for its objects to end: then its process does. Who ends a session
  * waits twice as long. */

@@ -7,6 +7,7 @@
  *   streams.c   what such a task says and reads
  *   desktop.c   the server for browsers, and what the desktop's program asks; page.c: its files
  *   ahead.c     a start before the world has a cluster of its own
+ *   loss.c      a restore point before the interpreter ends; revival.c: a start from there
  *   answers.c   all else that the interpreter asks (requests.h)
  *
  * Promises:

@@ -26,50 +26,53 @@
 #define PYTHON_SIGNAL_WAKE 61
 /* ... it takes no further step, ever, and leaves the lock to those that begin later. */
 #define PYTHON_SIGNAL_STAND 59
+/* ... likewise, but at once. The personality brings the handler (revival.h). */
+#define PYTHON_SIGNAL_ABANDON 58
 
-#define PYTHON_REQUESTS(X)                                                                        \
-    X(TAKE)       /* waits for a struct python_job, into the buffer */                            \
-    X(JOIN)       /* the caller does the job `number`; its source comes into the buffer */        \
-    X(DONE)       /* ... and has done it, with this exit status; or a thread ends */              \
-    X(END)        /* ... and its session ends. EBUSY: other threads of it run */                  \
-    X(WRITE)      /* to stream `number`, 1 or 2; returns how much was taken, or EAGAIN */         \
-    X(WAIT_ROOM)  /* until WRITE may take more */                                                 \
-    X(READ)       /* waits for standard input */                                                  \
-    X(TYPED)      /* waits for `k` and a key, `l` and a line, or `t`: too long. `number`: keys */ \
-    X(SHOW)       /* as WRITE, but to the session's screen and with line ends as they are */      \
-    X(BUSY)       /* the prompt runs a line (1), or waits for one (0) */                          \
-    X(RUNS)       /* the first words of what the caller runs */                                   \
-    X(EXPOSED)    /* the caller runs a user's code (1), or reads, compiles or tells (0) */        \
-    X(HAS_NAMES)  /* somebody would miss the session's names */                                   \
-    X(FAILURE)    /* the exception that the caller tells, for those who look later */             \
-    X(FACT)       /* returns the one of PYTHON_FACTS with this number */                          \
-    X(NAME)       /* of the caller's session */                                                   \
-    X(SESSIONS)   /* a line for each: the number of its first thread, its name */                 \
-    X(THREADS)    /* a line for each: number, session, kind, what it runs */                      \
-    X(INTERRUPT)  /* the thread `number` */                                                       \
-    X(END_THREAD) /* ... at every step */                                                         \
-    X(PRESS)      /* to end the session `number`; returns 1 while it is there */                  \
-    X(FIRST)      /* the caller runs before others from now on */                                 \
-    X(RUN_NEXT)   /* of those that do not, its process's thread with the native id `number` */    \
-    X(NOTICE)     /* a struct python_notice and its text, for the session `number` */             \
-    X(STATUS)     /* a struct abi_status */                                                       \
-    X(COMMITTED)  /* is the epoch `number`? */                                                    \
-    X(COMMIT)     /* waits until it is */                                                         \
-    X(MOVE)       /* asks for node `number`; returns 1 if the world is there */                   \
-    X(RESUME)     /* waits until RESUMED is not `number`, `bytes` milliseconds at most */         \
-    X(RELEASE)    /* of the personality, as a text */                                             \
-    X(MOMENT)     /* a struct abi_moment, that at the place `number`; ENOENT behind the last */   \
-    X(LINK)       /* the key of a new one to the desktop. EADDRINUSE: a program has its port */   \
-    X(RECEIVE)    /* waits for browsers: struct python_browsers, and room for a message */        \
-    X(SEND)       /* a message to the browser `number`; returns 0 if it takes none now */         \
-    X(POKE)       /* RECEIVE returns */                                                           \
-    X(STATES)     /* of sessions: name, is busy, viewers, process (-1: Python), charge, runs */   \
-    X(FAILURES)   /* for each: session, thread, ms since 1970, bytes, a line end, the text */     \
-    X(BEGIN)      /* a name, a zero, a text: as enum python_beginning `number` says */            \
-    X(PART)       /* other jobs of its session wait from now on. EBUSY: something else runs */    \
-    X(PLANT)      /* ... go to a new interpreter, its own too. Waits; ECHILD: that has ended */   \
-    X(STAY)       /* ... or go where they went before */                                          \
-    X(AHEAD)      /* 1: it starts ahead of its world. With `number` 1 it waits until that comes */
+#define PYTHON_REQUESTS(X)                                                                         \
+    X(TAKE)       /* waits for a struct python_job, into the buffer */                             \
+    X(JOIN)       /* the caller does the job `number`; its source comes into the buffer */         \
+    X(DONE)       /* ... and has done it, with this exit status; or a thread ends */               \
+    X(END)        /* ... and its session ends. EBUSY: other threads of it run */                   \
+    X(WRITE)      /* to stream `number`, 1 or 2; returns how much was taken, or EAGAIN */          \
+    X(WAIT_ROOM)  /* until WRITE may take more */                                                  \
+    X(READ)       /* waits for standard input */                                                   \
+    X(TYPED)      /* waits for `k` and a key, `l` and a line, or `t`: too long. `number`: keys */  \
+    X(SHOW)       /* as WRITE, but to the session's screen and with line ends as they are */       \
+    X(BUSY)       /* the prompt runs a line (1), or waits for one (0) */                           \
+    X(RUNS)       /* the first words of what the caller runs */                                    \
+    X(EXPOSED)    /* the caller runs a user's code (1), or reads, compiles or tells (0) */         \
+    X(HAS_NAMES)  /* somebody would miss the session's names */                                    \
+    X(FAILURE)    /* the exception that the caller tells, for those who look later */              \
+    X(FACT)       /* returns the one of PYTHON_FACTS with this number */                           \
+    X(NAME)       /* of the caller's session */                                                    \
+    X(SESSIONS)   /* a line for each: the number of its first thread, its name */                  \
+    X(THREADS)    /* a line for each: number, session, kind, what it runs */                       \
+    X(INTERRUPT)  /* the thread `number` */                                                        \
+    X(END_THREAD) /* ... at every step */                                                          \
+    X(PRESS)      /* to end the session `number`; returns 1 while it is there */                   \
+    X(FIRST)      /* the caller runs before others from now on */                                  \
+    X(RUN_NEXT)   /* of those that do not, its process's thread with the native id `number` */     \
+    X(NOTICE)     /* a struct python_notice and its text, for the session `number` */              \
+    X(STATUS)     /* a struct abi_status */                                                        \
+    X(COMMITTED)  /* is the epoch `number`? */                                                     \
+    X(COMMIT)     /* waits until it is */                                                          \
+    X(MOVE)       /* asks for node `number`; returns 1 if the world is there */                    \
+    X(RESUME)     /* waits until RESUMED is not `number`, `bytes` milliseconds at most */          \
+    X(RELEASE)    /* of the personality, as a text */                                              \
+    X(MOMENT)     /* a struct abi_moment, that at the place `number`; ENOENT behind the last */    \
+    X(LINK)       /* the key of a new one to the desktop. EADDRINUSE: a program has its port */    \
+    X(RECEIVE)    /* waits for browsers: struct python_browsers, and room for a message */         \
+    X(SEND)       /* a message to the browser `number`; returns 0 if it takes none now */          \
+    X(POKE)       /* RECEIVE returns */                                                            \
+    X(STATES)     /* of sessions: name, is busy, viewers, process (-1: Python), charge, runs */    \
+    X(FAILURES)   /* for each: session, thread, ms since 1970, bytes, a line end, the text */      \
+    X(BEGIN)      /* a name, a zero, a text: as enum python_beginning `number` says */             \
+    X(PART)       /* other jobs of its session wait from now on. EBUSY: something else runs */     \
+    X(PLANT)      /* ... go to a new interpreter, its own too. Waits; ECHILD: that has ended */    \
+    X(STAY)       /* ... or go where they went before */                                           \
+    X(AHEAD)      /* 1: it starts ahead of its world. With `number` 1 it waits until that comes */ \
+    X(CRASHED) /* the caller has survived the signal `number`, at the place that the text names */
 
 #define PYTHON_FACTS(X)                                                                       \
     X(THREAD)  /* the caller's number, as `eidolon session` shows it */                       \

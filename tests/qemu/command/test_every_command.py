@@ -18,6 +18,7 @@ import compose_project
 import conversations
 import lab
 import programs
+import test_python_loss
 import test_readme
 import test_screen_access
 from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, ROOT, eidolon, wait_until
@@ -417,6 +418,6 @@ class Coverage(unittest.TestCase):
         commands = set(re.findall(r'^    \{\s*(?:\.name = )?"([^"]+)"', table, re.M))
         covered = {command
                    for tests in (OneNode, ThreeNodes, HostsWithoutRoot, test_readme.Make,
-                                 test_screen_access.Access)
+                                 test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}
         self.assertEqual(commands - self.INTERNAL, covered)

@@ -12,6 +12,8 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
+#include "cluster-sim/command/disks/grow.h"
+#include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
@@ -26,6 +28,8 @@
 
 /* Enough for any world. A node with more would read ahead what nobody asks for. */
 enum { COPY_MEMORY_MIB = 256 };
+/* For a copy with more memory. disk_bytes_min grows by less than DISK_PER_MEMORY. */
+enum { DISK_PER_MEMORY = 4, GROW_LOOK_MS = 20 };
 
 struct making {
     const struct cluster *from;
@@ -46,6 +50,17 @@ enum outcome copy_turn_to(const struct cluster *cluster)
 
 /* --- The new folder --- */
 
+static void add_memory(struct cluster *cluster, unsigned extra_mib)
+{
+    const unsigned disk_mib = cluster->disk_mib + DISK_PER_MEMORY * extra_mib;
+    if (kernel_named_pages() && cluster->world_memory_mib <= COMMAND_SIZE_MIB_MAX - extra_mib &&
+        grow_keeps_disk((uint64_t)cluster->disk_mib << 20, (uint64_t)disk_mib << 20)) {
+        cluster->disk_mib = disk_mib;
+        cluster->world_memory_mib += extra_mib;
+        cluster->program_mib += cluster->program_mib != 0 ? extra_mib : 0;
+    }
+}
+
 static int draw_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
 {
     const struct making *making = context;
@@ -54,6 +69,7 @@ static int draw_keys(void *context, struct cluster *cluster, struct cluster_secr
         memcpy(cluster->id, making->from->id, sizeof cluster->id);
         memcpy(secrets->sealing_key, making->source->boot.sealing_key, sizeof secrets->sealing_key);
         secrets->network.history = ABI_HISTORY_STILL;
+        add_memory(cluster, making->copy->extra_mib);
         error = file_write("isolated", "", 0);
     } else if (error == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
         error = settings_write_rename(making->options.directory);
@@ -101,9 +117,11 @@ static int serve_disk(void *context, const struct cluster *cluster,
                       const struct cluster_secrets *secrets)
 {
     const struct making *making = context;
-    (void)cluster;
+    const uint64_t disk_bytes =
+        making->copy->extra_mib != 0 ? (uint64_t)cluster->disk_mib << 20 : 0;
     making->copy->node = making->source->boot.node_number;
-    return copy_disk_start(making->source, secrets->incarnations[0], &making->copy->server);
+    return copy_disk_start(making->source, secrets->incarnations[0], disk_bytes,
+                           &making->copy->server);
 }
 
 static bool is_overlay(const struct making *making)
@@ -256,6 +274,18 @@ static enum outcome start_remover(struct copy *copy, const struct cluster *clust
     return outcome;
 }
 
+/* If this fails, the world works with the memory that it had. */
+static void grow_world(void)
+{
+    static struct background_call call;
+    const uint64_t deadline_ms = clock_ms() + COMMAND_RESIZE_MS;
+    while (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage 1 %d grow",
+                              COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK &&
+           call.status == STATUS_BUSY && clock_ms() < deadline_ms) {
+        sleep_ms(GROW_LOOK_MS);
+    }
+}
+
 enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct past_moment *moment)
 {
     struct making making = {
@@ -273,6 +303,9 @@ enum outcome copy_open(struct copy *copy, struct cluster *cluster, const struct 
     copy->has_loss = making.has_loss;
     outcome = outcome == OUTCOME_OK ? inner_cluster_run(cluster, "start", COPY_FOLDER) : outcome;
     outcome = outcome == OUTCOME_OK ? cluster_enter(&copy->cluster, COPY_FOLDER) : outcome;
+    if (outcome == OUTCOME_OK && copy->extra_mib != 0) {
+        grow_world();
+    }
     text_copy(copy->cluster.caller, sizeof copy->cluster.caller, cluster->caller);
     text_copy(copy->cluster.shown, sizeof copy->cluster.shown, cluster->shown);
     return outcome;

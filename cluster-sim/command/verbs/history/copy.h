@@ -26,6 +26,8 @@ struct copy {
     bool is_whole; /* set by its user: it gets a disk of its own, with blocks from any disk */
     bool has_loss; /* ... and zeros in place of those that no disk has */
     int alive;     /* while this descriptor is open, the remover waits */
+    /* Set by its user: the world gets so much more memory, if its disk can grow. */
+    unsigned extra_mib;
 };
 
 /* Make and start it, on the next node's disk that has the restore point. Close it whatever this returns. */

@@ -88,7 +88,8 @@ static int start_server(struct overlay *overlay, pid_t *server)
     return error;
 }
 
-int copy_disk_start(const struct world_source *source, uint64_t incarnation, pid_t *server)
+int copy_disk_start(const struct world_source *source, uint64_t incarnation, uint64_t bytes_min,
+                    pid_t *server)
 {
     const struct machine *machine = store_file_machine(source->file);
     const struct store_source below = {.read = machine->block_read,
@@ -98,6 +99,7 @@ int copy_disk_start(const struct world_source *source, uint64_t incarnation, pid
     struct overlay overlay;
     int error = overlay_open(&overlay, node_path(path, 1, "disk.img"), &below,
                              disk_store_offset(below.disk_bytes));
+    overlay.disk_bytes = bytes_min > below.disk_bytes ? bytes_min : below.disk_bytes;
     error = error == 0 ? write_heads(&overlay, source, incarnation) : error;
     error = error == 0 ? start_server(&overlay, server) : error;
     overlay_close(&overlay);

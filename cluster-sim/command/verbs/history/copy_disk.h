@@ -9,8 +9,8 @@
 
 /* Call it in the directory of a new cluster of one node, which has the id and the sealing key of the
  * source's. The child process *server serves the disk until it is killed or this process ends.
- * Returns 0 or an errno value. */
+ * It is extended to `bytes_min` if it is smaller. Returns 0 or an errno value. */
 MUST_CHECK int copy_disk_start(const struct world_source *source, uint64_t incarnation,
-                               pid_t *server);
+                               uint64_t bytes_min, pid_t *server);
 
 #endif

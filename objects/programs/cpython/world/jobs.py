@@ -12,8 +12,14 @@ import time
 
 import _world
 
-from _sessions import (folders, former, imports, listing, nodes, process, programs, prompt,
-                       session, threads, tree)
+from _sessions import (crashes, folders, former, imports, listing, nodes, process, programs,
+                       prompt, session, threads, tree)
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from types import CodeType
+    from typing import Any
 
 JOB_WORDS = 8  # struct python_job
 FORGETTING_S = 1  # for which new jobs wait until an ended session's sockets are closed
@@ -22,33 +28,44 @@ NO_THREAD = b"MemoryError: no thread for this program; `eidolon session list DIR
 sessions: dict[int, session.Session] = {}
 
 
-def work(own: session.Session, kind: int, source: bytes, is_own: bool) -> int:
-    """Returns the exit status."""
-    if kind == _world.JOB_PROMPT:
-        with own.prompt_runs:
-            own.prompt_thread = _thread.get_ident()
-            prompt.converse()
-        return 0
-    arrived = own.take_arrived()
-    status = programs.run_source(source if arrived is None else arrived[0])
+def converse(own: session.Session) -> int:
+    with own.prompt_runs:
+        own.prompt_thread = _thread.get_ident()
+        prompt.converse()
+    return 0
+
+
+def end_program(own: session.Session, status: int) -> int:
     process.set_timer(0, 0)
-    if is_own:
-        programs.run_exit_functions()
     if session.is_interpreter():
         _world.ask(_world.HAS_NAMES, own.has_names())
-    return status
+    fatal_signal = session.current().fatal_signal
+    return 128 + fatal_signal if fatal_signal else status
 
 
-def do(own: session.Session, kind: int, number: int, source: bytearray, is_own: bool) -> None:
+def work(own: session.Session, kind: int, number: int, source: bytearray, is_own: bool) -> int:
+    """Returns the exit status."""
+    _world.ask(_world.JOIN, number, source)
+    threads.become_main()
+    threads.enter(session.Job(own, kind == _world.JOB_PROMPT))
+    if own.is_new:
+        own.is_new = False
+        imports.make_way()
+    if kind == _world.JOB_PROMPT:
+        return converse(own)
+    arrived = own.take_arrived()
+    status = programs.run_source(bytes(source) if arrived is None else arrived[0])
+    if is_own and not programs.is_killed():
+        process.set_timer(0, 0)
+        programs.run_exit_functions()
+    return end_program(own, status)
+
+
+def do(function: Callable[..., int], own: session.Session, *arguments: Any) -> None:
+    """The job is done when the function returns, with that exit status."""
     status = 1
     try:
-        _world.ask(_world.JOIN, number, source)
-        threads.become_main()
-        threads.enter(session.Job(own))
-        if own.is_new:
-            own.is_new = False
-            imports.make_way()
-        status = work(own, kind, bytes(source), is_own)
+        status = function(own, *arguments)
     except session.Parted:
         for of_session in [key for key, one in list(sessions.items()) if one is own]:
             del sessions[of_session]
@@ -68,12 +85,26 @@ def do(own: session.Session, kind: int, number: int, source: bytearray, is_own: 
         _world.tidy()
 
 
+def recover(number: int, frames: list[tuple[CodeType, int]]) -> None:
+    """The calling thread has got this fatal signal, and has abandoned all that it was doing."""
+    job = crashes.clean_up(number, frames, sessions)
+    if job is None:
+        return
+    if job.thread.ident != _thread.get_ident():
+        threads.finish()
+    elif job.is_prompt:
+        job.session.prompt_runs.release()
+        do(converse, job.session)
+    else:
+        do(end_program, job.session, 1)
+
+
 def begin(kind: int, number: int, of_session: int, source_bytes: int, is_own: int) -> None:
     try:
         if of_session not in sessions:
             sessions[of_session] = session.Session()
-        threads.start_plain(do, (sessions[of_session], kind, number, bytearray(source_bytes),
-                                 bool(is_own)))
+        threads.start_plain(do, (work, sessions[of_session], kind, number,
+                                 bytearray(source_bytes), bool(is_own)))
     except (MemoryError, RuntimeError):
         _world.ask(_world.JOIN, number)
         _world.write_errors(NO_THREAD)
@@ -93,6 +124,10 @@ def collect(of_session: int, done: _thread.LockType) -> None:
     try:
         if of_session in sessions:
             sessions[of_session].prompt_runs.acquire()
+            if sessions[of_session].has_crashed:
+                crashes.clear_unreachable(objects_of(sessions.pop(of_session)),
+                                          [tree.root, imports.shared, sessions, session.jobs])
+        if of_session in sessions:
             gc.collect(1)
             if _world.collect_from(objects_of(sessions.pop(of_session))):
                 return
@@ -130,6 +165,7 @@ def join_others() -> None:
         sessions[session.PLANT] = imports.own_part("plants").arrive()
     else:
         folders.clear_remains()
+        _world.contain_crashes(recover)
 
 
 def seed_anew() -> None:
@@ -156,11 +192,7 @@ def install() -> None:
     _world.watch_garbage()
 
 
-def serve() -> None:
-    install()
-    if _world.await_world():
-        time.tzset()
-    join_others()
+def take_jobs() -> None:
     told = bytearray(4 * JOB_WORDS)
     while True:
         _world.wait(_world.TAKE, 0, told)
@@ -176,3 +208,14 @@ def serve() -> None:
                 begin(kind, number, of_session, source_bytes, is_own)
         except (OSError, MemoryError):
             pass  # its session has ended meanwhile
+
+
+def serve() -> None:
+    install()
+    if _world.await_world():
+        time.tzset()
+    join_others()
+    try:
+        take_jobs()
+    finally:
+        os._exit(1)  # finalization would destroy the objects before a restore point has them

@@ -25,8 +25,10 @@ if TYPE_CHECKING:
     from typing import Any
 
 HARMLESS = (_signal.SIGCHLD, _signal.SIGCONT, _signal.SIGURG, _signal.SIGWINCH, _signal.SIGPIPE)
+FATAL = (_signal.SIGSEGV, _signal.SIGBUS, _signal.SIGABRT, _signal.SIGILL, _signal.SIGFPE,
+         _signal.SIGTRAP, _signal.SIGSYS)
 # They would do it to all sessions.
-REFUSED = ("abort", "chroot", "execv", "execve", "setegid", "seteuid", "setgid", "setgroups",
+REFUSED = ("chroot", "execv", "execve", "setegid", "seteuid", "setgid", "setgroups",
            "setregid", "setresgid", "setresuid", "setreuid", "setuid", "initgroups")
 plain: dict[str, Callable[..., Any]] = {}  # what stood in the place of each of ours
 sockets: dict[int, tuple[Any, int]] = {}  # by descriptor: each weakly, with its session's `id`
@@ -70,6 +72,8 @@ def handle(number: int, frame: object) -> None:
             except OSError:
                 pass  # it is full, so it wakes
         handler(number, frame)
+    elif handler == _signal.SIG_DFL and number in FATAL and not session.PLANT:
+        _signal.pthread_kill(_thread.get_ident(), number)
     elif handler == _signal.SIG_DFL and number not in HARMLESS:
         raise KeyboardInterrupt() if number == _signal.SIGINT else SystemExit(128 + number)
 

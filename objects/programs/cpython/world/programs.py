@@ -64,6 +64,12 @@ def say_failure(text: str) -> None:
     _world.write_errors(content)
 
 
+def is_killed() -> bool:
+    """Another thread of the running program has crashed, and has reported that."""
+    job = session.job_here()
+    return job is not None and job.fatal_signal != 0
+
+
 def keep(error: BaseException) -> None:
     """For `eidolon session`; somebody else prints it."""
     if session.job_here() is not None:
@@ -72,6 +78,8 @@ def keep(error: BaseException) -> None:
 
 def tell(error: BaseException, before: str = "") -> None:
     """Print it, and keep it for `eidolon session`."""
+    if is_killed():
+        return
     try:
         try:
             text = _world.exposed(words_of, error)  # its own code tells what it says
@@ -110,7 +118,7 @@ def attempt(function: Callable[..., object], *arguments: object) -> BaseExceptio
 
 def report(error: BaseException | None) -> int:
     """Tell it as Python does at a program's end. Returns the exit status."""
-    if error is None:
+    if error is None or is_killed():
         return 0
     if isinstance(error, SystemExit):
         return status_of(error)

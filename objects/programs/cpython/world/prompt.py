@@ -116,6 +116,7 @@ def serve_statement(compiler: codeop.CommandCompiler) -> BaseException | None:
         if isinstance(error, OSError) and error.errno == errno.ENXIO:
             raise  # the session has ended
         return error
+    _world.forget_crashes()
     if code is None or not source.strip():
         return None
     programs.prepare()

@@ -48,6 +48,7 @@ class Session:
         self.context = [value.copy() if isinstance(value, (list, dict)) else value
                         for value in values]
         self.is_new = True
+        self.has_crashed = False
         self.last_result: object = None  # of its prompt
         self.history: list[str] = []
         self.readers: list[_thread.LockType] = []  # who wants the line editor; the first has it
@@ -76,8 +77,10 @@ class Session:
 class Job:
     """A prompt or a program, with the threads that it starts. Made in its own thread."""
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, is_prompt: bool = False) -> None:
         self.session = session
+        self.is_prompt = is_prompt
+        self.fatal_signal = 0  # by which the program ends (`crashes`)
         self.thread = threading.current_thread()
         self.input: TextIO | None = None
         self.handlers: dict[int, Any] = {}  # of signals

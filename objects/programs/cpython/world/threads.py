@@ -35,6 +35,13 @@ def leave() -> None:
     inside._active.pop(_thread.get_ident(), None)
 
 
+def finish() -> None:
+    """Of a thread that a program has started."""
+    leave()
+    if session.is_interpreter():
+        _world.ask(_world.DONE)  # before who waits for it goes on, and may end the session
+
+
 def name_of(function: object) -> str:
     target = getattr(getattr(function, "__self__", None), "_target", None) or function
     return str(getattr(target, "__name__", ""))
@@ -56,9 +63,7 @@ def run(job: session.Job, function: Callable[..., object], arguments: tuple[Any,
         if error is not None and not isinstance(error, SystemExit):
             programs.tell(error, f"Unhandled exception in thread started by {shown(function)}\n")
     finally:
-        leave()
-        if session.is_interpreter():
-            _world.ask(_world.DONE)  # before who waits for it goes on, and may end the session
+        finish()
 
 
 def start(function: Callable[..., object], arguments: tuple[Any, ...],

@@ -1,0 +1,14 @@
+/* `eidolon object restore`: all Python objects of a restore point come into the running world.
+ *
+ * Files stay as they are, and nothing of the present is overwritten. A copy of the world of then
+ * exports the objects (copy.h); objects.py does the work in both worlds. Every failure is reported. */
+#ifndef EIDOLON_COMMAND_HISTORY_OBJECTS_H
+#define EIDOLON_COMMAND_HISTORY_OBJECTS_H
+
+#include "cluster-sim/command/base/arguments.h"
+#include "cluster-sim/command/state/cluster.h"
+
+/* FAILED also if some objects could not be restored; the others are back then. */
+MUST_CHECK enum outcome objects_restore(struct cluster *cluster, const struct arguments *arguments);
+
+#endif

@@ -1,0 +1,232 @@
+#include "objects/world/python/loss.h"
+
+#include <asm-generic/errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "include/abi_crashes.h"
+#include "objects/core/abi_calls.h"
+#include "objects/core/console.h"
+#include "objects/core/state.h"
+#include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/task.h"
+#include "objects/session/notices.h"
+#include "objects/session/session.h"
+#include "objects/world/python/jobs.h"
+#include "objects/world/python/limits.h"
+#include "objects/world/python/revival.h"
+#include "objects/world/python/seats.h"
+
+#define NS_PER_MS 1000000ull
+
+struct loss {
+    /* The end that is under way. */
+    enum loss_stage {
+        LOSS_NONE,
+        LOSS_AWAITS_POINT,
+        LOSS_AWAITS_REVIVAL,
+        LOSS_DECIDED, /* `result` is valid, and the tasks end */
+    } stage;
+    int process;
+    int culprit;    /* its task that has caused the end; 0: none has */
+    uint32_t asked; /* times; the clock also runs while the cluster has no quorum */
+    uint64_t epoch, due_ns;
+    int64_t result; /* of ABI_CALL_CRASH_POINT */
+    bool is_unused;
+    /* The first loss that was neither restored nor acknowledged. */
+    uint32_t point;   /* 0: none was kept */
+    uint64_t lost_ms; /* since 1970; 0: there is no such loss */
+    uint64_t reserved[4];
+};
+
+STATE_VARIABLE(struct loss, last_loss);
+
+#define LOSS (&STATE(last_loss))
+
+void loss_note_start(void)
+{
+    LOSS->is_unused = true;
+}
+
+void loss_note_use(void)
+{
+    if (LOSS->is_unused)
+        LOSS->is_unused = false;
+}
+
+/* --- Before the end --------------------------------------------------------------------------- */
+
+void loss_begin(struct process *process)
+{
+    if (!jobs_is_shared(process) || LOSS->is_unused)
+        return;
+    LOSS->stage = LOSS_AWAITS_POINT;
+    LOSS->process = process->id;
+    LOSS->culprit = process_current() == process ? task_current()->id : 0;
+    LOSS->asked = 0;
+    LOSS->epoch = LOSS->due_ns = 0;
+}
+
+static bool is_held(void)
+{
+    return LOSS->stage == LOSS_AWAITS_POINT || LOSS->stage == LOSS_AWAITS_REVIVAL;
+}
+
+bool loss_hold_task(void)
+{
+    const struct task *task = task_current();
+    if (task->ends || !task->process->ending || task->process->id != LOSS->process)
+        return false;
+    while (is_held())
+        task_hold(LOSS, REST_PROGRAM);
+    return !task_is_ending(task) && revival_resume_task(task->id == LOSS->culprit);
+}
+
+static void release_tasks(enum loss_stage stage)
+{
+    LOSS->stage = stage;
+    task_event(LOSS);
+}
+
+static void ask_for_point(void)
+{
+    if (LOSS->epoch == 0)
+        LOSS->epoch = (uint64_t)abi_call(ABI_CALL_COMMIT, 0, 0, 0);
+    LOSS->result = abi_call(ABI_CALL_CRASH_POINT, LOSS->epoch, LOSS->point, 0);
+    if (LOSS->result != -ABI_EAGAIN ||
+        ++LOSS->asked == PYTHON_CRASH_POINT_WAIT_MS / PYTHON_CRASH_POINT_ASK_MS)
+        release_tasks(LOSS_DECIDED);
+}
+
+uint64_t loss_poll(uint64_t now_ns)
+{
+    if (!is_held())
+        return revival_poll(now_ns);
+    if (now_ns < LOSS->due_ns)
+        return LOSS->due_ns;
+    if (LOSS->stage == LOSS_AWAITS_POINT)
+        ask_for_point();
+    else if (revival_begin(process_of(LOSS->process)))
+        release_tasks(LOSS_NONE);
+    LOSS->due_ns = now_ns + PYTHON_CRASH_POINT_ASK_MS * NS_PER_MS;
+    return LOSS->due_ns;
+}
+
+void loss_begin_history(void)
+{
+    if (!is_held())
+        return;
+    LOSS->stage = LOSS_AWAITS_REVIVAL;
+    LOSS->due_ns = 0;
+}
+
+/* --- Events and the notice -------------------------------------------------------------------- */
+
+static void log_event(const char *sentence, bool is_loss)
+{
+    char text[ABI_CRASH_EVENT_BYTES_MAX + 1];
+    (void)snprintf(text, sizeof text, "%.*s", (int)ABI_CRASH_EVENT_BYTES_MAX, sentence);
+    if (abi_call(ABI_CALL_CRASH_EVENT, (uint64_t)text, strlen(text), is_loss) == -ABI_ENOSYS)
+        console_log(text);
+}
+
+static void set_notice(uint64_t lost_ms, uint32_t point)
+{
+    char text[ABI_NOTICE_TEXT_BYTES] = "";
+    LOSS->lost_ms = lost_ms;
+    LOSS->point = point;
+    if (lost_ms != 0)
+        (void)snprintf(text, sizeof text, "- objects lost_ms %lu point %u", lost_ms, point);
+    notice_put_of_world(text);
+}
+
+static const char *obstacle_of(int64_t result)
+{
+    switch (result) {
+    case -ABI_EAGAIN:
+        return "the cluster did not confirm one in time";
+    case -ABI_ENOSPC:
+        return "all that are kept for crashes are in use, so drop some";
+    case -ABI_EIO:
+        return "no disk could keep it";
+    case -ABI_ENOSYS:
+        return "a node's release cannot keep one";
+    default:
+        return "it ended before one could be asked for";
+    }
+}
+
+static void describe_loss(const char *how, char *sentence, size_t bytes)
+{
+    const int64_t result = LOSS->stage == LOSS_DECIDED ? LOSS->result : 0;
+    const int used = snprintf(sentence, bytes,
+                              "The world's Python has ended %s. Its objects are gone, files stay, "
+                              "and it restarts on next use. ",
+                              how);
+    if (result > 0)
+        (void)snprintf(sentence + used, bytes - (size_t)used,
+                       "To bring all objects back: eidolon object restore DIR %ld", result);
+    else
+        (void)snprintf(sentence + used, bytes - (size_t)used,
+                       "No restore point was kept: %s. For earlier ones: eidolon history DIR",
+                       obstacle_of(result));
+    if (LOSS->lost_ms == 0 || (LOSS->point == 0 && result > 0))
+        set_notice((uint64_t)abi_call(ABI_CALL_WALL_CLOCK, 0, 0, 0) / NS_PER_MS,
+                   result > 0 ? (uint32_t)result : 0);
+}
+
+void loss_report(const struct process *process, char *sentence, size_t bytes)
+{
+    char how[32];
+    const bool by_signal = (process->status & 127) != 0, is_shared = jobs_is_shared(process);
+    const bool is_loss = is_shared && !LOSS->is_unused;
+    (void)snprintf(how, sizeof how, "%s %d", by_signal ? "by signal" : "with status",
+                   by_signal ? process->status & 127 : process->status >> 8 & 255);
+    if (is_loss)
+        describe_loss(how, sentence, bytes);
+    else if (is_shared)
+        (void)snprintf(sentence, bytes,
+                       "The world's Python has ended %s, before it had any objects. It restarts "
+                       "on next use.",
+                       how);
+    else
+        (void)snprintf(
+            sentence, bytes,
+            "This plant's Python has ended %s. The variables of its session are gone, "
+            "and its control loops have stopped. For restore points: eidolon history DIR",
+            how);
+    log_event(sentence, is_loss);
+    if (is_shared) {
+        LOSS->stage = LOSS_NONE;
+        LOSS->process = 0;
+    }
+}
+
+int64_t loss_report_crash(uint64_t signal, uint64_t buffer, uint64_t bytes)
+{
+    char place[PYTHON_CRASH_PLACE_BYTES] = "", sentence[PYTHON_SENTENCE_BYTES];
+    const struct session *session = seats_session();
+    if (!process_current()->is_builtin || signal >= SIGNALS)
+        return -EINVAL;
+    if (!program_take(place, buffer, bytes < sizeof place ? bytes : sizeof place - 1))
+        return -EFAULT;
+    (void)snprintf(sentence, sizeof sentence,
+                   "Python code%s%s has crashed with signal %lu%s%s; objects and other programs "
+                   "continue",
+                   session != NULL ? " of the session " : "",
+                   session != NULL ? session_name(session) : "", signal,
+                   place[0] != 0 ? " at " : "", place);
+    log_event(sentence, false);
+    return 0;
+}
+
+void loss_acknowledge(void)
+{
+    set_notice(0, 0);
+}
+
+void loss_note_restored(uint64_t number)
+{
+    if (number == LOSS->point || LOSS->point == 0)
+        loss_acknowledge();
+}

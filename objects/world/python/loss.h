@@ -1,0 +1,44 @@
+/* The end of the shared interpreter, and with it the loss of its objects.
+ *
+ * Promises:
+ * - Whatever ends it, its tasks and its memory stay until the cluster has a crash point
+ *   (include/abi_crashes.h), has refused one, or has been asked for PYTHON_CRASH_POINT_WAIT_MS.
+ * - The end is an event, and a notice until the objects are restored or the owner acknowledges it.
+ * - The first crash point since then is not replaced.
+ * - A world that starts from a crash point has its interpreter back (revival.h).
+ *
+ * This asks nothing of the interpreter, so it also holds for that of an earlier release. */
+#ifndef OBJECTS_WORLD_PYTHON_LOSS_H
+#define OBJECTS_WORLD_PYTHON_LOSS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct process;
+
+/* A shared interpreter starts. Until loss_note_use it has nothing to lose. */
+void loss_note_start(void);
+void loss_note_use(void);
+
+/* The hooks `ending` and `survives` of objects/linux/entry/hooks.h. */
+void loss_begin(struct process *process);
+bool loss_hold_task(void);
+
+/* In each round of the scheduler. Returns when something is due next. */
+uint64_t loss_poll(uint64_t now_ns);
+/* The world lives a second time. */
+void loss_begin_history(void);
+
+/* An interpreter has ended, the shared one or a plant's. Logs that, and writes a sentence for its
+ * sessions, without a newline. */
+void loss_report(const struct process *process, char *sentence, size_t bytes);
+/* PYTHON_CRASHED, for the current task. */
+int64_t loss_report_crash(uint64_t signal, uint64_t buffer, uint64_t bytes);
+
+/* The owner has seen the loss. */
+void loss_acknowledge(void);
+/* The objects of this restore point are back. */
+void loss_note_restored(uint64_t number);
+
+#endif
