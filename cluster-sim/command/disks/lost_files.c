@@ -24,13 +24,13 @@ enum {
 };
 
 struct walk {
+    _Alignas(64) uint8_t cache[CACHED_PAGES][ABI_PAGE_BYTES];
     const struct page_view *pages;
     const uint64_t *lost;
     uint64_t *named; /* the lost pages that were met */
-    uint32_t named_count;
     uint64_t steps_left;
+    uint32_t named_count;
     uint32_t cached[CACHED_PAGES]; /* page + 1 */
-    _Alignas(64) uint8_t cache[CACHED_PAGES][ABI_PAGE_BYTES];
     char path[PATH_MAX + NAME_MAX + 2];
 };
 

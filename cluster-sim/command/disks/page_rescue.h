@@ -7,8 +7,8 @@
  *   either       another disk's checkpoint and log, if they give this image or one on its way
  *
  * What no disk has is *lost*, and reads as zeros from then on: one page, or those below a map node.
- * A block counts as lost only if the disk, opened again, still has it damaged. If a running node has
- * overwritten it, the read ends with CORRUPT; if a needed disk stops answering, with IO_ERROR. */
+ * A block counts as lost only if the disk, opened again, still has it damaged. If a running node
+ * has overwritten it, the read ends with CORRUPT; if a needed disk falls silent, with IO_ERROR. */
 #ifndef EIDOLON_COMMAND_DISKS_PAGE_RESCUE_H
 #define EIDOLON_COMMAND_DISKS_PAGE_RESCUE_H
 

@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
@@ -91,29 +92,47 @@ static void follow_pass(struct pass *pass, unsigned number, const struct node_st
     }
 }
 
+/* Nodes cannot delete the pages below a lost leaf. */
+static bool lacks_a_leaf(const struct world_source *source)
+{
+    const uint64_t *lost = page_rescue_lost(source->rescue);
+    for (uint32_t leaf = 0; leaf < source->pages.pages_max / STORE_FANOUT; leaf++) {
+        if (lost[leaf] == UINT64_MAX) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* For struct world_taker. */
 static enum status print_loss(void *context, struct world_source *source, bool *failed)
 {
-    (void)context;
+    const struct cluster *cluster = context;
     *failed = false;
     const enum status status = world_source_verify(source);
-    if (status == STATUS_OK) {
-        world_source_print_loss(source);
+    if (status != STATUS_OK) {
+        return status;
     }
-    if (status == STATUS_OK && source->lost_count == 0) {
+    world_source_print_loss(source);
+    if (source->lost_count == 0) {
         progress("the present world lacks nothing: the lost blocks were overwritten, or belong to "
                  "restore points");
-    } else if (status == STATUS_OK) {
+    } else if (lacks_a_leaf(source)) {
+        progress("a block of the map is lost, so leave these files alone; save the rest, and "
+                 "restore it: %s backup %s FILE",
+                 command_name(), cluster->shown);
+    } else {
         progress("to repair a damaged file, delete it and write it again");
     }
-    return status;
+    return STATUS_OK;
 }
 
 /* Nodes know pages, but no files. */
 static void name_lost_files(const struct cluster *cluster)
 {
     static struct cluster copy; /* world_take locks it */
-    const struct world_taker taker = {.what = "the search for damaged files", .read = print_loss};
+    const struct world_taker taker = {
+        .what = "the search for damaged files", .read = print_loss, .context = &copy};
     copy = *cluster;
     if (secrets_prepare() != 0 || world_take(&copy, &taker) != OUTCOME_OK) {
         progress("the damaged files are not known");

@@ -96,6 +96,9 @@ static enum status write_world(void *context, struct world_source *source, bool 
         target->lost_pages = source->lost_count;
         status = write_once(target, source, failed);
     } while (!*failed && !target->is_stream && source->lost_count > target->lost_pages);
+    if (status == STATUS_OK && source->lost_count > target->lost_pages) {
+        status = STATUS_CORRUPT; /* the stream's list of pages is outdated */
+    }
     if (status == STATUS_OK) {
         target->may_be_behind = source->may_be_behind;
         world_source_print_loss(source);
