@@ -65,14 +65,15 @@ class Crashes(PythonTest):
         prompt = self.world.session("other")
         prompt.send("import threading; go = threading.Event()\n"
                     "threading.Thread(target=lambda: go.wait() and print(6 * 7)).start()\n")
+        prompt.send(f"fatal = type('A', (), {{'__str__': lambda _: exec({NULL!r})}})()\n")
         for _ in range(6):
-            prompt.send(f"print('be' + 'gun', type('A', (), {{'__str__': lambda _: exec({NULL!r})}})())\n")
+            prompt.send("print('be' + 'gun', fatal)\n")
             prompt.expect(r"(?s)begun .*Segmentation fault")
         prompt.send("go.set()\n")
         prompt.expect("42")
 
     def test_a_module_that_crashes_can_be_imported_again(self):
-        self.world.put({"/lib/fragile.py": f"if not root.get('fixed'):\n    {NULL}\nword = 'whole'"})
+        self.world.put({"/lib/fragile.py": f"if 'fixed' not in root: {NULL}\nword = 'whole'"})
         self.raises("Segmentation fault", "import fragile")
         self.run_source("root.fixed = True; import fragile")
         self.assertEqual(self.world.value("fragile.word"), "'whole'")

@@ -1,9 +1,9 @@
 /* A fatal signal costs only the thread that caused it; world/crashes.py then ends its program.
  *
- * The thread leaves its C stack, takes the GIL, and calls Python to report and to clean up. What the
- * abandoned C code owned stays allocated.
+ * The thread leaves its C stack, takes the GIL, and calls Python to report and to clean up. What
+ * the abandoned C code owned stays allocated.
  *
- * The signal ends the whole process, as it would by default, if the interpreter cannot be trusted to
+ * The signal ends the whole process, as by default, if the interpreter cannot be trusted to
  * continue: it came from another process, or in the first thread, or during a garbage collection;
  * the lock of malloc is held; or the recovery itself fails. The Linux layer then keeps a restore
  * point (objects/world/python/loss.h). A stack overflow in such a place gets some more stack first,
@@ -14,8 +14,8 @@
 #include <Python.h>
 
 /* contain_crashes(recover): from now on, in this process. Before there are threads.
- * recover(signal, frames) gets the innermost frames as (code, line), the innermost first. The thread
- * ends when it returns. */
+ * recover(signal, frames) gets the innermost frames as (code, line), the innermost first. The
+ * thread ends when it returns. */
 PyObject *crashes_contain(PyObject *module, PyObject *recover);
 /* release_frames(): drops the variables of the frames that the calling thread has abandoned. */
 PyObject *crashes_release_frames(PyObject *module, PyObject *none);

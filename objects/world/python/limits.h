@@ -10,7 +10,7 @@
 
 #define PYTHON_SENTENCE_BYTES 400 /* why an interpreter has ended, or cannot start */
 
-/* The interpreter's end waits for a crash point: as long as a checkpoint of a slow disk may take. */
+/* The interpreter's end waits for a crash point: as long as a slow disk's checkpoint may take. */
 #define PYTHON_CRASH_POINT_WAIT_MS 120000u
 #define PYTHON_CRASH_POINT_ASK_MS 20u
 #define PYTHON_CRASH_PLACE_BYTES 128 /* file, line and function, in an event */

@@ -1,5 +1,5 @@
-/* A world that starts from a crash point (loss.h), after a rewind or as a copy, takes the end of its
- * interpreter back, so that the objects can be used or exported.
+/* A world that starts from a crash point (loss.h), after a rewind or as a copy, takes the end of
+ * its interpreter back, so that the objects can be used or exported.
  *
  * Some of its threads cannot continue, and are *abandoned*: they give up the GIL and wait for ever.
  * These are the one that caused the end and, in a copy that is only read, those that still compute

@@ -1,4 +1,4 @@
-"""When the world's Python ends, a restore point keeps its objects, and one command restores them."""
+"""When the world's Python ends, a restore point keeps its objects for one command to restore."""
 
 import json
 import shlex

@@ -242,6 +242,7 @@ static enum outcome conclude(const struct restoring *restoring)
 {
     const struct cluster *cluster = restoring->cluster;
     printf("%s\n", restoring->answer);
+    (void)fflush(stdout);
     if (restoring->copy.has_loss) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "the objects may be damaged: the restore point has zeros in place of "

@@ -33,7 +33,7 @@ Plan = list[int] | None  # all together, but for the entries with these indexes;
 
 def title_of(place: str, name: str) -> str:
     if not place.startswith("/"):
-        return printable(f"{name} of the session {place}")
+        return printable(f"session {place}: {name}")
     return printable("root" + place.replace("/", ".") + name)
 
 
@@ -137,7 +137,7 @@ class Export:
         listed = list(self.left_out)[:past.LISTED_MAX]
         top = types.SimpleNamespace(**{title_of(*one[:2]): one[2] for one in self.entries})
         places = past.places_of(set(listed), top, "")
-        yield f"{len(self.left_out)} objects live only in a running program, and are None:"
+        yield f"what lives only in a running program is None ({len(self.left_out)} in all):"
         for key in listed:
             yield "  " + printable(f"{places.get(key, '....')[1:]}: {self.left_out[key][1]}")
         if len(self.left_out) > len(listed):
@@ -145,6 +145,10 @@ class Export:
 
 
 # --- In the present
+
+
+def is_directory(above: Any, name: str) -> bool:
+    return type(tree.look(above, name, False)) is tree.Directory
 
 
 class Import:
@@ -183,7 +187,7 @@ class Import:
             os.makedirs("/" + names[0], exist_ok=True)
             directory = tree.root["/" + names.pop(0)]
         for name in names:
-            while name in directory and type(tree.look(directory, name, False)) is not tree.Directory:
+            while name in directory and not is_directory(directory, name):
                 name += f"_at_{self.number}"
             if name not in directory:
                 directory[name] = tree.Directory()
@@ -205,7 +209,8 @@ class Import:
                 reason = repr(error)
             if reason:
                 failed.append(index)
-                self.failures.append(f"{title_of(place, name)} is not restored: {printable(reason)}")
+                title = title_of(place, name)
+                self.failures.append(f"{title} is not restored: {printable(reason)}")
                 self.lacks_objects |= place.startswith("/")
         return failed
 

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def release_locks(job: session.Job | None) -> None:
-    """Those of the interpreter that this thread holds. A half imported module goes with its lock."""
+    """Those of the interpreter that this thread holds. A half imported module goes, too."""
     for context in [imports.first_context, *([job.session.context] if job else [])]:
         _world.enter(context)
         for name, reference in list(imports.bootstrap._module_locks.items()):
@@ -86,8 +86,8 @@ def clean_up(number: int, frames: list[tuple[CodeType, int]],
 
 
 def clear_unreachable(wanted: Iterable[object], roots: list[object]) -> None:
-    """Abandoned C code still refers to the variables of a session that has ended. This empties those
-    dictionaries among `wanted` to which nothing leads from `roots`, so that their sockets close."""
+    """Abandoned C code still refers to the variables of a session that has ended. This empties
+    the dictionaries among `wanted` that `roots` do not lead to, so that their sockets close."""
     unreached = {id(names): names for names in wanted if type(names) is dict}
     seen: set[int] = set()
     while roots and unreached:
