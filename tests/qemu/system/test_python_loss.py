@@ -109,7 +109,7 @@ class PythonLoss(TestCase):
         self.addCleanup(stuck.close)
         stuck.send("import itertools; print(6 * 7); sum(itertools.count())\n")
         stuck.wait_for("42")
-        cluster.command("shell", "--", "pkill", "-9", "eidolon")
+        cluster.command("shell", "--", "sh", "-c", "kill -9 $(pidof eidolon)")
         wait_until(lambda: python_events(cluster), "the event")
         self.assertExit(run_advice(cluster), OK)
         self.assertEqual(cluster.execute("root.second.text()").strip(), "'[5]'")
