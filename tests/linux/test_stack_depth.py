@@ -19,7 +19,8 @@ ENTRY_BYTES = 2 * 3200  # entry.S saves the registers of a program, and those of
 POINTER_CALLS = 6
 RECURSIONS = 24  # REGIONS_HEIGHT_MAX; epolls and page tables need 5
 # Their callees never return to them, or lead back only once.
-CUT = "world_defect", "__stack_chk_fail", "world_check_failed", "process_continue", "disconnect"
+CUT = ("world_defect", "__stack_chk_fail", "world_check_failed", "process_continue", "disconnect",
+       "resume_after_exit")
 
 
 class Function:

@@ -305,16 +305,21 @@ _Noreturn void task_exit_with(int status)
     task_exit();
 }
 
+/* The caller of task_exit cannot continue, so the program does, in a signal handler. This leads
+ * back to task_exit at most once. */
+static __attribute__((noinline)) _Noreturn void resume_after_exit(struct task *task)
+{
+    task->record.call = 0;
+    signals_deliver(task->registers, -1);
+    entry_go(task->registers);
+}
+
 _Noreturn void task_exit(void)
 {
     struct task *task = task_current();
     struct process *process = task->process;
-    if (process->is_builtin && syscall_hooks.survives()) {
-        /* The caller cannot continue, so the program does, in a signal handler. */
-        task->record.call = 0;
-        signals_deliver(task->registers, -1);
-        entry_go(task->registers);
-    }
+    if (process->is_builtin && syscall_hooks.survives())
+        resume_after_exit(task);
     while (process->dumps_core)
         task_hold(&process->dumps_core, REST_PROGRAM);
     stops_before_exit(task);
