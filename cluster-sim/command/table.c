@@ -351,8 +351,7 @@ static enum outcome version(const struct arguments *arguments)
 const struct command commands[] = {
     {"create", CREATE_FORM, "create a cluster", .alone = create_command},
     {"deploy", "DIR [HOST...] [--bridge BRIDGE] [--force]",
-     "install the nodes on their hosts, over ssh",
-     .with = deploy_command},
+     "install the nodes on their hosts, over ssh", .with = deploy_command},
     {"start", "DIR [--timeout S]", "boot all nodes, and wait until the world answers",
      .with = start},
     {"status", "DIR [-o table|json|prometheus]", "show the health of the nodes and the world",

@@ -20,7 +20,8 @@ static const char script[] =
                      "status=$?; rm -f \"$file\"; exit $status" HOST_SHELL_END;
 
 /* Hosts up to release 0.8 do not know the option, and do not need it. */
-static const char force_word[] = " $(\"$eidolon\" help node install | grep -o -e --force | head -1)";
+static const char force_word[] =
+    " $(\"$eidolon\" help node install | grep -o -e --force | head -1)";
 
 /* The name of a bridge goes into the script, so it has plain letters only. */
 static enum outcome check_bridge(const char *bridge)

@@ -24,16 +24,15 @@ enum { TEXT_BYTES = 16384, ARCHIVE_BYTES_MAX = 256 << 20, ASK_S = 60 };
 
 /* Prints `old NAME` for each session that has the old module, or does not answer. A session with a
  * process of its own is asked as the desktop asks it. */
-static const char find_sessions[] =
-    "import _browser\n"
-    "for name, module in _browser.loaded('control'):\n"
-    "    try:\n"
-    "        if hasattr(type(module), 'ask'):\n"
-    "            module.ask('notices_outages')\n"
-    "        elif hasattr(module, 'modbus_server'):\n"
-    "            module.panel.notices_outages()\n"
-    "    except (AttributeError, ValueError):\n"
-    "        print('old', name)\n";
+static const char find_sessions[] = "import _browser\n"
+                                    "for name, module in _browser.loaded('control'):\n"
+                                    "    try:\n"
+                                    "        if hasattr(type(module), 'ask'):\n"
+                                    "            module.ask('notices_outages')\n"
+                                    "        elif hasattr(module, 'modbus_server'):\n"
+                                    "            module.panel.notices_outages()\n"
+                                    "    except (AttributeError, ValueError):\n"
+                                    "        print('old', name)\n";
 
 /* --- The files --- */
 

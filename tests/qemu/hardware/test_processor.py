@@ -100,7 +100,7 @@ class Processor(TestCase):
         cluster = self.cluster(environment=greater)
         cluster.execute("root.kept = 42")
         first = cluster.wait_host()
-        lesser, heir = cluster.others(first)
+        lesser, heir = {1, 2, 3} - {first}
         cluster.command("node", "stop", lesser)
         cluster.environment = {}
         cluster.start_node(lesser)

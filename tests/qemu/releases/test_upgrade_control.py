@@ -22,6 +22,6 @@ class OldModule(TestCase):
             self.assertEqual(sorted(re.findall(r"session (\S+) still runs the old", told)),
                              ["idle", "main"])
         for line in re.findall(r"^  \S*eidolon (.*)", told, re.M):
-            self.assertExit(eidolon(*shlex.split(line.split("<")[0]), input=LOOP), OK)
+            self.assertExit(eidolon(*shlex.split(line.split("<")[0]), stdin=LOOP), OK)
         self.assertEqual(cluster.execute("print(scan.outages, root.kept)").strip(), "0 42")
         self.assertNotIn("control", cluster.command("upgrade"))

@@ -87,7 +87,8 @@ static void move(unsigned number)
     (void)snprintf(line, sizeof line, "move %u", number);
     assert_true(answers(host(), line, "ok"));
     for (unsigned turn = 0;
-         host() != number || world_committed_record(nodes_host(nodes)->node->world)->host_node != number;
+         host() != number ||
+         world_committed_record(nodes_host(nodes)->node->world)->host_node != number;
          turn++) {
         assert_true(turn < TURNS);
         nodes_turn(nodes);
