@@ -27,8 +27,7 @@ static struct store_damage_facts damage_facts(const struct node *node)
 /* Does the world need a lost block that it may get by rejoining? */
 static bool wants_rejoin(const struct node *node)
 {
-    return node->repair.gives_way ||
-           (node->repair.has_map_doubts && damage_facts(node).checkpoint_lacks);
+    return node->repair.gives_way || damage_facts(node).peers_may_have;
 }
 
 static enum status filter(struct node *node, uint32_t page, enum status status)
@@ -252,9 +251,8 @@ static void give_up(struct node *node, uint32_t peers, uint64_t now_ns)
 {
     struct repair *repair = &node->repair;
     const struct store_damage *damage = &repair->damage;
-    const bool is_certain = repair->denied == peers;
+    const bool is_certain = (damage->of_map ? repair->have_none : repair->denied) == peers;
     repair->has_doubts |= !damage->of_map && !is_certain;
-    repair->has_map_doubts |= damage->of_map && repair->have_none != peers;
     repair->retry_ns = now_ns + RETRY_MS * MS;
     if (store_damage_give_up(node->store, damage, is_certain)) {
         node_want_checkpoint(node); /* the world may have overwritten the block */
@@ -264,7 +262,7 @@ static void give_up(struct node *node, uint32_t peers, uint64_t now_ns)
                        "copy",
                        (unsigned)node->boot->node_number,
                        damage->of_map ? "the map block above " : "", (unsigned)damage->page,
-                       (unsigned)damage->slot, is_certain ? "" : "that answers ");
+                       (unsigned)damage->slot, repair->denied == peers ? "" : "that answers ");
         }
     }
     repair->damage.slot = 0;
@@ -328,7 +326,7 @@ static void repair_step(struct node *node, const struct store_damage *damage, ui
 void repair_peer_up(struct node *node)
 {
     store_damage_retry(node->store);
-    node->repair.has_doubts = node->repair.has_map_doubts = node->repair.gives_way = false;
+    node->repair.has_doubts = node->repair.gives_way = false;
     node->repair.ask_ns = 0;
 }
 
@@ -383,6 +381,7 @@ static void rejoin_step(struct node *node, uint64_t now_ns)
             pass_leadership(node);
         }
         repair_peer_up(node);
+        repair->retry_ns = now_ns + RETRY_MS * MS;
     }
 }
 

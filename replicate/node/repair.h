@@ -48,13 +48,12 @@ struct repair {
     unsigned giver;  /* the node from which `content` is; 0: none yet */
     /* A bit for each peer: it should have the block, and does not; REPAIR_HAS_NONE; _HAS_DAMAGE. */
     uint32_t denied, have_none, have_damage;
-    bool has_doubts;     /* a page was given up without the word of all peers */
-    bool has_map_doubts; /* a map node was, of which a peer may have some version */
-    bool gives_way;      /* the world needs a lost page, which another node may have */
-    bool is_applying;    /* the present read is for a committed delta */
-    uint64_t retry_ns;   /* while it cannot give its disk up: when it asks again */
-    unsigned successor;  /* to which it last tried to pass its leadership */
-    uint32_t rebuilt;    /* map nodes that have been reported */
+    bool has_doubts;    /* a page was given up without the word of all peers */
+    bool gives_way;     /* the world needs a lost page, which another node may have */
+    bool is_applying;   /* the present read is for a committed delta */
+    uint64_t retry_ns;  /* while it cannot give its disk up: when it asks again */
+    unsigned successor; /* to which it last tried to pass its leadership */
+    uint32_t rebuilt;   /* map nodes that have been reported */
     uint64_t repaired, lost;
     struct repair_request {
         bool is_open;

@@ -192,7 +192,7 @@ struct repairs {
         uint8_t summary[STORE_SUMMARY_BYTES];  /* of a map node */
     } blocks[STORE_DAMAGED_MAX];
     uint32_t count;
-    uint32_t lost_before; /* as the ledger told at the start, and those that an install brought */
+    uint32_t lost_before; /* lost blocks that may not be listed: a scrub finds them */
     uint32_t rebuilt, rebuilt_slot;
     /* A ring of the first pages below map nodes that could not be read. Other maps may share them. */
     uint32_t node_pages[STORE_DAMAGED_MAX];
@@ -433,10 +433,10 @@ uint64_t repairs_below(const struct store *store, uint32_t level, uint32_t index
 /* NULL: no damage of the slot is known. */
 struct damaged_block *repairs_find(struct store *store, uint32_t slot);
 void repairs_forget(struct store *store, uint32_t slot);
-/* Lost blocks count as intact until they are read again. */
+/* Lost blocks will be read again. Only their count stays, until a scrub ends. */
 void repairs_forget_lost(struct store *store);
 /* As store_damage_give_up. */
-bool repairs_lose(struct store *store, uint32_t slot);
+bool repairs_lose(struct store *store, uint32_t slot, bool is_certain);
 /* Write a node again: as it was if `node` is that, else as a substitute. OK, BUSY. */
 MUST_CHECK enum status repairs_rewrite_node(struct store *store, uint32_t level, uint32_t index,
                                             const struct disk_block_reference *reference,

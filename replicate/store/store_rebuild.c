@@ -221,7 +221,7 @@ enum status rebuild_step(struct store *store)
         machine_log(store->machine, LOG_ERROR,
                     "page store: the map node in slot %u cannot be rebuilt: %s",
                     (unsigned)rebuild->slot, status_sentence(status));
-        (void)repairs_lose(store, rebuild->slot);
+        (void)repairs_lose(store, rebuild->slot, false);
     }
     return STATUS_OK;
 }

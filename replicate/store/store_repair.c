@@ -40,6 +40,9 @@ static bool forget_oldest_lost(struct store *store)
 
 void repairs_forget_lost(struct store *store)
 {
+    struct store_damage_facts facts;
+    store_damage_facts(store, &facts);
+    store->repairs.lost_before = facts.lost;
     while (forget_oldest_lost(store)) {
     }
 }
@@ -107,7 +110,7 @@ enum status repairs_note_node(struct store *store, const struct tree *tree, uint
     return status;
 }
 
-bool repairs_lose(struct store *store, uint32_t slot)
+bool repairs_lose(struct store *store, uint32_t slot, bool is_certain)
 {
     struct damaged_block *entry = repairs_find(store, slot);
     if (entry == NULL || entry->state != DAMAGE_NEW) {
@@ -116,6 +119,7 @@ bool repairs_lose(struct store *store, uint32_t slot)
     const bool is_news = !entry->was_lost;
     entry->state = DAMAGE_LOST;
     entry->was_lost = true;
+    entry->is_certain = is_certain;
     store->upkeep.commit_wanted |= is_news; /* the ledger tells the next boot */
     return is_news;
 }
@@ -188,7 +192,10 @@ void store_damage_facts(const struct store *store, struct store_damage_facts *ou
     for (uint32_t at = 0; at < repairs->count; at++) {
         const struct damaged_block *entry = &repairs->blocks[at];
         out->lost += entry->was_lost;
-        out->checkpoint_lacks |= entry->state == DAMAGE_LOST && entry->in_checkpoint;
+        if (entry->state == DAMAGE_LOST && entry->in_checkpoint) {
+            out->checkpoint_lacks = true;
+            out->peers_may_have |= !entry->is_certain;
+        }
     }
     out->lost = out->lost > repairs->lost_before ? out->lost : repairs->lost_before;
 }
@@ -358,9 +365,8 @@ bool store_damage_give_up(struct store *store, const struct store_damage *damage
     if (!is_wanted(store, damage)) {
         return false;
     }
-    repairs_find(store, damage->slot)->is_certain = is_certain;
     rebuild_cancel(store, damage->slot);
-    return repairs_lose(store, damage->slot);
+    return repairs_lose(store, damage->slot, is_certain);
 }
 
 /* --- Giving --- */

@@ -27,7 +27,8 @@ bool store_damage_same(const struct store_damage *one, const struct store_damage
  * BUSY: call again soon. STALE: it is not wanted any more. CORRUPT: it is something else. */
 MUST_CHECK enum status store_repair(struct store *store, const struct store_damage *damage,
                                     const uint8_t *content);
-/* Nobody has that content; `is_certain`: and no node is away. Returns whether the loss is new. */
+/* Nobody has that content; `is_certain`: no node is away, and none has another version of a map
+ * node. Returns whether the loss is new. */
 bool store_damage_give_up(struct store *store, const struct store_damage *damage, bool is_certain);
 /* The repairs of lost blocks begin again. */
 void store_damage_retry(struct store *store);
@@ -44,6 +45,7 @@ struct store_damage_facts {
     uint32_t lost;         /* blocks that are lost now */
     bool lost_before;      /* some are only counted, until a scrub has found them */
     bool checkpoint_lacks; /* one of them is a map node that the checkpoint needs */
+    bool peers_may_have;   /* ... and that loss is not certain */
     uint32_t rebuilt;      /* map nodes, since store_create */
     uint32_t rebuilt_slot; /* of the last one */
 };
