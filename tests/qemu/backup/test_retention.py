@@ -13,21 +13,19 @@ from test_backup import passphrase_file
 
 # A page store of 288 MiB, the least for this world.
 TIGHT = {"system": "small", "disk": 385}
-TABLE_MIB = 24
-FILL = """
-import os
-table = os.open('/table', os.O_WRONLY | os.O_CREAT)
-for _ in range({mib} * 4): _ = os.write(table, (b'{mark}'.ljust(8) + os.urandom(4088)) * 64)
-os.close(table)
+TABLE = """
+import mmap, random
+file = open('/table', 'w+b')
+for _ in range(96): _ = file.write(random.randbytes(4096) * 64)
+file.flush()
+table = mmap.mmap(file.fileno(), 0)
 """
+WRONG = 99
 
 
 def fill(cluster, mark):
-    cluster.execute(FILL.format(mib=TABLE_MIB, mark=mark))
-
-
-def mark_of(cluster):
-    return cluster.execute("print(open('/table', 'rb').read(8).decode())").strip()
+    """Changes one byte of each page of the table: 24 MiB on the disk, but little in the log."""
+    cluster.execute(f"table[::4096] = bytes([{mark}]) * (len(table) // 4096)")
 
 
 def history(cluster):
@@ -65,12 +63,12 @@ class Retention(lab.TestCase):
         cluster = self.cluster(1, **TIGHT)
         place = self.folder()
         secret = passphrase_file(place)
-        fill(cluster, "first")
+        cluster.execute(TABLE)
         slow = self.start_backup(cluster, f"{place}/slow", secret)
         held = cluster.moments()[-1]["number"]
         cluster.command("backup", f"{place}/quick", "--passphrase-file", secret)
         self.assertEqual(cluster.moments()[-1]["number"], held)
-        fill(cluster, "second")
+        fill(cluster, 50)
         cluster.command("node", "manage", 1, "moments keep 1 +")
 
         for turn in range(14):
@@ -87,13 +85,13 @@ class Retention(lab.TestCase):
         self.assertNotIn("starting over", said)
         self.assertNotIn(held, [point["number"] for point in cluster.moments()])
 
-        for turn in range(4):
-            fill(cluster, "wrong")
+        for turn in range(8):
+            fill(cluster, WRONG)
             rewound = cluster.try_command("rewind", "v0", "--yes")
             if rewound.returncode != OK:
                 break
         self.assertExit(rewound, FAILED, "rewind refused", "the world is unchanged")
-        self.assertEqual(mark_of(cluster), "wrong")
+        self.assertEqual(cluster.execute("print(table[0])"), f"{WRONG}\n")
         self.assertEqual(cluster.status()["lost_restore_points"], 0)
 
         checkpoint(cluster)

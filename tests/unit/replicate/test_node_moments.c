@@ -709,7 +709,7 @@ static void test_room_is_made_though_a_moment_is_always_due(void **state)
     struct nodes_node *host = nodes_host(nodes);
     assert_string_equal(ask(host, "moments every 100"), "ok\n");
     for (uint8_t i = 0; i < 12; i++) {
-        fill_pages(2000, i + 1);
+        fill_pages(1400, i + 1);
         uint32_t number = host->node->keeper.list.last_number;
         for (unsigned turn = 0; host->node->keeper.list.last_number == number; turn++) {
             assert_true(turn < TURNS);
@@ -717,6 +717,7 @@ static void test_room_is_made_though_a_moment_is_always_due(void **state)
         }
     }
     assert_int_not_equal(host->node->keeper.list.short_ms, 0);
+    assert_int_equal(host->node->keeper.short_ms, 0);
 }
 
 static void test_name_is_refused_rather_than_another_one_lost(void **state)
