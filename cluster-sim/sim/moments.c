@@ -4,7 +4,8 @@
  *   ONE-STORY  in the epoch of a rewind each node has the pages and registers that the host had when
  *              it kept the moment; in the end all nodes have one list
  *   DURABLE    a rewind that was called done is, and once; a disk that nothing harmed never fails to
- *              read a moment; in the end all disks have what any has, page by page
+ *              read a moment; in the end all disks have what any has, page by page; no restore
+ *              point is dropped for room while there is plenty
  *   GATE       the world lives a new history after each rewind, and at no other time
  *   TIME       no clock goes back with it
  *
@@ -159,6 +160,12 @@ void sim_moments_line(struct sim_node *node, const char *line)
     if (!disks_are_harmed(node->sim) &&
         strstr(line, "cannot be read from this node's disk") != NULL) {
         fail(node, SIM_DURABLE, line);
+    }
+    if (strstr(line, "the disks are nearly full") != NULL) {
+        const struct store *store = node->node->store;
+        if (store_free_slots(store) > store_superblock(store)->store_slots / 4) {
+            fail(node, SIM_DURABLE, "it drops a restore point while a quarter of its disk is free");
+        }
     }
 }
 
