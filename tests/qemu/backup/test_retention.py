@@ -16,7 +16,7 @@ TIGHT = {"system": "small", "disk": 385}
 TABLE = """
 import mmap, random
 file = open('/table', 'w+b')
-for _ in range(96): _ = file.write(random.randbytes(4096) * 64)
+for _ in range(64): _ = file.write(random.randbytes(4096) * 64)
 file.flush()
 table = mmap.mmap(file.fileno(), 0)
 """
@@ -24,7 +24,7 @@ WRONG = 99
 
 
 def fill(cluster, mark):
-    """Changes one byte of each page of the table: 24 MiB on the disk, but little in the log."""
+    """Changes one byte of each page of the table: 16 MiB on the disk, but little in the log."""
     cluster.execute(f"table[::4096] = bytes([{mark}]) * (len(table) // 4096)")
 
 
@@ -71,7 +71,7 @@ class Retention(lab.TestCase):
         fill(cluster, 50)
         cluster.command("node", "manage", 1, "moments keep 1 +")
 
-        for turn in range(14):
+        for turn in range(22):
             fill(cluster, turn)
             kept = cluster.try_command("history", "keep", f"v{turn}")
             if kept.returncode != OK:
@@ -85,7 +85,7 @@ class Retention(lab.TestCase):
         self.assertNotIn("starting over", said)
         self.assertNotIn(held, [point["number"] for point in cluster.moments()])
 
-        for turn in range(8):
+        for turn in range(10):
             fill(cluster, WRONG)
             rewound = cluster.try_command("rewind", "v0", "--yes")
             if rewound.returncode != OK:
@@ -93,6 +93,7 @@ class Retention(lab.TestCase):
         self.assertExit(rewound, FAILED, "rewind refused", "the world is unchanged")
         self.assertEqual(cluster.execute("print(table[0])"), f"{WRONG}\n")
         self.assertEqual(cluster.status()["lost_restore_points"], 0)
+        cluster.wait_ok()
 
         checkpoint(cluster)
         lost = wait_until(lambda: [point for point in cluster.moments() if point["disks"] == 0
