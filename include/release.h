@@ -7,8 +7,8 @@
 #define EIDOLON_RELEASE_H
 
 #define RELEASE_MAJOR 0
-#define RELEASE_MINOR 8
-#define RELEASE_PATCH 5
+#define RELEASE_MINOR 9
+#define RELEASE_PATCH 0
 
 #define RELEASE_WORDS_OF(major, minor, patch) #major "." #minor "." #patch
 #define RELEASE_WORDS(major, minor, patch) RELEASE_WORDS_OF(major, minor, patch)
