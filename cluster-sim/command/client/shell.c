@@ -374,7 +374,12 @@ static int run_in_session(const struct shell_program *program, const char *sessi
                                         : sessions_begin(cluster, session, wish, bytes,
                                                          !watches || !program->logs_in, &begun);
     free(wish);
-    if (outcome == OUTCOME_OK && !begun && !program->logs_in) {
+    if (outcome == OUTCOME_OK && !begun && !program->logs_in && !watches) {
+        outcome = outcome_fail(OUTCOME_FAILED,
+                               "session %s is there already, so `%s` was not started; choose "
+                               "another name, or first: %s session end %s %s",
+                               session, program->words[0], command_name(), cluster->shown, session);
+    } else if (outcome == OUTCOME_OK && !begun && !program->logs_in) {
         progress("session %s is there already, so `%s` was not started", session,
                  program->words[0]);
     }

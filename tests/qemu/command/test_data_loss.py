@@ -322,6 +322,12 @@ class World(Scenario, lab.TestCase):
         result = self.cluster.try_command("world", "renew", "--system", "small")
         self.assertExit(result, USAGE, "--system is only for")
 
+    def test_shell_whose_program_is_not_started_fails(self):
+        self.cluster.command("shell", "--session", "taken", "--", "sleep", 999)
+        result = self.cluster.try_command("shell", "--session", "taken", "--", "true")
+        self.assertExit(result, 255, "`true` was not started")
+        self.cluster.command("session", "end", "taken")
+
     def test_forced_reboot_gives_programs_no_notice_and_keeps_the_files(self):
         self.shell("(trap 'touch /tmp/noticed' TERM HUP; touch /tmp/waits; sleep 999 & wait) "
                    ">/dev/null 2>&1 & until [ -e /tmp/waits ]; do sleep 0.1; done")
