@@ -126,12 +126,38 @@ enum outcome install_node(const struct cluster *cluster, unsigned node,
     return outcome;
 }
 
+/* A copy of a node's directory has the same service name. False also if the directory of the unit
+ * is gone, as after it was moved here. */
+static bool serves_other_directory(const char *unit_path, char directory[PATH_MAX])
+{
+    static const char before[] = " node run \"";
+    char unit[UNIT_BYTES];
+    const char *at =
+        file_read(unit_path, unit, sizeof unit, NULL) == 0 ? strstr(unit, before) : NULL;
+    if (at == NULL) {
+        return false;
+    }
+    size_t bytes = 0;
+    for (at += strlen(before); *at != 0 && *at != '"' && bytes < PATH_MAX - 1; at++) {
+        at += strchr("\\%$", *at) != NULL && at[1] != 0; /* undo `quote` */
+        directory[bytes++] = *at;
+    }
+    directory[bytes] = 0;
+    return access(directory, F_OK) == 0 && !file_is_same(directory, ".");
+}
+
 enum outcome uninstall_node(const struct cluster *cluster, unsigned node)
 {
     char name[SERVICE_NAME_BYTES], path[sizeof SERVICE_UNITS + SERVICE_NAME_BYTES];
     (void)snprintf(path, sizeof path, SERVICE_UNITS "/%s", service_name(cluster, node, name));
     if (!service_is_installed(name)) {
         progress("node %u is not installed as a service on this host", node);
+        return OUTCOME_OK;
+    }
+    char other[PATH_MAX];
+    if (serves_other_directory(path, other)) {
+        progress("the service of node %u runs in %s, not in %s, and stays", node, other,
+                 cluster->shown);
         return OUTCOME_OK;
     }
     if (service_manager_runs() && service_control("stop", name) != 0) {

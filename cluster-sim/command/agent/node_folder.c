@@ -263,10 +263,17 @@ static enum outcome enter_by_bundle(struct cluster *cluster, struct bundle *bund
     return outcome == OUTCOME_OK && !fresh ? update(cluster, bundle, force, changed) : outcome;
 }
 
-/* `path` is a node's folder itself. */
-static enum outcome enter_folder(struct cluster *cluster, unsigned *node, const char *path)
+/* `path` is a node's folder itself, so `place` must be NULL or the same one. */
+static enum outcome enter_folder(struct cluster *cluster, unsigned *node, const char *path,
+                                 const char *place)
 {
     uint8_t checksum[BUNDLE_CHECKSUM_BYTES];
+    if (place != NULL && !file_is_same(path, place)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "%s is a node's directory itself, and --folder names another one; give "
+                            "--folder only with a bundle",
+                            path);
+    }
     enum outcome outcome = cluster_enter(cluster, path);
     if (outcome == OUTCOME_OK && !node_identity_read(node, checksum)) {
         return outcome_fail(OUTCOME_FAILED,
@@ -289,18 +296,26 @@ enum outcome node_folder_find(struct cluster *cluster, unsigned *node, const cha
     char folder[PATH_MAX];
     struct bundle bundle;
     if (node_folder_is(path)) {
-        return enter_folder(cluster, node, path);
+        return enter_folder(cluster, node, path, place);
     }
     enum outcome outcome = bundle_read(path, &bundle);
     if (outcome == OUTCOME_OK) {
         outcome = find_place(&bundle, place, folder);
     }
-    bundle_free(&bundle);
     if (outcome == OUTCOME_OK && !node_folder_is(folder)) {
-        return outcome_fail(OUTCOME_NOT_FOUND,
-                            "that node is not on this host: there is no directory %s", folder);
+        outcome = outcome_fail(OUTCOME_NOT_FOUND,
+                               "that node is not on this host: there is no directory %s", folder);
     }
-    return outcome == OUTCOME_OK ? enter_folder(cluster, node, folder) : outcome;
+    outcome = outcome == OUTCOME_OK ? enter_folder(cluster, node, folder, NULL) : outcome;
+    if (outcome == OUTCOME_OK &&
+        (*node != bundle.node || memcmp(cluster->id, bundle.cluster.id, sizeof cluster->id) != 0)) {
+        outcome = outcome_fail(OUTCOME_FAILED,
+                               "%s holds another node than that of %s; name the right directory "
+                               "with --folder",
+                               folder, path);
+    }
+    bundle_free(&bundle);
+    return outcome;
 }
 
 enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const char *path,
@@ -310,7 +325,7 @@ enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const ch
     struct bundle bundle;
     enum outcome outcome;
     if (node_folder_is(path)) {
-        outcome = enter_folder(cluster, node, path);
+        outcome = enter_folder(cluster, node, path, place);
     } else {
         outcome = bundle_read(path, &bundle);
         if (outcome == OUTCOME_OK) {

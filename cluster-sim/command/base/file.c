@@ -131,6 +131,13 @@ bool folder_return(int before)
     return is_back;
 }
 
+bool file_is_same(const char *one, const char *other)
+{
+    struct stat first, second;
+    return stat(one, &first) == 0 && stat(other, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
+}
+
 int file_write_all(int descriptor, const void *content, size_t bytes)
 {
     const char *at = content;

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
@@ -11,10 +10,8 @@
 static bool is_shared(const char *directory, const char *name)
 {
     char path[PATH_MAX + NODE_PATH_BYTES];
-    struct stat here, there;
     (void)snprintf(path, sizeof path, "%s/%s", directory, name);
-    return stat(name, &here) == 0 && stat(path, &there) == 0 && here.st_dev == there.st_dev &&
-           here.st_ino == there.st_ino;
+    return file_is_same(name, path);
 }
 
 /* `recorded` is empty if there is no record. */

@@ -306,6 +306,18 @@ class Services(HostOfTest):
         self.assertIn("disk: 0\n", result.stdout)
         self.assertNotRegex(result.stderr, r"(?i)unknown|ignoring|invalid")
 
+    def test_uninstall_of_another_node_or_of_a_copy_leaves_the_node(self):
+        result = self.on_host(
+            """
+            set -e
+            "$1" node install "$2" --bridge br0 --folder '/var/lib/10%'
+            cp -a '/var/lib/10%' /var/lib/copy
+            "$1" node uninstall "${2%a.node}b.node" --folder '/var/lib/10%' --erase && exit 9
+            "$1" node uninstall /var/lib/copy --erase
+            ls /etc/systemd/system/eidolon-*.service '/var/lib/10%/node1/disk.img'"""
+        )
+        self.assertExit(result, lab.OK, "holds another node", "runs in /var/lib/10%, not in")
+
     def test_deploy_installs_and_the_bundle_makes_no_first_disk_again(self):
         size = os.path.getsize(os.path.join(self.directory, "a.node"))
         mounts = "mount -t tmpfs none /etc/systemd/system && mount -t tmpfs none /var/lib"

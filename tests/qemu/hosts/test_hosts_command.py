@@ -112,6 +112,14 @@ class Command(OnHosts):
         self.done("node", "start", self.directory, other)
         self.wait_state("ok")
 
+    def test_only_the_last_disk_with_the_world_is_kept_by_lose_disk(self):
+        self.wait_state("ok")
+        self.done("stop", self.directory)
+        for node, host in enumerate(self.hosts, 1):
+            self.done("node", "lose-disk", self.directory, node)
+            kept = os.path.join(self.files(host), f"node{node}", "disk.img.erased")
+            self.assertEqual(os.path.exists(kept), host is self.hosts[-1])
+
     def test_what_needs_the_switch_says_that_there_is_none(self):
         self.wait_state("ok")  # the clean-up would miss a node that an agent is just starting
         for words in (["fault", "isolate", "1"], ["capture", "x.pcap"], ["port"]):

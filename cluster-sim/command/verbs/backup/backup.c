@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/verbs/backup/backup_write.h"
 #include "cluster-sim/command/verbs/backup/passphrase.h"
 
@@ -179,6 +180,9 @@ static enum outcome begin_file(const struct cluster *cluster, const char *file)
     }
     if (lstat(target.path, &about) == 0) {
         return outcome_fail(OUTCOME_FAILED, "%s exists already; choose another name", file);
+    }
+    if (files_refuse_reserved(target.path) != OUTCOME_OK) { /* the cluster would delete it */
+        return OUTCOME_FAILED;
     }
     remove_leftovers();
     signal(SIGINT, on_interrupt);
