@@ -444,10 +444,12 @@ const struct help_topic help_topics[] = {
     {.name = "destroy",
      .details =
          "Nodes on hosts are uninstalled over ssh first. If that fails for a host, DIR is kept. "
-         "Your own files in DIR stay. A copy of DIR never removes the nodes of the original.",
+         "Your own files in DIR stay. A copy of DIR that is out of date, or whose original is on "
+         "this "
+         "machine, removes no nodes.",
      .options = OPTIONS({"--leave-hosts",
                          "delete DIR even if some hosts keep their nodes; those that answer are "
-                         "still erased, unless DIR is a copy",
+                         "still erased, unless DIR is such a copy",
                          NULL}),
      .example = "destroy demo"},
     {.name = "demo",

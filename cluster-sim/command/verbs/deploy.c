@@ -92,14 +92,34 @@ static enum outcome deploy_node(const struct cluster *cluster, unsigned node, co
 }
 
 /* Is `host` named, or nobody at all? The hosts stand behind the cluster's folder. */
+static bool names_host(const char *word, const char *host)
+{
+    return strcmp(word, host) == 0 || strcmp(word, hosts_address_of(host)) == 0;
+}
+
 static bool is_wanted(const struct arguments *arguments, const char *host)
 {
     bool wanted = arguments->word_count == 1;
     for (int at = 1; at < arguments->word_count; at++) {
-        wanted |= strcmp(arguments->words[at], host) == 0 ||
-                  strcmp(arguments->words[at], hosts_address_of(host)) == 0;
+        wanted |= names_host(arguments->words[at], host);
     }
     return wanted;
+}
+
+static enum outcome check_hosts(const struct cluster *cluster, const struct arguments *arguments)
+{
+    for (int at = 1; at < arguments->word_count; at++) {
+        bool is_known = false;
+        for (unsigned host = 0; host < cluster->hosts.count; host++) {
+            is_known |= names_host(arguments->words[at], cluster->hosts.names[host]);
+        }
+        if (!is_known) {
+            return outcome_fail(OUTCOME_NOT_FOUND,
+                                "`%s` is none of the hosts of %s; they are in %s/cluster",
+                                arguments->words[at], cluster->shown, cluster->shown);
+        }
+    }
+    return OUTCOME_OK;
 }
 
 /* Before the first node was seen, no host has anything to lose. */
@@ -120,7 +140,6 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
     const char *bridge = arguments_option(arguments, "--bridge");
     const bool force = arguments_has(arguments, "--force");
     enum outcome worst = OUTCOME_OK;
-    int named = 0;
     bridge = bridge == NULL ? "br0" : bridge;
     enum outcome outcome = check_bridge(bridge);
     if (outcome != OUTCOME_OK) {
@@ -132,7 +151,8 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
                             "is created: %s create DIR --hosts a,b,c ...",
                             cluster->shown, command_name());
     }
-    outcome = force ? OUTCOME_OK : check_current(cluster);
+    outcome = check_hosts(cluster, arguments);
+    outcome = outcome == OUTCOME_OK && !force ? check_current(cluster) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -140,14 +160,7 @@ enum outcome deploy_command(struct cluster *cluster, const struct arguments *arg
         if (is_wanted(arguments, cluster->hosts.names[node - 1])) {
             outcome = deploy_node(cluster, node, bridge, force);
             worst = worst == OUTCOME_FAILED || outcome == OUTCOME_OK ? worst : outcome;
-            named++;
         }
-    }
-    if (named == 0 || named < arguments->word_count - 1) {
-        return outcome_fail(OUTCOME_NOT_FOUND,
-                            "a host that you name is none of %s; they are in %s/"
-                            "cluster",
-                            cluster->shown, cluster->shown);
     }
     if (worst != OUTCOME_OK) {
         return worst;

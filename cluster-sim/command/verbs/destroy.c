@@ -62,6 +62,19 @@ static enum outcome spare_hosts(const struct cluster *cluster, const char *origi
                         original);
 }
 
+/* Has another copy of the directory changed the hosts since? If so, that is reported. */
+static bool is_outdated(const struct cluster *cluster, struct cluster_status *status)
+{
+    for (unsigned node = 1; node <= cluster->nodes; node++) {
+        if (!status->nodes[node].host_silent) {
+            status_collect(cluster, status);
+            return agents_require_current(cluster, status, "removing the nodes", false) !=
+                   OUTCOME_OK;
+        }
+    }
+    return false;
+}
+
 /* From each host that ever had its node. An agent that answers tells of one that was installed by hand. */
 static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
 {
@@ -77,6 +90,11 @@ static enum outcome clear_hosts(const struct cluster *cluster, bool leave)
     }
     if (outcome == OUTCOME_OK) {
         agents_collect(cluster, &status);
+    }
+    if (outcome == OUTCOME_OK && is_outdated(cluster, &status)) {
+        progress(leave ? "only the directory is deleted; the nodes stay on their hosts"
+                       : "to delete only this directory, add --leave-hosts");
+        return leave ? OUTCOME_OK : OUTCOME_FAILED;
     }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         left += bundle_node_is_known(node) && !take_node_away(cluster, node);

@@ -11,7 +11,7 @@ import subprocess
 
 import fakes
 import lab
-from lab import DEGRADED, EIDOLON, FAILED, OK, ROOT, USAGE, eidolon, wait_until
+from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK, ROOT, USAGE, eidolon, wait_until
 from privileges import needs_root
 from scenario import Scenario
 
@@ -204,6 +204,10 @@ class Hosts(lab.TestCase):
         self.assertFalse(os.path.exists(copy.directory) or os.path.exists(f"{self.place}/ssh.ran"))
         self.plant.command("destroy")
         self.assertIn(b"--erase", read(f"{self.place}/ssh.ran"))
+
+    def test_deploy_with_a_wrong_host_installs_on_none(self):
+        self.assertExit(self.plant.try_command("deploy", "127.0.0.1", "typo"), NOT_FOUND, "`typo`")
+        self.assertFalse(os.path.exists(f"{self.place}/ssh.ran"))
 
     def test_monitor_key_that_is_refused_keeps_the_old_key(self):
         self.assertExit(self.plant.try_command("monitor-key", f"{self.place}/eyes"), DEGRADED)

@@ -30,7 +30,8 @@ class OlderCopy(test_hosts.Hosts):
         os.chmod(ssh, 0o755)
 
     def eidolon(self, verb, *words):
-        path = ["env", f"PATH={self.place}:{os.environ['PATH']}"] if verb == "deploy" else []
+        uses_ssh = verb in ("deploy", "destroy")
+        path = ["env", f"PATH={self.place}:{os.environ['PATH']}"] if uses_ssh else []
         return self.client.run(*path, EIDOLON, verb, *words, timeout=300)
 
     def copy_directory(self, name):
@@ -69,6 +70,13 @@ class OlderCopy(test_hosts.Hosts):
         second = self.copy_directory("second")
         self.assertExit(self.eidolon("resize", self.directory, "--memory", "448"), OK)
         self.assert_refused(second, "other sizes")
+        elsewhere = self.copy_directory("elsewhere")
+        shutil.copy(os.path.join(first, "cluster"), elsewhere)
+        os.unlink(os.path.join(elsewhere, "lock"))  # so only the hosts can tell that it is a copy
+        for options, code in ((), FAILED), (("--leave-hosts",), OK):
+            result = self.eidolon("destroy", elsewhere, *options)
+            self.assertExit(result, code, "out of date")
+            self.assertNotIn("ssh was run", result.stderr)
         self.assertExit(self.eidolon("deploy", self.directory), OK, "ssh was run")
         self.assertExit(self.eidolon("deploy", second, "--force"), OK, "ssh was run")
 
