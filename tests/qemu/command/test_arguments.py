@@ -87,6 +87,7 @@ ARGUMENTS = {
     "history keep": {"NAME": "DIR a/b => a/b"},
     "history drop": {"MOMENT": "DIR 10m => 10m"},
     "history": FORMAT,
+    "object restore": {"MOMENT": "test_python_loss"},
     "rewind": {"MOMENT": EVERY, "--yes": "test_past"},
     "desktop": {"--open": "test_data_loss"},
     "screen": {"--user": "DIR --user a/b => a/b", "--open": "test_screen_access",
