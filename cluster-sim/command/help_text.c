@@ -163,7 +163,7 @@ const struct help_topic help_topics[] = {
           "COMPOSE_PROFILES"},
          {"--pull always|never", "fail if a registry is down, or use only cached images",
           "the registry, or else the cache"},
-         {"--timeout S", "seconds to wait for the services", "as their health checks allow"},
+         {"--timeout S", "seconds to wait for the services", "0: as their health checks allow"},
          {"--replace", "stop another project that the cluster has, and set its data aside", NULL},
          {"--nodes N", "of a new cluster: 1, 3 or 5", "3"},
          {"--size SIZE", "of a new cluster's world", "16G"},

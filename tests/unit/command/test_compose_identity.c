@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -20,8 +21,8 @@ static json_t *parse(const char *members)
 {
     char text[512];
     (void)snprintf(text, sizeof text, "{%s}", members);
-    for (char *at = text; *at != 0; at++) {
-        *at = *at == '\'' ? (char)'"' : *at;
+    for (char *at = text; (at = strchr(at, '\'')) != NULL;) {
+        *at = '"';
     }
     json_t *identity = json_loads(text, 0, NULL);
     assert_non_null(identity);

@@ -26,12 +26,9 @@ static enum outcome refuse_legacy(struct cluster *cluster)
         cluster->shown, command_name(), cluster->shown);
 }
 
-static enum outcome enter(struct cluster *cluster, const char *directory)
+/* After cluster_enter. */
+static enum outcome take(struct cluster *cluster)
 {
-    const enum outcome outcome = cluster_enter(cluster, directory);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
     if (monitor_is_here()) {
         return monitor_refuse(cluster);
     }
@@ -90,8 +87,9 @@ enum outcome place_find(struct cluster *cluster, const struct arguments *argumen
     if (access(path, F_OK) != 0) {
         return create_check_place(directory);
     }
-    const enum outcome outcome = enter(cluster, directory);
-    return outcome == OUTCOME_OK ? check_options(cluster, arguments) : outcome;
+    enum outcome outcome = cluster_enter(cluster, directory);
+    outcome = outcome == OUTCOME_OK ? check_options(cluster, arguments) : outcome;
+    return outcome == OUTCOME_OK ? take(cluster) : outcome;
 }
 
 /* The usual size, or more where the files would take over half of it. */
@@ -128,7 +126,9 @@ enum outcome place_create(struct cluster *cluster, const struct arguments *argum
     if (can_return) {
         (void)!chdir(caller); /* a failure matters to a relative path only, and shows below */
     }
-    return outcome == OUTCOME_OK ? enter(cluster, arguments_word(arguments, 0)) : outcome;
+    outcome =
+        outcome == OUTCOME_OK ? cluster_enter(cluster, arguments_word(arguments, 0)) : outcome;
+    return outcome == OUTCOME_OK ? take(cluster) : outcome;
 }
 
 /* `start` and `resize` catch these for themselves. */
