@@ -169,18 +169,18 @@ static json_t *read_files(const struct item *files, const char *profiles)
         document_load(file, file->file, files->directory, documents);
     }
     const char *chosen = chosen_name(documents);
+    const bool is_named = chosen[0] != 0;
     const char *name =
-        normalize_name(reader, chosen[0] != 0 ? chosen : strrchr(files->directory, '/') + 1);
+        normalize_name(reader, is_named ? chosen : strrchr(files->directory, '/') + 1);
     json_object_set_new(reader->variables, "COMPOSE_PROJECT_NAME", json_string(name));
     const struct item *root = merge_documents(documents);
     if (reader_failed(reader)) {
         return NULL;
     }
     const char *first = reader_format(reader, "/%s", files->file);
-    json_t *project =
-        json_pack("{ss sb ss so* sO s[]}", "name", name, "is_named", chosen[0] != 0, "directory",
-                  files->directory, "file", json_string(strrchr(first, '/') + 1), "volumes",
-                  reader->volumes, "inactive");
+    json_t *project = json_pack(
+        "{ss sb ss so* sO s[]}", "name", name, "is_named", is_named, "directory", files->directory,
+        "file", json_string(strrchr(first, '/') + 1), "volumes", reader->volumes, "inactive");
     const struct item *services = item_get(root, "services");
     if (services != NULL && services->kind != ITEM_NULL && value_expect(services, ITEM_MAPPING)) {
         read_services(services, profiles, project);
