@@ -200,8 +200,8 @@ class Import:
     def try_each(self, file: Any) -> list[int]:
         """Returns the indexes of those that fail."""
         failed = []
-        for index, entry in enumerate(iter(lambda: pickle.load(file), None)):
-            place, name, reason, content = entry
+        entries: Iterator[Any] = iter(lambda: pickle.load(file), None)
+        for index, (place, name, reason, content) in enumerate(entries):
             try:
                 if not reason:
                     values.read(io.BytesIO(content), self.at_place)

@@ -41,8 +41,9 @@ def release_locks(job: session.Job | None) -> None:
 
 def report(number: int, frames: list[tuple[CodeType, int]]) -> None:
     """As an event, to the client, and for `eidolon session`."""
-    shown = [(code.co_filename, line, code.co_name, None) for code, line in reversed(frames)
-             if not code.co_filename.startswith((*programs.HIDDEN, "<frozen importlib"))]
+    shown: list[Any] = [
+        (code.co_filename, line, code.co_name, None) for code, line in reversed(frames)
+        if not code.co_filename.startswith((*programs.HIDDEN, "<frozen importlib"))]
     place = "{}:{} in {}".format(*shown[-1]) if shown else ""
     _world.ask(_world.CRASHED, number, place.encode("ascii", "replace"))
     try:
