@@ -65,8 +65,8 @@ void status_advise_storage(const struct cluster *cluster, const struct cluster_s
         }
     }
     if (status_has_lost_blocks(status)) {
-        printf("    try again, and name the damaged files: %s scrub %s\n"
-               "    save all the rest before you delete them: %s backup %s FILE\n",
+        printf("    save all the rest first: %s backup %s FILE\n"
+               "    name the damaged files, and what to do with them: %s scrub %s\n",
                name, shown, name, shown);
     }
 }
