@@ -144,23 +144,26 @@ static enum outcome begin_export(struct restoring *restoring)
     return outcome;
 }
 
-static enum outcome export(struct restoring *restoring, bool is_first) {
+static enum outcome export_objects(struct restoring *restoring, bool is_first)
+{
     char line[512] = "the copy of that restore point has ended";
     (void)snprintf(restoring->source, sizeof restoring->source, "%s%s%sexport.send(%s)",
                    is_first ? "export = Export('" : "", is_first ? restoring->sessions : "",
                    is_first ? "'); " : "", restoring->plan);
     struct exec_request request = request_for(&restoring->copy.cluster, restoring->source);
-    request.output = restoring->lines; request.output_bytes_max = UINT64_MAX / 2;
-    if (fseeko(restoring->lines, 0, SEEK_SET) != 0 ||
-        ftruncate(fileno(restoring->lines), 0) != 0){return fail(restoring, strerror(errno));}
-enum outcome outcome = exec_send(&request);
-if (fflush(restoring->lines) != 0 || fseeko(restoring->lines, 0, SEEK_SET) != 0) {
-    return fail(restoring, strerror(errno));
-}
-while (outcome != OUTCOME_OK && fgets(line, sizeof line, restoring->lines) != NULL) {
-}
-line[strcspn(line, "\r\n")] = 0;
-return outcome == OUTCOME_OK ? outcome : fail(restoring, line);
+    request.output = restoring->lines;
+    request.output_bytes_max = UINT64_MAX / 2;
+    if (fseeko(restoring->lines, 0, SEEK_SET) != 0 || ftruncate(fileno(restoring->lines), 0) != 0) {
+        return fail(restoring, strerror(errno));
+    }
+    enum outcome outcome = exec_send(&request);
+    if (fflush(restoring->lines) != 0 || fseeko(restoring->lines, 0, SEEK_SET) != 0) {
+        return fail(restoring, strerror(errno));
+    }
+    while (outcome != OUTCOME_OK && fgets(line, sizeof line, restoring->lines) != NULL) {
+    }
+    line[strcspn(line, "\r\n")] = 0;
+    return outcome == OUTCOME_OK ? outcome : fail(restoring, line);
 }
 
 /* --- The present --- */
@@ -185,7 +188,7 @@ static enum outcome carry(struct restoring *restoring)
     for (unsigned pass = 0; outcome == OUTCOME_OK && plan != NULL && pass < PASSES_MAX; pass++) {
         text_copy(restoring->plan, sizeof restoring->plan, plan);
         outcome = copy_turn_to(&restoring->copy.cluster);
-        outcome = outcome == OUTCOME_OK ? export(restoring, pass == 0) : outcome;
+        outcome = outcome == OUTCOME_OK ? export_objects(restoring, pass == 0) : outcome;
         outcome = outcome == OUTCOME_OK ? copy_turn_to(restoring->cluster) : outcome;
         outcome = outcome == OUTCOME_OK ? import(restoring, pass == 0) : outcome;
         plan = after(restoring, "again");
