@@ -210,7 +210,8 @@ enum status repair_message(struct node *node, unsigned peer, const struct peers_
         return take_answer(node, peer, &header, has_page ? message->body : NULL);
     }
     struct repair_request *request = &node->repair.requests[peer];
-    if (!request->is_open || memcmp(&request->message, &header, sizeof header) != 0) {
+    const struct store_damage before = wanted_by(&request->message), wanted = wanted_by(&header);
+    if (!request->is_open || !store_damage_same(&before, &wanted)) {
         *request = (struct repair_request){.is_open = true, .message = header};
     }
     return STATUS_OK;
