@@ -7,6 +7,7 @@
 #include "include/abi_crashes.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
+#include "objects/core/history.h"
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/task.h"
@@ -93,6 +94,10 @@ static void ask_for_point(void)
     if (LOSS->epoch == 0)
         LOSS->epoch = (uint64_t)abi_call(ABI_CALL_COMMIT, 0, 0, 0);
     LOSS->result = abi_call(ABI_CALL_CRASH_POINT, LOSS->epoch, LOSS->point, 0);
+    /* A copy or rewind of the crash point can resume after this round's check for a new history.
+     * The answer is then not about this end, and the next round revives the interpreter. */
+    if (history_is_new())
+        return;
     if (LOSS->result != -ABI_EAGAIN ||
         ++LOSS->asked == PYTHON_CRASH_POINT_WAIT_MS / PYTHON_CRASH_POINT_ASK_MS)
         release_tasks(LOSS_DECIDED);
