@@ -27,6 +27,7 @@ _thread.start_new_thread(work, ())
 class Behind(Hosts):
     def test_behind_a_slow_link_a_node_is_named_until_it_has_caught_up(self):
         self.wait_state("ok")
+        self.wait_world()
         slow = next(host for host in self.hosts if host is not self.host_of_world())
         number = self.hosts.index(slow) + 1
         self.limit("add", slow, *SLOW)
