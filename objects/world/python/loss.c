@@ -34,6 +34,7 @@ struct loss {
     uint64_t epoch, due_ns;
     int64_t result; /* of ABI_CALL_CRASH_POINT */
     bool is_unused;
+    bool is_caught; /* the culprit has come to loss_hold_task; without one, any task has */
     /* The first loss that was neither restored nor acknowledged. */
     uint32_t point;   /* 0: none was kept */
     uint64_t lost_ms; /* since 1970; 0: there is no such loss */
@@ -64,6 +65,7 @@ void loss_begin(struct process *process)
     LOSS->stage = LOSS_AWAITS_POINT;
     LOSS->process = process->id;
     LOSS->culprit = process_current() == process ? task_current()->id : 0;
+    LOSS->is_caught = false;
     LOSS->asked = 0;
     LOSS->epoch = LOSS->due_ns = 0;
 }
@@ -76,7 +78,11 @@ static bool is_held(void)
 bool loss_hold_task(void)
 {
     const struct task *task = task_current();
-    if (task->ends || !task->process->ending || task->process->id != LOSS->process)
+    if (!task->process->ending || task->process->id != LOSS->process)
+        return false;
+    if (LOSS->culprit == 0 || LOSS->culprit == task->id)
+        LOSS->is_caught = true;
+    if (task->ends)
         return false;
     while (is_held())
         task_hold(LOSS, REST_PROGRAM);
@@ -109,9 +115,10 @@ uint64_t loss_poll(uint64_t now_ns)
         return revival_poll(now_ns);
     if (now_ns < LOSS->due_ns)
         return LOSS->due_ns;
+    /* A culprit that has lost its turn since the end began would miss a revival, and go on. */
     if (LOSS->stage == LOSS_AWAITS_POINT)
         ask_for_point();
-    else if (revival_begin(process_of(LOSS->process)))
+    else if (LOSS->is_caught && revival_begin(process_of(LOSS->process)))
         release_tasks(LOSS_NONE);
     LOSS->due_ns = now_ns + PYTHON_CRASH_POINT_ASK_MS * NS_PER_MS;
     return LOSS->due_ns;
