@@ -24,7 +24,8 @@ enum status log_create(struct log **out, const struct machine *machine, uint64_t
     log->memory = machine->reserve(machine->context, LOG_MEMORY_BYTES, 64);
     log->batches = machine->reserve(machine->context, (size_t)LOG_BATCHES_MAX * LOG_BATCH_BYTES_MAX, LOG_BLOCK);
     log->read_buffer = machine->reserve(machine->context, LOG_READ_BYTES, LOG_BLOCK);
-    if (log->slots == NULL || log->memory == NULL || log->batches == NULL || log->read_buffer == NULL) {
+    if (log->slots == NULL || log->memory == NULL || log->batches == NULL || log->read_buffer == NULL ||
+        !log_parity_create(log)) {
         return STATUS_NO_MEMORY;
     }
     log_restart(log, 0, 0);

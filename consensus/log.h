@@ -3,7 +3,8 @@
  * Owns: the log region, the index of the entries in it, recent bodies in memory. Promises: log_persisted() never names an entry that a flush does not
  * cover; entries are written in order, and while a flush is outstanding later ones coalesce into the next write (group commit); a write never
  * touches a block of an earlier one, so a torn write damages nothing that was flushed. What was flushed and is bad at the next start is
- * CORRUPT, never a shorter log. Everything is bounded (consensus/limits.h). Called by consensus/group, from the event loop only.
+ * repaired (log_parity.h) or CORRUPT, never a shorter log.
+ * Everything is bounded (consensus/limits.h). Called by consensus/group, from the event loop only.
  *
  * Format. The region is a sequence of *batches*, each one write: whole blocks, starting with a struct log_batch, then its records one after the other, then
  * zeros. A batch does not wrap; one that does not fit before the end of the region starts at its beginning. Batches are found by

@@ -3,6 +3,7 @@
 #define EIDOLON_CONSENSUS_LOG_INTERNAL_H
 
 #include "consensus/log.h"
+#include "consensus/log_parity.h"
 
 /* What is read at once: the entry that is asked for and those behind it. A request costs as much as
  * applying several small entries, and who reads one mostly reads the next at once. After LOG_READ_MS
@@ -63,6 +64,7 @@ struct log {
     uint64_t round_last;    /* highest entry of this round that still stands; 0: none */
     struct block_request requests[LOG_BATCHES_MAX];
     struct block_request flush;
+    struct log_parity parity;
     uint64_t retry_ns;      /* the device's queue was full, or the ring had no room; 0: no */
     uint64_t quiet_since_ns;
     uint64_t written_bytes; /* handed to the disk since creation */
@@ -96,6 +98,8 @@ uint64_t log_tail(const struct log *log);
 /* Checksums. */
 uint64_t log_batch_checksum(const struct log_batch *batch);
 uint64_t log_record_checksum(const struct log_record *record);
+/* Is there a whole batch of this incarnation at `at`, within `left` bytes? */
+bool log_batch_valid(const struct log *log, uint8_t *at, uint64_t left, struct log_batch *out);
 /* Is there a well-formed record with its body at `at`, `left` bytes long? */
 bool log_record_valid(const uint8_t *at, uint64_t left, struct log_record *out);
 /* Drop entries from `index` on. */

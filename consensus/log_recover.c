@@ -5,7 +5,7 @@
  * 2  What must be there: from the batch that the highest `flushed` names, back along `previous`,
  *    until `live` or the checkpoint says that nothing earlier is needed. One that is missing or not
  *    in its place (behind the one before it, or at the region's start) is corruption, and so is a
- *    first one that the checkpoint does not reach.
+ *    first one that the checkpoint does not reach. If parity repairs a missing one, begin again.
  * 3  From there on forward along `previous` as far as batches are whole and in place: the tail that
  *    was written but not known to be flushed. The rest is torn: cut it.
  * 4  Play the records of that chain in order, with truncations; keep what is behind the checkpoint,
@@ -18,6 +18,7 @@
 
 #include "include/check.h"
 #include "include/hash64.h"
+#include "include/machine_read.h"
 
 /* A batch that was found. They stand in the memory ring, which is not in use yet. */
 struct found {
@@ -36,6 +37,8 @@ struct recovery {
     uint64_t flushed, live, sequence_max;
     bool disagrees; /* the log, as far as it was played, has another entry at the checkpoint */
     uint64_t read_from, read_bytes; /* of the region, as it stands in log->batches for step 4 */
+    uint64_t missing;               /* the sequence that step 2 did not find; 0: none */
+    bool has_unreadable;
     char *reason;
 };
 
@@ -51,8 +54,7 @@ bool log_record_valid(const uint8_t *at, uint64_t left, struct log_record *out)
            out->body_check == hash64(out->index, at + sizeof *out, out->body_bytes);
 }
 
-/* Is there a whole batch of ours at `at`, with `left` bytes from there to the end of the region or the window? */
-static bool batch_valid(const struct log *log, uint8_t *at, uint64_t left, struct log_batch *out)
+bool log_batch_valid(const struct log *log, uint8_t *at, uint64_t left, struct log_batch *out)
 {
     memcpy(out, at, sizeof *out);
     if (out->magic != LOG_BATCH_MAGIC || out->version != LOG_VERSION || out->raft_id != log->raft_id || out->bytes > left || out->bytes == 0 ||
@@ -66,11 +68,13 @@ static bool batch_valid(const struct log *log, uint8_t *at, uint64_t left, struc
     return whole && out->sequence > out->previous && out->sequence > out->flushed && out->sequence >= out->live && out->live > 0;
 }
 
-static enum status read_region(struct log *log, uint64_t from, uint64_t bytes, uint8_t *to)
+static enum status read_region(struct log *log, uint64_t from, uint64_t bytes, uint8_t *to,
+                               uint32_t *tolerated)
 {
     for (uint64_t done = 0; done < bytes; done += MACHINE_REQUEST_BYTES_MAX) {
         uint64_t part = bytes - done < MACHINE_REQUEST_BYTES_MAX ? bytes - done : MACHINE_REQUEST_BYTES_MAX;
-        enum status status = log->machine->block_read(log->machine->context, log->offset + from + done, to + done, part);
+        enum status status =
+            machine_read_around(log->machine, log->offset + from + done, to + done, part, tolerated);
         if (status != STATUS_OK) {
             return status;
         }
@@ -82,12 +86,15 @@ static enum status read_region(struct log *log, uint64_t from, uint64_t bytes, u
 static enum status find_batches(struct recovery *recovery, bool none_expected)
 {
     struct log *log = recovery->log;
+    uint32_t tolerated = LOG_UNREADABLE_MAX;
     uint64_t kept = 0; /* bytes of the window that were read already, too few for the largest batch */
     for (uint64_t window = 0; window < log->region_bytes;) {
         uint64_t whole_requests = kept + (WINDOW_BYTES - kept) / MACHINE_REQUEST_BYTES_MAX * MACHINE_REQUEST_BYTES_MAX;
         uint64_t bytes = log->region_bytes - window < whole_requests ? log->region_bytes - window : whole_requests;
         bool last = window + bytes == log->region_bytes;
-        enum status status = read_region(log, window + kept, bytes - kept, log->batches + kept);
+        enum status status =
+            read_region(log, window + kept, bytes - kept, log->batches + kept, &tolerated);
+        recovery->has_unreadable = tolerated < LOG_UNREADABLE_MAX;
         if (status != STATUS_OK) {
             snprintf(recovery->reason, 200, "log region cannot be read: %s", status_sentence(status));
             return status;
@@ -95,7 +102,7 @@ static enum status find_batches(struct recovery *recovery, bool none_expected)
         uint64_t at = 0;
         while (at < bytes && (last || bytes - at >= LOG_BATCH_BYTES_MAX)) {
             struct log_batch batch;
-            if (!batch_valid(log, log->batches + at, bytes - at, &batch)) {
+            if (!log_batch_valid(log, log->batches + at, bytes - at, &batch)) {
                 at += LOG_BLOCK;
                 continue;
             }
@@ -253,6 +260,7 @@ static enum status link_flushed(struct recovery *recovery, uint64_t checkpoint, 
             *first = enough;
             return STATUS_OK;
         }
+        recovery->missing = follows ? 0 : needed;
         if (at == NONE) {
             snprintf(recovery->reason, 200, "log batch %llu is missing or does not match its checksum, though batch %llu was flushed after it",
                      (unsigned long long)needed, (unsigned long long)recovery->flushed);
@@ -352,11 +360,17 @@ static enum status read_batch(struct recovery *recovery, const struct found *bat
     if (from < recovery->read_from ||
         from + batch->bytes > recovery->read_from + recovery->read_bytes) {
         uint64_t left = log->region_bytes - from;
+        uint32_t tolerated = LOG_UNREADABLE_MAX;
         recovery->read_from = from;
         recovery->read_bytes = left < LOG_BATCH_BYTES_MAX ? left : LOG_BATCH_BYTES_MAX;
-        status = read_region(log, from, recovery->read_bytes, log->batches);
+        status = read_region(log, from, recovery->read_bytes, log->batches, &tolerated);
     }
     *out = log->batches + (from - recovery->read_from);
+    const struct log_batch *header = (const void *)*out;
+    if (status == STATUS_OK && (header->checksum != batch->checksum ||
+                                header->bytes != batch->bytes || header->used > header->bytes)) {
+        return STATUS_IO_ERROR; /* step 1 has read something else */
+    }
     return status;
 }
 
@@ -385,6 +399,9 @@ static enum status play_batch(struct recovery *recovery, const struct found *bat
     }
     if (status == STATUS_IO_ERROR) {
         snprintf(recovery->reason, 200, "log region cannot be read: %s", status_sentence(status));
+    }
+    if (status == STATUS_OK) {
+        log_parity_add(log, (const void *)bytes, batch->block);
     }
     if (status == STATUS_OK && batch->sequence > recovery->flushed) {
         /* A host may show what it failed to write, and say nothing more of it at the next flush: only writing it again makes it durable. */
@@ -417,6 +434,46 @@ static enum status play_chain(struct recovery *recovery, uint32_t first)
     return STATUS_OK;
 }
 
+/* Steps 1 and 2. */
+static enum status find_chain(struct recovery *recovery, bool none_expected, uint32_t *first,
+                              uint32_t *tip)
+{
+    enum status status = find_batches(recovery, none_expected);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (recovery->sequence_max > GROUP_NUMBER_MAX) {
+        snprintf(recovery->reason, REASON_BYTES_MAX, "log batch %llu: a sequence that cannot be",
+                 (unsigned long long)recovery->sequence_max);
+        return STATUS_CORRUPT;
+    }
+    sort_found(recovery->found, recovery->count);
+    status = check_sequences(recovery);
+    return status == STATUS_OK ? link_flushed(recovery, recovery->log->base_index, first, tip)
+                               : status;
+}
+
+static bool may_hide_batch(struct log *log, uint64_t from)
+{
+    const struct log_batch *header = (const void *)log->batches;
+    uint32_t tolerated = 0;
+    return read_region(log, from, LOG_BLOCK, log->batches, &tolerated) != STATUS_OK ||
+           (header->raft_id == log->raft_id && header->sequence > log->previous_sequence);
+}
+
+/* A tail that ends at an unreadable block is not known to be torn: it may have been flushed. */
+static enum status check_end(struct recovery *recovery)
+{
+    struct log *log = recovery->log;
+    const bool may_wrap = log->region_bytes - log->head <= LOG_BATCH_BYTES_MAX;
+    if (recovery->has_unreadable &&
+        (may_hide_batch(log, log->head) || (may_wrap && may_hide_batch(log, 0)))) {
+        snprintf(recovery->reason, REASON_BYTES_MAX, "the end of the log cannot be read");
+        return STATUS_CORRUPT;
+    }
+    return STATUS_OK;
+}
+
 static enum status recover(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id,
                            uint64_t index, uint64_t term, bool none_expected,
                            char reason[REASON_BYTES_MAX])
@@ -437,31 +494,27 @@ static enum status recover(struct log *log, uint64_t offset, uint64_t bytes, uin
     log->next_sequence = 1;
     log_restart(log, index, term);
 
-    struct recovery recovery = {.log = log, .found = (struct found *)(void *)log->memory, .reason = reason};
-    enum status status = find_batches(&recovery, none_expected);
+    log_parity_clear(log);
+    struct recovery recovery;
+    uint32_t first = NONE, tip = NONE, repairs = 0;
+    enum status status;
+    do {
+        recovery = (struct recovery){.log = log, .found = (void *)log->memory, .reason = reason};
+        status = find_chain(&recovery, none_expected, &first, &tip);
+    } while (status == STATUS_CORRUPT && recovery.missing != 0 &&
+             repairs++ < DISK_PARITY_SEGMENTS &&
+             log_parity_repair(log, recovery.missing) == STATUS_OK);
     if (status != STATUS_OK) {
         return status;
-    }
-    if (recovery.sequence_max > GROUP_NUMBER_MAX) {
-        snprintf(reason, REASON_BYTES_MAX, "log batch %llu: a sequence that cannot be", (unsigned long long)recovery.sequence_max);
-        return STATUS_CORRUPT;
     }
     log->restarted = false;
-    sort_found(recovery.found, recovery.count);
-    uint32_t first = NONE, tip = NONE;
-    status = check_sequences(&recovery);
-    if (status == STATUS_OK) {
-        status = link_flushed(&recovery, index, &first, &tip);
-    }
-    if (status != STATUS_OK) {
-        return status;
-    }
     log->next_sequence = recovery.sequence_max + 1;
     if (first == NONE) {
-        return STATUS_OK;
+        return none_expected ? STATUS_OK : check_end(&recovery);
     }
     follow_tail(&recovery, tip);
     status = play_chain(&recovery, first);
+    status = status == STATUS_OK ? check_end(&recovery) : status;
     if (status != STATUS_OK) {
         return status;
     }

@@ -125,6 +125,7 @@ static bool stage_batch(struct log *log, unsigned number)
     memcpy(buffer, &batch, sizeof batch);
     batch.checksum = log_batch_checksum((const struct log_batch *)(const void *)buffer);
     memcpy(buffer, &batch, sizeof batch);
+    log_parity_add(log, (const void *)buffer, (uint32_t)(at / LOG_BLOCK));
 
     uint32_t record = sizeof batch;
     for (uint32_t i = 0; i < batch.records; i++) {
@@ -159,6 +160,20 @@ static void submit_writes(struct log *log, unsigned count)
     }
 }
 
+/* If the device's queue is full, the next parity of the run takes its place. */
+static void submit_parity(struct log *log)
+{
+    struct block_request *request = log_parity_take(log);
+    if (request == NULL) {
+        return;
+    }
+    request->done = write_done;
+    if (log->machine->block_submit(log->machine->context, request) == STATUS_OK) {
+        log->outstanding++;
+        log->written_bytes += request->bytes;
+    }
+}
+
 static bool marker_due(const struct log *log)
 {
     return (log->record_sequence > log->announced_sequence || log->restarted) && log->last == log->persisted;
@@ -168,6 +183,9 @@ static void begin_round(struct log *log, uint64_t now)
 {
     unsigned count = 0;
     bool marker = marker_due(log) && now >= log->quiet_since_ns + LOG_MARKER_MS * 1000000ull;
+    if (marker || log->staged < log->last) {
+        log_parity_begin_round(log, marker, now);
+    }
     while (count < LOG_BATCHES_MAX && (log->staged < log->last || (marker && count == 0))) {
         if (!stage_batch(log, count)) {
             break;
@@ -184,6 +202,7 @@ static void begin_round(struct log *log, uint64_t now)
     log->writing_failed = false;
     log->round_last = log->staged;
     submit_writes(log, count);
+    submit_parity(log);
 }
 
 void log_tick(struct log *log, bool hold)

@@ -16,6 +16,7 @@
 #include "crypto/seal.h"
 #include "include/check.h"
 #include "include/machine_log.h"
+#include "include/machine_read.h"
 
 enum {
     FIRST_SLOT_BLOCK = DISK_VOTE_BLOCK_FIRST,
@@ -71,10 +72,12 @@ static bool is_zero(const uint8_t *bytes, size_t count)
 }
 
 /* The block of `slot` into *out; *there: false for one that was never written. CORRUPT: it does not verify. INVALID: it does, and its numbers cannot be. */
-static enum status read_slot(struct vote *vote, const uint8_t cluster_id[16], unsigned slot, struct disk_vote *out, bool *there)
+static enum status read_slot(struct vote *vote, const uint8_t cluster_id[16], unsigned slot,
+                             uint32_t *tolerated, struct disk_vote *out, bool *there)
 {
+    const uint64_t offset = (uint64_t)(FIRST_SLOT_BLOCK + slot) * DISK_BLOCK_BYTES;
     enum status status =
-        vote->machine->block_read(vote->machine->context, (uint64_t)(FIRST_SLOT_BLOCK + slot) * DISK_BLOCK_BYTES, vote->block, DISK_BLOCK_BYTES);
+        machine_read_around(vote->machine, offset, vote->block, DISK_BLOCK_BYTES, tolerated);
     if (status != STATUS_OK) {
         return status;
     }
@@ -102,12 +105,13 @@ enum status vote_open(struct vote *vote, const uint8_t cluster_id[16], uint64_t 
         return STATUS_BUSY;
     }
     unsigned bad = 0, blank = 0, best_slot = 0;
+    uint32_t tolerated = 1;
     uint64_t sequence_max = 0;
     struct disk_vote best = {.sequence = 0};
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         struct disk_vote found;
         bool there = false;
-        enum status status = read_slot(vote, cluster_id, slot, &found, &there);
+        enum status status = read_slot(vote, cluster_id, slot, &tolerated, &found, &there);
         if (status == STATUS_CORRUPT) {
             bad++;
             continue;

@@ -86,15 +86,17 @@ enum disk_content disk_content_look(const struct boot_config *boot, uint64_t byt
                                     disk_reader *read)
 {
     bool known = false;
-    if (bytes >= FRONT_BYTES) {
-        if (read(0, piece, FRONT_BYTES) != STATUS_OK) {
-            return DISK_UNREADABLE;
+    unsigned unreadable = 0;
+    for (size_t at = 0; at < FRONT_BYTES && bytes >= FRONT_BYTES && unreadable < 2;
+         at += DISK_BLOCK_BYTES) {
+        if (read(at, piece, DISK_BLOCK_BYTES) != STATUS_OK) {
+            unreadable++;
+        } else if (is_of_node(boot, piece, &known)) {
+            return DISK_OF_NODE;
         }
-        for (size_t at = 0; at < FRONT_BYTES; at += DISK_BLOCK_BYTES) {
-            if (is_of_node(boot, piece + at, &known)) {
-                return DISK_OF_NODE;
-            }
-        }
+    }
+    if (unreadable > 0) {
+        return DISK_UNREADABLE;
     }
     return known ? DISK_DOUBTFUL : look_further(boot, bytes, read);
 }

@@ -1,10 +1,12 @@
 /* What stands on a node's disk. Shared by the kernel, the simulator and the host tool.
  *
  * All little-endian, in blocks of 4096 bytes:
- *   block 0, 1           superblocks, alternating by sequence
+ *   block 0, 1           superblocks: each commit writes one, and then the other
  *   block 2, 3           vote slots (term, vote, boot number, evidence), alternating by sequence
  *   block 4              what the management command `probe write` writes; never read. Blocks 64 to 255: `probe bulk`
  *   block 5              what a node writes to see whether its disk answers; never read
+ *   block 6 to 15        copies of the page store's top blocks (replicate/store/store_copies.c)
+ *   block 16 to 47       the log's parity (consensus/log_parity.h)
  *   log_offset           log region, a ring of records (format in consensus/log.h)
  *   store_offset         page store: slots of one block each (format of map nodes in replicate/store/store_format.h)
  *
@@ -28,6 +30,11 @@
 #define DISK_VOTE_BLOCKS 2u
 #define DISK_PROBE_BLOCK 4u
 #define DISK_WATCH_BLOCK 5u
+#define DISK_COPY_BLOCK_FIRST 6u
+#define DISK_COPY_BLOCKS 5u /* twice: for even and odd sequences of the superblock */
+#define DISK_PARITY_BLOCK_FIRST 16u
+#define DISK_PARITY_SEGMENTS 16u
+#define DISK_PARITY_RUN_BLOCKS 2u /* for each segment */
 #define DISK_PROBE_BULK_BLOCK 64u
 #define DISK_PROBE_BULK_REQUESTS 3u  /* of 64 blocks each */
 #define DISK_BYTES_MIN (64ull << 20)
@@ -136,6 +143,11 @@ static inline uint64_t disk_log_bytes(uint64_t disk_bytes)
 }
 #define DISK_LOG_OFFSET (1ull << 20)
 static_assert((DISK_PROBE_BULK_BLOCK + DISK_PROBE_BULK_REQUESTS * 64) * DISK_BLOCK_BYTES <= DISK_LOG_OFFSET, "the probes' blocks are nobody else's");
+static_assert(DISK_COPY_BLOCK_FIRST + 2 * DISK_COPY_BLOCKS <= DISK_PARITY_BLOCK_FIRST,
+              "the copies end before the parity");
+static_assert(DISK_PARITY_BLOCK_FIRST + DISK_PARITY_SEGMENTS * DISK_PARITY_RUN_BLOCKS <=
+                  DISK_PROBE_BULK_BLOCK,
+              "the parity ends before the probes' blocks");
 static inline uint64_t disk_store_offset(uint64_t disk_bytes)
 {
     return DISK_LOG_OFFSET + disk_log_bytes(disk_bytes);

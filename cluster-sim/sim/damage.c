@@ -221,6 +221,13 @@ static uint64_t needed_place(struct sim *sim, const struct sim_node *node)
     return log->offset + (uint64_t)slot->block * LOG_BLOCK + slot->record + sim_below(sim, sizeof(struct log_record) + slot->body_bytes);
 }
 
+static void spoil_parity(struct sim_node *node)
+{
+    for (uint64_t at = 0; at < DISK_PARITY_SEGMENTS; at++) {
+        sim_disk_flip(node, DISK_PARITY_BLOCK_FIRST * DISK_BLOCK_BYTES + at * sizeof(struct log_run));
+    }
+}
+
 static bool rot_log(struct sim *sim, struct sim_node *node)
 {
     uint64_t place = needed_place(sim, node);
@@ -234,6 +241,11 @@ static bool rot_log(struct sim *sim, struct sim_node *node)
         node->rots_at = place;
     } else {
         node->log_rotten_id = node->damaged_id;
+        node->disk.rotten_at = place;
+        node->disk.rotten_byte = node->disk.bytes[place];
+        if (sim_chance(sim, 50)) {
+            spoil_parity(node);
+        }
         sim_disk_flip(node, place);
     }
     sim_boot_later(node, sim_below(sim, 2 * SIM_SECOND));

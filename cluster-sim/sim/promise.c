@@ -11,7 +11,8 @@ static void check_kept(struct sim_node *node)
     struct sim_promise *promise = &node->promise;
     const struct group *group = node->node->group;
     uint64_t term = vote_term(group->vote), vote = vote_voted_for(group->vote), boot = vote_boot_number(group->vote), last = log_last_index(group->log);
-    if (node->log_rotten_id == group->raft_id) {
+    if (node->log_rotten_id == group->raft_id && node->disk.rotten_at != 0 &&
+        node->disk.bytes[node->disk.rotten_at] != node->disk.rotten_byte) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_VERIFY, "VERIFY node %u starts as %llx with a log that rotted where it was flushed", node->number,
                  (unsigned long long)group->raft_id);
     }

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
+#include "consensus/group_internal.h"
+#include "consensus/log_internal.h"
 #include "include/abi.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
@@ -291,6 +293,47 @@ static void rot_cold_blocks(struct sim *sim, bool rebuilds)
     await_repairs(sim);
 }
 
+/* Of a block that a start needs, and that no peer has. */
+static uint64_t own_block_offset(struct sim_node *node)
+{
+    const struct store *store = node->node->store;
+    const struct log *log = node->node->group->log;
+    const uint64_t index = store_checkpoint(store)->raft_index + 1;
+    const uint64_t offsets[] = {
+        sim_below(node->sim, DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS) * DISK_BLOCK_BYTES,
+        store_slot_offset(store, store_superblock(store)->map_root.slot),
+        store_slot_offset(store, store_superblock(store)->world_record.slot),
+        log->offset + (uint64_t)log_slot_of(log, index)->block * DISK_BLOCK_BYTES,
+    };
+    return offsets[sim_below(node->sim, index <= log_last_index(log) ? 4 : 3)];
+}
+
+static bool disks_are_quiet(struct sim *sim)
+{
+    bool quiet = is_at_rest(sim);
+    for (unsigned i = 1; i <= sim->node_count && quiet; i++) {
+        const struct log *log = sim->nodes[i].node->group->log;
+        quiet = store_idle(sim->nodes[i].node->store) && log->round == LOG_ROUND_IDLE &&
+                log_deadline_ns(log) == UINT64_MAX;
+    }
+    return quiet;
+}
+
+/* All nodes at once, so there is no majority that one could rejoin. */
+static void rot_own_blocks(struct sim *sim)
+{
+    sim_clients_rouse(sim, 100);
+    sim_run_until(sim, sim->now_ns + SIM_SECOND);
+    wait_until(sim, disks_are_quiet, "quiet disks");
+    for (unsigned i = 1; i <= sim->node_count && sim->failed == 0; i++) {
+        const uint64_t at = own_block_offset(&sim->nodes[i]) + sim_below(sim, 200);
+        sim_note(sim, i, "FAULT byte %llu of its disk rots", (unsigned long long)at);
+        sim_crash(&sim->nodes[i], 100 * SIM_MS);
+        sim_disk_flip(&sim->nodes[i], at);
+    }
+    await_repairs(sim);
+}
+
 /* Two nodes lose the first leaf, which each epoch changes, so the peers have only other versions.
  * They cannot even apply the log, and must rejoin in turn. */
 static void rot_hot_leaves(struct sim *sim)
@@ -330,6 +373,9 @@ void sim_spread_rot_run(struct sim *sim)
     }
     if (sim->node_count > 2 && sim->failed == 0) {
         rot_hot_leaves(sim);
+    }
+    if (sim->failed == 0) {
+        rot_own_blocks(sim);
     }
 }
 

@@ -284,7 +284,7 @@ void node_paging_tick(struct node *node)
     world_paging_set_quota(node->world, catchup_write_quota(node->catchup));
     world_paging_tick(node->world, now_ns);
     const enum status failure = world_paging_failure(node->world, &page);
-    if (failure != STATUS_OK) {
+    if (failure != STATUS_OK && !repair_save_discard(node)) {
         node_paging_fail(node, page, failure);
         return;
     }

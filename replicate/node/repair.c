@@ -3,6 +3,7 @@
 #include "consensus/message_types.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/store/store_write_off.h"
 
 #define MS 1000000ull
 #define SCRUB_PASS_NS (14ull * 24 * 3600 * 1000 * MS)
@@ -35,7 +36,8 @@ static enum status filter(struct node *node, uint32_t page, enum status status)
     if (status != STATUS_CORRUPT) {
         return status;
     }
-    if (store_broken(node->store) != NULL || store_repairs(node->store, page)) {
+    if (store_broken(node->store) != NULL || store_repairs(node->store, page) ||
+        node->repair.write_off == WRITE_OFF_RUNS) {
         return STATUS_BUSY;
     }
     node->repair.gives_way |= (node->leading && node->repair.has_doubts) ||
@@ -76,6 +78,21 @@ struct page_source repair_source(struct node *node)
 
 /* --- Giving --- */
 
+/* The cache may have all pages of a leaf that it does not have itself. */
+static bool outline_from_memory(struct node *node, const struct store_damage *wanted,
+                                uint8_t *content)
+{
+    const struct image *image = world_image(node->world);
+    struct store_outline outline = {.level = 1, .index = wanted->page / STORE_FANOUT};
+    for (uint32_t at = 0, page = outline.index * STORE_FANOUT;
+         at < STORE_FANOUT && page < node->machine->pages_max; at++, page++) {
+        outline.pages[at] = (struct page_sums){.hash = image_page_hash(image, page),
+                                               .check = image_page_check(image, page)};
+        outline.present |= (uint64_t)(outline.pages[at].hash != 0) << at;
+    }
+    return store_offer_outline(node->store, wanted, &outline, content);
+}
+
 /* OK, BUSY, NOT_FOUND; CORRUPT as store_find_outline. */
 static enum status find_here(struct node *node, const struct store_damage *wanted, uint32_t *cursor,
                              uint8_t *content)
@@ -83,6 +100,9 @@ static enum status find_here(struct node *node, const struct store_damage *wante
     const struct image *image = world_image(node->world);
     const struct page_sums sums = wanted->sums;
     const uint32_t page = wanted->page;
+    if (wanted->level == 1 && outline_from_memory(node, wanted, content)) {
+        return STATUS_OK;
+    }
     if (wanted->level > 0) {
         return store_find_outline(node->store, wanted, cursor, content);
     }
@@ -126,7 +146,15 @@ static struct seal_context context_of(const struct store_damage *wanted)
                               : seal_context_map_node(WORLD_NUMBER, wanted->level, wanted->page);
 }
 
-/* Outlines exist only in checkpoints. So a node whose own is older than the asker's makes one. */
+/* Above level 2 the search would take too long, and no write-off is large enough. */
+static bool may_have_pages(const struct node *node, const struct store_damage *wanted)
+{
+    const uint32_t pages = wanted->level == 1 ? STORE_FANOUT : STORE_FANOUT * STORE_FANOUT;
+    return wanted->level > 2 ||
+           image_has_any(world_image(node->world), wanted->page, wanted->page + pages);
+}
+
+/* Outlines are kept in checkpoints. So a node whose own is older than the asker's makes one. */
 static void deny(struct node *node, struct repair_message *message, enum status status)
 {
     const uint64_t applied = world_committed_record(node->world)->epoch;
@@ -161,6 +189,9 @@ static void answer_peer(struct node *node, unsigned peer)
                   message->tag);
     } else {
         deny(node, message, status);
+        if (status == STATUS_CORRUPT && may_have_pages(node, &wanted)) {
+            message->flags |= REPAIR_HAS_PAGES;
+        }
     }
     send_to(node, peer, NODE_MESSAGE_REPAIR_ANSWER, message, status == STATUS_OK ? content : NULL);
     request->is_open = false;
@@ -187,6 +218,7 @@ static enum status take_answer(struct node *node, unsigned peer,
     if (sealed == NULL) {
         repair->have_none |= (message->flags & REPAIR_HAS_NONE) != 0 ? bit : 0;
         repair->denied |= message->epoch >= repair->epoch ? bit : repair->have_none;
+        repair->have_pages |= (message->flags & REPAIR_HAS_PAGES) != 0 ? bit : 0;
         repair->have_damage &= ~bit;
         repair->have_damage |= (message->flags & REPAIR_HAS_DAMAGE) != 0 ? bit : 0;
         return STATUS_OK;
@@ -236,10 +268,9 @@ static void write_content(struct node *node)
     repair->giver = status == STATUS_BUSY ? repair->giver : 0;
 }
 
-static void tell_rebuilt(struct node *node)
+static void tell_rebuilt(struct node *node, struct store_damage_facts facts)
 {
     struct repair *repair = &node->repair;
-    const struct store_damage_facts facts = damage_facts(node);
     if (facts.rebuilt != repair->rebuilt && is_told(++repair->repaired)) {
         node_event(node, LOG_WARNING, EVENT_DISK,
                    "node %u repaired the map block in slot %u of its disk",
@@ -329,6 +360,54 @@ void repair_peer_up(struct node *node)
     store_damage_retry(node->store);
     node->repair.has_doubts = node->repair.gives_way = false;
     node->repair.ask_ns = 0;
+    node->repair.have_pages = 0;
+}
+
+/* --- Writing off --- */
+
+/* A peer that remembers the true hash of one of the pages would come to another digest. */
+static bool may_write_off(const struct node *node)
+{
+    const struct store_damage_facts facts = damage_facts(node);
+    return world_hosting(node->world) && node->repair.write_off != WRITE_OFF_FAILED &&
+           node->repair.have_pages == 0 && facts.checkpoint_lacks && !facts.peers_may_have;
+}
+
+bool repair_save_discard(struct node *node)
+{
+    if (!may_write_off(node) || !world_paging_retry_discard(node->world)) {
+        return false;
+    }
+    node->repair.write_off = WRITE_OFF_RUNS;
+    return true;
+}
+
+static void watch_catchups(struct node *node)
+{
+    struct catchup_facts facts;
+    catchup_facts(node->catchup, &facts);
+    if (facts.unreadable != node->repair.unreadable && may_write_off(node)) {
+        node->repair.write_off = WRITE_OFF_RUNS;
+    }
+    node->repair.unreadable = facts.unreadable;
+}
+
+static void write_off_step(struct node *node)
+{
+    uint32_t pages = 0;
+    const bool may_begin = world_hosting(node->world) && node->repair.have_pages == 0;
+    const enum status status =
+        store_write_off_step(node->store, world_image(node->world), may_begin, &pages);
+    if (status == STATUS_OK) {
+        node->repair.write_off = WRITE_OFF_NONE;
+        node_event(node, LOG_ERROR, EVENT_DISK,
+                   "node %u gives up %u pages, since no disk has their part of the map",
+                   (unsigned)node->boot->node_number, (unsigned)pages);
+    } else if (status != STATUS_BUSY) {
+        node->repair.write_off = may_begin ? WRITE_OFF_FAILED : WRITE_OFF_NONE;
+        node_log(node, LOG_ERROR, "page store: the lost part of the map cannot be replaced: %s",
+                 status_sentence(status));
+    }
 }
 
 /* --- Giving the disk up --- */
@@ -438,10 +517,17 @@ void repair_tick(struct node *node)
     if (node->disk != STORE_DISK_OK) {
         return;
     }
-    if (damage_facts(node).lost_before) { /* only the count was stored */
+    const struct store_damage_facts facts = damage_facts(node);
+    if (facts.lost_before) { /* only the count was stored */
         repair_scrub_now(node);
     }
-    tell_rebuilt(node);
+    if (facts.checkpoint_lacks) {
+        watch_catchups(node);
+    }
+    if (node->repair.write_off == WRITE_OFF_RUNS) {
+        write_off_step(node);
+    }
+    tell_rebuilt(node, facts);
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         if (node->repair.requests[peer].is_open) {
             answer_peer(node, peer);
@@ -459,7 +545,8 @@ uint64_t repair_deadline_ns(const struct node *node)
 {
     const struct repair *repair = &node->repair;
     struct store_damage damage;
-    bool waits = store_damage_next(node->store, &damage) || wants_rejoin(node);
+    bool waits = store_damage_next(node->store, &damage) || wants_rejoin(node) ||
+                 repair->write_off == WRITE_OFF_RUNS;
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         waits |= repair->requests[peer].is_open;
     }

@@ -131,8 +131,10 @@ static enum status open_below(struct store *store, uint32_t page)
 {
     const uint32_t level = store->merge.lowest - 1, index = map_index(page, level);
     struct open_node *open = &store->merge.levels[level - 1];
+    static const struct tree empty;
+    const struct tree *tree = write_off_replaces(store, level, index) ? &empty : &store->work.tree;
     const union store_node *node;
-    const enum status status = map_node(store, &store->work.tree, level, index, READ_NOW, &node);
+    const enum status status = map_node(store, tree, level, index, READ_NOW, &node);
     if (status == STATUS_OK) {
         open->node = *node;
         open->index = index;

@@ -6,6 +6,7 @@
 
 #include "include/check.h"
 #include "include/machine_log.h"
+#include "include/machine_read.h"
 #include "replicate/store/store_private.h"
 
 enum {
@@ -56,6 +57,7 @@ static bool reserve_all(struct store *store)
            store_reserve(store, &saving->copies, STORE_COPIES_MAX, STORE_BLOCK_BYTES) &&
            store_reserve(store, &saving->copied, STORE_COPIES_MAX, sizeof *saving->copied) &&
            store_reserve(store, &store->repairs.buffers, STORE_REWRITTEN_MAX, STORE_BLOCK_BYTES) &&
+           store_reserve(store, &store->copies, COPY_BLOCKS, STORE_BLOCK_BYTES) &&
            store_reserve(store, &store->control_buffer, 4, STORE_BLOCK_BYTES) &&
            store_reserve(store, &store->scratch, 1, STORE_BLOCK_BYTES);
 }
@@ -256,7 +258,9 @@ enum status store_open(struct store *store, enum store_disk *disk, char reason[R
     }
     forget(store);
     uint8_t *blocks = store->control_buffer;
-    if (store->machine->block_read(store->machine->context, 0, blocks, 4 * STORE_BLOCK_BYTES) != STATUS_OK) {
+    uint32_t tolerated = 1;
+    if (machine_read_around(store->machine, 0, blocks, 4 * STORE_BLOCK_BYTES, &tolerated) !=
+        STATUS_OK) {
         snprintf(reason, REASON_BYTES_MAX, "the first blocks of the disk cannot be read");
         *disk = STORE_DISK_FAILED;
         return STATUS_OK;

@@ -1,4 +1,4 @@
-/* The common end of all jobs: map nodes, table, ledger, flush, superblock, flush. */
+/* The common end of all jobs: map nodes, table, ledger, copies, flush, superblocks. */
 #include "include/check.h"
 #include "replicate/store/store_private.h"
 
@@ -193,6 +193,11 @@ static enum status submit(struct store *store, enum store_phase phase, uint32_t 
         request->offset = (uint64_t)block * STORE_BLOCK_BYTES;
         request->buffer = store->control_buffer;
         request->bytes = STORE_BLOCK_BYTES;
+    } else if (phase == PHASE_COPIES) {
+        request->operation = BLOCK_WRITE;
+        request->offset = copies_next_offset(store);
+        request->buffer = store->copies;
+        request->bytes = COPY_BLOCKS * sizeof *store->copies;
     }
     const enum status status = store->machine->block_submit(store->machine->context, request);
     if (status == STATUS_FULL) {
@@ -229,8 +234,11 @@ static enum status superblock_step(struct store *store)
     struct commit *commit = &store->commit;
     if (commit->status != STATUS_OK) {
         /* Nobody knows which superblock the disk holds. */
-        store->failed |= commit->status == STATUS_IO_ERROR && store->phase != PHASE_FLUSH;
+        store->failed |= commit->status == STATUS_IO_ERROR && store->phase > PHASE_FLUSH;
         return commit->status;
+    }
+    if (store->phase == PHASE_COPIES) {
+        return submit(store, PHASE_FLUSH, 0);
     }
     if (store->phase == PHASE_SUPERBLOCK) {
         return submit(store, PHASE_SEAL, 0);
@@ -241,7 +249,7 @@ static enum status superblock_step(struct store *store)
         store->sequence_seen += status == STATUS_OK; /* it may be on the disk from now on */
         return status;
     }
-    if (commit->superblock.version != store->superblock.version && !commit->both_superblocks) {
+    if (!commit->both_superblocks) {
         const enum status status = submit(store, PHASE_SUPERBLOCK, store->superblock_block);
         commit->both_superblocks = status == STATUS_OK;
         return status;
@@ -261,8 +269,8 @@ enum status commit_step(struct store *store)
     }
     if (store->phase < PHASE_SETTLE) {
         status = store->phase == PHASE_NODES ? nodes_step(store) : heads_step(store);
-    } else if (store->writes.under_way == 0) {
-        status = submit(store, PHASE_FLUSH, 0);
+    } else if (store->writes.under_way == 0 && copies_complete(store) == STATUS_OK) {
+        status = submit(store, PHASE_COPIES, 0);
     }
     writes_submit(store);
     return status;

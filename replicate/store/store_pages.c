@@ -179,9 +179,7 @@ enum status store_rebase(struct store *store, struct image_sums *out)
     if (status == STATUS_OK) {
         store->saving.base_replaced = true;
         store->stale.was_overtaken = false;
-        for (uint32_t at = 0; at < store->repairs.count; at++) {
-            store->repairs.blocks[at].in_checkpoint = false; /* until a read shows it */
-        }
+        repairs_leave_checkpoint(store);
         holders_set(store, &store->base, &store->current);
         *out = (struct image_sums){
             .digest = store->base.totals.hashes,

@@ -21,12 +21,13 @@
  *   NODES       merges them into the work's map        TABLE
  *   TABLE       seals the table                        LEDGER
  *   LEDGER      seals the ledger and the record        SETTLE
- *   SETTLE      waits for the writes                   FLUSH
- *   FLUSH       makes them durable                     SUPERBLOCK
+ *   SETTLE      waits for the writes                   COPIES
+ *   COPIES      writes the copies of the top blocks    FLUSH
+ *   FLUSH       makes all durable                      SUPERBLOCK
  *   SUPERBLOCK  writes the superblock                  SEAL
  *   SEAL        makes it durable                       IDLE, or PULL for the next round
  *
- * The last two come twice where the version changes: an older release would take the other superblock.
+ * The last two come twice, so that either superblock may be damaged later.
  * A failure in any phase leads to IDLE, and frees the slots of that commit. */
 #ifndef EIDOLON_REPLICATE_STORE_PRIVATE_H
 #define EIDOLON_REPLICATE_STORE_PRIVATE_H
@@ -47,6 +48,7 @@ enum store_phase {
     PHASE_TABLE,
     PHASE_LEDGER,
     PHASE_SETTLE,
+    PHASE_COPIES,
     PHASE_FLUSH,
     PHASE_SUPERBLOCK,
     PHASE_SEAL,
@@ -61,7 +63,11 @@ enum store_job {
     JOB_MOMENT,
     JOB_UPKEEP,
     JOB_REBUILD,
+    JOB_WRITE_OFF,
 };
+
+/* The order is part of the disk format. */
+enum store_copy { COPY_RECORD, COPY_ROOT, COPY_TABLE, COPY_BLOCKS = COPY_TABLE + TABLE_BLOCKS };
 
 enum {
     HOLDERS_NAMED = STORE_ROLE_MOMENT,
@@ -84,7 +90,7 @@ struct commit {
     uint64_t part_index;
     struct disk_superblock superblock;
     bool both_superblocks;        /* the second of them is under way */
-    struct block_request request; /* flush, superblock */
+    struct block_request request; /* copies, flush, superblock */
     enum status status;           /* of that; BUSY: under way */
     struct pace pace;
 };
@@ -212,6 +218,13 @@ struct rebuild {
     struct store_outline path[STORE_LEVELS_MAX]; /* above the page at hand; level 0: none yet */
 };
 
+struct write_off {
+    struct tally tally; /* of the pages that can be found */
+    uint64_t checks;    /* the sum of those that were not found so far */
+    uint32_t pages;     /* of the checkpoint before */
+    bool has_sums;
+};
+
 struct store {
     struct store_config config;
     const struct machine *machine;
@@ -257,6 +270,7 @@ struct store {
     struct upkeep upkeep;
     struct repairs repairs;
     struct rebuild rebuild;
+    struct write_off write_off;
     struct scrub_position scrub;
     struct scrubbing {
         struct walk walk;
@@ -268,8 +282,9 @@ struct store {
     struct writes writes;
     struct map_cache cache;
     union store_node above_root;
-    uint8_t *control_buffer; /* four blocks */
-    uint8_t *scratch;        /* a block */
+    union store_node *copies; /* COPY_BLOCKS, sealed */
+    uint8_t *control_buffer;  /* four blocks */
+    uint8_t *scratch;         /* a block */
     uint64_t written_bytes, read_blocks, node_visits, completions;
 };
 
@@ -291,6 +306,18 @@ MUST_CHECK enum status record_load(struct store *store, char reason[REASON_BYTES
 MUST_CHECK bool record_seal(struct store *store);
 /* The sum of the pages' hashes that the checkpoint's digest implies. */
 uint64_t record_page_hashes(const struct checkpoint *checkpoint);
+
+/* --- store_copies.c --- */
+/* Make the copy of a block of this commit. */
+void copies_seal(struct store *store, enum store_copy which, const struct seal_context *context,
+                 const struct disk_block_reference *reference, const void *plain);
+/* Make those of the root and the table. OK, BUSY. */
+MUST_CHECK enum status copies_complete(struct store *store);
+uint64_t copies_next_offset(const struct store *store);
+/* As reads_open_waiting, but a damaged block is repaired from its copy. */
+MUST_CHECK enum status copies_open(struct store *store, enum store_copy which,
+                                   const struct seal_context *context,
+                                   const struct disk_block_reference *reference, void *plain);
 
 /* --- store_holders.c --- */
 /* The maps of all holders that are not empty, but `except`. Returns their count. */
@@ -435,6 +462,13 @@ struct damaged_block *repairs_find(struct store *store, uint32_t slot);
 void repairs_forget(struct store *store, uint32_t slot);
 /* Lost blocks will be read again. Only their count stays, until a scrub ends. */
 void repairs_forget_lost(struct store *store);
+/* The checkpoint is another one: it needs no listed node until a read shows that. */
+void repairs_leave_checkpoint(struct store *store);
+/* Seal a block with the nonce that it had. False: `plain` is another content. The nonce is then
+ * used twice, so the result must be discarded. */
+bool repairs_seal_again(const struct store *store, const struct seal_context *context,
+                        const struct disk_block_reference *reference, const void *plain,
+                        union store_node *buffer);
 /* As store_damage_give_up. */
 bool repairs_lose(struct store *store, uint32_t slot, bool is_certain);
 /* Write a node again: as it was if `node` is that, else as a substitute. OK, BUSY. */
@@ -454,5 +488,9 @@ MUST_CHECK enum status rebuild_take(struct store *store, const struct store_dama
 void rebuild_cancel(struct store *store, uint32_t slot);
 /* Of JOB_REBUILD; in phase PULL only when no dropped image is left. OK, BUSY. */
 MUST_CHECK enum status rebuild_step(struct store *store);
+
+/* --- store_write_off.c --- */
+/* Do the changes of a write-off replace all that is below this node? */
+bool write_off_replaces(const struct store *store, uint32_t level, uint32_t index);
 
 #endif

@@ -70,7 +70,7 @@ static enum status load_root(struct store *store, char reason[REASON_BYTES_MAX])
     if (tree.levels == 0) {
         return STATUS_OK;
     }
-    enum status status = reads_open_waiting(store, &context, &tree.root, root);
+    enum status status = copies_open(store, COPY_ROOT, &context, &tree.root, root);
     status = status == STATUS_OK ? map_cache_put(store, tree.levels, 0, &tree.root, root) : status;
     if (status == STATUS_OK) {
         store->current.tree = tree;
@@ -88,7 +88,7 @@ enum status record_load(struct store *store, char reason[REASON_BYTES_MAX])
     struct disk_superblock *superblock = &store->superblock;
     struct ledger_header header = {0};
     enum status status =
-        reads_open_waiting(store, &context, &superblock->world_record, store->scratch);
+        copies_open(store, COPY_RECORD, &context, &superblock->world_record, store->scratch);
     if (status == STATUS_OK) {
         memcpy(&header, store->scratch + LEDGER_OFFSET, sizeof header);
     } else if (superblock->epoch == 0) { /* without a world the block has only the ledger */
@@ -121,5 +121,9 @@ bool record_seal(struct store *store)
     memcpy(store->scratch, &commit_checkpoint(store)->record, sizeof(struct world_record));
     memcpy(store->scratch + TABLE_REFERENCES_OFFSET, rows->blocks, sizeof rows->blocks);
     memcpy(store->scratch + LEDGER_OFFSET, &header, sizeof header);
-    return writes_seal(store, &context, store->scratch, &store->commit.record);
+    if (!writes_seal(store, &context, store->scratch, &store->commit.record)) {
+        return false;
+    }
+    copies_seal(store, COPY_RECORD, &context, &store->commit.record, store->scratch);
+    return true;
 }

@@ -47,11 +47,26 @@ void repairs_forget_lost(struct store *store)
     }
 }
 
+void repairs_leave_checkpoint(struct store *store)
+{
+    for (uint32_t at = 0; at < store->repairs.count; at++) {
+        store->repairs.blocks[at].in_checkpoint = false;
+    }
+}
+
+/* Such a page has no tag, so no content can repair it (store_write_off.h). */
+static bool is_written_off(const struct store_page_reference *reference)
+{
+    return (hash64_load(reference->tag) | hash64_load(reference->tag + 8)) == 0;
+}
+
 void store_damage_retry(struct store *store)
 {
     for (uint32_t at = 0; at < store->repairs.count; at++) {
         struct damaged_block *entry = &store->repairs.blocks[at];
-        entry->state = entry->state == DAMAGE_LOST ? DAMAGE_NEW : entry->state;
+        if (entry->state == DAMAGE_LOST && !is_written_off(&entry->reference)) {
+            entry->state = DAMAGE_NEW;
+        }
     }
 }
 
@@ -70,6 +85,9 @@ static struct damaged_block *note(struct store *store, const struct damaged_bloc
 void repairs_note(struct store *store, uint32_t page, const struct store_page_reference *reference)
 {
     (void)note(store, &(struct damaged_block){.page = page, .reference = *reference});
+    if (is_written_off(reference)) {
+        (void)repairs_lose(store, reference->slot, true);
+    }
 }
 
 static void note_place(struct repairs *repairs, uint32_t page)
@@ -227,10 +245,9 @@ static union store_node *take_buffer(struct repairs *repairs)
     return &repairs->buffers[repairs->next_buffer];
 }
 
-/* False: `plain` is another content. The nonce would be used twice, so the result is discarded. */
-static bool seal_again(const struct store *store, const struct seal_context *context,
-                       const struct disk_block_reference *reference, const void *plain,
-                       union store_node *buffer)
+bool repairs_seal_again(const struct store *store, const struct seal_context *context,
+                        const struct disk_block_reference *reference, const void *plain,
+                        union store_node *buffer)
 {
     uint8_t tag[SEAL_TAG_BYTES];
     seal_body(store->config.keys, context, reference->nonce, plain, STORE_BLOCK_BYTES, buffer, tag);
@@ -279,7 +296,7 @@ static enum status rewrite_page(struct store *store, const struct damaged_block 
     if (store->repairs.written.slot != 0) {
         return STATUS_BUSY;
     }
-    return seal_again(store, &context, &reference, content, take_buffer(&store->repairs))
+    return repairs_seal_again(store, &context, &reference, content, take_buffer(&store->repairs))
                ? submit(store, &reference)
                : STATUS_CORRUPT;
 }
@@ -293,7 +310,7 @@ enum status repairs_rewrite_node(struct store *store, uint32_t level, uint32_t i
         return STATUS_BUSY;
     }
     union store_node *buffer = take_buffer(&store->repairs);
-    if (!seal_again(store, &context, reference, node, buffer)) {
+    if (!repairs_seal_again(store, &context, reference, node, buffer)) {
         uint8_t nonce[SEAL_NONCE_BYTES];
         store->machine->entropy(store->machine->context, nonce, sizeof nonce);
         substitute_seal(store->config.keys, level, index, reference, node, nonce, buffer);
@@ -396,6 +413,19 @@ enum status store_find_content(struct store *store, uint32_t page, const struct 
     return STATUS_NOT_FOUND;
 }
 
+bool store_offer_outline(const struct store *store, const struct store_damage *wanted,
+                         const struct store_outline *outline, uint8_t *content)
+{
+    uint8_t summary[STORE_SUMMARY_BYTES];
+    seal_summary(store->config.keys, outline, sizeof *outline, summary);
+    if (memcmp(summary, wanted->summary, sizeof summary) != 0) {
+        return false;
+    }
+    memset(content, 0, STORE_BLOCK_BYTES);
+    memcpy(content, outline, sizeof *outline);
+    return true;
+}
+
 enum status store_find_outline(struct store *store, const struct store_damage *wanted,
                                uint32_t *cursor, uint8_t *content)
 {
@@ -408,7 +438,6 @@ enum status store_find_outline(struct store *store, const struct store_damage *w
     }
     const uint32_t index = map_index(wanted->page, wanted->level);
     for (; *cursor < count; (*cursor)++) {
-        uint8_t summary[STORE_SUMMARY_BYTES];
         const enum status status =
             holders_is_dropped(store, holders[*cursor])
                 ? STATUS_NOT_FOUND
@@ -416,13 +445,7 @@ enum status store_find_outline(struct store *store, const struct store_damage *w
         if (status == STATUS_BUSY) {
             return status;
         }
-        if (status != STATUS_OK) {
-            continue;
-        }
-        seal_summary(store->config.keys, &outline, sizeof outline, summary);
-        if (memcmp(summary, wanted->summary, sizeof summary) == 0) {
-            memset(content, 0, STORE_BLOCK_BYTES);
-            memcpy(content, &outline, sizeof outline);
+        if (status == STATUS_OK && store_offer_outline(store, wanted, &outline, content)) {
             return STATUS_OK;
         }
     }

@@ -60,6 +60,9 @@ MUST_CHECK enum status store_find_content(struct store *store, uint32_t page,
  * at that place is damaged. */
 MUST_CHECK enum status store_find_outline(struct store *store, const struct store_damage *wanted,
                                           uint32_t *cursor, uint8_t *content);
+/* Put `outline` into `content` if it is the wanted one. */
+bool store_offer_outline(const struct store *store, const struct store_damage *wanted,
+                         const struct store_outline *outline, uint8_t *content);
 /* A page of the pin that is lost for certain, as a sealed page without its content. A peer stores it
  * as a damaged block, which a later repair can still heal. False: it is no such page. */
 MUST_CHECK bool store_pinned_lost_page(struct store *store, uint32_t page, struct sealed_page *out);

@@ -201,8 +201,8 @@ enum status table_load(struct store *store, char reason[REASON_BYTES_MAX])
     enum status status = STATUS_OK;
     for (uint32_t block = 0; block < TABLE_BLOCKS && status == STATUS_OK; block++) {
         const struct seal_context context = seal_context_table(block);
-        status = reads_open_waiting(store, &context, &store->past.rows.blocks[block],
-                                    (uint8_t *)table + (size_t)block * STORE_BLOCK_BYTES);
+        status = copies_open(store, COPY_TABLE + block, &context, &store->past.rows.blocks[block],
+                             (uint8_t *)table + (size_t)block * STORE_BLOCK_BYTES);
     }
     status = status == STATUS_OK ? moment_list_check(&table->list) : status;
     if (status == STATUS_OK && !images_valid(table)) {

@@ -71,6 +71,10 @@ void image_restart(struct image *image, const struct image_sums *sums,
 MUST_CHECK enum status image_fetch(struct image *image, uint32_t page);
 /* Is it known? Only then do image_captured, image_page_hash and image_page_check tell anything. */
 bool image_knows(const struct image *image, uint32_t page);
+/* Does it remember anything of the pages from `first` to before `end`? O(those). */
+bool image_has_any(const struct image *image, uint32_t first, uint32_t end);
+/* The source has so many more pages that are not zeros, and the same sums. */
+void image_note_more_stored(struct image *image, uint32_t pages);
 /* The pages whose captured content has changed since the last durable checkpoint began, in any
  * order. All are known, and stay so. Returns their count, at most UNSAVED_PAGES_MAX. */
 uint32_t image_list_unsaved(const struct image *image, uint32_t *pages);

@@ -17,6 +17,22 @@ bool image_knows(const struct image *image, uint32_t page)
     return entry != NULL ? !image_entry_is_unread(entry) : image_is_complete(image);
 }
 
+bool image_has_any(const struct image *image, uint32_t first, uint32_t end)
+{
+    for (uint32_t page = first; page < end && page < image->pages_max; page++) {
+        if (image_entry(image, page) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void image_note_more_stored(struct image *image, uint32_t pages)
+{
+    image->used += pages;
+    image->uncached += pages;
+}
+
 enum status image_find(struct image *image, uint32_t page, struct page_sums *out)
 {
     const struct page_source *source = &image->config.source;

@@ -42,6 +42,7 @@ struct world_paging {
     bool was_waiting;
     enum status failure;
     uint32_t failed_page;
+    bool failed_discard;
     uint64_t quota, quota_used; /* world_paging_set_quota */
     uint64_t arrivals, throttles, stalls;
     struct sample now, recent, older;
@@ -172,6 +173,7 @@ void world_paging_fail(struct world *world, enum status status)
 {
     if (!world->is_dry_run) {
         world->paging->failure = status;
+        world->paging->failed_discard = false;
         world->paging->failed_page = image_missed(world->image);
     }
 }
@@ -191,6 +193,7 @@ void world_wait_for(struct world *world, enum status status, enum world_need nee
         add_miss(world, need);
     } else {
         world_paging_fail(world, status);
+        world->paging->failed_discard = need == WORLD_NEEDS_SUMS && status == STATUS_CORRUPT;
     }
 }
 
@@ -493,6 +496,16 @@ enum status world_paging_failure(const struct world *world, uint32_t *page)
 {
     *page = world->paging->failed_page;
     return world->paging->failure;
+}
+
+bool world_paging_retry_discard(struct world *world)
+{
+    if (world->paging->failure == STATUS_OK || !world->paging->failed_discard) {
+        return false;
+    }
+    world->paging->failure = STATUS_OK;
+    world->awaits = WORLD_AWAITS_NOTHING;
+    return true;
 }
 
 void world_paging_facts(const struct world *world, struct world_paging_facts *out)

@@ -27,6 +27,8 @@ void world_paging_tick(struct world *world, uint64_t at_ns);
 uint64_t world_paging_deadline_ns(const struct world *world);
 /* CORRUPT, IO_ERROR: the world cannot go on here without *page, which cannot be read. */
 MUST_CHECK enum status world_paging_failure(const struct world *world, uint32_t *page);
+/* If that failure is of a discard that found the map damaged, the world repeats it: true. */
+bool world_paging_retry_discard(struct world *world);
 
 /* As the line `paging` of include/management.h. */
 struct world_paging_facts {

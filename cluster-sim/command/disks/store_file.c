@@ -21,6 +21,13 @@ struct reserved {
     void *memory;
 };
 
+/* A block that the nodes' code has repaired, of a disk that is only read. */
+struct repaired {
+    struct repaired *next;
+    uint64_t offset;
+    uint8_t content[DISK_BLOCK_BYTES];
+};
+
 struct store_file {
     struct machine machine;
     struct store_source source;
@@ -33,6 +40,7 @@ struct store_file {
     struct seal_keys keys;
     struct store *store;
     struct reserved *reserved;
+    struct repaired *repaired;
     struct block_request *submitted;
 };
 
@@ -71,10 +79,8 @@ static enum status read_source(struct store_file *file, uint64_t offset, void *b
 }
 
 /* A block that cannot be read becomes zeros, so it costs no more than one that does not verify. */
-static enum status read_blocks(void *context, uint64_t offset, void *buffer, size_t bytes)
+static enum status read_disk(struct store_file *file, uint64_t offset, void *buffer, size_t bytes)
 {
-    struct store_file *file = context;
-    file = file->mirror != NULL ? file->mirror : file;
     const enum status status = read_source(file, offset, buffer, bytes);
     if (status != STATUS_IO_ERROR || file->image_count > 0) {
         return status == STATUS_OK ? STATUS_OK : STATUS_IO_ERROR;
@@ -88,6 +94,32 @@ static enum status read_blocks(void *context, uint64_t offset, void *buffer, siz
         }
     }
     return file->is_cut_off ? STATUS_IO_ERROR : STATUS_OK;
+}
+
+static enum status read_blocks(void *context, uint64_t offset, void *buffer, size_t bytes)
+{
+    struct store_file *file = context;
+    file = file->mirror != NULL ? file->mirror : file;
+    const enum status status = read_disk(file, offset, buffer, bytes);
+    for (const struct repaired *block = file->repaired; block != NULL; block = block->next) {
+        if (block->offset >= offset && block->offset + DISK_BLOCK_BYTES <= offset + bytes) {
+            memcpy((uint8_t *)buffer + (block->offset - offset), block->content, DISK_BLOCK_BYTES);
+        }
+    }
+    return status;
+}
+
+static enum status keep_repair(struct store_file *file, uint64_t offset, const void *content)
+{
+    struct repaired *block = file->machine.reserve(file, sizeof *block, _Alignof(struct repaired));
+    if (block == NULL) {
+        return STATUS_IO_ERROR;
+    }
+    block->next = file->repaired;
+    block->offset = offset;
+    memcpy(block->content, content, sizeof block->content);
+    file->repaired = block;
+    return STATUS_OK;
 }
 
 static enum status put(int image, uint64_t offset, const void *buffer, size_t bytes)
@@ -112,6 +144,9 @@ static enum status write_blocks(void *context, uint64_t offset, const void *buff
 {
     struct store_file *file = context;
     enum status status = STATUS_OK;
+    if (file->image_count == 0 && bytes == DISK_BLOCK_BYTES) {
+        return keep_repair(file, offset, buffer);
+    }
     file->unsent_bytes += bytes;
     for (unsigned at = 0; at < file->image_count && status == STATUS_OK; at++) {
         status = put(file->images[at], offset, buffer, bytes);

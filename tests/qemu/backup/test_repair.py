@@ -71,3 +71,61 @@ class Repair(TestCase):
         status = clone.try_command("status")
         self.assertExit(status, DEGRADED)
         self.assertIn("damaged blocks that it could not repair: 1", status.stdout)
+
+        clone.command("shell", "--", "rm", "/cold")
+        large_files.write(clone, "/new", MIB)
+        large_files.verify(clone, "/new", MIB)
+        self.assertIn("gives up 64 pages", clone.command("events"))
+        self.assertExit(clone.try_command("scrub"), OK)
+        self.assertExit(clone.try_command("status"), OK)
+
+
+def newest_superblock(disk):
+    blocks = [os.pread(disk, BLOCK, at * BLOCK) for at in (0, 1)]
+    at = max((0, 1), key=lambda at: struct.unpack_from("<Q", blocks[at], 16))
+    return at * BLOCK, blocks[at]
+
+
+def needed_batches(disk):
+    """The offsets of those after the checkpoint that the log's parity covers."""
+    log, _, _, _, index = struct.unpack_from("<5Q", newest_superblock(disk)[1], 64)
+    for segment in range(16):
+        first, count = struct.unpack("<II", os.pread(disk, 8, (16 + 2 * segment) * BLOCK + 24))
+        for offset in range(log + first * BLOCK, log + (first + count) * BLOCK, BLOCK):
+            magic, before, records = struct.unpack("<8s48xQI", os.pread(disk, 68, offset))
+            if magic == b"EIDNBLOG" and before >= index and records:
+                yield offset
+
+
+class OwnBlocks(TestCase):
+    """Blocks that describe one disk, so that no peer has them."""
+
+    def test_all_nodes_start_with_a_bad_superblock_root_record_and_log(self):
+        cluster = self.cluster(3, system="small")
+        cluster.command("history", "keep", "before")
+        cluster.command("shell", "--", "sh", "-c", "echo wanted >/file")
+        incarnations = [node["incarnation"] for node in cluster.status()["nodes"]]
+        disks = [os.open(f"{cluster.directory}/node{node}/disk.img", os.O_RDWR)
+                 for node in (1, 2, 3)]
+        for disk in disks:
+            self.addCleanup(os.close, disk)
+        wait_until(lambda: all(any(needed_batches(disk)) for disk in disks), "the log's parity")
+        cluster.stop()
+        for disk in disks:
+            place, superblock = newest_superblock(disk)
+            store, *slots = struct.unpack_from("<Q184xI44xI", superblock, 80)
+            for offset in (next(needed_batches(disk)), place,
+                           *(store + (slot - 1) * BLOCK for slot in slots)):
+                os.pwrite(disk, b"\x5a" * BLOCK, offset)
+
+        folder = self.folder()
+        with open(f"{folder}/secret", "w", encoding="ascii") as file:
+            file.write("four words of mine\n")
+        cluster.command("backup", f"{folder}/saved", "--passphrase-file", f"{folder}/secret")
+        cluster.start()
+        cluster.wait_ok()
+        self.assertEqual(cluster.command("shell", "--", "cat", "/file"), "wanted\n")
+        self.assertEqual([node["incarnation"] for node in cluster.status()["nodes"]], incarnations)
+        for node in 1, 2, 3:
+            self.assertIn("rewritten from parity", cluster.log(node))
+            self.assertEqual(cluster.log(node).count("rewritten from its copy"), 2)

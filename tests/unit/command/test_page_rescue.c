@@ -208,7 +208,7 @@ static void test_block_of_the_only_disk_costs_the_pages_below_it(void **state)
         roots += result.lost > STORE_FANOUT;
     }
     assert_true(pages > 0 && leaves > 0);
-    assert_int_equal(roots, 1);
+    assert_int_equal(roots, 0); /* it has a copy */
 }
 
 /* The last block that is read is a leaf or a page. */

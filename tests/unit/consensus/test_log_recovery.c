@@ -63,7 +63,7 @@ static void test_log_sequence_is_not_reused_after_a_torn_tail(void **state)
 
 /* -- corruption -- */
 
-static void test_log_bad_record_that_was_flushed_is_corrupt(void **state)
+static void test_log_bad_record_without_parity_is_corrupt(void **state)
 {
     (void)state;
     for (uint64_t index = 2; index < 12; index++) {
@@ -75,6 +75,7 @@ static void test_log_bad_record_that_was_flushed_is_corrupt(void **state)
         go_quiet(bench);
         uint64_t place = place_of(bench, index);
         fake_disk_flip(&bench->fake, place + 130, 0);
+        fake_disk_flip(&bench->fake, DISK_PARITY_BLOCK_FIRST * DISK_BLOCK_BYTES, 0);
         assert_int_equal(restart(bench), STATUS_CORRUPT);
         assert_non_null(strstr(bench->reason, "checksum"));
         bench_free(bench);
@@ -251,7 +252,7 @@ static void test_log_entry_that_went_bad_is_not_given_out(void **state)
     bench->fake.disk.read_error_at = UINT64_MAX;
     assert_int_equal(log_read(bench->log, 3, scratch, &view), STATUS_OK);
     bench->fake.disk.read_error_at = place_of(bench, 3);
-    assert_int_equal(restart(bench), STATUS_IO_ERROR);
+    assert_int_equal(restart(bench), STATUS_CORRUPT); /* the sector stays unreadable */
     bench_free(bench);
 }
 
@@ -330,7 +331,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_log_torn_tail_is_cut_and_what_was_flushed_stays),
         cmocka_unit_test(test_log_sequence_is_not_reused_after_a_torn_tail),
-        cmocka_unit_test(test_log_bad_record_that_was_flushed_is_corrupt),
+        cmocka_unit_test(test_log_bad_record_without_parity_is_corrupt),
         cmocka_unit_test(test_log_batch_of_a_sequence_that_cannot_be_is_corrupt),
         cmocka_unit_test(test_log_two_batches_of_one_sequence_are_corrupt),
         cmocka_unit_test(test_log_entries_behind_one_of_two_copies_survive),

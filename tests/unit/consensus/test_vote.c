@@ -151,7 +151,7 @@ static void test_vote_of_another_incarnation_is_fresh_and_of_another_cluster_for
     assert_true(bench.fresh);
     assert_int_equal(vote_term(bench.vote), 0);
     assert_int_equal(vote_open(bench.vote, (const uint8_t *)"another cluster", self, &bench.fresh), STATUS_FOREIGN);
-    bench.fake.disk.read_error_at = SLOT_B;
+    bench.fake.disk.read_errors = true;
     assert_int_equal(vote_open(bench.vote, cluster_id, self, &bench.fresh), STATUS_IO_ERROR);
     fake_machine_destroy(&bench.fake);
 }

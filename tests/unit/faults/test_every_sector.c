@@ -260,7 +260,7 @@ static enum outcome open_all(enum kind kind, uint64_t last)
         return EXACT;
     }
     assert_true(says(reader->fake.last_log, "superblock") || says(reader->fake.last_log, "vote slot") ||
-                says(reader->fake.last_log, "bitmap"));
+                says(reader->fake.last_log, "bitmap") || says(reader->fake.last_log, "rewritten"));
     return TOLD;
 }
 
@@ -437,12 +437,15 @@ static void try_one(enum damage damage, enum kind kind, uint64_t offset)
         if (outcome == EXACT && in_use && !(doubled && damage >= STALE)) { /* each copy verifies, and nothing is missing */
             fail_msg("%s, sector at %llu: %s, and nobody noticed", kind_names[kind], (unsigned long long)offset, damage_names[damage]);
         }
+        /* The copies and the parity make up for one block; a swap harms two. */
+        assert_true(outcome != NAMED || kind == PAGE_OF_CHECKPOINT || kind == MAP_NODE ||
+                    damage == SWAPPED || damage == BLOCKS_SWAPPED);
         if (outcome != EXACT && !in_use && !other_in_use) {
             fail_msg("%s, sector at %llu, which is not needed: %s: %s", kind_names[kind], (unsigned long long)offset, damage_names[damage], reader->reason);
         }
         if (outcome != NAMED && (doubled || (kind == LOG && (in_use || damage >= STALE)))) {
             assert_goes_on();
-            put_right(0, 5 * DISK_BLOCK_BYTES);
+            put_right(0, DISK_PROBE_BULK_BLOCK * DISK_BLOCK_BYTES);
             put_right(DISK_LOG_OFFSET, REGION_BYTES);
         }
         counts[kind][damage][outcome]++;
@@ -483,10 +486,10 @@ static void look_at_all(void)
     uint64_t store = disk_store_offset(DISK), store_bytes = SLOTS_LOOKED_AT * DISK_BLOCK_BYTES;
     rest(node, node_log, node_vote);
     find_kinds_of_slots();
-    memcpy(taken, node->fake.disk.current, 5 * DISK_BLOCK_BYTES);
+    memcpy(taken, node->fake.disk.current, DISK_PROBE_BULK_BLOCK * DISK_BLOCK_BYTES);
     memcpy(taken + DISK_LOG_OFFSET, node->fake.disk.current + DISK_LOG_OFFSET, REGION_BYTES);
     memcpy(taken + store, node->fake.disk.current + store, store_bytes);
-    put_right(0, 5 * DISK_BLOCK_BYTES);
+    put_right(0, DISK_PROBE_BULK_BLOCK * DISK_BLOCK_BYTES);
     put_right(DISK_LOG_OFFSET, REGION_BYTES);
     put_right(store, store_bytes);
     assert_int_equal(open_all(SUPERBLOCK, last_index), EXACT);

@@ -3,7 +3,7 @@
  *   Three nodes: node 1, which is alone for a while every other time, never hosts alone and gives no disk up; with its peers it ends up as a voter
  *   with the image that all have, under a new incarnation if it had to give its own up, and then it has said which part of its disk is broken.
  *   Nothing that was committed is lost, and the cluster goes on.
- *   One node: it goes on with what it had, or it takes no part, says which part of its disk is broken, and leaves the disk as it is.
+ *   One node: it goes on with what it had, or it takes no part, says which part of its disk is broken, and keeps the disk.
  *   With moments on the disks: a world that goes on also goes back to the oldest one, page for page; only one node alone may say that it cannot.
  *
  * EIDOLON_TEST_SECTORS: of how many sectors that were ever written one is tried (1: all, `make test-long`); by default a sample. */
@@ -112,6 +112,7 @@ static uint8_t *map_disk(void)
 
 static void copy_disk(uint8_t *to, const uint8_t *from)
 {
+    memcpy(to, from, DISK_PROBE_BULK_BLOCK * BLOCK); /* with the copies and the parity */
     for (unsigned part = 0; part < PARTS; part++) {
         memcpy(to + parts[part].from, from + parts[part].from, parts[part].bytes);
     }
@@ -174,7 +175,7 @@ static void end(void)
     for (unsigned part = 0; part < PARTS; part++) {
         printf("  %-22s %5llu disks: goes on %llu, joins as a stranger %llu, takes no part %llu\n", parts[part].name, (unsigned long long)tried[part],
                (unsigned long long)kept[part], (unsigned long long)strangers[part], (unsigned long long)stopped[part]);
-        assert_true((with_moments && part == 1) || (kept[part] > 0 && (part == 0 || strangers[part] + stopped[part] > 0)));
+        assert_true((with_moments && part == 1) || (kept[part] > 0 && (part != 2 || nodes->count > 1 || stopped[part] > 0)));
     }
     forget();
 }
@@ -304,7 +305,11 @@ static void try_without_peers(unsigned part)
     assert_int_equal(victim->node->disk, STORE_DISK_CORRUPT);
     assert_true(names_a_part(victim->node->disk_reason));
     assert_non_null(strstr(victim->node->disk_reason, "a cluster of one node has no other copy of its world"));
-    assert_memory_equal(victim->fake.disk.current, harmed, 2 * BLOCK);
+    if (nodes_said(victim, "cannot repair")) { /* it has run, and recorded the loss */
+        assert_int_equal(store_superblock(victim->node->store)->incarnation, 101);
+    } else {
+        assert_memory_equal(victim->fake.disk.current, harmed, 2 * BLOCK);
+    }
     stopped[part]++;
 }
 

@@ -88,7 +88,7 @@ static bool first_life(enum fake_call call, uint64_t n)
     return reached;
 }
 
-/* A node that has written comes back; a read that fails is told, and it is started again. */
+/* A node that has written comes back; a read that fails is repeated block by block. */
 static bool restarting_life(enum fake_call call, uint64_t n)
 {
     struct cluster *cluster = cluster_elected(3, 79);
@@ -99,7 +99,7 @@ static bool restarting_life(enum fake_call call, uint64_t n)
     fake_machine_fail_once(&node->fake, call, n);
     cluster_power_on(node);
     bool reached = fake_machine_has_failed(&node->fake);
-    assert_int_equal(node->start_status, reached ? STATUS_IO_ERROR : STATUS_OK);
+    assert_int_equal(node->start_status, STATUS_OK);
     fake_machine_fail_once(&node->fake, call, 0);
     assert_heals(cluster, applied);
     return reached;
@@ -124,7 +124,7 @@ NTH_FAILURE_TEST(test_group_each_failed_flush_of_a_follower_loses_nothing, follo
 NTH_FAILURE_TEST(test_group_each_failed_send_of_handshakes_and_elections_heals, first_life, FAKE_SEND, 8)
 NTH_FAILURE_TEST(test_group_each_failed_write_of_boot_number_and_votes_heals, first_life, FAKE_WRITE, 2)
 NTH_FAILURE_TEST(test_group_each_failed_flush_of_boot_number_and_votes_heals, first_life, FAKE_FLUSH, 2)
-NTH_FAILURE_TEST(test_group_each_failed_read_at_start_is_told, restarting_life, FAKE_READ, 4)
+NTH_FAILURE_TEST(test_group_each_failed_read_at_start_is_survived, restarting_life, FAKE_READ, 4)
 
 int main(void)
 {
@@ -138,7 +138,7 @@ int main(void)
         cmocka_unit_test(test_group_each_failed_send_of_handshakes_and_elections_heals),
         cmocka_unit_test(test_group_each_failed_write_of_boot_number_and_votes_heals),
         cmocka_unit_test(test_group_each_failed_flush_of_boot_number_and_votes_heals),
-        cmocka_unit_test(test_group_each_failed_read_at_start_is_told),
+        cmocka_unit_test(test_group_each_failed_read_at_start_is_survived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,40 +9,21 @@
 
 #include <cmocka.h>
 
-#include "include/elf.h"
 #include "tests/unit/support/node_cluster.h"
 
-enum { TURNS = 20000, WATCH_TURNS = 4000, SEED = 5, NOTE_OFFSET = 1024, ELF_NOTE = 4 };
+enum { TURNS = 20000, WATCH_TURNS = 4000, SEED = 5 };
 
 /* Sets of include/cpu_features.h. UNSET: as a node of release 0.8. */
 enum { UNSET = 0, LESSER = 1, GREATER = LESSER | 2, WITH_FMA = LESSER | 8 };
 
 static struct nodes *nodes;
 static char answer[8192];
-static uint8_t elf[2 * 4096];
 
-/* The cluster's world, with a note that makes it one of Linux programs. */
 static int set_up(void **state)
 {
-    const struct {
-        uint32_t name_bytes, content_bytes, type;
-        char name[(sizeof ABI_NOTE_NAME + 3) / 4 * 4];
-        uint32_t version;
-    } note = {sizeof ABI_NOTE_NAME, 4, ABI_NOTE_VERSION, ABI_NOTE_NAME, ABI_VERSION_PROGRAMS};
-    const struct elf_program program = {
-        .type = ELF_NOTE, .offset = NOTE_OFFSET, .file_bytes = sizeof note};
-    struct elf_header header;
     (void)state;
     nodes = nodes_create(3, SEED);
-    memcpy(elf, nodes->node[1].fake.machine.world_elf, sizeof elf);
-    memcpy(&header, elf, sizeof header);
-    memcpy(elf + header.program_offset + header.program_count++ * sizeof program, &program,
-           sizeof program);
-    memcpy(elf, &header, sizeof header);
-    memcpy(elf + NOTE_OFFSET, &note, sizeof note);
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes->node[number].fake.machine.world_elf = elf;
-    }
+    nodes_use_programs_abi(nodes);
     return 0;
 }
 

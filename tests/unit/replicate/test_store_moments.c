@@ -59,13 +59,14 @@ static void test_keeping_and_going_back_write_no_page(void **state)
     bench_make_checkpoint(bench);
     uint64_t before = blocks_written();
     uint32_t moment = past_keep(bench, &list);
-    /* Two records, the table, and both superblocks, as their version changes. */
-    assert_int_equal(blocks_written() - before, 2 + TABLE_BLOCKS + 2);
+    /* Two records, the table, the copies and both superblocks. */
+    assert_int_equal(blocks_written() - before, 2 + TABLE_BLOCKS + DISK_COPY_BLOCKS + 2);
     write_pages(500, 1000, 2);
     bench_make_checkpoint(bench);
     before = blocks_written();
     go_back(moment);
-    assert_int_equal(blocks_written() - before, 4); /* record, superblock, two of the ledger */
+    /* The record, two blocks of the ledger, the copies and both superblocks. */
+    assert_int_equal(blocks_written() - before, 3 + DISK_COPY_BLOCKS + 2);
     assert_int_equal(bench_value_of(bench, 700), 1);
     assert_int_equal(bench_value_of(bench, 1200), 0);
 }

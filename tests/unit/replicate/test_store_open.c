@@ -35,7 +35,7 @@ static void test_store_small_disk_is_told(void **state)
 static void test_store_unreadable_disk_is_told(void **state)
 {
     (void)state;
-    bench->fake.disk.read_error_at = 4096;
+    bench->fake.disk.read_errors = true;
     assert_int_equal(store_open(bench->store, &bench->disk, bench->reason), STATUS_OK);
     assert_int_equal(bench->disk, STORE_DISK_FAILED);
 }
@@ -298,6 +298,13 @@ static void test_fill_of_swapped_or_stale_page_is_corrupt(void **state)
     assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
 }
 
+static void spoil_copies(void)
+{
+    for (uint64_t block = 0; block < 2 * DISK_COPY_BLOCKS; block++) {
+        fake_disk_flip(&bench->fake, (DISK_COPY_BLOCK_FIRST + block) * DISK_BLOCK_BYTES, 1);
+    }
+}
+
 static void test_open_with_flipped_map_node_is_corrupt(void **state)
 {
     (void)state;
@@ -306,6 +313,7 @@ static void test_open_with_flipped_map_node_is_corrupt(void **state)
     }
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
+    spoil_copies();
     uint32_t slots[2] = {bench_slot(bench, 2, 0), survey_head(bench->store, STORE_HEAD_RECORD, 0)};
     for (unsigned i = 0; i < 2; i++) {
         uint64_t offset = slot_offset(slots[i]) + 77;
@@ -330,6 +338,7 @@ static void test_open_with_unreadable_map_node_is_failed_not_corrupt(void **stat
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
+    spoil_copies();
     bench->fake.disk.read_error_at = slot_offset(bench_slot(bench, 2, 0));
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_FAILED);

@@ -112,7 +112,8 @@ static enum status fake_block_read(void *context, uint64_t offset, void *buffer,
         memset(buffer, 0xa5, bytes);
         return STATUS_IO_ERROR;
     }
-    if (fake->disk.read_error_at >= offset && fake->disk.read_error_at < offset + bytes) {
+    if (fake->disk.read_errors ||
+        (fake->disk.read_error_at >= offset && fake->disk.read_error_at < offset + bytes)) {
         return STATUS_IO_ERROR;
     }
     memcpy(buffer, fake->disk.current + offset, bytes);

@@ -41,6 +41,7 @@ struct fake_disk {
     uint64_t reads;                     /* that were answered */
     uint64_t dead_after;                /* no request completes once this many have; UINT64_MAX: never */
     uint64_t read_error_at;             /* a read that covers this offset fails; UINT64_MAX: none */
+    bool read_errors;                   /* all reads fail */
     bool write_errors;                  /* writes and flushes complete with IO_ERROR and change nothing */
     bool silent;                        /* it answers nothing; who waits for a read is a defect */
     bool reads_held;                    /* no BLOCK_READ completes; writes and flushes do */

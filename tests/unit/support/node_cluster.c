@@ -8,6 +8,7 @@
 #include "crypto/identity.h"
 #include "crypto/random.h"
 #include "include/abi.h"
+#include "include/elf.h"
 #include "include/check.h"
 
 enum { LINK_BYTES = 256 * 1024, TICKS_MAX = 16, PERIOD_MS = 18, RESTART_TURNS = 5, HEARTBEAT_MS = 20, ELECTION_MS = 100 };
@@ -25,6 +26,29 @@ static const uint8_t elf[2 * 4096] = {
     [97] = 0x10, [105] = 0x10, [113] = 0x10,     /* 4096 bytes in file and memory, aligned to 4096 */
     [4096] = 0xf4,
 };
+
+void nodes_use_programs_abi(struct nodes *nodes)
+{
+    enum { NOTE_OFFSET = 1024, ELF_NOTE = 4 };
+    static uint8_t noted[sizeof elf];
+    const struct {
+        uint32_t name_bytes, content_bytes, type;
+        char name[(sizeof ABI_NOTE_NAME + 3) / 4 * 4];
+        uint32_t version;
+    } note = {sizeof ABI_NOTE_NAME, 4, ABI_NOTE_VERSION, ABI_NOTE_NAME, ABI_VERSION_PROGRAMS};
+    const struct elf_program program = {
+        .type = ELF_NOTE, .offset = NOTE_OFFSET, .file_bytes = sizeof note};
+    struct elf_header header;
+    memcpy(noted, elf, sizeof elf);
+    memcpy(&header, noted, sizeof header);
+    memcpy(noted + header.program_offset + header.program_count++ * sizeof program, &program,
+           sizeof program);
+    memcpy(noted, &header, sizeof header);
+    memcpy(noted + NOTE_OFFSET, &note, sizeof note);
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        nodes->node[number].fake.machine.world_elf = noted;
+    }
+}
 
 void machine_registers_init(uint8_t registers[1024], uint64_t entry, uint64_t stack)
 {

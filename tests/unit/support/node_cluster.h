@@ -47,6 +47,8 @@ struct nodes {
 
 /* Disks as `create` makes them; all off. */
 struct nodes *nodes_create(unsigned count, uint64_t seed);
+/* Before the first start: the world gets the note that makes it one of Linux programs. */
+void nodes_use_programs_abi(struct nodes *nodes);
 void nodes_destroy(struct nodes *nodes);
 void nodes_power_on(struct nodes_node *node);
 void nodes_power_cut(struct nodes_node *node);
