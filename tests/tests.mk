@@ -152,6 +152,8 @@ $(build)/asan/tests/unit/test_ready_cache: $(call objects_of,asan, \
 	cluster-sim/command/base/outcome.c)
 $(build)/asan/tests/unit/test_event_file: $(call objects_of,asan, \
 	cluster-sim/command/state/event_file.c \
+	cluster-sim/command/state/log_rotation.c \
+	cluster-sim/command/base/outcome.c \
 	cluster-sim/command/base/file.c)
 
 # Both ends of the owner's connection to an agent, on real sockets.

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk_cache.h"
+#include "cluster-sim/command/state/log_rotation.h"
 #include "cluster-sim/command/state/placement.h"
 
 enum {
@@ -120,7 +121,7 @@ static void serve_round(struct agent *agent, struct poll_set *set)
     if (now_ms >= agent->next_look_ms) {
         host_wire_tend(&agent->wire);
         agent_tell_events(agent);
-        qemu_bound_log(agent->node);
+        log_rotate_running(agent->node);
         disk_cache_tend(agent->node, agent->node, now_ms, &uncache_ms);
         agent->next_look_ms = now_ms + LOOK_MS;
     }

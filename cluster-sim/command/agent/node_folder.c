@@ -97,6 +97,7 @@ static void remove_files(unsigned node, bool all)
         "kernel.elf.part", "boot.conf",    "kernel.elf", "disk.img",  "qemu.pid", "qemu.log",
         "qemu.log.1",      "node.log",     "node.log.1", "mgmt.sock", "note",     "boot.conf.new",
         "kernel.elf.new",  "disk.img.new", "events",     "events.1",  "backup",   ERASED_DISK_FILE,
+        "node.log.1.new",
     };
     char path[NODE_PATH_BYTES];
     for (unsigned at = 0; at < sizeof files / sizeof files[0]; at++) {
@@ -325,6 +326,9 @@ enum outcome node_folder_enter(struct cluster *cluster, unsigned *node, const ch
     struct bundle bundle;
     enum outcome outcome;
     if (node_folder_is(path)) {
+        if (force) {
+            progress("--force replaces nothing: %s is a node's directory, not a bundle", path);
+        }
         outcome = enter_folder(cluster, node, path, place);
     } else {
         outcome = bundle_read(path, &bundle);

@@ -50,6 +50,9 @@ MUST_CHECK int file_keep_name(const char *path);
 /* Do both paths exist, and lead to the same file or directory? */
 MUST_CHECK bool file_is_same(const char *one, const char *other);
 
+/* What this user can still write to the file system of `path`. UINT64_MAX: it is not known. */
+uint64_t file_free_bytes(const char *path);
+
 /* Write all bytes to a descriptor. Returns 0 or an errno value. */
 MUST_CHECK int file_write_all(int descriptor, const void *content, size_t bytes);
 

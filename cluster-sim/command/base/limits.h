@@ -65,6 +65,9 @@ enum {
     COMMAND_IMAGES_MS = 2000,
     COMMAND_IMAGES_ASK_MS = 30,
     COMMAND_LOG_BYTES_MAX = 32 << 20,       /* a longer node log is set aside (one generation) when the node starts */
+    /* Free space below which optional work is refused. It holds a kernel and a bundle; it is no
+     * reservation for the sparse disks. */
+    COMMAND_FREE_BYTES_MIN = 32 << 20,
 
     /* The switch. A frame on the stream netdev is at most QEMU's own buffer; one on our Ethernet is a jumbo frame between nodes, an ordinary one to and
      * from the gateway. */

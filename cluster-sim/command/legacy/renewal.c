@@ -20,6 +20,7 @@
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/swap.h"
@@ -285,6 +286,10 @@ static enum outcome check_hosts(const struct cluster *cluster)
         return OUTCOME_OK;
     }
     enum outcome outcome = background_process_need(cluster);
+    if (outcome == OUTCOME_OK) {
+        status_collect(cluster, &status);
+        outcome = agents_require_current(cluster, &status, "world renew", false);
+    }
     return outcome == OUTCOME_OK ? agents_drop_bundles(cluster) : outcome;
 }
 
@@ -292,6 +297,12 @@ static enum outcome check(const struct cluster *cluster, const struct wish *wish
 {
     struct cluster new = *cluster;
     new.world_program = BOOT_WORLD_LINUX;
+    /* A swap that ended before its journal was written has left only these. */
+    if (access(RENEWAL_KEPT "/cluster", F_OK) != 0) {
+        (void)unlink(RENEWAL_KEPT "/isolated");
+        (void)unlink(RENEWAL_KEPT "/isolated.new");
+        (void)rmdir(RENEWAL_KEPT);
+    }
     if (access(RENEWAL_KEPT, F_OK) == 0) {
         return outcome_fail(
             OUTCOME_FAILED,
@@ -303,6 +314,7 @@ static enum outcome check(const struct cluster *cluster, const struct wish *wish
     /* It gets what it needs, if that is more. */
     bool is_free = wish->world_mib < COMMAND_WORLD_MEMORY_MIB_MIN;
     enum outcome outcome = is_free ? OUTCOME_OK : sizes_fit_world(&new, wish->world_mib);
+    outcome = outcome == OUTCOME_OK ? files_require_room(cluster, "world renew") : outcome;
     return outcome == OUTCOME_OK ? check_hosts(cluster) : outcome;
 }
 
@@ -404,6 +416,7 @@ enum outcome renewal_back(struct cluster *cluster)
     }
     int lock;
     enum outcome outcome = inner_cluster_tidy(cluster, false);
+    outcome = outcome == OUTCOME_OK ? files_require_room(cluster, "world renew") : outcome;
     if (outcome == OUTCOME_OK) {
         outcome = check_hosts(cluster);
     }

@@ -90,7 +90,8 @@ enum outcome renewal_copy_old(const struct cluster *cluster)
         }
     }
     error = error != 0 ? error : file_write(RENEWAL_OLD "/isolated", "", 0);
-    error = error != 0 ? error : copy_into(RENEWAL_OLD, "cluster");
+    /* Atomically: with half of this file the copy could not be destroyed, and DIR not started. */
+    error = error != 0 ? error : cluster_write(cluster, RENEWAL_OLD "/cluster");
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, RENEWAL_OLD, error);
 }
 

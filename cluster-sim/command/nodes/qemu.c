@@ -18,6 +18,7 @@
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/log_rotation.h"
 #include "cluster-sim/command/state/placement.h"
 
 #define DISTRIBUTION_QEMU "qemu-system-x86_64"
@@ -105,23 +106,6 @@ static enum outcome check_files(const struct cluster *cluster, unsigned node)
                             "exist nowhere else", node, cluster->shown, path, wrong);
     }
     return OUTCOME_OK;
-}
-
-/* A log of more than `bytes_max` is set aside; one older generation is kept. */
-static void bound_log(unsigned node, const char *name, off_t bytes_max)
-{
-    char path[NODE_PATH_BYTES];
-    struct stat about;
-    if (stat(node_path(path, node, name), &about) == 0 && about.st_size > bytes_max) {
-        char older[NODE_PATH_BYTES + 2];
-        if (strcmp(name, "node.log") == 0) {
-            event_keep(node);
-        }
-        snprintf(older, sizeof older, "%s.1", path);
-        if (rename(path, older) != 0) {
-            unlink(path);
-        }
-    }
 }
 
 /* `netdev` has the id `network`. */
@@ -219,8 +203,7 @@ static void forget_last_life(unsigned node)
     for (unsigned at = 0; at < sizeof stale / sizeof stale[0]; at++) {
         unlink(node_path(path, node, stale[at]));
     }
-    bound_log(node, "node.log", COMMAND_LOG_BYTES_MAX);
-    bound_log(node, "qemu.log", 0);     /* its last line is this life's, or there is none */
+    log_rotate_stopped(node);
 }
 
 static enum outcome explain_launch(unsigned node, const char *qemu, int error)
@@ -321,24 +304,6 @@ enum outcome qemu_end(const struct cluster *cluster, unsigned node, int signal_n
         }
     }
     return outcome;
-}
-
-/* QEMU goes on to write at the end of the same file, wherever that is. */
-void qemu_bound_log(unsigned node)
-{
-    char path[NODE_PATH_BYTES], older[NODE_PATH_BYTES];
-    char *content;
-    size_t bytes;
-    struct stat about;
-    if (stat(node_path(path, node, "node.log"), &about) != 0 || about.st_size <= COMMAND_LOG_BYTES_MAX ||
-        file_load(path, 2 * (size_t)COMMAND_LOG_BYTES_MAX, &content, &bytes) != 0) {
-        return;
-    }
-    event_keep(node);
-    if (file_write(node_path(older, node, "node.log.1"), content, bytes) != 0 || truncate(path, 0) != 0) {
-        progress("cannot set aside the log of node %u: %s", node, strerror(errno));
-    }
-    free(content);
 }
 
 void qemu_explain_absence(unsigned node, char *reason, size_t reason_bytes)

@@ -35,9 +35,6 @@ MUST_CHECK bool qemu_running(unsigned node, pid_t *pid);
  * FAILED: a process does not end; said. */
 MUST_CHECK enum outcome qemu_end(const struct cluster *cluster, unsigned node, int signal_number, const char *note);
 
-/* While it runs: set a log of the node aside that has grown past its bound. One older generation is kept. */
-void qemu_bound_log(unsigned node);
-
 /* Why is the node's QEMU not running, in words. */
 void qemu_explain_absence(unsigned node, char *reason, size_t reason_bytes);
 

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 
 enum {
@@ -293,6 +294,7 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
                             verb, command_name(), cluster->shown);
     }
     enum outcome outcome = be_alone(cluster);
+    outcome = outcome == OUTCOME_OK ? files_require_room(cluster, verb) : outcome;
     if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
         outcome = agents_require_current(cluster, status, verb, false);
     }

@@ -27,7 +27,7 @@ struct rolling {
 
 /* Be the only such change until the command ends, and let SIGINT and SIGTERM end it between two
  * nodes only. `status` is collected. NO_QUORUM: the cluster is stopped; `stopped` says what that
- * means. FAILED: another one is under way, or hosts do not answer. All said. */
+ * means. FAILED: another one is under way, space is short, or hosts do not answer. All said. */
 MUST_CHECK enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status *status,
                                       const char *verb, const char *stopped);
 

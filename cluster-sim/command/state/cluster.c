@@ -157,6 +157,12 @@ enum outcome cluster_enter(struct cluster *cluster, const char *directory)
     }
     char text[COMMAND_SMALL_FILE_BYTES_MAX];
     int error = swap_finish();
+    if (error != 0 && swap_is_pending()) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "cannot finish the `recover` or `world renew` that began in %s: %s; "
+                            "delete none of its files; fix the cause, then try again",
+                            directory, strerror(error));
+    }
     error = error != 0 ? error : file_read("cluster", text, sizeof text, NULL);
     if (error == ENOENT) {
         return outcome_fail(OUTCOME_NOT_FOUND,

@@ -274,7 +274,10 @@ static void append(unsigned node, const char *line)
     int descriptor = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
     if (descriptor >= 0) {
         ssize_t put = write(descriptor, whole, (size_t)bytes); /* at once, as two may write */
-        (void)put;
+        if (put > 0 && put < bytes) {
+            /* The disk is full. Half a line would swallow the next event. */
+            (void)!ftruncate(descriptor, lseek(descriptor, 0, SEEK_CUR) - put);
+        }
         close(descriptor);
     }
 }

@@ -29,6 +29,21 @@ enum outcome files_fail_write(const struct cluster *cluster, const char *path, i
         error == ENOSPC ? "; free some space on that file system, then try again" : "");
 }
 
+enum outcome files_require_room(const struct cluster *cluster, const char *what)
+{
+    char disk[NODE_PATH_BYTES];
+    for (unsigned node = 0; node <= cluster->nodes; node++) {
+        const char *path = node == 0 ? "cluster" : node_path(disk, node, "disk.img");
+        if (file_free_bytes(path) < COMMAND_FREE_BYTES_MIN) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "%s refused: the file system of %s/%s has less than %d MiB free; "
+                                "free some space there, then try again",
+                                what, cluster->shown, path, COMMAND_FREE_BYTES_MIN >> 20);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 /* --- The root file system --- */
 
 static int copy(int from)
@@ -89,6 +104,8 @@ static const char *const cluster_files[] = {
     "kernel.before.new",
     "kernel.next",
     "kernel.next.new",
+    "kernel.spare",
+    "kernel.spare.new",
     "upgrade.lock",
     "first-world",
     SYSTEM_FILE,

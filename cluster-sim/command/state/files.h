@@ -36,4 +36,8 @@ void destroy_leftovers(const char *path);
 MUST_CHECK enum outcome files_fail_write(const struct cluster *cluster, const char *path,
                                          int error);
 
+/* Refuse the command `what` if the file system of DIR, or of a disk in it, is nearly full: a node
+ * that is stopped there may not start again. FAILED: said. */
+MUST_CHECK enum outcome files_require_room(const struct cluster *cluster, const char *what);
+
 #endif

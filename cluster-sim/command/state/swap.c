@@ -61,12 +61,17 @@ static int take_next(void)
     }
     for (size_t at = 0; at < found.gl_pathc && error == 0; at++) {
         const char *path = found.gl_pathv[at], *name = path + sizeof RENEWAL_NEXT;
-        if (stat(path, &about) == 0 && S_ISREG(about.st_mode)) {
+        if (stat(path, &about) != 0) {
+            error = errno;
+        } else if (S_ISREG(about.st_mode)) {
             error = rename(path, name) == 0 ? file_keep_name(name) : errno;
         }
     }
     globfree(&found);
-    destroy_leftovers(RENEWAL_NEXT);
+    /* After a failure, the remaining files may be the only ones that match the new keys. */
+    if (error == 0) {
+        destroy_leftovers(RENEWAL_NEXT);
+    }
     return error;
 }
 
@@ -86,6 +91,11 @@ static int finish(const char *from)
     return error == 0 && access(RENEWAL_AWAY, F_OK) == 0 ? keep_away() : error;
 }
 
+bool swap_is_pending(void)
+{
+    return access(RENEWAL_SWITCH, F_OK) == 0;
+}
+
 int swap_finish(void)
 {
     char from[32];
@@ -94,7 +104,7 @@ int swap_finish(void)
         return errno == ENOENT ? 0 : errno;
     }
     int error = flock(journal, LOCK_EX) == 0 ? 0 : errno;
-    if (error == 0 && access(RENEWAL_SWITCH, F_OK) == 0) {
+    if (error == 0 && swap_is_pending()) {
         error = file_read(RENEWAL_SWITCH, from, sizeof from, NULL);
         error = error != 0 ? error : finish(from);
         error = error != 0 ? error : unlink(RENEWAL_SWITCH) == 0 ? 0 : errno;

@@ -30,6 +30,9 @@ MUST_CHECK enum outcome swap_recovered(const struct cluster *cluster);
 /* The same for who finds RENEWAL_SWITCH. Returns 0 or an errno value. */
 MUST_CHECK int swap_finish(void);
 
+/* Has a swap begun and not ended? Then no node may start, and no prepared file may be deleted. */
+bool swap_is_pending(void);
+
 /* Be the only renewal until the descriptor is closed. */
 MUST_CHECK enum outcome swap_lock(const struct cluster *cluster, int *descriptor);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
@@ -19,8 +20,20 @@
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"
+#define KERNEL_SPARE "kernel.spare"
 
 static struct cluster_status status;
+static char options[PATH_MAX + sizeof " --to "]; /* as they were typed */
+
+/* Is KERNEL_BEFORE the target? Then it must stay until all nodes run it, so that the command can be
+ * repeated, and KERNEL_SPARE is the way back. Otherwise KERNEL_SPARE is the previous KERNEL_BEFORE,
+ * which returns if the upgrade changes no node. */
+static bool is_undo;
+
+static const char *way_back(void)
+{
+    return is_undo ? KERNEL_SPARE : KERNEL_BEFORE;
+}
 
 /* --- One node --- */
 
@@ -56,7 +69,7 @@ static struct rolling change_to(struct cluster *cluster, const char *kernel)
     return (struct rolling){.cluster = cluster,
                             .status = &status,
                             .verb = "upgrade",
-                            .options = "",
+                            .options = options,
                             .is_changed = is_changed,
                             .prepare = give_kernel};
 }
@@ -73,20 +86,43 @@ static enum outcome keep_way_back(const struct cluster *cluster)
 {
     char path[PATH_MAX];
     bool unknown = false;
+    if (!is_undo) {
+        unlink(KERNEL_SPARE);
+        if (access(KERNEL_BEFORE, R_OK) == 0 &&
+            kernel_keep(cluster, KERNEL_BEFORE, KERNEL_SPARE) != OUTCOME_OK) {
+            return OUTCOME_FAILED;
+        }
+    }
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         if (status.nodes[node].pid == 0 || runs(cluster, node, KERNEL_NEXT)) {
             continue;
         }
         if (node_ops(cluster)->find_kernel(&status, node, path)) {
-            return kernel_keep(cluster, path, KERNEL_BEFORE);
+            return kernel_keep(cluster, path, way_back());
         }
         unknown = true;
     }
     if (unknown) {
-        unlink(KERNEL_BEFORE);
+        unlink(way_back());
         progress("the kernel that the nodes run is no longer there, so they cannot go back to it");
     }
     return OUTCOME_OK;
+}
+
+/* After the nodes have changed or failed to: see `is_undo`. */
+static void settle_spare(const struct cluster *cluster, bool is_done)
+{
+    bool is_unchanged = !is_done;
+    for (unsigned node = 1; node <= cluster->nodes && is_unchanged; node++) {
+        is_unchanged = runs(cluster, node, way_back());
+    }
+    if (is_undo && !is_done && !is_unchanged) {
+        return; /* for the command that finishes it */
+    }
+    if (is_undo ? is_done : is_unchanged) {
+        (void)rename(KERNEL_SPARE, KERNEL_BEFORE);
+    }
+    unlink(KERNEL_SPARE);
 }
 
 static enum outcome go_back(struct cluster *cluster, const struct rolling *failed)
@@ -100,8 +136,8 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
                             node, failed->reason, command_name(), cluster->shown);
     }
     char reason[REASON_BYTES_MAX];
-    if (access(KERNEL_BEFORE, R_OK) != 0 || !fits(cluster, KERNEL_BEFORE, reason) ||
-        !releases_may_run(cluster, KERNEL_BEFORE)) {
+    if (access(way_back(), R_OK) != 0 || !fits(cluster, way_back(), reason) ||
+        !releases_may_run(cluster, way_back())) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u is unhealthy under the new kernel: %s; the others keep "
                             "running; look at: %s status %s",
@@ -109,8 +145,12 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
     }
     progress("node %u is unhealthy under the new kernel: %s; rolling back to the previous one",
              node, failed->reason);
-    struct rolling back = change_to(cluster, KERNEL_BEFORE);
+    struct rolling back = change_to(cluster, way_back());
     enum outcome outcome = down ? OUTCOME_OK : lifecycle_node_stop(cluster, node);
+    /* If the only node failed to start, the background process has ended, too. */
+    if (outcome == OUTCOME_OK && node_ops(cluster)->none_runs(cluster)) {
+        outcome = lifecycle_node_start(cluster, node);
+    }
     if (outcome == OUTCOME_OK) {
         outcome = rolling_run(&back);
     }
@@ -217,6 +257,7 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     }
     outcome = outcome == OUTCOME_OK ? check_fit(cluster) : outcome;
     if (outcome == OUTCOME_OK) {
+        is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
         outcome = keep_way_back(cluster);
     }
     if (outcome != OUTCOME_OK) {
@@ -230,8 +271,9 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     }
     outcome = outcome == OUTCOME_OK ? rolling_run(&change) : outcome;
     if (change.blamed != 0) {
-        return go_back(cluster, &change);
+        outcome = go_back(cluster, &change);
     }
+    settle_spare(cluster, outcome == OUTCOME_OK);
     if (outcome == OUTCOME_OK) {
         tell_done(cluster, changed);
         report_old_background(cluster);
@@ -243,6 +285,11 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
 
 enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
 {
+    if (named != NULL) {
+        char word[PATH_MAX];
+        text_shell_word(word, sizeof word, named);
+        (void)snprintf(options, sizeof options, " --to %s", word);
+    }
     enum outcome outcome = rolling_begin(cluster, &status, "upgrade",
                                          "it takes the release of the command that starts it");
     if (outcome == OUTCOME_OK) {

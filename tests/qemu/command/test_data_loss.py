@@ -128,6 +128,15 @@ class Directories(fakes.FakeTestCase):
         self.assertEqual(
             (files_in(cluster.directory), read(self.path(cluster, 1, "disk.img"), 4096)), before)
 
+    def test_lose_disk_cut_short_still_keeps_the_last_disk(self):
+        cluster = self.stopped()
+        disk = self.path(cluster, 1, "disk.img")
+        before = read(disk, 4096)
+        result = limited(1 << 20, "node", "lose-disk", cluster.directory, 1, survives=False)
+        self.assertEqual((result.returncode, read(disk, 4096)), (-signal.SIGXFSZ, before))
+        cluster.lose_disk(1)
+        self.assertEqual(read(f"{disk}.erased", 4096), before)
+
     def test_lose_disk_keeps_nothing_while_others_have_the_world(self):
         cluster = self.fake_cluster()
         cluster.kill(3)
@@ -208,6 +217,15 @@ class Hosts(lab.TestCase):
     def test_deploy_with_a_wrong_host_installs_on_none(self):
         self.assertExit(self.plant.try_command("deploy", "127.0.0.1", "typo"), NOT_FOUND, "`typo`")
         self.assertFalse(os.path.exists(f"{self.place}/ssh.ran"))
+
+    def test_monitor_key_cut_short_keeps_the_old_key(self):
+        self.assertExit(self.plant.try_command("monitor-key"), DEGRADED)
+        before = read(f"{self.plant.directory}/ssh/monitor")
+        for survives, code in (True, FAILED), (False, -signal.SIGXFSZ):
+            result = limited(8, "monitor-key", self.plant.directory, "--new", survives=survives)
+            self.assertExit(result, code)
+            self.assertEqual(read(f"{self.plant.directory}/ssh/monitor"), before)
+        self.plant.command("destroy", "--leave-hosts")
 
     def test_monitor_key_that_is_refused_keeps_the_old_key(self):
         self.assertExit(self.plant.try_command("monitor-key", f"{self.place}/eyes"), DEGRADED)

@@ -67,6 +67,8 @@ class OlderCopy(test_hosts.Hosts):
         first = self.copy_directory("first")
         self.assertExit(self.eidolon("resize", self.directory, "--size", "1G"), OK)
         self.assert_refused(first, "other sizes")
+        shutil.copytree(self.copy_directory("kept"), os.path.join(first, "old-world"))
+        self.assertExit(self.eidolon("world", "renew", first, "--back"), FAILED, "out of date")
         second = self.copy_directory("second")
         self.assertExit(self.eidolon("resize", self.directory, "--memory", "448"), OK)
         self.assert_refused(second, "other sizes")
@@ -104,4 +106,7 @@ class OlderCopy(test_hosts.Hosts):
         self.assertExit(self.run_bundle(copy), FAILED, "out of date", "another kernel")
         self.assertNotEqual(self.on_host(), before)
         self.assertExit(self.run_bundle(copy, "--force"), FAILED, "runs on this host already")
+        result = self.hosts[0].run(EIDOLON, "node", "run", self.files(self.hosts[0]),
+                                   "--bridge", "br0", "--force")
+        self.assertExit(result, FAILED, "--force replaces nothing")
         self.assertEqual(self.on_host(), before)

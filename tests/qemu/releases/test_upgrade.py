@@ -11,6 +11,7 @@ import programs
 from clients import CounterClient
 from compat import StoredCluster
 from lab import DEGRADED, FAILED, NO_QUORUM, OK
+from processes import Process, wait_for
 from test_releases import NEW, OLD, Installation, kernel_of, release
 
 BAD = b"a kernel that does not start"
@@ -49,6 +50,35 @@ os.execv({fakes.FAKE_QEMU!r}, sys.argv)
         before = os.path.join(cluster.directory, "kernel.before")
         self.assertExit(self.run_command(cluster, "upgrade", "DIR", "--to", before), OK)
         self.assertEqual(kernel_of(cluster, 1), OLD)
+
+    def upgraded(self):
+        """A cluster that runs NEW, and the words that return it to OLD."""
+        cluster = self.start(1)
+        self.installation.rebuild(NEW)
+        self.assertExit(self.run_command(cluster, "upgrade", "DIR"), OK)
+        return cluster, ["upgrade", cluster.directory, "--to", f"{cluster.directory}/kernel.before"]
+
+    def test_a_wrong_kernel_does_not_cost_the_undo_of_the_last_upgrade(self):
+        cluster, undo = self.upgraded()
+        self.installation.rebuild(BAD)
+        self.assertExit(self.run_command(cluster, "upgrade", "DIR"), FAILED, "not upgraded")
+        self.assertExit(self.run_command(cluster, *undo), OK)
+        self.assertEqual(kernel_of(cluster, 1), OLD)
+
+    def test_an_undo_that_is_interrupted_or_killed_can_be_repeated(self):
+        cluster, undo = self.upgraded()
+        for number, kernel in (signal.SIGTERM, OLD), (signal.SIGKILL, NEW):
+            self.set_status(cluster, 1, nodes=1, world="filling")  # so the command waits
+            with Process([self.installation.command, *undo]) as command:
+                wait_for(command, lambda: "restore point" in command.output(), "it has begun")
+                command.send_signal(number)
+                command.wait(lab.DEADLINE_S)
+                advice = command.output()
+            self.set_status(cluster, 1, nodes=1)
+            self.assertExit(self.run_command(cluster, *undo), OK)
+            self.assertEqual(kernel_of(cluster, 1), kernel)
+            if number == signal.SIGTERM:
+                self.assertIn(" ".join(undo), advice)
 
     def test_with_nothing_to_do_no_node_restarts(self):
         cluster = self.start(1)

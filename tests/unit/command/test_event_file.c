@@ -14,6 +14,8 @@
 
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/log_rotation.h"
+#include "tests/unit/command/file_limit.h"
 
 static char folder[] = "/tmp/eidolon-events-XXXXXX";
 
@@ -36,6 +38,7 @@ static int tear_down(void **state)
 {
     (void)state;
     unlink("node1/node.log");
+    unlink("node1/node.log.1");
     unlink("node1/events");
     unlink("node1/events.1");
     rmdir("node1");
@@ -164,6 +167,56 @@ static void test_event_follow_tells_each_line_once_also_of_a_log_that_begins_ane
     assert_int_equal(told, 3);
 }
 
+static void note_stop(void)
+{
+    event_note(1, EVENT_INFO, EVENT_STOP, "node 1 was ended");
+}
+
+static void test_event_file_on_a_full_disk_does_not_damage_the_next_event(void **state)
+{
+    (void)state;
+    assert_true(file_limit_run(16, false, note_stop));
+    note_stop();
+    struct event_list list = load(0);
+    assert_int_equal(list.count, 1);
+    assert_string_equal(list.events[0].sentence, "node 1 was ended");
+    event_list_free(&list);
+}
+
+static void rotate(void)
+{
+    log_rotate_running(1);
+}
+
+/* -1: there is no such file. */
+static off_t size_of(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 ? about.st_size : -1;
+}
+
+static void test_log_rotation_that_fails_or_is_killed_changes_nothing(void **state)
+{
+    (void)state;
+    const off_t bytes = 2 * (off_t)COMMAND_LOG_BYTES_MAX + 1; /* it grows while rotation fails */
+    write_log("w", "older");
+    assert_int_equal(rename("node1/node.log", "node1/node.log.1"), 0);
+    write_log("w", "1.0 warning event 1700000000001 node node 2 is lost\n");
+    assert_int_equal(truncate("node1/node.log", bytes), 0);
+    for (unsigned kills = 0; kills < 2; kills++) {
+        assert_true(file_limit_run(1 << 20, kills, rotate));
+        assert_int_equal(size_of("node1/node.log"), bytes);
+        assert_int_equal(size_of("node1/node.log.1"), strlen("older"));
+        assert_int_equal(size_of("node1/events"), -1);
+    }
+    rotate();
+    assert_int_equal(size_of("node1/node.log"), 0);
+    assert_int_equal(size_of("node1/node.log.1"), bytes);
+    struct event_list list = load(0);
+    assert_int_equal(list.count, 1);
+    event_list_free(&list);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -173,6 +226,8 @@ int main(void)
         TEST(test_event_file_is_bounded_and_keeps_the_newest),
         TEST(test_event_list_that_is_full_lets_the_oldest_go),
         TEST(test_event_follow_tells_each_line_once_also_of_a_log_that_begins_anew),
+        TEST(test_event_file_on_a_full_disk_does_not_damage_the_next_event),
+        TEST(test_log_rotation_that_fails_or_is_killed_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

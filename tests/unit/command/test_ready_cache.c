@@ -16,6 +16,7 @@
 #include "cluster-sim/command/rootfs/boot/ready_cache.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
+#include "tests/unit/command/file_limit.h"
 
 enum { PAGES = 3, KEYS = BIRTH_WORLDS_KEPT + 1 };
 
@@ -115,9 +116,36 @@ static void test_ready_cache_that_others_may_write_to_is_not_used(void **state)
     assert_int_equal(chmod("eidolon/worlds", 0700), 0);
 }
 
+static void store_one_more(void)
+{
+    struct ready_world world;
+    if (ready_world_new(&world, PAGES) && ready_cache_open(&cache, KEYS)) {
+        ready_cache_store(&cache, &world);
+    }
+}
+
+static void test_ready_cache_store_that_fails_or_is_killed_evicts_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t key = 1; key < KEYS; key++) {
+        store(key);
+    }
+    for (unsigned kills = 0; kills < 2; kills++) {
+        assert_true(file_limit_run(DISK_BLOCK_BYTES, kills, store_one_more));
+        for (uint64_t key = 1; key <= KEYS; key++) {
+            assert_int_equal(has(key), key != KEYS);
+        }
+    }
+    assert_int_equal(unlink("eidolon/worlds/0000000000000001"), 0); /* all have the same age */
+    store(KEYS);
+    assert_true(has(KEYS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            test_ready_cache_store_that_fails_or_is_killed_evicts_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_ready_cache_damaged_world_is_missing, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_ready_cache_keeps_those_that_were_used_last, set_up,

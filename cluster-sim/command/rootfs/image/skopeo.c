@@ -132,6 +132,11 @@ static const char *explain_failure(struct skopeo *skopeo, int status)
         extract_message(output, message);
         free(output);
     }
+    /* Its message goes to the same file system. */
+    if (message[0] == 0 && file_free_bytes(skopeo->cache->work) < MESSAGE_BYTES) {
+        return fault("no space left in %.400s; free some, or set XDG_CACHE_HOME",
+                     skopeo->cache->path);
+    }
     if (WIFSIGNALED(status) || message[0] == 0) {
         return fault("skopeo ended with %s %d; try again",
                      WIFSIGNALED(status) ? "signal" : "status",

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/swap.h"
 #include "cluster-sim/command/verbs/backup/recover_next.h"
@@ -317,10 +318,7 @@ static enum outcome accept_loss(const struct cluster *cluster, bool yes)
              "--at MOMENT",
              command_name(), cluster->shown);
     const enum outcome outcome = ask(cluster, " with zeros in place of these pages");
-    if (outcome != OUTCOME_OK) {
-        return inner_cluster_remove(cluster, RENEWAL_NEXT) == OUTCOME_OK ? outcome : OUTCOME_FAILED;
-    }
-    return look_again(cluster);
+    return outcome == OUTCOME_OK ? look_again(cluster) : outcome;
 }
 
 static enum outcome replace(const struct cluster *cluster, bool yes)
@@ -335,8 +333,13 @@ static enum outcome replace(const struct cluster *cluster, bool yes)
     if (outcome == OUTCOME_OK && interrupted) {
         outcome = outcome_fail(OUTCOME_FAILED, "interrupted; %s is as it was", cluster->shown);
     }
-    return outcome == OUTCOME_OK ? node_ops(cluster)->replace_all(cluster, recovery.absent)
-                                 : outcome;
+    if (outcome == OUTCOME_OK) {
+        outcome = node_ops(cluster)->replace_all(cluster, recovery.absent);
+    }
+    if (outcome != OUTCOME_OK && !swap_is_pending()) {
+        destroy_leftovers(RENEWAL_NEXT); /* the old nodes need the space to start again */
+    }
+    return outcome;
 }
 
 static void tell_next(const struct cluster *cluster)
@@ -440,6 +443,11 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
     if (begun) {
         return start(cluster, migrate);
     }
-    let_go_on(cluster);
+    if (swap_is_pending()) {
+        progress("the recovered world is stored, but not yet in place; to finish: %s start %s",
+                 command_name(), cluster->shown);
+    } else {
+        let_go_on(cluster);
+    }
     return outcome;
 }

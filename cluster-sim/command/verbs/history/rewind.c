@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/verbs/history/history.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
@@ -107,6 +109,9 @@ enum outcome rewind_command(struct cluster *cluster, const struct arguments *arg
             "rewind refused: this world was created by release 0.1 and would resume with its old "
             "connections; it goes back as a new cluster: %s restore %s NEW_DIR --at %llu",
             command_name(), cluster->shown, (unsigned long long)moment.number);
+    }
+    if (outcome == OUTCOME_OK && placement_of(cluster)->has_local_disks) {
+        outcome = files_require_room(cluster, "rewind");
     }
     if (outcome == OUTCOME_OK && !arguments_has(arguments, "--yes")) {
         outcome = ask_user(cluster, &moment);
