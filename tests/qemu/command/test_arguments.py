@@ -3,12 +3,18 @@
 `Parser` tries, for each form that the help prints, what no command may accept. `ARGUMENTS` has an
 entry for each word and option of each command, and `Table` fails until a new one has its own:
 
-  "LINE => TEXT"   the command refuses LINE and says TEXT, so it has read the argument
-  test_MODULE      the argument cannot be wrong, or only a world can tell; that module uses it
+  "LINE => TEXT"   the command refuses LINE and says TEXT. The parser's own refusals do not count,
+                   so the command has read the argument
+  "MODULE WORDS"   the one test of test_MODULE.py whose name has WORDS checks the argument's effect
+
+The first kind is run here. The second is only an index: `Table` checks that the test exists, and
+that it or its helpers spell the command and the option. It cannot judge that test's assertions.
 
 In a LINE, DIR is a running cluster of fake nodes, and NEW a name that must stay unused.
 """
 
+import ast
+import functools
 import glob
 import os
 import re
@@ -20,19 +26,18 @@ from lab import NOT_FOUND, OK, ROOT, USAGE, eidolon
 from test_help import OPTION, accepted_options, forms
 
 HOSTS = "--hosts 127.0.0.1 --world-address 192.0.2.100/24 --gateway none"
-EVERY = "test_every_command"
+PARSER_REFUSAL = (r"is missing; usage|one argument too many|there is no option|is given twice|"
+                  r"needs a value|takes (no value|a whole number|\w+\|)|is not \[LOCAL:\]")
 COMPOSE = "services:\n  a: {image: localhost/plain}\n  b: {image: localhost/extra, profiles: [p]}\n"
 ONLY_PROFILE = "services:\n  b: {image: localhost/extra, profiles: [p]}\n"
 NODE = {"NODE": "DIR 9 => no node 9"}
-FORMAT = {"-o": "DIR -o xml => xml"}
-MAPPING = {"[LOCAL:]PORT[/udp]": "DIR 80/sctp => 80/sctp", "--node": "DIR 80 --node 9 => no node 9"}
-WIRE = {"BUNDLE": "test_host_command", "--folder": "test_host_command",
-        "--force": "test_stale_hosts",
-        "--bridge": "NEW --bridge a/b => a/b", "--tap": "NEW --tap a/b => a/b"}
+MAPPING = {"[LOCAL:]PORT[/udp]": "every_command forward_carries_udp",
+           "--node": "DIR 80 --node 9 => no node 9"}
+WIRE = {"--bridge": "NEW --bridge a/b => a/b", "--tap": "NEW --tap a/b => a/b"}
 
 
-def place_options(line):
-    return {"--accel": f"{line} --accel fast => fast",
+def place_options(line, accel):
+    return {"--accel": accel,
             "--hosts": f"{line} --hosts a,b => hosts, not 2",
             "--world-address": f"{line} --world-address 192.0.2.100/24 => name them with --hosts",
             "--gateway": f"{line} --gateway none => name them with --hosts",
@@ -51,87 +56,98 @@ ARGUMENTS = {
                "--ntp": f"NEW --ntp 127.0.0.1 {HOSTS} => --ntp does not go",
                "--system": "NEW --system missing => missing", "--env": "NEW --env A => --env takes",
                "--package": "NEW --package less => --package", "--cpu": "NEW --cpu v9 => v9",
-               "--protection-keys": "test_system", **place_options("NEW")},
-    "deploy": {"HOST": "test_host_command", "--bridge": "DIR --bridge a/b => a/b",
-               "--force": "test_stale_hosts"},
-    "start": {"--timeout": "test_lab"},
-    "status": FORMAT,
-    "events": {"--since": "DIR --since never => never", **FORMAT},
-    "monitor-key": {"FOLDER": EVERY, "--new": "test_data_loss"},
+               "--protection-keys": "system with_protection_keys_a_program",
+               **place_options("NEW", "arguments accelerator")},
+    "deploy": {"HOST": "data_loss wrong_host", "--bridge": "DIR --bridge a/b => a/b",
+               "--force": "stale_hosts before_a_resize"},
+    "start": {"--timeout": "lab world_that_does_not_come"},
+    "status": {"-o": "every_command reports_describe"},
+    "events": {"--since": "DIR --since never => never", "-o": "every_command reports_describe"},
+    "monitor-key": {"FOLDER": "every_command monitor_key",
+                    "--new": "data_loss monitor_key_that_is_refused"},
     "up": {"FILE": "NEW missing => missing", "--env-file": "NEW --env-file missing => missing",
            "--profile": "NEW profile.yaml --profile p --pull never => localhost/extra",
-           "--pull": "NEW --pull never => localhost/plain", "--timeout": "test_compose",
-           "--replace": "test_compose",
-           "--nodes": "test_compose",
-           "--size": "NEW --size big => big",
-           "--memory": "NEW --memory much => much",
-           "--cpu": "test_compose",
-           "--accel": "NEW --accel fast => fast"},
-    "down": {"FILE": "test_compose", "SERVICE": "test_compose", "--volumes": "test_compose"},
-    "ps": FORMAT,
-    "shell": {"--session": "test_system", "--service": "test_compose", "PROGRAM": EVERY,
+           "--pull": "NEW --pull never => localhost/plain", "--timeout": "compose cut_short",
+           "--replace": "compose needs_replace",
+           "--nodes": "DIR --nodes 3 => exists with --nodes",
+           "--size": "DIR --size 9G => exists with --size",
+           "--memory": "DIR --memory 999 => exists with --memory",
+           "--cpu": "DIR --cpu x86-64-v3 => exists with --cpu",
+           "--accel": "DIR --accel tcg => exists with --accel"},
+    "down": dict.fromkeys(["FILE", "SERVICE", "--volumes"], "compose down_deletes_only"),
+    "ps": {"-o": "every_command compose_service"},
+    "shell": {"--session": "data_loss program_is_not_started",
+              "--service": "compose shell_has_the_terminal",
+              "PROGRAM": "every_command shell_and_exec",
               "--user": "DIR --user root => --user needs --service"},
     "attach": {"--session": "DIR --session a/b => a/b"},
-    "ssh": {"SESSION": "DIR a/b => a/b", "COMMAND": EVERY,
+    "ssh": {"SESSION": "DIR a/b => a/b", "COMMAND": "every_command ssh_runs",
             "--config": "DIR --config -- ls => exclude each other"},
-    "exec": {"--session": "DIR --session a/b 1 => a/b", "--timeout": "test_lab", "SOURCE": EVERY},
-    "run": {"--watch": "test_programs_of_files", "--alone": "test_system_python",
-            "FILE": "DIR missing => missing", "ARGUMENT": EVERY},
-    "session list": FORMAT,
+    "exec": {"--session": "DIR --session a/b 1 => a/b", "--timeout": "lab exec_ends_in_time",
+             "SOURCE": "every_command shell_and_exec"},
+    "run": {"--watch": "programs_of_files watch_runs", "--alone": "system_python prompt_programs",
+            "FILE": "DIR missing => missing", "ARGUMENT": "every_command run_leaves"},
+    "session list": {"-o": "every_command run_leaves"},
     "session show": {"NAME": "DIR a/b => a/b"},
     "session end": {"NAME": "DIR a/b => a/b"},
     "put": {"PATH": "DIR compose.yaml ./compose.yaml => one would replace the other",
-            "--to": "DIR compose.yaml --to '' => --to needs"},
+            "--to": "every_command put_and_get"},
     "get": {"OBJECT": f"DIR {'x' * 5000} => too long", "PATH": "DIR x '' => PATH is empty",
-            "--at": "test_past", "--to": "DIR x --to y => goes with --at"},
+            "--at": "past one_thing_comes_back", "--to": "DIR x --to y => goes with --at"},
     "history keep": {"NAME": "DIR a/b => a/b"},
     "history drop": {"MOMENT": "DIR 10m => 10m"},
-    "history": FORMAT,
-    "object restore": {"MOMENT": "test_python_loss"},
-    "rewind": {"MOMENT": EVERY, "--yes": "test_past"},
-    "desktop": {"--open": "test_data_loss"},
-    "screen": {"--user": "DIR --user a/b => a/b", "--open": "test_screen_access",
+    "history": {"-o": "every_command restore_point_is_kept"},
+    "object restore": {"MOMENT": "python_loss crash_loop"},
+    "rewind": dict.fromkeys(["MOMENT", "--yes"], "every_command restore_point_is_kept"),
+    "desktop": {"--open": "data_loss desktop_opens"},
+    "screen": {"--user": "DIR --user a/b => a/b", "--open": "DIR --vnc --open => --open is for",
                "--vnc": "DIR --vnc --open => does not go with --vnc",
-               "--install": "test_screen_access"},
-    "forward list": FORMAT,
+               "--install": "screen_access what_is_missing"},
+    "forward list": {"-o": "every_command forward_carries_udp"},
     "forward remove": MAPPING,
     "forward": MAPPING,
-    "move": {**NODE, "--force": "test_processor"},
+    "move": {**NODE, "--force": "processor unless_it_is_forced"},
     "ntp": {"ADDRESS": "DIR somewhere => somewhere"},
-    "upgrade": {"--to": "test_upgrade"},
-    "resize": dict.fromkeys(["--size", "--memory", "--world-memory", "--disk"], "test_resize"),
+    "upgrade": {"--to": "DIR --to missing => missing"},
+    "resize": dict.fromkeys(["--size", "--memory", "--world-memory", "--disk"],
+                            "resize what_cannot_be"),
     "scrub": {},
-    "world reboot": {"--force": "test_data_loss"},
-    "world isolation": {"on": "DIR half => half"},
+    "world reboot": {"--force": "data_loss forced_reboot"},
+    "world isolation": {"on": "every_command isolation_is_on"},
     "world acknowledge": {},
     "world reset": {},
     "world renew": {"--system": "DIR --back --system small => leave --system",
-                    "--memory": "DIR --memory 0 => not 0", "--yes": "test_renewal",
+                    "--memory": "DIR --memory 0 => not 0", "--yes": "renewal all_objects_come",
                     "--back": "DIR --back --memory 256 => --back brings"},
     "node stop": NODE,
     "node start": NODE,
     "node kill": NODE,
     "node lose-disk": NODE,
     "node manage": {"NODE": "DIR 9 status => no node 9", "LINE": "DIR 1 'ping a\nb' => line break",
-                    "--raw": "DIR 1 status --raw => not both"},
-    "node install": WIRE,
-    "node run": WIRE,
-    "node uninstall": {"BUNDLE": "NEW => NEW", "--erase": "test_host_command",
+                    "--raw": "lab management_lines"},
+    "node install": {**WIRE, **dict.fromkeys(["BUNDLE", "--folder", "--force"],
+                                             "host_command install_uses")},
+    "node run": {**WIRE, **dict.fromkeys(["BUNDLE", "--folder", "--force"],
+                                         "stale_hosts older_kernel")},
+    "node uninstall": {"BUNDLE": "NEW => NEW", "--erase": "host_command only_with_erase",
                        "--folder": "DIR --folder . => --folder names another one"},
-    "fault cut": {"A": "DIR 9 1 => no node 9", "B": "DIR 1 9 => no node 9", "--one-way": "lab"},
+    "fault cut": {"A": "DIR 9 1 => no node 9", "B": "DIR 1 9 => no node 9",
+                  "--one-way": "lab cuts_are_of_a_direction"},
     "fault isolate": NODE,
     "fault heal": {},
-    "log": {**NODE, "--service": "DIR 1 --service a => not both"},
-    "image": {"NODE": "DIR 9 --iso NEW => no node 9", "--iso": "DIR 1 --iso '' => --iso needs"},
-    "backup": {"FILE": "DIR DIR/kernel.next => own files", "--at": "test_past",
+    "log": {**NODE, "--service": "every_command log_shows"},
+    "image": {"NODE": "DIR 9 --iso NEW => no node 9",
+              "--iso": "DIR 1 --iso DIR/cluster => own files"},
+    "backup": {"FILE": "DIR DIR/kernel.next => own files", "--at": "past clone_and_backup",
                "--passphrase-file": "DIR NEW --passphrase-file missing => missing"},
     "restore": {"FILE": "missing NEW => missing", "--at": "DIR NEW --at 1 --folder-only => --at",
                 "--clone": "missing NEW --folder-only --clone => leave the other options out",
                 "--folder-only": "missing NEW --folder-only --accel tcg => --folder-only",
                 "--passphrase-file": "DIR NEW --at 1 --passphrase-file a => --passphrase-file",
-                **place_options("missing NEW")},
-    "recover": {"--yes": "test_recover"},
-    "capture": {"FILE.pcap": "DIR DIR/cluster => own files", "--stop": "DIR a --stop => not both"},
+                **place_options("missing NEW", "missing NEW --folder-only --accel tcg => leave")},
+    "recover": {"--yes": "recover the_one_disk"},
+    "capture": {"FILE.pcap": "DIR DIR/cluster => own files",
+                "--stop": "every_command capture_records"},
     "port": {},
     "stop": {},
     "destroy": {"--leave-hosts": "DIR --leave-hosts => for a cluster on hosts"},
@@ -152,6 +168,30 @@ def words_of(name):
 def valid(kind):
     """What the parser takes for a word or a value of this kind."""
     return {"SIZE": "1G", "on": "on"}.get(kind, kind.partition("|")[0] if "|" in kind else "1")
+
+
+@functools.cache
+def functions_of(module):
+    path, = glob.glob(f"{glob.escape(ROOT)}/tests/qemu/*/{module}.py")
+    with open(path) as file:
+        return [node for node in ast.walk(ast.parse(file.read()))
+                if isinstance(node, ast.FunctionDef)]
+
+
+def spelled_by(test, helpers):
+    """The literals of `test` and of the helpers that it reaches. A keyword argument counts as an
+    option, as in lab.TestCase.cluster. Comments and decorators do not count."""
+    found, reached = set(), [test]
+    for function in reached:
+        for node in (node for statement in function.body for node in ast.walk(statement)):
+            if isinstance(node, ast.Constant):
+                found.add(node.value)
+            elif isinstance(node, ast.keyword) and node.arg:
+                found.add("--" + node.arg.replace("_", "-"))
+            elif isinstance(node, ast.Call):
+                name = ast.unparse(node.func).rpartition(".")[2]
+                reached += [each for each in helpers if each.name == name and each not in reached]
+    return found
 
 
 class Parser(lab.TestCase):
@@ -200,6 +240,14 @@ class Parser(lab.TestCase):
         self.assertEqual({name: os.path.getsize(os.path.join(place, name))
                           for name in os.listdir(place)}, dict.fromkeys(names, 4))
 
+    def test_create_records_the_accelerator(self):
+        for accel in "auto", "tcg":
+            place = self.folder()
+            self.assertExit(eidolon("create", "c", "--accel", accel, folder=place,
+                                    environment=fakes.ENVIRONMENT), OK)
+            with open(f"{place}/c/cluster") as file:
+                self.assertEqual("accel auto" in file.read(), accel == "auto")
+
     def test_a_variable_that_is_given_twice_is_named(self):
         result = eidolon("create", "c", "--env", "A=1", "--env", "AB=2", "--env", "A=3",
                          folder=self.folder(), environment=lab.UNBORN)
@@ -219,15 +267,17 @@ class Table(fakes.FakeTestCase):
             {name: {*words_of(name), *(each.split()[0] for each in accepted_options(name))}
              - {"DIR"} for name in forms()})
 
-    def test_each_module_that_is_named_uses_the_argument(self):
+    def test_each_test_that_is_named_passes_the_argument(self):
         for name, argument, entry in self.entries():
             if " => " not in entry:
                 with self.subTest(name=name, argument=argument):
-                    path, = glob.glob(f"{glob.escape(ROOT)}/tests/qemu/*/{entry}.py")
-                    with open(path) as file:
-                        text = file.read().replace("_", "-")
-                    used = argument[2:] if argument.startswith("--") else name.split()[-1]
-                    self.assertTrue(used in text, f"{entry} does not use {used}")
+                    module, words = entry.split()
+                    functions = functions_of(f"test_{module}")
+                    tests = [each for each in functions
+                             if each.name.startswith("test_") and words in each.name]
+                    self.assertEqual(len(tests), 1, entry)
+                    wanted = {*name.split(), *([argument] if argument[0] == "-" else [])}
+                    self.assertFalse(wanted - spelled_by(tests[0], functions + functions_of("lab")))
 
     def test_each_wrong_argument_is_refused_and_changes_nothing(self):
         cluster = self.fake_cluster(nodes=1)
@@ -244,6 +294,7 @@ class Table(fakes.FakeTestCase):
                     result = eidolon(*name.split(), *words, folder=place, environment=environment)
                     self.assertNotEqual(result.returncode, OK)
                     self.assertIn(text, result.stderr.partition("usage:")[0])
+                    self.assertNotRegex(result.stderr, PARSER_REFUSAL)
                     self.assertEqual(sorted(os.listdir(place)), ["compose.yaml", "profile.yaml"])
         self.assertEqual(cluster.node(1)["pid"], pid)
 

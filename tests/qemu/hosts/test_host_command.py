@@ -404,6 +404,21 @@ class RunningServices(HostOfTest):
         )
         self.assertNotIn("the nodes are installed", result.stderr)
 
+    def test_uninstall_deletes_the_disk_only_with_erase(self):
+        self.assertExit(self.on_hosts("deploy", self.directory, "a"), lab.OK)
+        for options in [], ["--erase"]:
+            line = shlex.join(["eidolon", "node", "uninstall", self.node_folder(), *options])
+            self.assertExit(self.on_host(line), lab.OK)
+            self.assertEqual("disk.img" in self.files(), not options)
+
+    def test_install_uses_its_bundle_and_folder_and_says_when_force_has_no_effect(self):
+        def install(*words):
+            line = shlex.join(["eidolon", "node", "install", *words, "--bridge", "br0"])
+            return self.on_host(line)
+        self.assertExit(install(f"{self.directory}/a.node", "--folder", "/var/lib/mine"), lab.OK)
+        self.assertIn("disk.img", os.listdir(f"{self.kept}/var/mine/node1"))
+        self.assertExit(install("/var/lib/mine", "--force"), lab.OK, "--force replaces nothing")
+
     def test_destroy_ends_the_service_and_removes_the_nodes_disk_and_keys(self):
         self.assertExit(self.on_hosts("deploy", self.directory, "a"), lab.OK)
         self.assertIn("disk.img", self.files())
