@@ -21,6 +21,8 @@ threading.Thread(target=stall, args=[socket.create_server(("", 8001))], daemon=T
 
 
 class Counts(TestCase):
+    ALONE = True  # a sender that gets no processor for BULK_WAITING_MS ends an epoch
+
     def assert_cheap(self, transfers, way):
         before = counters(transfers.cluster, 1)
         getattr(transfers, way)()
