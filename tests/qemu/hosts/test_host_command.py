@@ -127,6 +127,28 @@ class Bundles(lab.TestCase):
         self.assertExit(eidolon("destroy", self.directory), lab.OK)
         self.assertFalse(os.path.exists(self.directory))
 
+    def test_install_that_fails_or_is_killed_in_a_write_is_completed_and_keeps_the_disk(self):
+        def cut_short():
+            for action, code in ("''", lab.FAILED), ("-", -signal.SIGXFSZ):
+                result = self.host.run(
+                    "sh", "-c", f'trap {action} XFSZ; ulimit -c 0; ulimit -f 64; exec "$@"', "sh",
+                    lab.EIDOLON, "node", "run", self.bundle, "--bridge", "br0", "--force",
+                    "--folder", os.path.join(self.place, "node"))
+                self.assertExit(result, code)
+
+        cut_short()
+        self.run_node()
+        disk = self.first_block()
+        self.assertTrue(disk.startswith(b"EIDNDISK"))
+        kernel = os.path.join(self.place, "node", "node1", "kernel.elf")
+        size = os.path.getsize(kernel)
+        os.truncate(kernel, size + 1)  # so the bundle has another one
+        cut_short()
+        self.assertEqual(os.path.getsize(kernel), size + 1)
+        os.truncate(kernel, size)
+        self.run_node()
+        self.assertEqual(self.first_block(), disk)
+
     def test_status_before_the_first_deploy_says_to_deploy(self):
         result = eidolon("status", self.directory)
         self.assertExit(result, lab.NO_QUORUM)
