@@ -73,9 +73,7 @@ class DeviceTest(WorldTest):
         self.assert_outage(f"stand {LONG_MS}")
 
     def test_restore_does_so_however_quick(self):
-        self.fill_tank_during()
-        self.world.command("history 7")
-        self.wait_value("(1, 'bad', 990) in seen and seen[-1]", "(1, 'good', 990)")
+        self.assert_outage("history 7")
 
     def test_slow_failover_is_harmless(self):
         self.fill_tank_during(f"stand {SHORT_MS}")
