@@ -73,10 +73,10 @@ static enum outcome await(struct remote *remote, bool sending)
     }
 }
 
-enum outcome remote_send(struct remote *remote, const void *data, size_t bytes)
+static enum outcome send_bytes(struct remote *remote, const char *at, size_t bytes,
+                               bool until_heard)
 {
-    const char *at = data;
-    while (bytes > 0) {
+    while (bytes > 0 && !(until_heard && remote_has_heard(remote))) {
         ssize_t put = write(remote->descriptor, at, bytes);
         if (put > 0) {
             at += put;
@@ -84,7 +84,8 @@ enum outcome remote_send(struct remote *remote, const void *data, size_t bytes)
             continue;
         }
         if (errno != EAGAIN && errno != EINTR) {
-            return fail_ended(remote, errno);
+            const int error = errno;
+            return until_heard && remote_has_heard(remote) ? OUTCOME_OK : fail_ended(remote, error);
         }
         enum outcome outcome = await(remote, true);
         if (outcome != OUTCOME_OK) {
@@ -92,6 +93,16 @@ enum outcome remote_send(struct remote *remote, const void *data, size_t bytes)
         }
     }
     return OUTCOME_OK;
+}
+
+enum outcome remote_send(struct remote *remote, const void *data, size_t bytes)
+{
+    return send_bytes(remote, data, bytes, false);
+}
+
+enum outcome remote_send_until_heard(struct remote *remote, const void *data, size_t bytes)
+{
+    return send_bytes(remote, data, bytes, true);
 }
 
 enum outcome remote_read(struct remote *remote, void *data, size_t bytes)

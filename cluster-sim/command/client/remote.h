@@ -63,6 +63,10 @@ MUST_CHECK enum outcome remote_greet(struct remote *remote, const struct cluster
                                      const char *refusal, char line[REMOTE_LINE_BYTES_MAX]);
 MUST_CHECK enum outcome remote_read_line(struct remote *remote, char line[REMOTE_LINE_BYTES_MAX]);
 MUST_CHECK enum outcome remote_send(struct remote *remote, const void *data, size_t bytes);
+/* The same, but the rest is dropped once remote_has_heard. So a refusal can still be read when the
+ * world has closed the connection after it. */
+MUST_CHECK enum outcome remote_send_until_heard(struct remote *remote, const void *data,
+                                                size_t bytes);
 /* Does more come, or does the connection end here? */
 bool remote_goes_on(struct remote *remote);
 /* Has the world said something that was not taken yet? */

@@ -60,7 +60,8 @@ enum outcome system_send(struct remote *remote, int file, uint64_t bytes)
     ssize_t got = 1;
     while (sent < bytes && got > 0 && !remote_has_heard(remote)) {
         got = read(file, piece, sizeof piece);
-        enum outcome outcome = got > 0 ? remote_send(remote, piece, (size_t)got) : OUTCOME_OK;
+        enum outcome outcome =
+            got > 0 ? remote_send_until_heard(remote, piece, (size_t)got) : OUTCOME_OK;
         if (outcome != OUTCOME_OK) {
             return outcome;
         }
