@@ -32,6 +32,7 @@ while True:
 FILE = bytes((at * at >> 7) & 255 for at in range(1 << 20))
 LONG_TEXT = "".join(f"{number} l\u00e4uft\n" for number in range(60000))
 PIECES = 5  # of some 50 in which either is sent
+MESSAGES_MAX = 200  # that a page needs for either
 
 
 class Load:
@@ -177,7 +178,11 @@ class DesktopKills(Scenario):
         paste = "document.querySelector('.CodeMirror').CodeMirror.replaceSelection(arguments[0])"
         host = self.kill_amid(page, lambda: page.js(paste, LONG_TEXT), PIECES)
         self.assertNotEqual(page.js("return document.querySelector('.state').textContent"), "Kept")
-        page.find(".state", "Kept")
+        kept = "document.querySelector('.state').textContent === 'Kept'"
+        for sent in range(MESSAGES_MAX):  # the deadline is for each piece, not for their sum
+            if page.wait(f"{kept} ? 'all' : sent > {sent}") == "all":
+                break
+        self.assertTrue(page.js(f"return {kept}"))
         self.assert_value("root.note.encode()", LONG_TEXT.encode())
         self.restart(host)
 
