@@ -106,8 +106,8 @@ class MostHostsAreLost(OnHosts):
         self.recover(lab.OK, f"deploy {self.directory} {self.hosts[0].address} {back.address}")
         self.assert_world_goes_on()
         self.assertEqual(self.ask("len(root.kept)"), "1000")  # the user's own ssh, by the same keys
-        for words in ("upgrade", older), ("recover", older, "--yes"):
-            self.assertExit(self.eidolon(*words), lab.FAILED, "out of date", "other keys")
+        self.assertExit(self.eidolon("upgrade", older), lab.FAILED, "out of date", "other keys")
+        self.assertExit(self.eidolon("recover", older, "--yes"), lab.FAILED, "needs no recovery")
         self.assert_bundle_is_refused(self.hosts[2], older)
         self.assertIn(
             f"deploy {self.directory} {back.address}", self.eidolon("status", self.directory).stdout
