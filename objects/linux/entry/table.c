@@ -210,8 +210,7 @@ const struct call calls[CALLS] = {
     PARTIAL(arch_prctl, "Only the FS and GS bases."),
     PARTIAL(adjtimex, "Only reads. The clock is reported as unsynchronized."),
     PARTIAL(setrlimit, "`RLIMIT_RSS`, `RLIMIT_RTPRIO` and `RLIMIT_RTTIME` have no "
-                       "effect. `RLIMIT_DATA` does not limit `mprotect`. A process has at most "
-                       "4,096 file descriptors, whatever `RLIMIT_NOFILE` says."),
+                       "effect. `RLIMIT_DATA` does not limit `mprotect`."),
     FULL(chroot),
     PARTIAL(sync, "As `fsync`."),
     ABSENT(acct),

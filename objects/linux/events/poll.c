@@ -120,7 +120,7 @@ static struct linux_time left_until(uint64_t deadline_ns)
 
 static int64_t poll_program(uint64_t at, uint64_t count, uint64_t deadline_ns)
 {
-    if (count > process_limit(process_current(), RLIMIT_NOFILE) || count > FILES_MAX)
+    if (count > process_limit(process_current(), RLIMIT_NOFILE))
         return -EINVAL;
     size_t bytes = count * sizeof(struct pollfd), reached = bytes;
     struct pollfd *polled = task_scratch(bytes);
@@ -160,12 +160,11 @@ int64_t linux_ppoll(uint64_t polled, uint64_t count, uint64_t timeout, uint64_t 
 
 /* --- select ----------------------------------------------------------------------------------- */
 
-enum { SETS = 3, SET_WORDS = FILES_MAX / 64 };
+enum { SETS = 3 }; /* readfds, writefds, exceptfds */
 
 struct selected {
-    uint64_t at[SETS]; /* to read, to write, to hear of something odd; 0: none */
-    uint64_t words[SETS][SET_WORDS];
-    struct pollfd polled[FILES_MAX];
+    uint64_t *words[SETS];
+    struct pollfd *polled;
 };
 
 static const unsigned set_events[SETS] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR, POLLPRI};
@@ -213,21 +212,22 @@ static int64_t select_until(int count, const uint64_t at[SETS], uint64_t deadlin
     int most = fdtable_of(process_current())->room; /* Linux, too, looks no further */
     count = count < most ? count : most;
     size_t bytes = ((size_t)count + 63) / 64 * 8;
-    struct selected *selected = task_scratch(sizeof *selected);
-    if (selected == NULL)
+    uint64_t *words = task_scratch(SETS * bytes + (size_t)count * sizeof(struct pollfd));
+    if (words == NULL)
         return -ENOMEM;
+    struct selected selected = {.polled = (void *)(words + SETS * bytes / sizeof *words)};
     for (unsigned set = 0; set < SETS; set++) {
-        memset(selected->words[set], 0, bytes);
-        if (at[set] != 0 && !program_take(selected->words[set], at[set], bytes))
+        selected.words[set] = memset(words + set * bytes / sizeof *words, 0, bytes);
+        if (at[set] != 0 && !program_take(selected.words[set], at[set], bytes))
             return -EFAULT;
     }
-    int64_t used = take_sets(selected, count);
-    int64_t ready = used < 0 ? used : poll_until(selected->polled, (size_t)used, deadline_ns);
+    int64_t used = take_sets(&selected, count);
+    int64_t ready = used < 0 ? used : poll_until(selected.polled, (size_t)used, deadline_ns);
     if (ready < 0)
         return ready;
-    ready = tell_sets(selected, used);
+    ready = tell_sets(&selected, used);
     for (unsigned set = 0; set < SETS; set++) {
-        if (at[set] != 0 && !program_give(at[set], selected->words[set], bytes))
+        if (at[set] != 0 && !program_give(at[set], selected.words[set], bytes))
             return -EFAULT;
     }
     return ready;

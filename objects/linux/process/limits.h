@@ -14,9 +14,8 @@
 /* A session that has so many threads leaves more, for the threads of others. */
 #define PLACES_OF_SESSION 48
 #define PLACES_KEPT_BY_LARGE_SESSIONS 40
-#define FILES_MAX 4096 /* of a process: as many connections as the world has */
-/* Up to here a program may raise its limit, as some do not begin otherwise. It does not get more. */
-#define FILES_TOLD_MAX 1048576
+#define FILES_DEFAULT 4096 /* the soft RLIMIT_NOFILE: some programs close each descriptor below it */
+#define FILES_MAX 1048576  /* the hard one, as on Linux; such a table takes 16 MiB */
 #define SIGNALS_QUEUED_MAX \
     4096 /* of a process, or of a task, that nobody took yet: 150 bytes each */
 /* Real-time signals that wait in the whole world: 5 MB. A process or task may have a few whatever

@@ -155,8 +155,8 @@ static void set_limits(struct process *process)
     process->limits[RLIMIT_STACK][0] = STACK_BYTES;
     process->limits[RLIMIT_CORE][0] = 0;
     process->limits[RLIMIT_NPROC][0] = process->limits[RLIMIT_NPROC][1] = THREADS_PROGRAM_MAX;
-    process->limits[RLIMIT_NOFILE][0] = FILES_MAX;
-    process->limits[RLIMIT_NOFILE][1] = FILES_TOLD_MAX;
+    process->limits[RLIMIT_NOFILE][0] = FILES_DEFAULT;
+    process->limits[RLIMIT_NOFILE][1] = FILES_MAX;
     process->limits[RLIMIT_NICE][0] = process->limits[RLIMIT_NICE][1] = 0;
     process->limits[RLIMIT_RTPRIO][0] = process->limits[RLIMIT_RTPRIO][1] = 0;
     process->limits[RLIMIT_SIGPENDING][0] = process->limits[RLIMIT_SIGPENDING][1] =

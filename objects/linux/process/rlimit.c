@@ -9,7 +9,7 @@
 /* What no program can raise, whoever runs it: there is no more. */
 static uint64_t bound_of(unsigned resource)
 {
-    return resource == RLIMIT_NOFILE       ? FILES_TOLD_MAX
+    return resource == RLIMIT_NOFILE       ? FILES_MAX
            : resource == RLIMIT_NPROC      ? THREADS_PROGRAM_MAX
            : resource == RLIMIT_SIGPENDING ? SIGNALS_QUEUED_MAX
                                            : UINT64_MAX;

@@ -137,11 +137,13 @@ static void add_signals(struct text *text, const struct process *process, const 
              signals_with_action(process, false), signals_with_action(process, true));
 }
 
-static void add_identity(struct text *text, const struct identity *identity)
+static void add_identity(struct text *text, const struct process *process,
+                         const struct identity *identity)
 {
     const uint32_t *users = identity->users, *groups = identity->groups;
     text_add(text, "Uid:\t%u\t%u\t%u\t%u\nGid:\t%u\t%u\t%u\t%u\nFDSize:\t%d\nGroups:\t", users[0],
-             users[1], users[2], users[3], groups[0], groups[1], groups[2], groups[3], FILES_MAX);
+             users[1], users[2], users[3], groups[0], groups[1], groups[2], groups[3],
+             fdtable_of(process)->room);
     const struct group_ids more = identity_groups(identity);
     for (uint32_t i = 0; i < more.count; i++)
         text_add(text, "%u ", more.ids[i]);
@@ -229,7 +231,7 @@ static int64_t fill_status(struct text *text, const struct node *node)
              proc_pid(node, process->id), proc_pid(node, task_id_of(node)),
              proc_pid(node, process->parent),
              proc_pid(node, task == NULL ? process->tracer : tracee_tracer_id(task)));
-    add_identity(text, task == NULL ? &process->identity : &task->identity);
+    add_identity(text, process, task == NULL ? &process->identity : &task->identity);
     add_nested_pids(text, node, process);
     if (!process->ended)
         add_memory(text, process);
