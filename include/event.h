@@ -16,6 +16,7 @@
  *   defect     the world survived a defect of its own code
  *   python     a program of the world's Python has crashed, or that Python has ended
  *   history    a restore point was dropped or lost
+ *   service    a service of the world is in a crash loop, or no longer
  *
  * Events that the host has to tell (cluster-sim/command/state/event_file.h) have the same form
  * and further kinds. */
@@ -35,5 +36,6 @@
 #define EVENT_DEFECT "defect"
 #define EVENT_PYTHON "python"
 #define EVENT_HISTORY "history"
+#define EVENT_SERVICE "service"
 
 #endif

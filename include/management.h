@@ -139,6 +139,8 @@
  *   health isolation roots|flush|off|emulator|old-code|old-kernel stalled_ms N damaged_ms N exhausted NAMES|-
  *                 (of the node that runs a world of programs; since release 0.4) stalled_ms: the world's
  *                 own code has computed for so long without progress. The rest: struct abi_notices
+ *   condition kind NAME reason TEXT
+ *                 (for each one that the node has; since release 0.10) include/condition.h
  *   throttled pid N name NAME
  *                 (only while the world throttles a heavy writer) struct abi_throttled
  *   notice overdue 0|1 reason TEXT

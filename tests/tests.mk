@@ -138,6 +138,9 @@ $(build)/asan/tests/unit/test_status_behind: $(call objects_of,asan,$(status_jud
 $(build)/asan/tests/unit/test_status_storage: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_storage.c \
 	$(addprefix cluster-sim/command/base/,json.c moment.c names.c outcome.c))
+$(build)/asan/tests/unit/test_status_conditions: $(call objects_of,asan,$(status_judgement) \
+	cluster-sim/command/status/status_conditions.c \
+	$(addprefix cluster-sim/command/base/,json.c moment.c names.c outcome.c))
 $(build)/asan/tests/unit/test_status_advice: $(call objects_of,asan,$(status_judgement) \
 	cluster-sim/command/status/status_advice.c \
 	cluster-sim/command/state/hosts.c \

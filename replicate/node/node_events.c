@@ -160,21 +160,19 @@ static void look_at_world(struct node *node)
 
 static void look_at_clock(struct node *node)
 {
-    struct node_events *events = &node->events;
     int64_t wrong_ns;
     unsigned self = node->boot->node_number;
     (void)time_of_day(node, &wrong_ns);
     int64_t wrong_s = wrong_ns / SECOND;
     bool wrong = wrong_s > NODE_CLOCK_WRONG_S || wrong_s < -NODE_CLOCK_WRONG_S;
-    if (wrong && !events->clock_wrong) {
-        node_event(node, LOG_WARNING, EVENT_CLOCK,
-                   "the clock below node %u is %lld s %s those of the others; set it", self,
-                   (long long)(wrong_s < 0 ? -wrong_s : wrong_s),
-                   wrong_s < 0 ? "behind" : "before");
-    } else if (!wrong && events->clock_wrong) {
-        node_event(node, LOG_INFO, EVENT_CLOCK, "the clock below node %u is right again", self);
+    if (wrong) {
+        node_condition_raise(
+            node, CONDITION_NODE_CLOCK, "the clock below node %u is %lld s %s those of the others",
+            self, (long long)(wrong_s < 0 ? -wrong_s : wrong_s), wrong_s < 0 ? "behind" : "before");
+    } else {
+        node_condition_clear(node, CONDITION_NODE_CLOCK, "the clock below node %u is right again",
+                             self);
     }
-    events->clock_wrong = wrong;
 }
 
 /* -- life -- */

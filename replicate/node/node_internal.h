@@ -13,6 +13,7 @@
 #include "replicate/node/disk_watch.h"
 #include "replicate/node/keeper.h"
 #include "replicate/node/node.h"
+#include "replicate/node/node_conditions.h"
 #include "replicate/node/node_features.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/repair.h"
@@ -118,7 +119,7 @@ struct node_events {
     bool joining[MACHINE_PEERS_MAX + 1]; /* without a vote yet */
     bool majority_seen, alone;
     uint64_t majority_ns;                /* when one was heard last */
-    bool clock_wrong, world_stopped;
+    bool world_stopped;
     uint32_t takeovers;                  /* by this node, in this life; the last one: */
     unsigned takeover_from;
     uint64_t takeover_ms;                /* time of day */
@@ -182,6 +183,7 @@ struct node {
     struct node_features features;
     struct node_clock clock;
     struct node_events events;
+    struct node_conditions conditions;
     struct agreement agreement;
     struct node_contradiction contradiction; /* of the host, by us; epoch 0: none */
     uint64_t contradiction_checks;

@@ -309,6 +309,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
         say_behind(node, answer, &group);
         say_time(node, answer);
         say_peers(node, answer);
+        node_conditions_say_status(node, answer);
     }
     node_say(answer, "world main state %s host %d epoch %llu committed %llu digest %016llx resumed %llu reason %s", world_word(node, &world, group.majority),
         world.host ? 1 : 0, (ull)world.epoch, (ull)world.committed, (ull)world.digest, (ull)world.resumed, world.reason);

@@ -117,6 +117,18 @@ static void parse_notice(struct node_status *node, const char *line)
     }
 }
 
+static void parse_condition(struct node_status *node, const char *line)
+{
+    char name[STATUS_WORD_BYTES], reason[STATUS_REASON_BYTES];
+    get_word(line, "kind", name);
+    get_reason(line, reason);
+    for (enum condition_kind kind = 0; kind < CONDITION_KINDS; kind++) {
+        if (strcmp(name, condition_types[kind].name) == 0) {
+            text_copy(node->conditions[kind].text, CONDITION_TEXT_BYTES, reason);
+        }
+    }
+}
+
 static void parse_line(struct node_status *node, const char *line)
 {
     status_past_take(&node->past, line);
@@ -165,6 +177,8 @@ static void parse_line(struct node_status *node, const char *line)
         parse_world(node, line);
     } else if (strncmp(line, "health ", 7) == 0) {
         parse_health(&node->health, line);
+    } else if (strncmp(line, "condition ", 10) == 0) {
+        parse_condition(node, line);
     } else if (strncmp(line, "notice ", 7) == 0) {
         parse_notice(node, line);
     } else if (strncmp(line, "move ", 5) == 0) {

@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/abi.h"
+#include "include/condition.h"
 
 enum cluster_state { CLUSTER_OK, CLUSTER_DEGRADED, CLUSTER_NO_QUORUM, CLUSTER_STOPPED };
 enum node_state { NODE_DOWN, NODE_JOINING, NODE_UP };
@@ -63,6 +64,12 @@ struct world_health {                        /* include/management.h, `health` *
     uint64_t objects_lost_ms, objects_point; /* objects/session/notices.h; 0: none */
     uint64_t throttled_pid;                  /* 0: none */
     char throttled[STATUS_WORD_BYTES];
+};
+
+struct condition {
+    char text[CONDITION_TEXT_BYTES];         /* what is wrong; empty: nothing */
+    const char *first_step;                  /* a line before the advice of its kind, or NULL */
+    uint64_t number;                         /* for NUMBER in the advice */
 };
 
 struct node_status {
@@ -118,6 +125,7 @@ struct node_status {
     struct node_past past;
     struct node_store store;
     struct world_health health;
+    struct condition conditions[CONDITION_KINDS];
     unsigned notice_count;
     struct world_notice notices[ABI_NOTICES_MAX];
 };

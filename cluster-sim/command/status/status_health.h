@@ -5,16 +5,13 @@
 
 #include "cluster-sim/command/nodes/status.h"
 
-/* Such a cluster is degraded, unless only isolation is missing. Other commands do not ask: they
- * wait for healthy nodes, and must work on such a world. */
-void status_judge_health(struct cluster_status *status);
+/* The world's own code has computed for so long without progress. The watchdog waits longer. */
+enum { STATUS_HANGS_MS = 2000 };
 
 /* A line if programs are not isolated. */
 void status_print_isolation(const struct cluster *cluster, const struct cluster_status *status);
 /* A line if a program is throttled. */
 void status_print_throttled(const struct cluster_status *status);
-/* What is wrong and what to do, as further lines of status_advise. */
-void status_advise_health(const struct cluster *cluster, const struct cluster_status *status);
 /* Further members of the world's object. */
 void status_print_health_json(const struct cluster_status *status);
 

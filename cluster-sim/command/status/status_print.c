@@ -7,6 +7,7 @@
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_advice.h"
+#include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_print.h"
@@ -171,8 +172,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
         status_print_control(cluster, &status->nodes[status->host]);
     }
     status_advise(cluster, status, stdout);
-    status_advise_health(cluster, status);
-    status_advise_storage(cluster, status);
+    status_conditions_print(cluster, status);
 }
 
 /* --- JSON --- */
@@ -259,5 +259,6 @@ void status_print_json(const struct cluster *cluster, const struct cluster_statu
     print_world_json(cluster, status);
     printf("]");
     status_past_print(status);
+    status_conditions_print_json(cluster, status);
     printf("}\n");
 }

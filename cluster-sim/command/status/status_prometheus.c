@@ -79,6 +79,20 @@ static void print_state(const struct cluster_status *status)
     }
 }
 
+static void print_conditions(const struct cluster_status *status)
+{
+    metric("eidolon_condition", "gauge", "1 if the node reports this fault; `status` has advice.");
+    for (unsigned node = 1; node <= about->nodes; node++) {
+        for (enum condition_kind kind = 0; kind < CONDITION_KINDS; kind++) {
+            const bool is_raised = status->nodes[node].conditions[kind].text[0] != 0;
+            if (is_raised || status->nodes[node].answered) {
+                begin("eidolon_condition", node);
+                printf("\",kind=\"%s\"} %d\n", condition_types[kind].name, is_raised);
+            }
+        }
+    }
+}
+
 static void print_nodes(const struct cluster_status *status)
 {
     unsigned nodes = about->nodes;
@@ -221,6 +235,7 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
     about = cluster;
     print_time();
     print_state(status);
+    print_conditions(status);
     print_nodes(status);
     if (status->host != 0 && host->memory_bytes != 0) {
         metric("eidolon_world_memory_used_bytes", "gauge", "Memory that the world uses.");

@@ -45,32 +45,6 @@ static void print_scrub(const struct cluster *cluster, const struct cluster_stat
     }
 }
 
-bool status_has_lost_blocks(const struct cluster_status *status)
-{
-    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
-        if (status->nodes[node].store.damaged > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void status_advise_storage(const struct cluster *cluster, const struct cluster_status *status)
-{
-    const char *name = command_name(), *shown = cluster->shown;
-    for (unsigned node = 1; node <= cluster->nodes; node++) {
-        if (status->nodes[node].store.damaged > 0) {
-            printf("  node %u found damaged blocks that it could not repair: %llu\n", node,
-                   (unsigned long long)status->nodes[node].store.damaged);
-        }
-    }
-    if (status_has_lost_blocks(status)) {
-        printf("    save all the rest first: %s backup %s FILE\n"
-               "    name the damaged files, and what to do with them: %s scrub %s\n",
-               name, shown, name, shown);
-    }
-}
-
 void status_print_storage(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct world_copies copies = status_store_copies(cluster, status);

@@ -10,8 +10,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/node_identity.h"
-#include "include/event.h"
-#include "include/machine.h"
+#include "cluster-sim/command/status/status_conditions.h"
 
 /* --- Since when --- */
 
@@ -30,24 +29,6 @@ static enum outcome take_since(const char *text, uint64_t *since_ms)
 
 /* --- Telling --- */
 
-/* The world does not know how its cluster is addressed here, so it writes `eidolon ... DIR`. Valid
- * until the next call. */
-static const char *sentence_of(const struct cluster *cluster, const struct event *event)
-{
-    static const char command[] = ": eidolon ", directory[] = " DIR";
-    static char text[2 * PATH_MAX + MACHINE_LOG_BYTES_MAX];
-    const char *verb = strstr(event->sentence, command);
-    const char *rest = verb == NULL ? NULL : strstr(verb + strlen(command), directory);
-    if (rest == NULL || strcmp(event->kind, EVENT_PYTHON) != 0) {
-        return event->sentence;
-    }
-    const int before = (int)(verb - event->sentence);
-    verb += strlen(command);
-    (void)snprintf(text, sizeof text, "%.*s: %s %.*s %s%s", before, event->sentence, command_name(),
-                   (int)(rest - verb), verb, cluster->shown, rest + strlen(directory));
-    return text;
-}
-
 static void print_table(const struct cluster *cluster, const struct event_list *list)
 {
     printf("%-19s  %-7s  %s\n", "time", "level", "what happened");
@@ -60,7 +41,7 @@ static void print_table(const struct cluster *cluster, const struct event_list *
             (void)strftime(moment, sizeof moment, "%Y-%m-%d %H:%M:%S", &local);
         }
         printf("%-19s  %-7s  %s\n", moment, event_level_word(event->level),
-               sentence_of(cluster, event));
+               status_conditions_expand(cluster, event->sentence, 0));
     }
 }
 
@@ -75,7 +56,7 @@ static void print_json(const struct cluster *cluster, const struct event_list *l
         json_time_field("time", event->time_ms, event->time_ms != 0);
         json_string_field("level", event_level_word(event->level), true);
         json_string_field("kind", event->kind, true);
-        json_string_field("text", sentence_of(cluster, event), true);
+        json_string_field("text", status_conditions_expand(cluster, event->sentence, 0), true);
         printf("}");
     }
     printf("],\"silent\":[");

@@ -9,7 +9,7 @@
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
-#include "cluster-sim/command/status/status_health.h"
+#include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_print.h"
 
 static struct cluster_status status;
@@ -24,7 +24,7 @@ enum outcome command_status(const struct cluster *cluster, const char *form)
                    : node_status_print(cluster, here, json);
     }
     status_collect(cluster, &status);
-    status_judge_health(&status);
+    status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {
         status_world_ask(cluster, &status);
     }

@@ -1,0 +1,76 @@
+/* Conditions: faults that last, and what the owner does about each. `status`, its JSON, the metrics
+ * and the events all come from this table, and docs/monitoring.md lists its rows.
+ *
+ * For a new one, add a row, and raise it in the node (replicate/node/node_conditions.h) or derive it
+ * from a node's answer (cluster-sim/command/status/status_conditions.c). */
+#ifndef EIDOLON_CONDITION_H
+#define EIDOLON_CONDITION_H
+
+#include <stdbool.h>
+
+#include "include/event.h"
+
+enum { CONDITION_TEXT_BYTES = 160 }; /* what is wrong; the advice follows it in a line of the log */
+
+enum condition_kind {
+    CONDITION_WORLD_HANGS,
+    CONDITION_WORLD_EXHAUSTED,
+    CONDITION_POINTS_LOST,
+    CONDITION_OBJECTS_LOST,
+    CONDITION_WORLD_DAMAGED,
+    CONDITION_BLOCKS_LOST,
+    CONDITION_STORE_FULL,
+    CONDITION_HOST_FULL,
+    CONDITION_CRASH_LOOP,
+    CONDITION_WORLD_CLOCK,
+    CONDITION_NODE_CLOCK,
+    CONDITION_KINDS,
+};
+
+struct condition_type {
+    const char *name;   /* in the management protocol, JSON and metrics: it never changes */
+    const char *event;  /* the kind of its events */
+    bool degrades;      /* it endangers data or the next failover */
+    const char *advice; /* a line for each step, but only one line if a node raises it. The command
+                         * fills in `: eidolon `, `; eidolon `, ` DIR` and ` NUMBER` */
+};
+
+static const struct condition_type condition_types[CONDITION_KINDS] = {
+    [CONDITION_WORLD_HANGS] = {"world-hangs", EVENT_DEFECT, true,
+                               "a watchdog ends a system call after 10 s; if it lasts longer, roll "
+                               "back to a restore point: eidolon history DIR"},
+    [CONDITION_WORLD_EXHAUSTED] = {"world-exhausted", EVENT_WORLD, true,
+                                   "root has a reserve; end the program or remove the files that "
+                                   "use it up: eidolon shell DIR"},
+    [CONDITION_POINTS_LOST] = {"restore-points-lost", EVENT_HISTORY, true,
+                               "see which, and why: eidolon history DIR; eidolon events DIR\n"
+                               "acknowledge each: eidolon history drop DIR NUMBER"},
+    [CONDITION_OBJECTS_LOST] =
+        {"objects-lost", EVENT_PYTHON, true,
+         "see why, and whether it has ended again since: eidolon events DIR\n"
+         "or continue without them: eidolon world acknowledge DIR"},
+    [CONDITION_WORLD_DAMAGED] = {"world-damaged", EVENT_DEFECT, true,
+                                 "see which one, and please report it: eidolon events DIR\n"
+                                 "roll back to an earlier restore point: eidolon history DIR\n"
+                                 "or continue as it is: eidolon world acknowledge DIR"},
+    [CONDITION_BLOCKS_LOST] =
+        {"blocks-lost", EVENT_DISK, true,
+         "save all the rest first: eidolon backup DIR FILE\n"
+         "name the damaged files, and what to do with them: eidolon scrub DIR"},
+    [CONDITION_STORE_FULL] = {"store-full", EVENT_DISK, true,
+                              "drop restore points that you no longer need: eidolon history DIR; "
+                              "or enlarge the disks: eidolon resize DIR --disk SIZE"},
+    [CONDITION_HOST_FULL] =
+        {"host-full", EVENT_DISK, true,
+         "free some space there; a node that cannot write pauses, and returns by itself"},
+    [CONDITION_CRASH_LOOP] = {"crash-loop", EVENT_SERVICE, false,
+                              "see why: eidolon log DIR --service NAME"},
+    [CONDITION_WORLD_CLOCK] =
+        {"world-clock", EVENT_CLOCK, false,
+         "if the nodes' time is wrong, correct their time server or their hosts' clocks; if it is "
+         "right, step the world's clock: eidolon ntp DIR --step"},
+    [CONDITION_NODE_CLOCK] = {"node-clock", EVENT_CLOCK, false,
+                              "set it, or name a time server: eidolon ntp DIR ADDRESS"},
+};
+
+#endif
