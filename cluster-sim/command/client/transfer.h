@@ -12,7 +12,14 @@
 
 /* The commands. */
 MUST_CHECK enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments);
-MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments);
+/* `moment`: a restore point of a Linux world; 0: the present. */
+MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments,
+                                     uint64_t moment);
+
+/* Copy a Linux world's `object` to the absolute `path`, or `-`, from the nodes' disks. DEGRADED:
+ * some files are damaged, and named. */
+MUST_CHECK enum outcome transfer_get_stored(struct cluster *cluster, uint64_t moment,
+                                            const char *object, const char *path);
 
 /* `named`, as a user typed it, as a path in the world: without '/' at its ends. USAGE: said. */
 MUST_CHECK enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/replacement.h"
 #include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/files.h"
 
 struct getting {
@@ -277,13 +278,21 @@ enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]
     return OUTCOME_OK;
 }
 
-enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments)
+enum outcome transfer_get(struct cluster *cluster, const struct arguments *arguments,
+                          uint64_t moment)
 {
     static struct remote remote;
     char object[REMOTE_NAME_BYTES_MAX] = "", path[PATH_MAX];
     enum outcome outcome = transfer_name(arguments_word(arguments, 1), object);
     if (outcome == OUTCOME_OK) {
         outcome = choose_path(cluster, object, arguments_word(arguments, 2), path);
+    }
+    if (outcome == OUTCOME_OK && moment != 0) {
+        return transfer_get_stored(cluster, moment, object, path);
+    }
+    if (outcome == OUTCOME_OK && remote_is_system(cluster) && world_is_unresponsive(cluster)) {
+        progress("the world does not answer; reading its files from the nodes' disks");
+        return transfer_get_stored(cluster, 0, object, path);
     }
     if (outcome == OUTCOME_OK) {
         outcome = remote_open(&remote, cluster, "get");

@@ -217,19 +217,19 @@ static struct stored_inode load_inode(struct stored_tree *tree, uint64_t address
     if (!stored_tree_load(tree, address, raw, sizeof raw)) {
         return unreadable;
     }
-    struct stored_inode inode = {
-        .address = address,
-        .mode = (uint32_t)field(raw, INODE_MODE, 4),
-        .uid = (uint32_t)field(raw, INODE_UID, 4),
-        .gid = (uint32_t)field(raw, INODE_GID, 4),
-        .rdev = (uint32_t)field(raw, INODE_RDEV, 4),
-        .nlink = (uint32_t)field(raw, INODE_NLINK, 4),
-        .bytes = field(raw, INODE_SIZE, 8),
-        .mtime_ns = (int64_t)field(raw, INODE_MTIME, 8),
-        .atime_ns = (int64_t)field(raw, INODE_ATIME, 8),
-        .is_generated = field(raw, INODE_GENERATOR, 2) != 0 && field(raw, INODE_VOLUME, 8) != 0,
-        .may_have_clones = raw[INODE_MAY_HAVE_CLONES] != 0,
-        .mount = mount};
+    struct stored_inode inode = {.address = address,
+                                 .mode = (uint32_t)field(raw, INODE_MODE, 4),
+                                 .uid = (uint32_t)field(raw, INODE_UID, 4),
+                                 .gid = (uint32_t)field(raw, INODE_GID, 4),
+                                 .rdev = (uint32_t)field(raw, INODE_RDEV, 4),
+                                 .nlink = (uint32_t)field(raw, INODE_NLINK, 4),
+                                 .bytes = field(raw, INODE_SIZE, 8),
+                                 .mtime_ns = (int64_t)field(raw, INODE_MTIME, 8),
+                                 .atime_ns = (int64_t)field(raw, INODE_ATIME, 8),
+                                 .is_generated = field(raw, INODE_GENERATOR, 2) != 0 &&
+                                                 field(raw, INODE_VOLUME, 8) != 0,
+                                 .may_have_clones = raw[INODE_MAY_HAVE_CLONES] != 0,
+                                 .mount = mount};
     const bool is_valid = is_valid_mode(inode.mode);
     if (is_valid && S_ISDIR(inode.mode)) {
         return inode;
@@ -301,11 +301,12 @@ static bool load_dentry(struct stored_tree *tree, uint64_t directory, uint64_t a
     const bool is_valid = load_string(tree, address + DENTRY_NAME, name, STORED_NAME_BYTES) &&
                           strchr(name, '/') == NULL && strcmp(name, ".") != 0 &&
                           strcmp(name, "..") != 0;
-    *entry = (struct dentry){.address = address,
-                             .inode = field(raw, DENTRY_INODE, 8),
-                             .number = field(raw, DENTRY_NUMBER, 8),
-                             .name = is_valid ? name : NULL,
-                             .has_its_hash = is_valid && hash_name(name) == field(raw, DENTRY_HASH, 4)};
+    *entry =
+        (struct dentry){.address = address,
+                        .inode = field(raw, DENTRY_INODE, 8),
+                        .number = field(raw, DENTRY_NUMBER, 8),
+                        .name = is_valid ? name : NULL,
+                        .has_its_hash = is_valid && hash_name(name) == field(raw, DENTRY_HASH, 4)};
     return true;
 }
 
@@ -404,8 +405,8 @@ static enum status look_up(struct stored_tree *tree, const struct stored_inode *
     struct dentry entry;
     const uint32_t hash = hash_name(name);
     uint64_t address = load_number(tree, directory->address + INODE_INDEX, 8);
-    for (unsigned bit = 0; bit < 32 && load_dentry(tree, directory->address, address, found, &entry);
-         bit++) {
+    for (unsigned bit = 0;
+         bit < 32 && load_dentry(tree, directory->address, address, found, &entry); bit++) {
         if (entry.has_its_hash && strcmp(found, name) == 0) {
             *inode = load_child(tree, directory, &entry);
             return STATUS_OK;
@@ -444,7 +445,8 @@ static enum status expand_link(struct stored_tree *tree, struct search *search,
     }
     const size_t bytes = strlen(text), room = sizeof text - bytes;
     if (++search->links > LINKS_FOLLOWED_MAX ||
-        (search->rest != NULL && (size_t)snprintf(text + bytes, room, "/%s", search->rest) >= room)) {
+        (search->rest != NULL &&
+         (size_t)snprintf(text + bytes, room, "/%s", search->rest) >= room)) {
         return STATUS_INVALID;
     }
     search->rest = memcpy(search->text, text, strlen(text) + 1);
@@ -520,7 +522,8 @@ static void walk_below(struct walk *walk, struct stored_inode inode, void **ente
     } else if (S_ISDIR(inode.mode)) {
         inode.is_damaged = true;
     }
-    const bool descends = tree->status == STATUS_OK && walk->visit(walk->context, walk->path, &inode);
+    const bool descends =
+        tree->status == STATUS_OK && walk->visit(walk->context, walk->path, &inode);
     for (size_t at = 0; descends && at < listing.count && tree->status == STATUS_OK; at++) {
         struct stored_inode child = load_child(tree, &inode, &listing.entries[at]);
         const bool is_mounted = walk->crosses_mounts && stored_tree_cross_mount(tree, &child);
@@ -580,7 +583,8 @@ static bool walk_pages(struct page_walk *walk, uint64_t frame, uint64_t levels, 
         }
         return !tree->memory.is_lost(tree->memory.context, page);
     }
-    if (tree->table_passes[page] == tree->pass || !stored_tree_load(tree, frame, table, sizeof table)) {
+    if (tree->table_passes[page] == tree->pass ||
+        !stored_tree_load(tree, frame, table, sizeof table)) {
         return false;
     }
     tree->table_passes[page] = tree->pass;

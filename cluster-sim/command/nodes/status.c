@@ -427,8 +427,7 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
     return OUTCOME_OK;
 }
 
-/* Fills in only what the background process knows. */
-static void ask_background(struct cluster_status *status)
+void status_ask_background(struct cluster_status *status)
 {
     memset(status, 0, sizeof *status);
     status->background_alive =
@@ -443,7 +442,7 @@ static bool world_address_answers(const struct cluster *cluster, struct cluster_
     if (background_process_need(cluster) != OUTCOME_OK) {
         return false;
     }
-    ask_background(status);
+    status_ask_background(status);
     if (status->background_alive) {
         status_world_knock(cluster, status);
     }
@@ -452,7 +451,7 @@ static bool world_address_answers(const struct cluster *cluster, struct cluster_
 
 static bool last_sender_runs_world(struct cluster_status *status)
 {
-    ask_background(status);
+    status_ask_background(status);
     const unsigned sender = status->world_sender;
     if (sender == 0 ||
         background_request(&calls[sender], COMMAND_STATUS_DEADLINE_MS + 500, "manage %u %d status",

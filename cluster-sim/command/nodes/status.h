@@ -155,6 +155,9 @@ struct cluster_status {
  * Prints nothing. */
 void status_collect(const struct cluster *cluster, struct cluster_status *status);
 
+/* Fills in only what the background process knows. */
+void status_ask_background(struct cluster_status *status);
+
 /* The exit code that stands for the state. A stopped cluster has no quorum. */
 enum outcome status_outcome(const struct cluster_status *status);
 

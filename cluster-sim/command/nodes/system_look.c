@@ -92,6 +92,13 @@ void system_look(unsigned port, unsigned within_ms, struct system_look *out)
     }
 }
 
+bool system_answers(unsigned port, unsigned within_ms)
+{
+    struct system_look look;
+    look_once(port, within_ms, &look);
+    return look.state != SYSTEM_UNKNOWN;
+}
+
 void system_look_warn(const struct cluster *cluster, const struct system_look *look)
 {
     if (look->state == SYSTEM_UNKNOWN || look->random != RANDOM_BROKEN) {

@@ -43,6 +43,9 @@ struct system_look {
 /* Ask the world behind this port of 127.0.0.1; 0: there is none. */
 void system_look(unsigned port, unsigned within_ms, struct system_look *out);
 
+/* Does it answer at all? */
+bool system_answers(unsigned port, unsigned within_ms);
+
 /* One line of its answer, without the newline. */
 void system_look_take_line(struct system_look *look, const char *line);
 

@@ -481,6 +481,13 @@ enum status world_source_next(struct world_source *source, uint32_t *page, struc
     return status;
 }
 
+enum status world_source_read(struct world_source *source, uint32_t page, uint8_t *content)
+{
+    keep_on(source);
+    moment_hold_renew();
+    return page_view_read(&source->pages, page, content);
+}
+
 enum status world_source_verify(struct world_source *source)
 {
     _Alignas(64) uint8_t content[STORE_BLOCK_BYTES];

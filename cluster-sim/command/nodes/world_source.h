@@ -89,6 +89,10 @@ MUST_CHECK enum status world_source_of_survivor(struct world_source *out,
 MUST_CHECK enum status world_source_next(struct world_source *source, uint32_t *page,
                                          struct page_sums *sums, uint8_t *content);
 
+/* Any page; a lost one is zeros (disks/page_rescue.h). CORRUPT, IO_ERROR. */
+MUST_CHECK enum status world_source_read(struct world_source *source, uint32_t page,
+                                         uint8_t *content);
+
 /* Read all pages, to find the lost ones. Sets `may_lose`. Fails as world_source_next does. */
 MUST_CHECK enum status world_source_verify(struct world_source *source);
 

@@ -131,8 +131,7 @@ class Damage(PagingCase):
         cluster.start()
         cluster.wait_ok()
         large_files.keep(cluster, "damaged")
-        self.assertExit(cluster.try_command("get", "/cold", f"{self.place}/cold", "--at",
-                                            "damaged"), OK, "node 1 has it damaged")
+        cluster.command("get", "/cold", f"{self.place}/cold", "--at", "damaged")
         self.assertEqual(os.path.getsize(f"{self.place}/cold"), self.MIB << 20)
         incarnation = cluster.node(1)["incarnation"]
         self.assertIn("node 1: scrubbed; blocks repaired: 1, lost: 0", cluster.command("scrub"))

@@ -275,7 +275,7 @@ class OneNode(Moments):
     def test_copy_goes_when_the_command_is_killed(self):
         self.cluster.command("history", "keep", "then")
         copy = os.path.join(self.cluster.directory, "moment-copy")
-        command = self.begin("get", "DIR", "/", self.folder(), "--at", "then")
+        command = self.begin("get", "DIR", "/etc", "--at", "then", "--to", "/old-etc")
         wait_for(command, lambda: glob.glob(f"{copy}/node1/qemu.pid"), "the copy runs",
                  pause_s=0.005)
         command.kill()

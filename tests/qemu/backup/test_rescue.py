@@ -109,8 +109,7 @@ class Rescue(TestCase):
         self.assert_scrub_drops_the_page_cache()
         clone.stop()
         self.flip(*PAGES)
-        self.assertExit(clone.try_command("get", "/cold", f"{self.place}/cold", "--at", "damaged"),
-                        OK, "from all disks")
+        clone.command("get", "/cold", f"{self.place}/cold", "--at", "damaged")
         self.assertEqual(os.path.getsize(f"{self.place}/cold"), MIB << 20)
         self.flip(*PAGES)
 

@@ -116,7 +116,7 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
     if (!arguments_has(arguments, "--at")) {
         return into_world ? outcome_fail(OUTCOME_USAGE, "--to brings back what was there at a "
                                                         "restore point: it goes with --at MOMENT")
-                          : transfer_get(cluster, arguments);
+                          : transfer_get(cluster, arguments, 0);
     }
     enum outcome outcome = into_world ? take_names(arguments, from, to)
                                       : transfer_name(arguments_word(arguments, 1), from);
@@ -130,6 +130,9 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
         return outcome;
     }
     progress("reading %s", past_moment_text(&moment, which));
+    if (!into_world && remote_is_system(cluster)) {
+        return transfer_get(cluster, arguments, moment.number);
+    }
     const struct thing_way way = {.then = &copy.cluster,
                                   .now = cluster,
                                   .from = from,
@@ -139,7 +142,7 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
         outcome = copy_open(&copy, cluster, &moment);
         if (outcome == OUTCOME_OK) {
             outcome =
-                into_world ? carry(&way, carry_object) : transfer_get(&copy.cluster, arguments);
+                into_world ? carry(&way, carry_object) : transfer_get(&copy.cluster, arguments, 0);
         }
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
         copy_close(&copy);
