@@ -55,6 +55,11 @@ enum {
     COMMAND_WRITE = 0x01,
     COMMAND_READ = 0x02,
 
+    /* A completion's status, without the phase bit */
+    COMPLETION_TYPE = 7 << 8,
+    COMPLETION_MEDIA_ERROR = 2 << 8,
+    COMPLETION_DO_NOT_RETRY = 1 << 14,
+
     /* 5.15.2, offsets into what Identify returns */
     CONTROLLER_TRANSFER_MAX = 77,
     NAMESPACE_FORMAT = 26,
@@ -108,6 +113,12 @@ static uint64_t page_lists[BLOCK_REQUESTS_MAX][PAGES_MAX] __attribute__((aligned
 static uint8_t identity[PAGE] __attribute__((aligned(PAGE)));
 
 static_assert(PAGE % sizeof page_lists[0] == 0, "a list does not cross a page");
+
+/* By slot. One that the device does not have has no retries left. */
+static struct submitted {
+    struct command command;
+    unsigned retries_left;
+} submitted[BLOCK_REQUESTS_MAX];
 
 static struct pci_function *function;
 static volatile uint8_t *registers;
@@ -336,6 +347,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
     }
     registers = function->windows[REGISTERS_WINDOW];
     under_way = 0;
+    memset(submitted, 0, sizeof submitted);
     looked_at_ns = timer_now_ns();
     pci_enable(function);
     if (pci_set_only_message(function, interrupt, NULL) != STATUS_OK) {
@@ -385,6 +397,7 @@ static void put(unsigned slot, const struct disk_transfer *transfer)
         command.words[2] = (uint32_t)(transfer->bytes >> sector_shift) - 1;
     }
     under_way++;
+    submitted[slot] = (struct submitted){command, NVME_RETRIES_MAX};
     queue_put(&transfers, &command);
 }
 
@@ -406,12 +419,38 @@ static enum status look_at_status(void)
     return STATUS_EMPTY;
 }
 
+/* Submit a failed command again if it may succeed then. A flush with a media error may have lost
+ * cached writes, which a second flush would not report. */
+static bool retry(struct submitted *failed, uint16_t status)
+{
+    const bool is_loss = failed->command.code == COMMAND_FLUSH &&
+                         (status & COMPLETION_TYPE) == COMPLETION_MEDIA_ERROR;
+    const bool is_final =
+        failed->retries_left == 0 || (status & COMPLETION_DO_NOT_RETRY) != 0 || is_loss;
+    if (is_final || failed->retries_left == NVME_RETRIES_MAX) {
+        platform_log(is_final ? LOG_ERROR : LOG_WARNING, "disk: nvme: opcode %u: status 0x%x%s",
+                     (unsigned)failed->command.code, (unsigned)status,
+                     is_final ? "" : "; retrying");
+    }
+    if (!is_final) {
+        failed->retries_left--;
+        queue_put(&transfers, &failed->command);
+    }
+    return !is_final;
+}
+
 static enum status take(unsigned *slot, enum status *outcome)
 {
     uint16_t id, status;
-    if (!queue_take(&transfers, &id, &status)) {
-        return look_at_status();
-    }
+    do {
+        if (!queue_take(&transfers, &id, &status)) {
+            return look_at_status();
+        }
+        if (id >= BLOCK_REQUESTS_MAX) {
+            return STATUS_CORRUPT;
+        }
+    } while (status != 0 && retry(&submitted[id], status));
+    submitted[id].retries_left = 0;
     under_way -= under_way > 0;
     *slot = id;
     *outcome = status == 0 ? STATUS_OK : STATUS_IO_ERROR;

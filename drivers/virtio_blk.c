@@ -9,6 +9,7 @@
 
 enum {
     CONFIG_CAPACITY = 0,
+    CONFIG_SIZE_MAX = 8,
     TYPE_READ = 0,
     TYPE_WRITE = 1,
     TYPE_FLUSH = 4,
@@ -17,6 +18,7 @@ enum {
     PARTS_MAX = 3,
 };
 
+#define FEATURE_SIZE_MAX (1ull << 1)
 #define FEATURE_READ_ONLY (1ull << 5)
 #define FEATURE_FLUSH (1ull << 9)
 
@@ -47,6 +49,16 @@ static enum status refuse(const char *why, enum status status)
     return status;
 }
 
+/* A transfer's data is one segment. Some devices offer the feature with 0, for no limit. */
+static size_t transfer_bytes_max(uint64_t features)
+{
+    const uint32_t size_max =
+        (features & FEATURE_SIZE_MAX) != 0 ? virtio_config_read32(&device, CONFIG_SIZE_MAX) : 0;
+    return size_max == 0 || size_max > MACHINE_REQUEST_BYTES_MAX
+               ? MACHINE_REQUEST_BYTES_MAX
+               : size_max - size_max % MACHINE_BLOCK_BYTES;
+}
+
 static enum status start(unsigned n, struct disk_shape *shape)
 {
     uint64_t features;
@@ -57,13 +69,17 @@ static enum status start(unsigned n, struct disk_shape *shape)
     if (status != STATUS_OK) {
         return refuse("it is broken, or older than version 1", status);
     }
-    status = virtio_negotiate(&device, FEATURE_FLUSH | VIRTIO_FEATURE_INDIRECT, FEATURE_READ_ONLY,
-                              &features);
+    status = virtio_negotiate(&device, FEATURE_FLUSH | VIRTIO_FEATURE_INDIRECT,
+                              FEATURE_READ_ONLY | FEATURE_SIZE_MAX, &features);
     if (status != STATUS_OK) {
         return refuse("it has no command to flush, or no indirect tables", status);
     }
     if ((features & FEATURE_READ_ONLY) != 0) {
         return refuse("it cannot be written", STATUS_UNSUPPORTED);
+    }
+    const size_t bytes_max = transfer_bytes_max(features);
+    if (bytes_max == 0) {
+        return refuse("its size_max is below 4096 bytes", STATUS_UNSUPPORTED);
     }
     status = virtio_start_queue(&device, 0, &queue, interrupt, NULL);
     if (status != STATUS_OK || queue.size < BLOCK_REQUESTS_MAX) {
@@ -76,7 +92,7 @@ static enum status start(unsigned n, struct disk_shape *shape)
     }
     *shape = (struct disk_shape){.bytes = sectors * MACHINE_SECTOR_BYTES,
                                  .transfers_max = BLOCK_REQUESTS_MAX,
-                                 .transfer_bytes_max = MACHINE_REQUEST_BYTES_MAX};
+                                 .transfer_bytes_max = bytes_max};
     virtio_start(&device);
     return STATUS_OK;
 }

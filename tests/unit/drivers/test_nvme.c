@@ -35,6 +35,7 @@ static struct controller {
     unsigned commands, flushes, longest_bytes;
     bool silent;          /* it does nothing it is asked */
     uint16_t with_status; /* how the next transfers end */
+    unsigned heals_after; /* so many of them; 0: never */
     int other_id;         /* added to the number of a finished one */
 } controller;
 
@@ -98,6 +99,9 @@ static void work(unsigned number, const struct queue *queue, unsigned put)
             }
         } else {
             status = controller.with_status;
+            if (controller.heals_after > 0 && --controller.heals_after == 0) {
+                controller.with_status = 0;
+            }
             controller.commands++;
             controller.flushes += command->code == 0;
             if (command->code != 0 && status == 0) {
@@ -243,6 +247,40 @@ static void test_nvme_failure_is_that_request_s_alone(void **state)
     assert_int_equal(disk_read(0, buffer, 4096), STATUS_OK);
 }
 
+static void test_nvme_failed_command_is_retried_if_it_may_succeed(void **state)
+{
+    (void)state;
+    enum { DO_NOT_RETRY = 1 << 15, WRITE_FAULT = 0x280 << 1, MOST = NVME_RETRIES_MAX };
+    static const struct {
+        bool is_flush;
+        uint16_t status;
+        unsigned failures, commands;
+    } cases[] = {
+        {false, GENERIC_FAILURE | DO_NOT_RETRY, 1, 1},
+        {false, GENERIC_FAILURE, MOST + 1, MOST + 1},
+        {false, GENERIC_FAILURE, MOST, MOST + 1},
+        {false, WRITE_FAULT, 1, 2},
+        {true, GENERIC_FAILURE, 1, 2},
+        {true, WRITE_FAULT, 1, 1},
+    };
+    fill(buffer, 4 * 4096);
+    for (unsigned at = 0; at < sizeof cases / sizeof *cases; at++) {
+        struct block_request request = a_write(0, buffer, 4 * 4096);
+        request.operation = cases[at].is_flush ? BLOCK_FLUSH : BLOCK_WRITE;
+        controller.with_status = cases[at].status;
+        controller.heals_after = cases[at].failures;
+        controller.commands = 0;
+        assert_int_equal(disk_submit(&request), STATUS_OK);
+        disk_poll();
+        assert_int_equal(done_count, at + 1);
+        assert_int_equal(controller.commands, cases[at].commands);
+        assert_int_equal(done_status,
+                         cases[at].commands > cases[at].failures ? STATUS_OK : STATUS_IO_ERROR);
+    }
+    assert_memory_equal(controller.disk, buffer, 4 * 4096);
+    assert_non_null(strstr(fake_board.log, "status 0x4006"));
+}
+
 static void
 test_nvme_disk_that_names_another_request_is_stopped_before_buffers_go_back(void **state)
 {
@@ -301,6 +339,7 @@ int main(void)
         cmocka_unit_test_setup(test_nvme_moves_whole_requests_with_small_and_large_sectors, begin),
         cmocka_unit_test_setup(test_nvme_disk_that_takes_little_at_a_time_gets_it_in_parts, begin),
         cmocka_unit_test_setup(test_nvme_durable_write_ends_with_a_flush, begin),
+        cmocka_unit_test_setup(test_nvme_failed_command_is_retried_if_it_may_succeed, begin),
         cmocka_unit_test_setup(test_nvme_queues_go_round, begin),
         cmocka_unit_test_setup(test_nvme_failure_is_that_request_s_alone, begin),
         cmocka_unit_test_setup(

@@ -32,7 +32,7 @@ static enum status no_disk(unsigned n, struct disk_shape *shape)
 const struct disk_kind nvme_kind = {.start = no_disk};
 const struct disk_kind ahci_kind = {.start = no_disk};
 
-static unsigned done_count;
+static unsigned done_count, segment_bytes_max;
 static enum status done_status;
 static uint8_t block[MACHINE_BLOCK_BYTES];
 
@@ -63,6 +63,7 @@ static void disk_finishes_next(uint8_t with_status)
     const struct virtio_descriptor *parts = (const struct virtio_descriptor *)table.address;
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): as above */
     *(uint8_t *)parts[table.bytes / sizeof *parts - 1].address = with_status;
+    segment_bytes_max = parts[1].bytes > segment_bytes_max ? parts[1].bytes : segment_bytes_max;
     fake_virtio_finish(entry, 1);
 }
 
@@ -71,17 +72,23 @@ static void disk_finishes_well(void)
     disk_finishes_next(0);
 }
 
+static enum status start_with(uint32_t features, uint32_t size_max)
+{
+    static const struct boot_config boot;
+    done_count = 0;
+    fake_virtio_reset(features);
+    uint64_t sectors = DISK_SECTORS;
+    memcpy(fake_virtio.config, &sectors, sizeof sectors);
+    memcpy(fake_virtio.config + 8, &size_max, sizeof size_max);
+    fake_virtio.halted = disk_finishes_well;
+    return disk_start(&boot);
+}
+
 /* A started driver with a disk of 1 MiB. */
 static int begin(void **state)
 {
-    static const struct boot_config boot;
     (void)state;
-    done_count = 0;
-    fake_virtio_reset(OFFERED);
-    uint64_t sectors = DISK_SECTORS;
-    memcpy(fake_virtio.config, &sectors, sizeof sectors);
-    fake_virtio.halted = disk_finishes_well;
-    assert_int_equal(disk_start(&boot), STATUS_OK);
+    assert_int_equal(start_with(OFFERED, 0), STATUS_OK);
     assert_int_equal(disk_bytes(), DISK_SECTORS * 512);
     fake_virtio.halted = NULL;
     return 0;
@@ -169,9 +176,32 @@ static void test_virtio_blk_that_breaks_the_rules_is_reset_before_buffers_go_bac
     assert_int_equal(disk_submit(&request), STATUS_IO_ERROR);
 }
 
+static void test_virtio_blk_segments_stay_within_size_max(void **state)
+{
+    (void)state;
+    enum { LIMITED = OFFERED | 2, WHOLE = MACHINE_REQUEST_BYTES_MAX };
+    static uint8_t data[WHOLE];
+    static const struct {
+        uint32_t features, size_max, segment_bytes;
+    } cases[] = {{LIMITED, 4096, 4096},
+                 {LIMITED, 65535, 61440},
+                 {LIMITED, 0, WHOLE},
+                 {LIMITED, UINT32_MAX, WHOLE},
+                 {OFFERED, 4096, WHOLE}};
+    for (unsigned at = 0; at < sizeof cases / sizeof *cases; at++) {
+        assert_int_equal(start_with(cases[at].features, cases[at].size_max), STATUS_OK);
+        segment_bytes_max = 0;
+        assert_int_equal(disk_read(0, data, sizeof data), STATUS_OK);
+        assert_int_equal(segment_bytes_max, cases[at].segment_bytes);
+    }
+    assert_int_equal(start_with(LIMITED, 512), STATUS_UNSUPPORTED);
+    assert_non_null(strstr(fake_virtio.log, "size_max"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_virtio_blk_segments_stay_within_size_max),
         cmocka_unit_test_setup(test_virtio_blk_tells_each_request_what_the_disk_said, begin),
         cmocka_unit_test_setup(test_virtio_blk_read_without_an_answer_holds_up_others_no_longer,
                                begin),
