@@ -5,12 +5,18 @@
 """
 
 import base64
+import contextlib
 import gzip
+import http.client
+import http.server
 import json
 import pathlib
 import re
+import socket
+import struct
 import subprocess
 import tempfile
+import threading
 import time
 import urllib.request
 
@@ -123,3 +129,53 @@ class Registry:
         request = urllib.request.Request(url, data, headers, method=method)
         with self.opener.open(request, timeout=DEADLINE_S) as response:
             return response.headers["Location"]
+
+
+class FaultyProxy(http.server.ThreadingHTTPServer):
+    """Stands before a Registry, and asks for a token as public ones do. Requests with `part` in
+    their path get the next of `faults`: "close", "reset", "short", or a status and a body."""
+
+    def __init__(self, registry):
+        super().__init__(("127.0.0.1", 0), ProxyRequest)
+        self.registry, self.address = registry, f"127.0.0.1:{self.server_port}"
+        self.part, self.faults = "", iter(())
+        threading.Thread(target=self.serve_forever, args=[0.02]).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+
+class ProxyRequest(http.server.BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def handle(self):
+        if self.rfile.peek(1).startswith(b"G"):  # skopeo tries TLS first
+            super().handle()
+
+    def answer(self):
+        if self.path == "/v2/":
+            realm = f"http://{self.server.address}/token"
+            return 401, b"", {"WWW-Authenticate": f'Bearer realm="{realm}"'}
+        if self.path.startswith("/token"):
+            return 200, b'{"token": "any"}', {}
+        with contextlib.closing(http.client.HTTPConnection(self.server.registry.address)) as peer:
+            peer.request("GET", self.path, headers={"Accept": DOCKER[0]})
+            reply = peer.getresponse()
+            return reply.status, reply.read(), {"Content-Type": reply.headers["Content-Type"]}
+
+    def do_GET(self):
+        fault = next(self.server.faults, None) if self.server.part in self.path else None
+        if fault == "reset":
+            self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            self.connection.close()
+        if fault in ("close", "reset"):
+            return
+        status, body, headers = self.answer() if fault in (None, "short") else (
+            *fault, {"Retry-After": 0, "Content-Type": "application/json"})
+        self.send_response(status)
+        for name, value in {**headers, "Content-Length": len(body)}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body[:len(body) // 2] if fault == "short" else body)

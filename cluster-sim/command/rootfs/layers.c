@@ -126,11 +126,18 @@ static void put_file(struct layers *layers, struct name *name, struct file *file
     }
 }
 
-/* The folder that `path` leads to from `at`, as for a program in the image. Missing ones are made if
- * `makes`. NULL: there is none. Recursion ends as *links does. */
+enum lookup {
+    LOOKUP_EXISTING,
+    LOOKUP_CREATE, /* missing directories */
+    LOOKUP_LOWER,  /* follows no link of the current layer: a whiteout applies to lower ones */
+};
+
+/* The folder that `path` leads to from `at`, as for a program in the image. NULL: there is none.
+ * Recursion ends as *links does. */
 static struct name *find_folder(struct layers *layers, struct name *at, const char *path,
-                                bool makes, unsigned *links)
+                                enum lookup lookup, unsigned *links)
 {
+    const bool makes = lookup == LOOKUP_CREATE;
     char text[NAME_MAX + 1];
     at = *path == '/' ? &layers->root : at;
     for (size_t bytes; at != NULL && *(path += strspn(path, "/")) != 0; path += bytes) {
@@ -147,8 +154,9 @@ static struct name *find_folder(struct layers *layers, struct name *at, const ch
         if (makes && name->file == NULL) {
             put_file(layers, name, new_folder(layers));
         }
-        if (is_kind(name, AE_IFLNK) && ++*links <= BRING_LINKS_MAX) {
-            at = find_folder(layers, at, archive_entry_symlink(name->file->facts), makes, links);
+        if (is_kind(name, AE_IFLNK) && (lookup != LOOKUP_LOWER || name->layer < layers->layer) &&
+            ++*links <= BRING_LINKS_MAX) {
+            at = find_folder(layers, at, archive_entry_symlink(name->file->facts), lookup, links);
         } else {
             at = is_kind(name, AE_IFDIR) ? name : NULL;
         }
@@ -157,7 +165,7 @@ static struct name *find_folder(struct layers *layers, struct name *at, const ch
 }
 
 /* The folder of a member's path, and its last name: "" for the root. NULL: there is none. */
-static struct name *find_place(struct layers *layers, const char *told, bool makes,
+static struct name *find_place(struct layers *layers, const char *told, enum lookup lookup,
                                char last[NAME_MAX + 1])
 {
     char path[PATH_MAX + 1];
@@ -175,7 +183,7 @@ static struct name *find_place(struct layers *layers, const char *told, bool mak
     }
     strcpy(last, strcmp(slash, "/.") == 0 ? "" : slash + 1);
     *slash = 0;
-    return find_folder(layers, &layers->root, path, makes, &links);
+    return find_folder(layers, &layers->root, path, lookup, &links);
 }
 
 const char *layers_new(bool is_padded, struct layers **made)
@@ -220,7 +228,7 @@ void layers_free(struct layers *layers)
 const char *layers_need_folder(struct layers *layers, const char *path)
 {
     unsigned links = 0;
-    return find_folder(layers, &layers->root, path, true, &links) != NULL
+    return find_folder(layers, &layers->root, path, LOOKUP_CREATE, &links) != NULL
                ? NULL
                : fault("it needs the folder %.200s, where none can be", path);
 }
@@ -233,15 +241,16 @@ static void take_whiteout(struct layers *layers, struct name *folder, const char
         remove_older(find_name(folder, last + strlen(WHITEOUT)), layers->layer);
         return;
     }
-    put_file(layers, folder, folder->file);
-    remove_older(folder, layers->layer);
+    for (struct name *inside = folder->first; inside != NULL; inside = inside->sibling) {
+        remove_older(inside, layers->layer);
+    }
 }
 
 /* The file of which a member is one more name. NULL: there is none. */
 static struct file *find_linked(struct layers *layers, const char *path)
 {
     char last[NAME_MAX + 1];
-    const struct name *folder = find_place(layers, path, false, last);
+    const struct name *folder = find_place(layers, path, LOOKUP_EXISTING, last);
     const struct name *name = folder == NULL ? NULL : find_name(folder, last);
     return name == NULL || is_kind(name, AE_IFDIR) ? NULL : name->file;
 }
@@ -292,20 +301,26 @@ static const char *take_content(struct layers *layers, struct archive *tar, uint
 static const char *take_member(struct layers *layers, struct archive *tar,
                                struct archive_entry *entry)
 {
-    char last[NAME_MAX + 1];
+    char last[NAME_MAX + 1] = "";
     const char *path = archive_entry_pathname(entry), *linked = archive_entry_hardlink(entry);
-    struct name *folder = find_place(layers, path, true, last);
+    struct name *folder = find_place(layers, path, LOOKUP_LOWER, last);
+    const bool is_whiteout = strncmp(last, WHITEOUT, strlen(WHITEOUT)) == 0;
+    if (folder == NULL && !is_whiteout) {
+        folder = find_place(layers, path, LOOKUP_CREATE, last);
+    }
     struct file *file = NULL;
     if (layers->count > BRING_FILES_MAX) {
         return fault("there are more than %d files", BRING_FILES_MAX);
     }
+    layers->count += linked != NULL || is_whiteout;
+    if (is_whiteout) {
+        if (folder != NULL) {
+            take_whiteout(layers, folder, last);
+        }
+        return NULL;
+    }
     if (folder == NULL || (*last == 0 && archive_entry_filetype(entry) != AE_IFDIR)) {
         return fault("no file can be called %.200s there", path == NULL ? "so" : path);
-    }
-    layers->count += linked != NULL || strncmp(last, WHITEOUT, strlen(WHITEOUT)) == 0;
-    if (strncmp(last, WHITEOUT, strlen(WHITEOUT)) == 0) {
-        take_whiteout(layers, folder, last);
-        return NULL;
     }
     if (linked != NULL && (file = find_linked(layers, linked)) == NULL) {
         return fault("%.200s is another name of %.200s, which is no file", path, linked);

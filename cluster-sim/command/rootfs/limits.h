@@ -25,6 +25,9 @@ enum {
     IMAGE_CACHE_MIB_MAX = 10240,  /* the compressed images of a dozen applications */
     IMAGE_CACHE_FILES_MAX = 4096, /* of blobs, and of names: each command lists them */
     IMAGE_STALL_S = 90,           /* longer than skopeo's own timeouts for connecting */
+    IMAGE_RETRIES_MAX = 3,        /* of a pull, in a row and without progress */
+    IMAGE_RETRY_PAUSE_MS = 500,   /* before the first; it doubles */
+    IMAGE_ATTEMPTS_MAX = 20,      /* in all: other commands fill the cache, too */
     IMAGE_TIMESTAMP_STEP_S = 2,   /* the coarsest of any file system, FAT's */
 
     BRING_PORTS_MAX = 32,          /* that `start` forwards: half of the forwards that there are */

@@ -1,5 +1,6 @@
 """Pulling container images, their cache, and a container's root made from one. No node runs."""
 
+import itertools
 import json
 import os
 import shutil
@@ -12,7 +13,7 @@ import time
 from pathlib import Path
 
 from container_images import configuration, digest, docker, link, member, other_name, tar
-from container_registry import OCI, PASSWORD, USER, Registry, compressed
+from container_registry import LIST, OCI, PASSWORD, USER, FaultyProxy, Registry, compressed
 from lab import DEADLINE_S, FAILED, OK, ROOT, UNBORN, TestCase, eidolon, wait_until
 from privileges import needs_root
 from processes import read_line
@@ -152,6 +153,15 @@ class Pulling(ImageCase):
         self.fetch(self.registry.push_builds("b:1", [BASE], "arm64"), fails="for linux/amd64")
         self.fetch(self.registry.push("b:1", [BASE], architecture="arm64"), fails="linux/arm64")
 
+    def test_an_index_without_a_usable_build_gets_advice(self):
+        self.fetch(self.registry.push_builds("b:1", [BASE], "amd64/v3"), fails="--cpu x86-64-v3")
+        platform = {"platform": {"os": "linux", "architecture": "amd64"}}
+        image = self.registry.put_image("a:1", [BASE], configuration([BASE]))
+        inner = self.registry.put_manifest("a:1", LIST, manifests=[image | platform])
+        self.registry.put_manifest("a:1", LIST, manifests=[inner | platform])
+        self.fetch(self.name, fails="name one of those by its digest")
+        self.fetch(f"{self.name}@{inner['digest']}")
+
     def test_layers_must_match_the_configuration(self):
         for claimed, reason in (([ONE], "layer 1 of 1: it is damaged"), ([], "it has 0 layers"),
                                 ([BASE, ONE], "manifest has 1 layers")):
@@ -216,6 +226,56 @@ class Pulling(ImageCase):
         self.assertExit(self.create("docker://" + self.name), OK)
         with tarfile.open(self.top / "c/system.tar") as system:
             self.assertEqual(system.extractfile("./etc/one").read(), b"one")
+
+
+class FaultyRegistry(ImageCase):
+    PAGE = b"<html>Unauthorized use of this proxy is forbidden</html>"
+
+    def setUp(self):
+        super().setUp()
+        registry = self.enterContext(Registry())
+        registry.push("a:1", [BASE, ONE])
+        self.proxy = self.enterContext(FaultyProxy(registry))
+        self.name = self.proxy.address + "/a:1"
+
+    def test_a_pull_is_retried(self):
+        for part, fault in itertools.product(("/token", "/manifests/", digest(compressed(ONE))),
+                                             ("close", "reset", "short", (503, self.PAGE))):
+            with self.subTest(part=part, fault=fault):
+                shutil.rmtree(self.cache, ignore_errors=True)
+                self.proxy.part, self.proxy.faults = part, iter([fault])
+                self.assertEqual(self.unpack(self.name), [padded(b"base"), padded(b"one")])
+                self.assertEqual(list(self.proxy.faults), [])
+
+    def test_the_cache_serves_when_retries_do_not_help(self):
+        self.fetch(self.name)
+        for part, fault in (("/manifests/", (429, self.PAGE)), ("/token", (429, self.PAGE)),
+                            ("/manifests/", "close")):
+            with self.subTest(part=part, fault=fault):
+                self.proxy.part, self.proxy.faults = part, itertools.repeat(fault)
+                self.fetch(self.name)
+                self.assertIn("using the cached", self.stderr)
+
+    def test_a_refusal_is_final_and_advises_a_login(self):
+        self.fetch(self.name)
+        denied = b'{"errors": [{"code": "DENIED", "message": "denied"}]}'
+        for part, body in itertools.product(("/token", "/manifests/"), (denied, b"<html>")):
+            with self.subTest(part=part, body=body):
+                self.proxy.part, self.proxy.faults = part, iter([(403, body)])
+                self.fetch(self.name, fails="skopeo login")
+
+
+class Whiteouts(ImageCase):
+    def test_a_whiteout_applies_to_lower_layers_only_and_creates_nothing(self):
+        lower = tar(*map(member, ("t/lib/x", "t/usr/x", "t/usr/y", "t/a/x", "t/b/x", "t/file/x")),
+                    link("t/old", "usr"))
+        upper = tar(link("t/lib", "usr"), *map(member, (
+            "t/lib/.wh.x", "t/lib/.wh..wh..opq", "t/old/.wh.y", "t/.wh.a", "t/a/.wh.x",
+            "t/b/.wh..wh..opq", "t/.wh.b", "t/file", "t/file/.wh.x", "t/none/.wh.x")))
+        self.assertExit(self.create(self.archive([lower, upper])), OK)
+        with tarfile.open(self.top / "c/system.tar") as system:
+            self.assertEqual({name[4:] for name in system.getnames() if name.startswith("./t/")},
+                             {"lib", "old", "usr", "usr/x", "file"})
 
 
 class Transports(ImageCase):

@@ -20,29 +20,58 @@ enum { WORDS_MAX = 24, MESSAGE_BYTES = 4096, SHOWN_HALF_BYTES = 250, NOT_EXECUTE
 
 #define RETRY "check the network and the registry's address, then try again"
 #define LOGIN "check the name, or log in with `skopeo login REGISTRY`"
+#define LATER "log in with `skopeo login REGISTRY`, or try again later"
+#define NESTED                                                                                  \
+    "if its index lists further indexes, name one of those by its digest: see `skopeo inspect " \
+    "--raw`"
 
-/* skopeo's exit status does not tell failures apart. The first match counts. */
+/* skopeo's exit status does not tell failures apart. The first match counts. Status codes come
+ * first, as the body that follows them may be a proxy's page with any words. */
 static const struct failure {
     const char *words, *advice;
-    bool is_unreachable;
+    enum skopeo_failure kind;
 } failures[] = {
-    {"unknown flag", "install skopeo 1.6 or later", false},
-    {"x509: ", "put the registry's CA certificate into /etc/containers/certs.d/HOST", false},
-    {"HTTP response to HTTPS", "mark the registry as insecure in registries.conf", false},
-    {"manifest unknown", "check the name and the tag", false},
-    {"unauthorized", LOGIN, false},
-    {"authentication required", LOGIN, false},
-    {"resource is denied", LOGIN, false},
-    {"no image found in", "get the image for linux/amd64", false},
-    {"loading tar component", "decompress the archive, or save the image again", false},
-    {"toomanyrequests", "log in with `skopeo login REGISTRY`, or try again later", true},
-    {"too many requests", "log in with `skopeo login REGISTRY`, or try again later", true},
-    {"pinging container registry", RETRY, true},
-    {"dial tcp", RETRY, true},
-    {"read tcp", RETRY, true},
-    {"handshake timeout", RETRY, true},
-    {"HTTP status: 5", RETRY, true},
-    {"from registry 5", RETRY, true},
+    {"StatusCode: 401", LOGIN, SKOPEO_REFUSED},
+    {"StatusCode: 403", LOGIN, SKOPEO_REFUSED},
+    {"StatusCode: 404", "check the name and the tag", SKOPEO_REFUSED},
+    {"StatusCode: 408", RETRY, SKOPEO_TRANSIENT},
+    {"StatusCode: 429", LATER, SKOPEO_TRANSIENT},
+    {"HTTP 403", LOGIN, SKOPEO_REFUSED},
+    {"HTTP 408", RETRY, SKOPEO_TRANSIENT},
+    {"HTTP 429", LATER, SKOPEO_TRANSIENT},
+    {"from registry 403", LOGIN, SKOPEO_REFUSED},
+    {"from registry 408", RETRY, SKOPEO_TRANSIENT},
+    {"403 Forbidden", LOGIN, SKOPEO_REFUSED},
+    {"unknown flag", "install skopeo 1.6 or later", SKOPEO_REFUSED},
+    {"x509: ", "put the registry's CA certificate into /etc/containers/certs.d/HOST",
+     SKOPEO_REFUSED},
+    {"HTTP response to HTTPS", "mark the registry as insecure in registries.conf", SKOPEO_REFUSED},
+    {"manifest unknown", "check the name and the tag", SKOPEO_REFUSED},
+    {"unauthorized", LOGIN, SKOPEO_REFUSED},
+    {"authentication required", LOGIN, SKOPEO_REFUSED},
+    {"resource is denied", LOGIN, SKOPEO_REFUSED},
+    {": denied", LOGIN, SKOPEO_REFUSED},
+    {"no image found in",
+     "get the image for linux/amd64; one for amd64/v3 needs a cluster with --cpu x86-64-v3",
+     SKOPEO_NO_VARIANT},
+    {"received a manifest list", NESTED, SKOPEO_REFUSED},
+    {"loading tar component", "decompress the archive, or save the image again", SKOPEO_REFUSED},
+    {"toomanyrequests", LATER, SKOPEO_TRANSIENT},
+    {"too many requests", LATER, SKOPEO_TRANSIENT},
+    {"pinging container registry", RETRY, SKOPEO_DOWN},
+    {"dial tcp", RETRY, SKOPEO_TRANSIENT},
+    {"read tcp", RETRY, SKOPEO_TRANSIENT},
+    {"write tcp", RETRY, SKOPEO_TRANSIENT},
+    {": EOF", RETRY, SKOPEO_TRANSIENT},
+    {"unexpected EOF", RETRY, SKOPEO_TRANSIENT},
+    {"server closed", RETRY, SKOPEO_TRANSIENT},
+    {"connection broken", RETRY, SKOPEO_TRANSIENT},
+    {"stream error", RETRY, SKOPEO_TRANSIENT},
+    {"http2: ", RETRY, SKOPEO_TRANSIENT},
+    {"Digest did not match", RETRY, SKOPEO_TRANSIENT},
+    {"handshake timeout", RETRY, SKOPEO_TRANSIENT},
+    {"HTTP status: 5", RETRY, SKOPEO_TRANSIENT},
+    {"from registry 5", RETRY, SKOPEO_TRANSIENT},
 };
 
 static const char *work_path(const struct skopeo *skopeo, const char *name,
@@ -144,9 +173,10 @@ static const char *explain_failure(struct skopeo *skopeo, int status)
     }
     const char *advice = "";
     for (size_t at = 0; at < sizeof failures / sizeof *failures && *advice == 0; at++) {
-        if (strstr(message, failures[at].words) != NULL) {
+        if (strcasestr(message, failures[at].words) != NULL &&
+            (skopeo->reference->is_registry || !skopeo_is_outage(failures[at].kind))) {
             advice = failures[at].advice;
-            skopeo->is_unreachable = failures[at].is_unreachable;
+            skopeo->failure = failures[at].kind;
         }
     }
     bytes = strlen(message);
@@ -174,6 +204,7 @@ static const char *run_for_variant(struct skopeo *skopeo, const char *variant,
         CHECK(at + 1 < WORDS_MAX);
         words[at] = words[at] != NULL ? words[at] : *arguments++;
     }
+    skopeo->failure = SKOPEO_REFUSED;
     const uint64_t first_bytes = cache_bytes(skopeo->cache);
     const pid_t parent = getpid(), child = fork();
     if (child < 0) {
@@ -183,14 +214,40 @@ static const char *run_for_variant(struct skopeo *skopeo, const char *variant,
         execute(skopeo, words, parent);
     }
     int status;
-    skopeo->is_unreachable = !watch(skopeo, child, first_bytes);
+    const bool has_stalled = !watch(skopeo, child, first_bytes);
     if (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) != child) {
         return fault("cannot wait for skopeo: %s", strerror(errno));
     }
-    if (skopeo->is_unreachable) {
+    if (has_stalled) {
+        skopeo->failure = SKOPEO_STALLED;
         return fault("the registry sent nothing for %d seconds; " RETRY, IMAGE_STALL_S);
     }
     return status == 0 ? NULL : explain_failure(skopeo, status);
+}
+
+/* skopeo's own --retry-times misses short bodies and server errors. Finished blobs stay in the
+ * cache, so an attempt that has added some begins the count again. */
+static const char *run_with_retries(struct skopeo *skopeo, const char *variant,
+                                    const char *const *arguments)
+{
+    uint64_t most_bytes = 0;
+    for (unsigned attempt = 1, retries = 0;; attempt++, retries++) {
+        const char *wrong = run_for_variant(skopeo, variant, arguments);
+        if (skopeo->failure != SKOPEO_TRANSIENT &&
+            (skopeo->failure != SKOPEO_DOWN || skopeo->has_fallback)) {
+            return wrong;
+        }
+        const uint64_t bytes = cache_bytes(skopeo->cache);
+        if (bytes > most_bytes) {
+            most_bytes = bytes;
+            retries = 0;
+        }
+        if (retries == IMAGE_RETRIES_MAX || attempt == IMAGE_ATTEMPTS_MAX) {
+            return wrong;
+        }
+        progress("  pulling %s failed; retrying", skopeo->reference->text);
+        sleep_ms((unsigned)IMAGE_RETRY_PAUSE_MS << retries);
+    }
 }
 
 /* skopeo takes the build for the given variant or for plain amd64, but not a lower variant. */
@@ -203,8 +260,8 @@ static const char *run(struct skopeo *skopeo, const char *const *arguments)
     const char *wrong;
     size_t at = skopeo->has_v3 ? 0 : 1;
     do {
-        wrong = run_for_variant(skopeo, variants[at++], arguments);
-    } while (wrong != NULL && strstr(wrong, "no image found in") != NULL &&
+        wrong = run_with_retries(skopeo, variants[at++], arguments);
+    } while (wrong != NULL && skopeo->failure == SKOPEO_NO_VARIANT &&
              at < sizeof variants / sizeof *variants);
     return wrong;
 }

@@ -6,12 +6,27 @@
 #include "cluster-sim/command/rootfs/image/cache.h"
 #include "cluster-sim/command/rootfs/image/reference.h"
 
+enum skopeo_failure {
+    SKOPEO_REFUSED,    /* or any other failure that would recur */
+    SKOPEO_NO_VARIANT, /* the index has no build for the processor */
+    SKOPEO_TRANSIENT,  /* a broken transfer, a server error or a rate limit */
+    SKOPEO_DOWN,       /* the first request failed */
+    SKOPEO_STALLED,
+};
+
+/* Is the registry unavailable, rather than refusing the image? */
+static inline bool skopeo_is_outage(enum skopeo_failure failure)
+{
+    return failure >= SKOPEO_TRANSIENT;
+}
+
 struct skopeo {
     const struct cache *cache;
     const struct reference *reference;
     const char *directory; /* of relative paths in the reference */
     bool has_v3;
-    bool is_unreachable; /* set on failure: the registry is down, rather than refusing the image */
+    bool has_fallback; /* a cached image would do: a registry that is down is not tried again */
+    enum skopeo_failure failure; /* set by a call that fails */
 };
 
 /* Download the blobs that the cache lacks from a registry, unchanged. The caller has cache_lock. */

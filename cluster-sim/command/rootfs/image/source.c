@@ -89,10 +89,12 @@ static const char *resolve_name(struct image_source *source)
     if (!is_cached) {
         progress("pulling %s", source->reference.text);
     }
+    source->skopeo.has_fallback = may_use_cached;
     const char *wrong = pull(source);
+    source->skopeo.has_fallback = false;
     if (wrong == NULL) {
         cache_set_name(&source->cache, name, &source->manifest_digest);
-    } else if (may_use_cached && source->skopeo.is_unreachable) {
+    } else if (may_use_cached && skopeo_is_outage(source->skopeo.failure)) {
         progress("using the cached %s: its registry cannot be reached (%s)", source->reference.text,
                  wrong);
         return NULL;
