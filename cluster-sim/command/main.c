@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/help.h"
@@ -40,6 +41,9 @@ static enum outcome do_command(const struct command *command, int count, char **
     }
     if (command->alone != NULL) {
         return command->alone(&arguments);
+    }
+    if (strstr(command->form, "[--timeout S]") != NULL) {
+        deadline_set(arguments_number(&arguments, "--timeout", 0));
     }
     outcome = cluster_enter(&cluster, arguments_word(&arguments, 0));
     if (outcome == OUTCOME_OK && !command->looks && monitor_is_here()) {

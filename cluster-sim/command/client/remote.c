@@ -63,6 +63,10 @@ static enum outcome await(struct remote *remote, bool sending)
         if (ready > 0) {
             return (wanted.revents & ~POLLOUT) != 0 ? fill(remote) : OUTCOME_OK;
         }
+        if (interrupt_waits()) { /* `create` blocks signals, to clean up first */
+            remote->over = true;
+            return outcome_fail(OUTCOME_FAILED, "interrupted");
+        }
         if (ready == 0) {
             status_collect(remote->cluster, &status);
             if (strcmp(status.world_state, "stopped") == 0) {

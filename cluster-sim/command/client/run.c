@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -338,6 +339,7 @@ static enum outcome run_and_watch(const struct program *program)
             return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
         }
         if (child == 0) {
+            (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
             outcome = execute(program);
             fflush(stdout);
             _exit((int)outcome);

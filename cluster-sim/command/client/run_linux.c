@@ -132,7 +132,8 @@ int run_linux_execute(const struct run_linux *program)
                                       .folder = folder,
                                       .words = words,
                                       .count = count,
-                                      .stays = program->stays};
+                                      .stays = program->stays,
+                                      .decides_on_sigterm = true};
     int result = shell_run(&run);
     free(words);
     return result;

@@ -1,6 +1,7 @@
 #include "cluster-sim/command/client/shell.h"
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -10,6 +11,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/client/exec_input.h"
 #include "cluster-sim/command/client/sessions.h"
@@ -41,6 +43,9 @@ static void on_signal(int number)
         came[at] = came[at] || passed_on[at] == number;
     }
     size_changed = size_changed || number == SIGWINCH;
+    if (number == SIGTERM) {
+        deadline_after_signal(number, DEADLINE_CLIENT_S);
+    }
 }
 
 static void take_signals(void)
@@ -77,6 +82,7 @@ struct run {
     int result;
     uint64_t heard_ms, look_ms;
     unsigned signals_unheard;
+    uint64_t probe_ms; /* when to call await_termination next; 0: no SIGTERM was passed on */
 };
 
 static bool window_size(struct winsize *size)
@@ -221,6 +227,9 @@ static bool pass_signals_on(struct run *run)
         if (++run->signals_unheard > SIGNALS_UNHEARD_MAX || !say(run, line)) {
             return false;
         }
+        if (passed_on[at] == SIGTERM && run->program->decides_on_sigterm) {
+            run->probe_ms = clock_ms() + LOOK_PAUSE_MS;
+        }
     }
     struct winsize size;
     if (size_changed && run->terminal && window_size(&size)) {
@@ -263,6 +272,27 @@ static void look_after_cluster(struct run *run)
     }
 }
 
+/* A program may take its time over SIGTERM, but only while its world answers. */
+static void await_termination(struct run *run)
+{
+    static const char question[] = "system 0\n";
+    struct sockaddr_in peer = {0};
+    char byte;
+    if (getpeername(run->descriptor, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) != 0) {
+        return;
+    }
+    const int probe = local_connect(ntohs(peer.sin_port));
+    if (probe >= 0) {
+        if (write(probe, question, sizeof question - 1) > 0 &&
+            descriptor_wait(probe, POLLIN, clock_ms() + DEADLINE_CLIENT_S * 1000) &&
+            read(probe, &byte, 1) == 1) {
+            deadline_extend(DEADLINE_CLIENT_S);
+        }
+        close(probe);
+    }
+    run->probe_ms = clock_ms() + LOOK_PAUSE_MS;
+}
+
 /* --- Both ways -------------------------------------------------------------------------------- */
 
 /* One round. False: the connection has ended. */
@@ -272,6 +302,9 @@ static bool carry(struct run *run)
     bool sends = exec_input_waits(input);
     if (!sends && !pass_signals_on(run)) {
         return false;
+    }
+    if (run->probe_ms != 0 && clock_ms() >= run->probe_ms) {
+        await_termination(run);
     }
     struct pollfd waits[] = {
         {.fd = run->descriptor, .events = (short)(POLLIN | (sends ? POLLOUT : 0))},
@@ -304,6 +337,7 @@ static void set_raw(const struct run *run)
 {
     struct termios raw = run->before;
     if (run->terminal) {
+        deadline_restore_terminal(&run->before);
         cfmakeraw(&raw);
         (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
     }
@@ -350,6 +384,7 @@ int shell_run(const struct shell_program *program)
     }
     if (run.terminal) {
         (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &run.before);
+        deadline_restore_terminal(NULL);
     }
     close(run.descriptor);
     return_signals();
@@ -413,7 +448,8 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
                                           .what = "shell",
                                           .words = given ? arguments->rest : usual,
                                           .count = given ? arguments->rest_count : 2,
-                                          .logs_in = !given};
+                                          .logs_in = !given,
+                                          .decides_on_sigterm = true};
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         (void)outcome_fail(
             OUTCOME_FAILED,

@@ -17,8 +17,9 @@ struct shell_program {
     int count;
     int output; /* the descriptor for its output, and then it has no terminal; 0: standard output */
     int errors; /* the descriptor for its errors; 0: standard error */
-    bool logs_in; /* root's login shell runs in place of the words */
-    bool stays;   /* it goes on when this command is gone */
+    bool logs_in;            /* root's login shell runs in place of the words */
+    bool stays;              /* it goes on when this command is gone */
+    bool decides_on_sigterm; /* a user's program: the command waits for it even after SIGTERM */
 };
 
 /* Run it to its end. Returns its exit status, 128 and the number of the signal that ended it, or

@@ -12,6 +12,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/status.h"
 
@@ -39,8 +40,8 @@ static volatile sig_atomic_t ended_by_signal, size_changed;
 
 static void on_signal(int signal_number)
 {
-    (void)signal_number;
     ended_by_signal = 1;
+    deadline_after_signal(signal_number, DEADLINE_CLIENT_S);
 }
 
 static void on_resize(int signal_number)
@@ -311,6 +312,7 @@ static enum outcome attach(struct attachment *attachment)
     }
     progress("[session %s; Ctrl-] detaches]", attachment->session);
     handle_end_signals();
+    deadline_restore_terminal(&before);
     struct termios raw = before;
     cfmakeraw(&raw);
     tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
@@ -318,6 +320,7 @@ static enum outcome attach(struct attachment *attachment)
     enum attach_end end = send_first_line(attachment) == 0 ? copy_both_ways(attachment) : ATTACH_CLOSED;
     (void)restore_terminal(attachment);
     tcsetattr(STDIN_FILENO, TCSADRAIN, &before);
+    deadline_restore_terminal(NULL);
     close(attachment->descriptor);
     return tell_end(attachment, end);
 }

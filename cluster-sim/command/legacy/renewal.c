@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/legacy/carry/carry.h"
 #include "cluster-sim/command/legacy/carry/new_world.h"
@@ -59,12 +60,6 @@ static const char refused[] = "the world said";
 /* --- The way of the objects --- */
 
 static volatile sig_atomic_t interrupted;
-
-static void on_interrupt(int signal_number)
-{
-    (void)signal_number;
-    interrupted = 1;
-}
 
 /* While a world is asked, exec.h passes Ctrl-C on to it, and the answer fails. */
 static enum outcome check_interrupt(void)
@@ -154,13 +149,6 @@ static enum outcome carry(const struct cluster *cluster, const struct wish *wish
 
 /* --- Before anything happens --- */
 
-static void catch_interrupts(void (*handler)(int))
-{
-    struct sigaction action = {.sa_handler = handler};
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-}
-
 /* Only a world with CPython knows what cannot come into one: it is made for this, and removed. */
 static enum outcome try_new_world(const struct cluster *cluster, const struct wish *wish,
                                   struct renewal_objects *objects)
@@ -170,7 +158,7 @@ static enum outcome try_new_world(const struct cluster *cluster, const struct wi
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    catch_interrupts(on_interrupt);
+    deadline_catch_signals(&interrupted);
     progress("trying them in a new world, while this one keeps running");
     outcome =
         new_world_make_trial(cluster, wish->system,
@@ -179,7 +167,7 @@ static enum outcome try_new_world(const struct cluster *cluster, const struct wi
         outcome = with_world(cluster, RENEWAL_NEW, write_new, objects);
     }
     enum outcome removed = inner_cluster_remove(cluster, RENEWAL_NEW);
-    catch_interrupts(SIG_DFL);
+    deadline_release_signals();
     close(lock);
     return outcome != OUTCOME_OK ? outcome : removed != OUTCOME_OK ? removed : check_interrupt();
 }
@@ -270,7 +258,7 @@ static enum outcome renew_on_hosts(const struct cluster *cluster, const struct w
 /* From here on the world stands still. */
 static enum outcome renew(struct cluster *cluster, const struct wish *wish)
 {
-    catch_interrupts(on_interrupt);
+    deadline_catch_signals(&interrupted);
     enum outcome outcome = lifecycle_halt(cluster, "stopped by `eidolon world renew`");
     if (outcome != OUTCOME_OK) {
         return outcome;

@@ -2,6 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,7 +14,7 @@ int host_shell_run(const char *host, const char *line, const char *input)
     int from = open(input, O_RDONLY | O_CLOEXEC);
     pid_t child = from < 0 ? -1 : fork();
     if (child == 0) {
-        if (dup2(from, STDIN_FILENO) >= 0) {
+        if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && dup2(from, STDIN_FILENO) >= 0) {
             execvp(arguments[0],
                    (char *const *)arguments); /* which promises not to write to them */
         }

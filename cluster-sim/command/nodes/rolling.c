@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/network/background_process.h"
@@ -26,12 +27,6 @@ enum {
 };
 
 static volatile sig_atomic_t interrupted;
-
-static void on_interrupt(int signal_number)
-{
-    (void)signal_number;
-    interrupted = 1;
-}
 
 /* --- Looking --- */
 
@@ -299,9 +294,7 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
         outcome = agents_require_current(cluster, status, verb, false);
     }
     if (outcome == OUTCOME_OK) {
-        struct sigaction action = {.sa_handler = on_interrupt};
-        sigaction(SIGINT, &action, NULL);
-        sigaction(SIGTERM, &action, NULL);
+        deadline_catch_signals(&interrupted);
     }
     return outcome;
 }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk.h"
@@ -195,6 +196,11 @@ static enum outcome run_maker(const struct workshop *workshop)
     pid_t child = fork();
     if (child == 0) {
         become_maker(workshop);
+    }
+    while (child > 0 && progress_await(child)) {
+        if (interrupt_waits()) {
+            (void)kill(child, SIGKILL);
+        }
     }
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
@@ -19,12 +20,6 @@
 #include "cluster-sim/command/verbs/start_progress.h"
 
 static volatile sig_atomic_t interrupted;
-
-static void on_interrupt(int signal_number)
-{
-    (void)signal_number;
-    interrupted = 1;
-}
 
 /* --- Waiting for the world --- */
 
@@ -210,10 +205,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    struct sigaction action = {
-        .sa_handler = on_interrupt}; /* until here an interrupt simply ends the command */
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
+    deadline_catch_signals(&interrupted); /* until here a signal simply ends the command */
     unsigned host_port = 0;
     enum outcome started = lifecycle_start(cluster, &interrupted, &host_port);
     if (started == OUTCOME_OK || started == OUTCOME_DEGRADED) {

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/disks/bundle.h"
@@ -27,12 +28,6 @@ static bool ran[COMMAND_NODES_MAX + 1]; /* before we came */
 static bool has_loss;                   /* beyond the last changes of the lost disks */
 
 static volatile sig_atomic_t interrupted;
-
-static void on_interrupt(int signal_number)
-{
-    (void)signal_number;
-    interrupted = 1;
-}
 
 /* ` (HOST)`, or nothing. Static. */
 static const char *host_of(const struct cluster *cluster, unsigned node)
@@ -407,7 +402,6 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
 
 enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_world *migrate)
 {
-    struct sigaction action = {.sa_handler = on_interrupt};
     int lock = -1;
     bool begun = false;
     if (cluster->nodes == 1) {
@@ -434,8 +428,7 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
+    deadline_catch_signals(&interrupted);
     outcome = recover(cluster, yes, &begun);
     world_source_close(&recovery.source);
     cluster_unlock(cluster);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/monitor.h"
@@ -134,8 +135,7 @@ enum outcome place_create(struct cluster *cluster, const struct arguments *argum
 /* `start` and `resize` catch these for themselves. */
 static enum outcome allow_interrupts(enum outcome outcome)
 {
-    (void)signal(SIGINT, SIG_DFL);
-    (void)signal(SIGTERM, SIG_DFL);
+    deadline_release_signals();
     return outcome;
 }
 

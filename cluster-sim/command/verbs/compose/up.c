@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/verbs/compose/images.h"
 #include "cluster-sim/command/verbs/compose/members.h"
 #include "cluster-sim/command/verbs/compose/mounts.h"
@@ -137,7 +138,9 @@ enum outcome up_command(const struct arguments *arguments, const char *create_fo
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
+    deadline_set(arguments_number(arguments, "--timeout", 0)); /* the world's own may pause */
     outcome = apply(&plan, arguments_option(arguments, "--timeout"), &undo);
+    deadline_clear();
     if (outcome != OUTCOME_OK) {
         (void)outcome_fail(outcome,
                            "not all services are up; what has started keeps running: see `%s ps "
