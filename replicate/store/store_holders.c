@@ -2,7 +2,8 @@
 #include "include/check.h"
 #include "replicate/store/store_private.h"
 
-/* NULL: there are no more. Restore points come last, the newest first, which shares most. */
+/* NULL: there are no more. Dropped images and restore points come newest first: a walk then
+ * finds what its map shares in the first one that it asks, and need not read the older ones. */
 static const struct tree *holder_at(const struct store *store, uint32_t at, enum store_role *role)
 {
     const struct stored_image *named[HOLDERS_NAMED] = {
@@ -19,7 +20,7 @@ static const struct tree *holder_at(const struct store *store, uint32_t at, enum
     at -= HOLDERS_NAMED;
     if (at < store->dropped_count) {
         *role = STORE_ROLE_DROPPED;
-        return &store->dropped[at];
+        return &store->dropped[store->dropped_count - 1 - at];
     }
     at -= store->dropped_count;
     *role = STORE_ROLE_MOMENT;
@@ -62,6 +63,18 @@ bool holders_is_dropped(const struct store *store, const struct tree *tree)
     return (uintptr_t)tree - (uintptr_t)store->dropped < sizeof store->dropped;
 }
 
+/* In the order of their births, so that no dropped image is younger than the one being released. */
+static void add_dropped(struct store *store, struct tree tree)
+{
+    const uint32_t birth = writes_birth(store, tree.root.nonce);
+    CHECK(store->dropped_count < DROPPED_MAX);
+    uint32_t at = store->dropped_count++;
+    for (; at > 0 && writes_birth(store, store->dropped[at - 1].root.nonce) > birth; at--) {
+        store->dropped[at] = store->dropped[at - 1];
+    }
+    store->dropped[at] = tree;
+}
+
 void holders_drop(struct store *store, struct tree tree)
 {
     const struct tree *holders[HOLDERS_MAX];
@@ -71,8 +84,7 @@ void holders_drop(struct store *store, struct tree tree)
         is_held = holders[at]->root.slot == tree.root.slot;
     }
     if (!is_held) {
-        CHECK(store->dropped_count < DROPPED_MAX);
-        store->dropped[store->dropped_count++] = tree;
+        add_dropped(store, tree);
     }
 }
 

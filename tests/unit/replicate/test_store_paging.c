@@ -138,6 +138,36 @@ static void test_blocks_read_and_written_do_not_depend_on_the_size(void **state)
     assert_int_equal(cost_with(2000), cost_with(100));
 }
 
+/* Map nodes visited for each of so many restore points that are dropped at once. */
+static uint64_t freeing_cost_with(uint32_t count)
+{
+    enum { LEAVES = 8 };
+    struct bench *world = bench_adopted(1, WORLD_PAGES, DISK);
+    moment_list_clear(&list);
+    for (uint32_t at = 0; at < count; at++) {
+        bench_write_pages(world, at, LEAVES, STORE_FANOUT, 1);
+        past_keep(world, &list);
+    }
+    bench_write_pages(world, 0, LEAVES * STORE_FANOUT, 1, 2);
+    bench_make_checkpoint(world);
+    bench_settle(world);
+    const uint64_t before = store_node_visits(world->store);
+    moment_list_clear(&list);
+    store_tell_moments(world->store, &list);
+    bench_make_checkpoint(world);
+    bench_settle(world);
+    const uint64_t cost = store_node_visits(world->store) - before;
+    bench_assert_filled(world);
+    bench_destroy(world);
+    return cost / count;
+}
+
+static void test_freeing_an_image_costs_no_more_with_a_backlog(void **state)
+{
+    (void)state;
+    assert_in_range(freeing_cost_with(50), 1, freeing_cost_with(10) * 5 / 4);
+}
+
 static void test_install_compares_only_the_paths_that_differ(void **state)
 {
     (void)state;
@@ -345,6 +375,7 @@ int main(void)
         TEST(test_read_that_ends_after_its_slot_was_reused_is_not_damage),
         TEST(test_warm_list_comes_back_after_a_boot),
         TEST(test_blocks_read_and_written_do_not_depend_on_the_size),
+        TEST(test_freeing_an_image_costs_no_more_with_a_backlog),
         TEST(test_install_compares_only_the_paths_that_differ),
         TEST(test_bitmap_that_is_damaged_or_unreadable_is_rebuilt),
         TEST(test_disk_without_a_bitmap_gives_takes_and_rewinds),
