@@ -160,7 +160,7 @@ static void submit_writes(struct log *log, unsigned count)
     }
 }
 
-/* If the device's queue is full, the next parity of the run takes its place. */
+/* If the device's queue is full, it goes with the next round. */
 static void submit_parity(struct log *log)
 {
     struct block_request *request = log_parity_take(log);
@@ -171,6 +171,8 @@ static void submit_parity(struct log *log)
     if (log->machine->block_submit(log->machine->context, request) == STATUS_OK) {
         log->outstanding++;
         log->written_bytes += request->bytes;
+    } else {
+        log->parity.is_ready = true;
     }
 }
 
