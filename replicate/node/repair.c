@@ -382,11 +382,11 @@ bool repair_save_discard(struct node *node)
     return true;
 }
 
-static void watch_catchups(struct node *node)
+static void watch_catchups(struct node *node, bool checkpoint_lacks)
 {
     struct catchup_facts facts;
     catchup_facts(node->catchup, &facts);
-    if (facts.unreadable != node->repair.unreadable && may_write_off(node)) {
+    if (checkpoint_lacks && facts.unreadable != node->repair.unreadable && may_write_off(node)) {
         node->repair.write_off = WRITE_OFF_RUNS;
     }
     node->repair.unreadable = facts.unreadable;
@@ -521,9 +521,7 @@ void repair_tick(struct node *node)
     if (facts.lost_before) { /* only the count was stored */
         repair_scrub_now(node);
     }
-    if (facts.checkpoint_lacks) {
-        watch_catchups(node);
-    }
+    watch_catchups(node, facts.checkpoint_lacks);
     if (node->repair.write_off == WRITE_OFF_RUNS) {
         write_off_step(node);
     }
