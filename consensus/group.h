@@ -102,8 +102,11 @@ void group_image_missing(struct group *group, bool missing);
 /* The next entry cannot be applied without another node's help, until group_image_missing is called. As with a missing image; but this node stands for
  * election in the end, as its log may be the longest, and hands it on (group_give_way). */
 void group_stuck(struct group *group);
-/* The disk does not answer, or is far slower than the others': this node leaves elections to others for a while. */
-void group_disk_unwell(struct group *group, bool unwell);
+/* Another node would be a better leader: this one leaves elections to others for a while. */
+void group_stand_late(struct group *group, bool stands_late);
+/* What a flush and a round trip take in this cluster, as measured; 0: unknown. A vote and a
+ * transfer of the leadership get that much more time. Failure detection does not. */
+void group_expect_delays(struct group *group, uint64_t flush_ns, uint64_t round_trip_ns);
 /* This node must not run the world: as with a missing image, but it may last. If it is elected all the same, the caller hands the leadership on. */
 void group_cannot_lead(struct group *group, bool cannot);
 void group_own_hello(struct group *group, unsigned peer, struct peers_hello *hello);

@@ -233,10 +233,10 @@ void group_hold_log(struct group *group, uint64_t index)
     group->poked = true;
 }
 
-void group_disk_unwell(struct group *group, bool unwell)
+void group_stand_late(struct group *group, bool stands_late)
 {
-    group->disk_unwell = unwell;
-    group->poked = true;
+    group->poked |= stands_late != group->stands_late;
+    group->stands_late = stands_late;
 }
 
 void group_cannot_lead(struct group *group, bool cannot)

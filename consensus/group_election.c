@@ -9,8 +9,17 @@
  *              machine is busy, and the random delay gives a stalled leader more time.
  *   ASKING     it asks for pre-votes, and repeats that often, as others may miss the leader later.
  *              This ends when the silence reaches the configured timeout.
- *   RANDOM     otherwise. So whatever goes wrong in the first attempt, Raft's own rule follows. */
+ *   RANDOM     otherwise. So whatever goes wrong in the first attempt, Raft's own rule follows.
+ *
+ * With any timers, slow disks or links can make a vote take longer than the timeout. So candidates,
+ * their voters and leaders add the measured delays to it. That may be too little, as after a start:
+ * from the second term in a row without a commit, each term doubles it. */
 #include "consensus/group_internal.h"
+
+static bool is_in_pre_vote(const struct raft *raft)
+{
+    return raft->state == RAFT_CANDIDATE && raft->candidate_state.in_pre_vote;
+}
 
 static enum election_pace pace_of(const struct group *group)
 {
@@ -19,10 +28,36 @@ static enum election_pace pace_of(const struct group *group)
         raft->current_term == group->election.leader_term) {
         return ELECTION_FOLLOWING;
     }
-    bool asks = raft->state == RAFT_CANDIDATE && raft->candidate_state.in_pre_vote;
+    bool asks = group->timers.adapts && is_in_pre_vote(raft);
     uint64_t limit_ns = group->config.boot->election_timeout_ms * 1000000ull;
     bool early = asks && group_now_ns(group) - group->leader_heard_ns < limit_ns;
     return early ? ELECTION_ASKING : ELECTION_RANDOM;
+}
+
+/* Returns election.round. A pre-vote needs no flush, and may be answered late. */
+static unsigned count_rounds(struct group *group, enum election_pace pace, unsigned updated)
+{
+    struct election *election = &group->election;
+    if ((updated & (RAFT_UPDATE_CURRENT_TERM)) != 0) {
+        election->terms += election->terms <= GROUP_BACKOFF_DOUBLINGS_MAX;
+    } else if ((updated & (RAFT_UPDATE_COMMIT_INDEX)) != 0) {
+        election->terms = 0;
+    }
+    return pace == ELECTION_RANDOM && !is_in_pre_vote(&group->raft) ? election->terms : 0;
+}
+
+/* A leader steps down, or gives up a transfer, after this time. */
+static uint32_t choose_timeout_ms(const struct group *group)
+{
+    const struct election *election = &group->election;
+    const bool leads = group->raft.state == RAFT_LEADER;
+    uint32_t timeout_ms = leads ? group->config.boot->election_timeout_ms
+                                : timers_election_ms(&group->timers, group->awake.now_ns);
+    timeout_ms += leads || election->round > 0 ? election->vote_ms : 0;
+    for (unsigned round = 1; round < election->round && timeout_ms < GROUP_BACKOFF_MS; round++) {
+        timeout_ms *= 2;
+    }
+    return timeout_ms;
 }
 
 static void set_timeouts(struct group *group)
@@ -30,7 +65,7 @@ static void set_timeouts(struct group *group)
     const struct boot_config *boot = group->config.boot;
     struct raft *raft = &group->raft;
     enum election_pace pace = group->election.pace;
-    uint32_t timeout_ms = timers_election_ms(&group->timers, group->awake.now_ns);
+    uint32_t timeout_ms = choose_timeout_ms(group);
     raft_set_election_timeout(raft, pace == ELECTION_ASKING ? GROUP_ASK_MS : timeout_ms);
     if (pace != ELECTION_FOLLOWING) {
         return;
@@ -135,15 +170,9 @@ void group_leader_heard(struct group *group, const struct message_append *append
     election->heard = true;
 }
 
-void group_election_stepped(struct group *group, const struct raft_event *event, unsigned updated)
+static void adapt_timers(struct group *group, const struct raft_event *event, unsigned updated)
 {
     struct election *election = &group->election;
-    if ((updated & (RAFT_UPDATE_STATE)) != 0) {
-        note_candidacy(group);
-    }
-    if (!group->timers.adapts) {
-        return;
-    }
     if ((updated & (RAFT_UPDATE_VOTED_FOR)) != 0 && group->raft.voted_for != 0 &&
         group->raft.voted_for != group->raft_id) {
         timers_voted(&group->timers);
@@ -155,10 +184,34 @@ void group_election_stepped(struct group *group, const struct raft_event *event,
         election->missed_id = 0;
         timers_former_leader_lives(&group->timers, group->awake.now_ns);
     }
+}
+
+void group_election_stepped(struct group *group, const struct raft_event *event, unsigned updated)
+{
+    struct election *election = &group->election;
+    const bool has_new_state = (updated & (RAFT_UPDATE_STATE)) != 0;
+    if (has_new_state) {
+        note_candidacy(group);
+    }
+    if (group->timers.adapts) {
+        adapt_timers(group, event, updated);
+    }
     enum election_pace pace = pace_of(group);
-    if (pace != election->pace || election->heard) {
+    const unsigned round = count_rounds(group, pace, updated);
+    if (pace != election->pace || round != election->round || election->heard ||
+        (has_new_state && group->raft.state == RAFT_LEADER)) {
         election->pace = pace;
+        election->round = round;
         election->heard = false;
+        set_timeouts(group);
+    }
+}
+
+void group_expect_delays(struct group *group, uint64_t flush_ns, uint64_t round_trip_ns)
+{
+    const uint64_t vote_ms = GROUP_VOTE_FLUSHES * (flush_ns / 1000000) + round_trip_ns / 1000000;
+    group->election.vote_ms = vote_ms < GROUP_BACKOFF_MS ? (uint32_t)vote_ms : GROUP_BACKOFF_MS;
+    if (group_is_leader(group)) {
         set_timeouts(group);
     }
 }

@@ -78,6 +78,9 @@ enum election_pace { ELECTION_RANDOM, ELECTION_FOLLOWING, ELECTION_ASKING };
 
 struct election {
     enum election_pace pace;         /* as of the last step */
+    unsigned terms;                  /* begun since the last commit */
+    unsigned round;                  /* the same while a vote or that commit is awaited, else 0 */
+    uint32_t vote_ms;                /* group_expect_delays */
     bool heard;                      /* the leader, since the last step */
     uint64_t leader_id, leader_term; /* that was heard last */
     /* The leader that was given up last (0: none), its boot number, and the machine time. */
@@ -118,7 +121,7 @@ struct group {
     bool apply_busy;
     bool image_missing;
     bool stuck;                       /* group_stuck */
-    bool disk_unwell;
+    bool stands_late;
     bool cannot_lead;
     uint64_t apply_retry_ns;
 

@@ -50,7 +50,6 @@ static void leadership_changed(struct group *group)
     } else if (!group->was_leader && leader) {
         group_say(group, LOG_INFO, "raft: leads term %llu", (unsigned long long)group->raft.current_term);
         group->was_leader = true;
-        raft_set_election_timeout(&group->raft, group->config.boot->election_timeout_ms); /* who hears no majority for that long leads no more */
         group->barrier_index = 0;
         group->membership.retry_ns = 0;
     }
@@ -244,7 +243,7 @@ uint64_t group_stands_ns(const struct group *group)
         if ((lags && !group->stuck) || !group_barrier_room(group)) {
             return UINT64_MAX;
         }
-        at_ns += group->image_missing || group->disk_unwell || group->cannot_lead ? (uint64_t)GROUP_FILLING_TIMEOUTS * group->config.boot->election_timeout_ms * 1000000u : 0;
+        at_ns += group->image_missing || group->stands_late || group->cannot_lead ? (uint64_t)GROUP_FILLING_TIMEOUTS * group->config.boot->election_timeout_ms * 1000000u : 0;
     }
     return awake_machine_ns(&group->awake, at_ns);
 }

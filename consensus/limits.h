@@ -67,6 +67,12 @@ enum {
     GROUP_HOST_LAG_ENTRIES = 260,
     /* Who asks whether it would be elected, and is refused, asks again after one to two of these. */
     GROUP_ASK_MS = 15,
+    /* A vote takes the candidate's flush and the voter's, one of them often behind another. */
+    GROUP_VOTE_FLUSHES = 3,
+    /* After failed terms the timeout doubles until it exceeds this: enough for disks that are too
+     * slow to count as healthy. */
+    GROUP_BACKOFF_MS = 5000,
+    GROUP_BACKOFF_DOUBLINGS_MAX = 10,
     /* Followers with equal timeouts stand so far apart, by node number: about a round trip. */
     GROUP_STAGGER_MS = 2,
     /* After such a silence of its leader a follower begins no pause: an election may need it. */

@@ -27,6 +27,9 @@ enum {
     NODE_MESSAGE_WARM = 74,
     /* lane 0, with CAPABILITY_FEATURES: the sender's processor (replicate/node/node_features.h). */
     NODE_MESSAGE_FEATURES = 80,
+    /* lane 0, with CAPABILITY_LINK_REPORTS: a struct link_report (replicate/node/node_links.h). */
+    NODE_MESSAGE_LINK_REPORT = 84,
+    NODE_MESSAGE_LINK_ECHO = 85,
 };
 
 #endif

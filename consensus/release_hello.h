@@ -40,12 +40,14 @@ enum {
     /* pages its world: understands outlines, repairs and lists of warm pages, and has room for
      * worlds of any size */
     CAPABILITY_PAGING = 1u << 7,
-    CAPABILITY_FEATURES = 1u << 12, /* understands NODE_MESSAGE_FEATURES, and sends it */
+    CAPABILITY_FEATURES = 1u << 12,    /* understands NODE_MESSAGE_FEATURES, and sends it */
+    CAPABILITY_LINK_REPORTS = 1u << 8, /* sends and echoes NODE_MESSAGE_LINK_REPORT */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \
      (uint32_t)CAPABILITY_CLOCKS | (uint32_t)CAPABILITY_PAGE_CHECKS |   \
-     (uint32_t)CAPABILITY_MOMENTS | (uint32_t)CAPABILITY_PAGING)
+     (uint32_t)CAPABILITY_MOMENTS | (uint32_t)CAPABILITY_PAGING |       \
+     (uint32_t)CAPABILITY_LINK_REPORTS)
 
 struct release_hello {
     uint8_t major, minor, patch; /* all 0: release 0.1 */

@@ -211,6 +211,7 @@ static void frame_received(uint8_t *frame, size_t bytes)
     static const uint8_t everyone[ETHERNET_ADDRESS_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     const uint8_t *own_address = boot->node_addresses[boot->node_number - 1];
     const uint8_t *destination = frame + ETHERNET_DESTINATION;
+    world_port_watch(frame, bytes);
     if (world_port_owns(frame, bytes)) {
         world_port_receive(frame, bytes);
     } else if (ethernet_same(destination, netif.hwaddr)) {

@@ -27,6 +27,8 @@ struct net_events {
     void (*world_frame)(void *context, const void *frame, size_t bytes);
     /* The time server has answered (include/machine.h). */
     void (*time)(void *context, const struct machine_time *time);
+    /* An ARP packet has arrived, for whomever it is. */
+    void (*arp)(void *context, const struct machine_arp *packet);
     /* Was a majority heard within the election timeout? Asked before the world's address is answered for. */
     bool (*majority)(void *context);
 };

@@ -18,6 +18,8 @@
 static const uint64_t announce_after_ns[WORLD_ANNOUNCEMENTS] = {0, 50000000, 150000000, 350000000};
 static const uint64_t report_again_after_ns = 1000000000; /* the first report of a group may be lost */
 static const uint64_t log_interval_ns = 1000000000;
+static const uint8_t everyone[ETHERNET_ADDRESS_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+static const uint8_t nobody[ETHERNET_ADDRESS_BYTES]; /* also the address 0.0.0.0 */
 
 static const struct boot_config *boot;
 static const struct boot_network *network;
@@ -62,8 +64,17 @@ static const uint8_t *world_hardware(void)
     return shares_hardware() ? boot->node_macs[boot->node_number - 1] : boot->world_mac;
 }
 
-/* An ARP packet from the world's addresses. */
-static void send_arp(uint8_t operation, const uint8_t *destination, const uint8_t *target_hardware, const uint8_t *target_address)
+struct arp_party {
+    const uint8_t *hardware, *address;
+};
+
+static struct arp_party world_party(void)
+{
+    return (struct arp_party){world_hardware(), boot->world_address};
+}
+
+static void send_arp(uint8_t operation, const uint8_t *destination, struct arp_party sender,
+                     struct arp_party target)
 {
     static const uint8_t fixed[ARP_FIXED_BYTES] = {0, 1, 8, 0, 6, 4};
     uint8_t *frame = card_place();
@@ -72,15 +83,15 @@ static void send_arp(uint8_t operation, const uint8_t *destination, const uint8_
     }
     memset(frame, 0, ETHERNET_FRAME_BYTES_MIN);
     memcpy(frame + ETHERNET_DESTINATION, destination, ETHERNET_ADDRESS_BYTES);
-    memcpy(frame + ETHERNET_SOURCE, world_hardware(), ETHERNET_ADDRESS_BYTES);
+    memcpy(frame + ETHERNET_SOURCE, sender.hardware, ETHERNET_ADDRESS_BYTES);
     frame[ETHERNET_TYPE] = ETHERNET_TYPE_ARP >> 8;
     frame[ETHERNET_TYPE + 1] = ETHERNET_TYPE_ARP & 0xff;
     memcpy(frame + ARP_FIXED, fixed, ARP_FIXED_BYTES);
     frame[ARP_OPERATION + 1] = operation;
-    memcpy(frame + ARP_SENDER_HARDWARE, world_hardware(), ETHERNET_ADDRESS_BYTES);
-    memcpy(frame + ARP_SENDER_ADDRESS, boot->world_address, IPV4_ADDRESS_BYTES);
-    memcpy(frame + ARP_TARGET_HARDWARE, target_hardware, ETHERNET_ADDRESS_BYTES);
-    memcpy(frame + ARP_TARGET_ADDRESS, target_address, IPV4_ADDRESS_BYTES);
+    memcpy(frame + ARP_SENDER_HARDWARE, sender.hardware, ETHERNET_ADDRESS_BYTES);
+    memcpy(frame + ARP_SENDER_ADDRESS, sender.address, IPV4_ADDRESS_BYTES);
+    memcpy(frame + ARP_TARGET_HARDWARE, target.hardware, ETHERNET_ADDRESS_BYTES);
+    memcpy(frame + ARP_TARGET_ADDRESS, target.address, IPV4_ADDRESS_BYTES);
     card_commit(ETHERNET_FRAME_BYTES_MIN);
 }
 
@@ -95,10 +106,38 @@ static void announce_ipv6(void)
 /* A request for one's own address: switches and neighbours learn from it where the world is now (RFC 5227, 3). */
 static void announce(void)
 {
-    static const uint8_t everyone[ETHERNET_ADDRESS_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-    static const uint8_t nobody[ETHERNET_ADDRESS_BYTES] = {0};
-    send_arp(ARP_OPERATION_REQUEST, everyone, nobody, boot->world_address);
+    send_arp(ARP_OPERATION_REQUEST, everyone, world_party(),
+             (struct arp_party){nobody, boot->world_address});
     announce_ipv6();
+}
+
+void world_port_announce(void)
+{
+    if (held) {
+        announce();
+    }
+}
+
+/* Without a sender's address, so that no cache changes (RFC 5227, 2.1.1). */
+void world_port_probe(const uint8_t address[4], const uint8_t *mac)
+{
+    if (boot != NULL) {
+        send_arp(ARP_OPERATION_REQUEST, mac != NULL ? mac : everyone,
+                 (struct arp_party){boot->node_macs[boot->node_number - 1], nobody},
+                 (struct arp_party){nobody, address});
+    }
+}
+
+void world_port_watch(const uint8_t *frame, size_t bytes)
+{
+    if (ethernet_read16(frame + ETHERNET_TYPE) == ETHERNET_TYPE_ARP &&
+        ethernet_is_arp(frame, bytes)) {
+        const uint8_t *own = boot->node_macs[boot->node_number - 1];
+        struct machine_arp packet = {.is_for_node = ethernet_same(frame + ARP_TARGET_HARDWARE, own)};
+        memcpy(packet.address, frame + ARP_SENDER_ADDRESS, sizeof packet.address);
+        memcpy(packet.mac, frame + ARP_SENDER_HARDWARE, sizeof packet.mac);
+        events->arp(events->context, &packet);
+    }
 }
 
 void world_port_hold(bool hold)
@@ -286,8 +325,10 @@ void world_port_answer(const uint8_t *frame)
         return;
     }
     const uint8_t *asker = frame + ARP_SENDER_HARDWARE;
-    send_arp(ARP_OPERATION_REPLY, asker, asker, frame + ARP_SENDER_ADDRESS);
-    if (!neighbour_is_known(frame)) {
+    send_arp(ARP_OPERATION_REPLY, asker, world_party(),
+             (struct arp_party){asker, frame + ARP_SENDER_ADDRESS});
+    const bool is_probe = ethernet_same_ipv4(frame + ARP_SENDER_ADDRESS, nobody);
+    if (!is_probe && !neighbour_is_known(frame)) {
         events->world_frame(events->context, frame, ARP_FRAME_BYTES);
     }
 }

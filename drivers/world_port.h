@@ -23,6 +23,13 @@ void world_port_start(const struct boot_config *boot, const struct boot_network 
 /* Hold or release the world's address. On true it is announced, WORLD_ANNOUNCEMENTS times. Announcing again is harmless. */
 void world_port_hold(bool hold);
 
+/* For struct machine's world_address_announce and arp_probe. */
+void world_port_announce(void);
+void world_port_probe(const uint8_t address[4], const uint8_t *mac);
+
+/* Any frame that has arrived: if it is ARP, its sender is reported (net_events). */
+void world_port_watch(const uint8_t *frame, size_t bytes);
+
 /* Put a frame of the world on the wire: for struct machine's world_frame_send. A frame that is malformed, not under the world's own
  * addresses, or larger than the wire takes is dropped and logged (at most once a second); one that finds no room is dropped. So that
  * TCP is not hurt by a wire for small packets only, both sides of a connection are told of it (drivers/segment_size.h). */

@@ -15,6 +15,13 @@ enum { CONDITION_TEXT_BYTES = 160 }; /* what is wrong; the advice follows it in 
 enum condition_kind {
     CONDITION_WORLD_HANGS,
     CONDITION_WORLD_EXHAUSTED,
+    CONDITION_ADDRESS_TAKEN,
+    CONDITION_ADDRESS_CONFLICT,
+    CONDITION_GATEWAY_LOST,
+    CONDITION_GATEWAY_SILENT,
+    CONDITION_LINK_FLAPPING,
+    CONDITION_LINK_STALLS,
+    CONDITION_LEADER_FAR,
     CONDITION_POINTS_LOST,
     CONDITION_OBJECTS_LOST,
     CONDITION_WORLD_DAMAGED,
@@ -42,6 +49,22 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_WORLD_EXHAUSTED] = {"world-exhausted", EVENT_WORLD, true,
                                    "root has a reserve; end the program or remove the files that "
                                    "use it up: eidolon shell DIR"},
+    [CONDITION_ADDRESS_TAKEN] =
+        {"address-taken", EVENT_NETWORK, true,
+         "give that machine another address; the world then starts by itself"},
+    [CONDITION_ADDRESS_CONFLICT] =
+        {"address-conflict", EVENT_NETWORK, true,
+         "give that machine another address; if it is a router, exclude this one from proxy ARP"},
+    [CONDITION_GATEWAY_LOST] = {"gateway-lost", EVENT_NETWORK, true,
+                                "check the router, and the switch port and VLAN of that node"},
+    [CONDITION_GATEWAY_SILENT] = {"gateway-silent", EVENT_NETWORK, false,
+                                  "check the router, and that this is its address"},
+    [CONDITION_LINK_FLAPPING] = {"link-flapping", EVENT_NETWORK, true,
+                                 "check the cables, the switch ports and the load of those hosts"},
+    [CONDITION_LINK_STALLS] = {"link-stalls", EVENT_NETWORK, false,
+                               "unless you cut links as a test, reduce this machine's load"},
+    [CONDITION_LEADER_FAR] = {"leader-far", EVENT_NETWORK, false,
+                              "check its link, or move the world: eidolon move DIR NODE"},
     [CONDITION_POINTS_LOST] = {"restore-points-lost", EVENT_HISTORY, true,
                                "see which, and why: eidolon history DIR; eidolon events DIR\n"
                                "acknowledge each: eidolon history drop DIR NUMBER"},

@@ -17,6 +17,7 @@
  *   python     a program of the world's Python has crashed, or that Python has ended
  *   history    a restore point was dropped or lost
  *   service    a service of the world is in a crash loop, or no longer
+ *   network    a lost gateway, an address conflict, a flapping link
  *
  * Events that the host has to tell (cluster-sim/command/state/event_file.h) have the same form
  * and further kinds. */
@@ -29,6 +30,7 @@
 #define EVENT_TAKEOVER "takeover"
 #define EVENT_MOVE "move"
 #define EVENT_NODE "node"
+#define EVENT_NETWORK "network"
 #define EVENT_MAJORITY "majority"
 #define EVENT_DISK "disk"
 #define EVENT_CLOCK "clock"

@@ -60,6 +60,12 @@ struct machine_time {
     enum machine_time_refusal refusal;
 };
 
+/* The sender of an ARP packet. */
+struct machine_arp {
+    uint8_t address[4], mac[6];
+    bool is_for_node; /* the packet names this node's MAC address as its target */
+};
+
 struct machine {
     void *context;                    /* passed to every function below */
 
@@ -136,6 +142,11 @@ struct machine {
     void (*world_console_write)(void *context, const char *text, size_t bytes);
     /* This node starts or stops answering for the world's address. On `true`: announce it (gratuitous ARP, repeated). */
     void (*world_address_hold)(void *context, bool hold);
+    /* Announce it again, if this node answers for it. */
+    void (*world_address_announce)(void *context);
+    /* Ask who has `address`, by an ARP probe to `mac`, or to all for NULL (event:
+     * node_arp_received). NULL: this machine can do neither of the two. */
+    void (*arp_probe)(void *context, const uint8_t address[4], const uint8_t *mac);
     /* The ELF image that a fresh world of this cluster begins with. No bytes: this build does not carry the one that the boot configuration names. */
     const void *world_elf;
     size_t world_elf_bytes;

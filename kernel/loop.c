@@ -161,6 +161,11 @@ static void tell_time(void *context, const struct machine_time *time)
     node_time_told(context, time);
 }
 
+static void tell_arp(void *context, const struct machine_arp *packet)
+{
+    node_arp_received(context, packet);
+}
+
 static bool ask_majority(void *context)
 {
     return node_majority(context);
@@ -175,6 +180,7 @@ enum status loop_start(struct node *node, const struct boot_config *boot,
         .link_down = tell_link_down,
         .world_frame = tell_world_frame,
         .time = tell_time,
+        .arp = tell_arp,
         .majority = ask_majority,
     };
     events.context = node;

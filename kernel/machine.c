@@ -112,6 +112,18 @@ static void world_address_hold(void *context, bool hold)
     world_port_hold(hold);
 }
 
+static void world_address_announce(void *context)
+{
+    (void)context;
+    world_port_announce();
+}
+
+static void arp_probe(void *context, const uint8_t address[4], const uint8_t *mac)
+{
+    (void)context;
+    world_port_probe(address, mac);
+}
+
 static void world_console_write(void *context, const char *text, size_t bytes)
 {
     (void)context;
@@ -151,6 +163,8 @@ struct machine *machine_init(const struct boot_config *boot)
         .world_frame_send = world_frame_send,
         .world_console_write = world_console_write,
         .world_address_hold = world_address_hold,
+        .world_address_announce = world_address_announce,
+        .arp_probe = arp_probe,
         .page_frame = world_memory_page_frame,
         .page_add = world_memory_page_add,
         .page_remove = world_memory_page_remove,

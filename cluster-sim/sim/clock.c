@@ -156,6 +156,7 @@ static void compare(struct sim_node *node, const struct sim_times *then,
     int64_t shown_ns = (int64_t)(now->clock_ns - then->clock_ns);
     int64_t passed_ns = (int64_t)(now->true_ns - then->true_ns);
     int64_t allowed_ns = (int64_t)(EXACT_MS * SIM_MS + strayed_since(sim, then->true_ns));
+    allowed_ns += (int64_t)(4 * node->site.cable_ns); /* clocks are compared over the links */
     int64_t lacked_ns = (int64_t)(then->true_ns - then->clock_ns) - then->born_ns;
     bool may_lack = now->guesses != then->guesses, may_catch_up = now->guesses != 0;
     lacked_ns = may_catch_up && lacked_ns > 0 ? lacked_ns : 0;

@@ -236,6 +236,8 @@ static enum status submit(void *context, struct block_request *request)
         delay = begin_read(sim, completion, delay);
     } else if (request->operation == BLOCK_WRITE) {
         sim_survey_write(node, request);
+    } else {
+        delay += node->site.flush_ns;
     }
     sim_at(sim, delay, complete, completion, 0);
     return STATUS_OK;

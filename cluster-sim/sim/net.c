@@ -231,7 +231,8 @@ static size_t link_room(void *context, unsigned peer, unsigned lane)
     return link->up ? SIM_LINK_WINDOW - pipe_from(link, node->number, peer)->queued : 0;
 }
 
-static void append_segment(struct sim *sim, struct sim_pipe *pipe, const void *data, size_t bytes)
+static void append_segment(struct sim *sim, struct sim_pipe *pipe, const void *data, size_t bytes,
+                           uint64_t delay_ns)
 {
     struct sim_segment *segment = malloc(sizeof *segment + bytes);
     CHECK(segment != NULL);
@@ -239,7 +240,7 @@ static void append_segment(struct sim *sim, struct sim_pipe *pipe, const void *d
     segment->bytes = bytes;
     segment->altered = false;
     segment->was_bytes = 0;
-    segment->due_ns = sim->now_ns + 50000 + sim_below(sim, 300000) + bytes * 10;
+    segment->due_ns = sim->now_ns + delay_ns + 50000 + sim_below(sim, 300000) + bytes * 10;
     if (!sim->healed && (sim->faults & 1u << SIM_FAULT_LOSS) != 0 && sim_chance(sim, 1)) {
         segment->due_ns += sim_below(sim, 200 * SIM_MS); /* lost and sent again */
     }
@@ -280,7 +281,7 @@ static void alter(struct sim *sim, struct sim_pipe *pipe, unsigned from, unsigne
         break;
     default: { /* it comes twice */
         struct sim_segment *first = segment;
-        append_segment(sim, pipe, first->data, first->bytes);
+        append_segment(sim, pipe, first->data, first->bytes, 0);
         pipe->last->altered = true;
         break;
     }
@@ -302,7 +303,7 @@ static enum status link_send(void *context, unsigned peer, unsigned lane, const 
     if (bytes == 0) {
         return STATUS_OK;
     }
-    append_segment(sim, pipe, data, bytes);
+    append_segment(sim, pipe, data, bytes, node->site.cable_ns + sim->nodes[peer].site.cable_ns);
     /* Few messages say who belongs to the cluster, so those are aimed at. */
     bool members = lane == PEERS_LANE_RAFT && bytes > 8 && bytes <= MEMBERS_BYTES_MAX && (bytes - 8) % sizeof(struct disk_member) == 0;
     bool once = sim->alter_once_bytes != 0 && bytes >= sim->alter_once_bytes;

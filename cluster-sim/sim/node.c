@@ -253,6 +253,7 @@ void sim_boot(struct sim_node *node)
     enum status status = node_create(&node->node, &node->machine, &node->boot, reason);
     CHECK(status == STATUS_OK);
     raft_heap_bound(SIM_NODES_MAX * (size_t)RAFT_HEAP_BYTES_MAX); /* the heap of a process is that of all its nodes */
+    sim_lan_attach(node);
     node_start(node->node);
     if (node->rots_at != 0) {
         sim_disk_flip(node, node->rots_at);

@@ -4,6 +4,7 @@
 #include "replicate/node/node_internal.h"
 
 enum { SERVED_SECONDS = 2, CALM_SECONDS = 4, UPKEEP_SECONDS = 60, IDLE_SECONDS = 5, TURNS_MAX = 400 * IDLE_SECONDS };
+enum { CALM_FLUSHES = 8 };
 
 /* Small pools make checkpoints so often that a lag of a few epochs can mean this. */
 static bool needs_snapshot(const struct sim_node *node)
@@ -140,7 +141,8 @@ void sim_check_quiet(struct sim *sim)
     for (unsigned i = 1; i <= sim->node_count; i++) {
         sim->nodes[i].node->keeper.every_ms = UINT32_MAX; /* the last moment of a world at rest may be due at any time */
     }
-    sim_run_until(sim, sim->now_ns + CALM_SECONDS * SIM_SECOND);
+    const uint64_t last_commits_ns = CALM_FLUSHES * sim->nodes[1].site.flush_ns;
+    sim_run_until(sim, sim->now_ns + CALM_SECONDS * SIM_SECOND + last_commits_ns);
     await_upkeep(sim);
     for (unsigned i = 1; i <= sim->node_count; i++) {
         if (sim->failed == 0 && !sim_serving(&sim->nodes[i])) {

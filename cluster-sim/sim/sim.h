@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster-sim/sim/lan.h"
 #include "cluster-sim/sim/paging.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
@@ -179,6 +180,7 @@ struct sim_node {
     struct sim_disk disk;
     uint8_t **frames;
     uint8_t *rights;
+    struct sim_site site;
     struct sim_pool pool;
     struct sim_survey survey;
     struct spaces *spaces;           /* of its present life; NULL: the scenario has none */
@@ -262,6 +264,7 @@ struct sim {
     uint64_t world_bytes;
     void (*prepare)(struct sim *sim); /* chooses `world_bytes` and `paging`; NULL: the world fits */
     struct sim_paging paging;
+    struct sim_lan lan;
     uint64_t fault_interval_ms;      /* mean */
     unsigned pause_ms;               /* between bursts of a client, at most */
     bool heavy;                      /* requests change much memory */

@@ -84,6 +84,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
         group_peer_up(node->group, peer, hello);
         node_clock_peer_up(node, peer);
         node_features_peer_up(node, peer);
+        node_links_peer_up(node, peer);
         keeper_peer_changed(node, peer);
     } else if (lane == PEERS_LANE_BULK) {
         repair_peer_up(node);
@@ -139,6 +140,10 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane, con
     }
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_DISK_HEALTH) {
         return node_disk_message(node, peer, message);
+    }
+    if (lane == PEERS_LANE_RAFT &&
+        (message->type == NODE_MESSAGE_LINK_REPORT || message->type == NODE_MESSAGE_LINK_ECHO)) {
+        return node_links_message(node, peer, message);
     }
     if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_FEATURES) {
         return node_features_message(node, peer, message);
@@ -511,6 +516,7 @@ void node_tick(struct node *node)
         catchup_tick(node->catchup);
     }
     if (takes_part(node)) {
+        node_arp_tick(node);
         repair_tick(node);
     }
     if (takes_part(node) && node->filling) {
@@ -520,7 +526,7 @@ void node_tick(struct node *node)
         node_paging_tick(node);
     }
     if (takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
-        node_features_allow_resume(node)) {
+        node_features_allow_resume(node) && node_arp_is_claimed(node)) {
         resume_world(node);
     }
     if (takes_part(node)) {
@@ -530,6 +536,8 @@ void node_tick(struct node *node)
         group_write(node->group);
         node_features_tick(node);
         node_disk_health_tick(node);
+        node_links_tick(node);
+        node_placement_tick(node);
         node_move_tick(node);
         node_checkpoint_tick(node);
         node_keep_tick(node);
@@ -571,6 +579,7 @@ uint64_t node_deadline_ns(const struct node *node)
     deadline = earlier(deadline, catchup_deadline_ns(node->catchup));
     deadline = earlier(deadline, world_deadline_ns(node->world));
     deadline = earlier(deadline, node_move_deadline_ns(node));
+    deadline = earlier(deadline, node_arp_deadline_ns(node));
     deadline = earlier(deadline, node_features_deadline_ns(node));
     deadline = earlier(deadline, node_disk_health_deadline_ns(node));
     deadline = earlier(deadline, node_agreement_deadline_ns(node));
@@ -706,5 +715,6 @@ void node_set_ssh(struct node *node, const struct boot_ssh *ssh)
 void node_set_network(struct node *node, const struct boot_network *network)
 {
     world_set_network(node->world, network);
+    node_arp_set_network(node, network);
     node->features.is_exempt = network != NULL && network->history == ABI_HISTORY_STILL;
 }

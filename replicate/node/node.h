@@ -48,6 +48,8 @@ void node_link_down(struct node *node, unsigned peer, unsigned lane);
 
 /* The time server has answered. What cannot be is not believed. */
 void node_time_told(struct node *node, const struct machine_time *time);
+/* Any ARP packet has arrived. */
+void node_arp_received(struct node *node, const struct machine_arp *packet);
 
 /* -- the world, while this node is its host -- */
 /* May ring 3 be entered now? */

@@ -23,7 +23,7 @@ const char *node_disk_health_word(enum disk_health health)
     return words[health];
 }
 
-static bool told_lately(const struct node *node, unsigned peer)
+bool node_disk_reported(const struct node *node, unsigned peer)
 {
     const struct node_disk_report *report = &node->disk_reports[peer];
     uint64_t limit_ns = REPORTS_MISSED_MAX * DISK_WATCH_MS * MS_NS;
@@ -32,7 +32,7 @@ static bool told_lately(const struct node *node, unsigned peer)
 
 bool node_disk_unwell(const struct node *node, unsigned peer)
 {
-    return told_lately(node, peer) && node->disk_reports[peer].health != DISK_HEALTH_OK;
+    return node_disk_reported(node, peer) && node->disk_reports[peer].health != DISK_HEALTH_OK;
 }
 
 /* The median of what the others' disks take, of those that answer; 0: nobody has told. Of two the
@@ -43,7 +43,7 @@ uint64_t node_disk_others_ns(const struct node *node)
     unsigned count = 0;
     for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
         const struct node_disk_report *report = &node->disk_reports[peer];
-        if (peer == node->boot->node_number || !told_lately(node, peer) ||
+        if (peer == node->boot->node_number || !node_disk_reported(node, peer) ||
             report->health != DISK_HEALTH_OK || report->median_ns == 0) {
             continue;
         }
@@ -88,29 +88,6 @@ enum status node_disk_message(struct node *node, unsigned peer, const struct pee
     return STATUS_OK;
 }
 
-/* Who takes the world? A voter that has its image and whose disk is well, the one with the longest
- * log first. One that tells nothing, as its release is older, only if there is no other. */
-unsigned node_best_target(const struct node *node)
-{
-    unsigned best = 0;
-    uint64_t best_rank = 0;
-    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
-        struct group_member_facts member;
-        group_member(node->group, peer, &member);
-        if (peer == node->boot->node_number || !member.link || member.role != DISK_ROLE_VOTER ||
-            !member.image_there || node_disk_unwell(node, peer)) {
-            continue;
-        }
-        uint64_t told = told_lately(node, peer) ? GROUP_NUMBER_MAX : 0;
-        uint64_t rank = member.match_index * 2 + 1 + told;
-        if (rank > best_rank) {
-            best_rank = rank;
-            best = peer;
-        }
-    }
-    return best;
-}
-
 static void give_world_away(struct node *node)
 {
     uint64_t now = node_now_ns(node);
@@ -118,7 +95,9 @@ static void give_world_away(struct node *node)
         return;
     }
     unsigned target = node_best_target(node);
-    if (target == 0 || node_move_request(node, target) != 0) {
+    bool is_worse =
+        node->disk_health == DISK_HEALTH_SLOW && node_placement_loses_gateway(node, target);
+    if (target == 0 || is_worse || node_move_request(node, target) != 0) {
         return; /* nobody is better off, or a move is under way */
     }
     node->disk_escape_ns = now + NODE_DISK_ESCAPE_RETRY_MS * MS_NS;
@@ -149,7 +128,6 @@ static void judge(struct node *node)
                    "the disk of node %u %s", (unsigned)node->boot->node_number, sentences[health]);
         node->disk_health = health;
         node->disk_told_ns = 0;
-        group_disk_unwell(node->group, health != DISK_HEALTH_OK);
     }
     if (health != DISK_HEALTH_OK) {
         give_world_away(node);

@@ -13,9 +13,12 @@
 #include "replicate/node/disk_watch.h"
 #include "replicate/node/keeper.h"
 #include "replicate/node/node.h"
+#include "replicate/node/node_arp.h"
 #include "replicate/node/node_conditions.h"
 #include "replicate/node/node_features.h"
+#include "replicate/node/node_links.h"
 #include "replicate/node/node_paging.h"
+#include "replicate/node/node_placement.h"
 #include "replicate/node/repair.h"
 #include "replicate/store/store.h"
 #include "replicate/world/clocks.h"
@@ -180,6 +183,9 @@ struct node {
     struct node_disk_report disk_reports[MACHINE_PEERS_MAX + 1];
     uint64_t disk_told_ns, disk_escape_ns; /* when it was told last; when the world may be given away again */
 
+    struct node_arp arp;
+    struct node_links links;
+    struct node_placement placement;
     struct node_features features;
     struct node_clock clock;
     struct node_events events;
@@ -280,8 +286,8 @@ void node_move_resumed(struct node *node, unsigned peer);
 uint64_t node_move_deadline_ns(const struct node *node);
 /* node_disk_health.c */
 const char *node_disk_health_word(enum disk_health health);
-/* Who takes the world best; 0: nobody. */
-unsigned node_best_target(const struct node *node);
+/* Has `peer` reported on its disk lately? */
+bool node_disk_reported(const struct node *node, unsigned peer);
 /* The median of what the other nodes' disks take; 0: not known. */
 uint64_t node_disk_others_ns(const struct node *node);
 /* Has `peer` told lately that its disk is not well? */

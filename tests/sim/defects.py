@@ -192,6 +192,12 @@ DEFECTS = [
         "half-dead"),
     own("world_stays_with_a_dead_disk", "replicate/node/node_disk_health.c", "    if (health != DISK_HEALTH_OK) {\n        give_world_away(node);", "    if (false) {\n        give_world_away(node);",
         "half-dead"),
+    own("elections_without_backoff", "consensus/group_election.c", "timeout_ms *= 2;",
+        "timeout_ms += 0;", "slow"),
+    own("address_taken_without_a_probe", "replicate/node/node.c",
+        " && node_arp_is_claimed(node)", "", "placement"),
+    own("world_stays_without_gateway", "replicate/node/node_placement.c",
+        '        hand_over(node, target, "reaches the gateway");\n', "", "placement"),
     # -- time --
     own("outage_not_in_the_clock", "replicate/world/world_clock.c",
         "later(world_clock_at(clock, now_ns), world_ns + (now_ns - came_ns))",

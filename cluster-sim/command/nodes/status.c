@@ -408,6 +408,11 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
             "%s failed: no quorum in %s, so the world is paused; look at: %s status %s", what,
             cluster->shown, command_name(), cluster->shown);
     }
+    if (status_lacks_address(status)) {
+        return outcome_fail(OUTCOME_DEGRADED, "%s failed: %s; %s", what,
+                            status->nodes[status->leader].conditions[CONDITION_ADDRESS_TAKEN].text,
+                            condition_types[CONDITION_ADDRESS_TAKEN].advice);
+    }
     if (status_lacks_features(cluster, status)) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "%s failed: the world is paused, and intact: it has seen processor "

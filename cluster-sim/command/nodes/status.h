@@ -183,6 +183,9 @@ MUST_CHECK enum outcome status_require_world(const struct cluster *cluster, cons
 /* Is there a quorum, but no node in it whose processor can run the world? */
 bool status_lacks_features(const struct cluster *cluster, const struct cluster_status *status);
 
+/* Does the world wait, because another machine has its address? */
+bool status_lacks_address(const struct cluster_status *status);
+
 /* Does the cluster wait for a world of an earlier release's kind, which its nodes cannot bear? */
 static inline bool status_needs_new_world(const struct cluster *cluster,
                                           const struct cluster_status *status)

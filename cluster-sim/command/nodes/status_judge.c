@@ -178,6 +178,11 @@ static void judge_world(struct cluster_status *status, unsigned leader)
         text_copy(status->world_state, sizeof status->world_state, about->world_state);
         text_copy(status->world_reason, sizeof status->world_reason, about->world_reason);
     }
+    if (status_lacks_address(status)) {
+        text_copy(status->world_state, sizeof status->world_state, "none");
+        text_copy(status->world_reason, sizeof status->world_reason,
+                  "it is intact, and waits until its address is free");
+    }
     if (about->missing_features[0] != 0) {
         text_copy(status->world_state, sizeof status->world_state, "none");
         text_copy(status->world_reason, sizeof status->world_reason,
@@ -242,6 +247,11 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
     judge_world(status, leader);
     complete_needs(cluster, status);
     status->state = judge_cluster(cluster, status);
+}
+
+bool status_lacks_address(const struct cluster_status *status)
+{
+    return status->nodes[status->leader].conditions[CONDITION_ADDRESS_TAKEN].text[0] != 0;
 }
 
 bool status_lacks_features(const struct cluster *cluster, const struct cluster_status *status)

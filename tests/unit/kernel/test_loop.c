@@ -42,6 +42,12 @@ void node_time_told(struct node *node, const struct machine_time *time)
     (void)time;
 }
 
+void node_arp_received(struct node *node, const struct machine_arp *packet)
+{
+    (void)node;
+    (void)packet;
+}
+
 bool net_poll(void)
 {
     return false;

@@ -1,0 +1,33 @@
+/* Conditions that last: slow disks and links, and the world's network as ARP shows it. */
+#ifndef EIDOLON_CLUSTER_SIM_LAN_H
+#define EIDOLON_CLUSTER_SIM_LAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct sim;
+struct sim_node;
+
+/* Of one node. Healing the faults changes none of it. */
+struct sim_site {
+    uint64_t flush_ns; /* added to each flush */
+    uint64_t cable_ns; /* added to each direction of its links */
+    bool lacks_gateway;
+};
+
+struct sim_lan {
+    bool exists;
+    enum { SIM_RIVAL_NONE, SIM_RIVAL_MACHINE, SIM_RIVAL_GATEWAY } rival; /* for the address */
+    uint64_t gateway_probes;
+};
+
+/* --- lan.c --- */
+void sim_lan_prepare(struct sim *sim);
+/* Between node_create and node_start. */
+void sim_lan_attach(struct sim_node *node);
+
+/* --- placement.c: the scenarios `placement` and `slow` --- */
+void sim_placement_run(struct sim *sim);
+void sim_slow_run(struct sim *sim);
+
+#endif
