@@ -11,7 +11,7 @@ lwip_options_host := cluster-sim/command/network/lwip
 third_party_flags_lwip = -std=gnu11 -w -I$(sources_dir)/lwip/src/include
 third_party_flags_guest_lwip := -I$(lwip_options_guest)
 third_party_flags_linux_lwip := -I$(lwip_options_linux) -iquote . -include counting.h \
-	-include objects/network/netns/lwip_hooks.h
+	-include objects/network/lwip_hooks.h
 third_party_flags_host_lwip := -I$(lwip_options_host)
 
 # For the sources of ours on the host that include its headers.

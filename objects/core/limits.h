@@ -76,11 +76,9 @@
 #define NETWORK_READER_BUFFERS_MAX 4   /* ... so many for each: the window that it is promised then, in uneven segments */
 #define NETWORK_WINDOW_SEGMENTS 48     /* a new connection may be sent so much while no buffer is in use, */
 #define NETWORK_WINDOW_SEGMENTS_MIN 2  /* and in proportion when some are (objects/network/window.h) */
-#define NETWORK_MEMORY_KEPT_BYTES (1024u * 1024u) /* of the network's heap, and */
-#define NETWORK_SEGMENTS_KEPT 512      /* of its segments: programs send nothing, to themselves or others, when only so much is left */
-#define NETWORK_CONNECTIONS_OF_ROOT 512 /* that ordinary users leave: an eighth of the 4,096 that one of their programs may have */
+#define NETWORK_MEMORY_KEPT_BYTES (1024u * 1024u) /* of the network's heap, for the world's port */
+#define NETWORK_CONNECTIONS_OF_ROOT 512 /* that ordinary users leave */
 #define NETWORK_MEMORY_OF_ROOT_BYTES (2u * 1024u * 1024u) /* ... and of the heap, beyond NETWORK_MEMORY_KEPT_BYTES */
-#define NETWORK_HELD_BYTES_OF_ROOT 3000u /* two segments: with more under way a connection of root leaves that, too */
 #define NETWORK_CONNECTIONS_SHARE 8    /* one port, or one process, has at most so many times as many connections as are left */
 #define STREAM_BACKLOG_MIN 64          /* whatever a program asks for: who finds no room among those that wait tries again only seconds later */
 #define STREAM_BACKLOG_MAX 255         /* of a program that does not say exactly how many (stream_limit_backlog) */

@@ -3,8 +3,7 @@
 #define OBJECTS_CORE_WORLD_BOUNDS_H
 
 #define THREADS_PROGRAM_MAX 1024
-/* 4,096 of one program, 512 for others then, and those of the world's own ports. When there are no
- * more, who comes has to wait, as on Linux. */
+/* The static pool. It grows with the world, as do heap and segments (objects/network/pools.h). */
 #define NETWORK_CONNECTIONS_MAX 4688
 /* What routers advertise beyond these is left aside. */
 #define IPV6_ADDRESSES_MAX 4 /* of the link; a global and a local one, and one that ends */

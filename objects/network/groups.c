@@ -205,3 +205,11 @@ void groups_list(struct frame_filter *filter)
                    address_bytes(&one->group));
     }
 }
+
+unsigned groups_membership_count(void)
+{
+    unsigned count = 0;
+    for (const struct membership *one = STATE(memberships); one != NULL; one = one->next)
+        count++;
+    return count;
+}

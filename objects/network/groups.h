@@ -51,4 +51,7 @@ unsigned groups_next(unsigned link, struct endpoint *group);
 /* Adds the groups of the wire to a filter that is all zeros. */
 void groups_list(struct frame_filter *filter);
 
+/* Of all mailboxes. */
+unsigned groups_membership_count(void);
+
 #endif

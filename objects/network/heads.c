@@ -8,6 +8,7 @@
 
 #include "include/abi.h"
 #include "objects/network/netns/netns.h"
+#include "objects/network/tcp_index.h"
 
 struct heads heads_of_packet(const uint8_t *packet, size_t bytes)
 {
@@ -63,17 +64,34 @@ bool heads_tell_of_data(const struct heads *heads)
     return heads->bytes >= TCP_HLEN && heads->told_bytes > (size_t)(heads->content[12] >> 4) * 4u;
 }
 
-struct tcp_pcb *heads_connection(const struct heads *heads, struct tcp_pcb *first,
-                                 struct tcp_hdr *segment)
+static ip_addr_t address_at(const struct heads *heads, const uint8_t *which)
 {
-    if (first == NULL || !heads_segment(heads, segment))
+    ip_addr_t address = {.type = heads->six ? IPADDR_TYPE_V6 : IPADDR_TYPE_V4};
+    memcpy(&address.u_addr, which, heads->six ? 16 : 4);
+    return address;
+}
+
+static struct tcp_pcb *find(const struct heads *heads, bool time_wait, struct tcp_hdr *segment)
+{
+    if (!heads_segment(heads, segment))
         return NULL;
-    u16_t local_port = lwip_ntohs(segment->dest), remote_port = lwip_ntohs(segment->src);
-    for (struct tcp_pcb *pcb = first; pcb != NULL; pcb = pcb->next) {
-        if (pcb->local_port == local_port && pcb->remote_port == remote_port &&
-            netns_of_index(pcb->netif_idx) == heads->netns &&
-            heads_names(heads, heads->source, &pcb->remote_ip))
-            return pcb;
-    }
-    return NULL;
+    const ip_addr_t local = address_at(heads, heads->target);
+    const ip_addr_t remote = address_at(heads, heads->source);
+    struct tcp_pcb *pcb = NULL;
+    do {
+        pcb = tcp_index_find(pcb, &local, lwip_ntohs(segment->dest), &remote,
+                             lwip_ntohs(segment->src));
+    } while (pcb != NULL && (netns_of_index(pcb->netif_idx) != heads->netns ||
+                             (pcb->state == TIME_WAIT) != time_wait));
+    return pcb;
+}
+
+struct tcp_pcb *heads_connection(const struct heads *heads, struct tcp_hdr *segment)
+{
+    return find(heads, false, segment);
+}
+
+struct tcp_pcb *heads_time_wait(const struct heads *heads, struct tcp_hdr *segment)
+{
+    return find(heads, true, segment);
 }

@@ -41,8 +41,9 @@ bool heads_segment(const struct heads *heads, struct tcp_hdr *segment);
 /* Whether it is a datagram of UDP, a piece of one, or a segment with data. */
 bool heads_tell_of_data(const struct heads *heads);
 
-/* The connection, of those from `first` on, for which the packet is a segment; NULL. */
-struct tcp_pcb *heads_connection(const struct heads *heads, struct tcp_pcb *first,
-                                 struct tcp_hdr *segment);
+/* The connection for which the packet is a segment, or NULL. Only the second finds those in
+ * TIME-WAIT. */
+struct tcp_pcb *heads_connection(const struct heads *heads, struct tcp_hdr *segment);
+struct tcp_pcb *heads_time_wait(const struct heads *heads, struct tcp_hdr *segment);
 
 #endif

@@ -4,13 +4,16 @@
  * 1. Pieces lie without gaps from the start of the heap to its last piece, which is empty and in use.
  * 2. No two neighbours are free. */
 #include "objects/network/heap.h"
+#include "objects/core/state.h"
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/console.h"
-#include "objects/core/limits.h"
+#include "objects/network/limits.h"
+#include "objects/network/pools.h"
 
 #define UNIT 16u /* sizes and addresses are multiples of it */
 #define LISTS_A_DOUBLING 16u
@@ -27,6 +30,7 @@ struct piece {
 
 static uint8_t heap[NETWORK_HEAP_BYTES + sizeof(struct piece)] __attribute__((aligned(UNIT)));
 static size_t in_use;
+STATE_VARIABLE(size_t, malloc_bytes);
 static struct piece *lists[LISTS];
 static uint64_t filled[LISTS / 64]; /* a bit for each list */
 
@@ -116,13 +120,10 @@ static struct piece *find(size_t bytes)
     return bits == 0 ? NULL : lists[word * 64 + (unsigned)__builtin_ctzll(bits)];
 }
 
-void *heap_take(size_t bytes)
+static void *take_static(size_t bytes)
 {
-    if (bytes >= NETWORK_HEAP_BYTES)
-        return NULL;
     if (((struct piece *)(void *)heap)->bytes == 0)
         begin();
-    bytes = bytes == 0 ? UNIT : (bytes + UNIT - 1) / UNIT * UNIT;
     struct piece *piece = find(bytes);
     if (piece == NULL)
         return NULL;
@@ -130,6 +131,32 @@ void *heap_take(size_t bytes)
     cut(piece, bytes);
     in_use += HEAD_BYTES + piece->bytes;
     return (uint8_t *)piece + HEAD_BYTES;
+}
+
+/* Packets also arrive while no program runs, and malloc would then give root's reserve away. */
+static void *take_from_malloc(size_t bytes)
+{
+    if (heap_used() + bytes > pools_heap_bytes_max() || pools_world_is_full())
+        return NULL;
+    struct piece *piece = malloc(HEAD_BYTES + bytes);
+    if (piece == NULL)
+        return NULL;
+    piece->bytes = bytes;
+    STATE(malloc_bytes) += HEAD_BYTES + bytes;
+    return (uint8_t *)piece + HEAD_BYTES;
+}
+
+void *heap_take(size_t bytes)
+{
+    if (bytes >= NETWORK_HEAP_BYTES)
+        return NULL;
+    bytes = bytes == 0 ? UNIT : (bytes + UNIT - 1) / UNIT * UNIT;
+    const bool fits =
+        bytes + sizeof(struct piece) + NETWORK_HEAP_RESERVE_BYTES <= heap_static_left();
+    void *memory = fits ? take_static(bytes) : NULL;
+    if (memory == NULL)
+        memory = take_from_malloc(bytes);
+    return memory != NULL ? memory : take_static(bytes);
 }
 
 void *heap_take_zeros(size_t count, size_t bytes)
@@ -144,12 +171,22 @@ void *heap_take_zeros(size_t count, size_t bytes)
 
 size_t heap_used(void)
 {
-    return in_use;
+    return in_use + STATE(malloc_bytes);
+}
+
+size_t heap_static_left(void)
+{
+    return NETWORK_HEAP_BYTES - in_use;
 }
 
 void heap_give_back(void *memory)
 {
     struct piece *piece = (struct piece *)(void *)((uint8_t *)memory - HEAD_BYTES);
+    if ((uintptr_t)piece - (uintptr_t)heap >= sizeof heap) {
+        STATE(malloc_bytes) -= HEAD_BYTES + piece->bytes;
+        free(piece);
+        return;
+    }
     CHECK((piece->bytes & IS_FREE) == 0);
     struct piece *next = behind(piece), *before = piece->before;
     CHECK(next->before == piece);

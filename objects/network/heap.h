@@ -3,7 +3,8 @@
  * It finds room, and takes it back, in a fixed number of steps, however many pieces are in use: with
  * thousands of connections there are thousands. Free neighbours are always put together.
  *
- * Called by lwIP's mem.c alone (lwip/lwipopts.h). */
+ * When only the reserve of its static NETWORK_HEAP_BYTES is left, pieces come from malloc, up to
+ * pools_heap_bytes_max. Called by lwIP's mem.c (lwip/lwipopts.h) and by pools.c. */
 #ifndef OBJECTS_NETWORK_HEAP_H
 #define OBJECTS_NETWORK_HEAP_H
 
@@ -15,7 +16,9 @@ void *heap_take(size_t bytes);
 void *heap_take_zeros(size_t count, size_t bytes);
 void heap_give_back(void *memory);
 
-/* Of NETWORK_HEAP_BYTES, with what each piece costs besides. */
+/* In bytes, with what each piece costs besides. */
 size_t heap_used(void);
+/* Less than NETWORK_HEAP_RESERVE_BYTES only if the heap could not grow. */
+size_t heap_static_left(void);
 
 #endif

@@ -3,6 +3,7 @@
 #include <lwip/priv/tcp_priv.h>
 
 #include "objects/core/state.h"
+#include "objects/network/tcp_index.h"
 
 STATE_VARIABLE(struct mib, mib);
 
@@ -31,8 +32,5 @@ unsigned mib_established(void)
 
 unsigned mib_time_wait(void)
 {
-    unsigned count = 0;
-    for (const struct tcp_pcb *pcb = tcp_tw_pcbs; pcb != NULL; pcb = pcb->next)
-        count++;
-    return count;
+    return tcp_index_count(TCP_QUEUE_TIME_WAIT);
 }

@@ -4,6 +4,7 @@
 #include <lwip/udp.h>
 
 #include "objects/network/ipv6/routes.h"
+#include "objects/network/tcp_index.h"
 
 #define LOOPBACK_INDEX 1 /* lwIP adds that interface first */
 
@@ -19,7 +20,7 @@ bool ports_overlap(const ip_addr_t *one, const ip_addr_t *other)
     return ip_addr_isany_val(*one) || ip_addr_isany_val(*other) || ip_addr_eq(one, other);
 }
 
-/* lwIP has an interface for each loopback address; such an address implies the link. */
+/* A loopback address implies the link. */
 u8_t ports_interface(unsigned link, const ip_addr_t *local)
 {
     if (link == LINK_WIRE)
@@ -36,7 +37,9 @@ static bool interfaces_overlap(u8_t one, u8_t other)
 
 bool ports_tcp_is_taken(const struct tcp_pcb *own, const ip_addr_t *address, u16_t port)
 {
-    for (unsigned list = 0; list < NUM_TCP_PCB_LISTS; list++) {
+    /* The first two lists have the listening and the bound ones. */
+    const unsigned lists = tcp_index_port_count(port) == 0 ? 2 : NUM_TCP_PCB_LISTS;
+    for (unsigned list = 0; list < lists; list++) {
         for (const struct tcp_pcb *other = *tcp_pcb_lists[list]; other != NULL;
              other = other->next) {
             if (other == own || other->local_port != port || other->state == SYN_RCVD ||

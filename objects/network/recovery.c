@@ -6,6 +6,7 @@
 #include "objects/core/limits.h"
 #include "objects/network/heads.h"
 #include "objects/network/network.h"
+#include "objects/network/tcp_index.h"
 
 #define NS_PER_MS 1000000ull
 /* The same empty ACK so often makes a peer retransmit at once (three duplicates of it). */
@@ -48,7 +49,7 @@ void recovery_begin(void)
     recovery_ends_ns = abi_clock() + NETWORK_RECOVERY_MS * NS_PER_MS;
     for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = next) {
         next = pcb->next;
-        if (pcb->state >= ESTABLISHED) {
+        if (pcb->state >= ESTABLISHED && tcp_index_peer(pcb) == NULL) {
             const u32_t window = LWIP_MAX(pcb->rcv_wnd, TCP_WND_START);
             set_recovery(pcb, RECOVERING | (u32_t)(pcb->rcv_nxt + window));
             ask_for_more(pcb);
@@ -57,6 +58,8 @@ void recovery_begin(void)
     /* Only now, because retransmissions can fill the ring. */
     for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = next) {
         next = pcb->next;
+        if (pcb->unacked == NULL && pcb->unsent == NULL && (pcb->flags & TF_ACK_NOW) == 0)
+            continue;
         u8_t retries = pcb->nrtx; /* a failover is no timeout of the peer's */
         if (pcb->unacked != NULL)
             tcp_rexmit_rto(pcb);
@@ -71,18 +74,8 @@ struct tcp_pcb *recovery_connection(const struct heads *heads)
     struct tcp_hdr segment;
     if (recovery_ends_ns != 0 && abi_clock() >= recovery_ends_ns)
         recovery_ends_ns = 0; /* so that further frames need no call of the kernel */
-    struct tcp_pcb *pcb =
-        recovery_ends_ns != 0 ? heads_connection(heads, tcp_active_pcbs, &segment) : NULL;
+    struct tcp_pcb *pcb = recovery_ends_ns != 0 ? heads_connection(heads, &segment) : NULL;
     return pcb != NULL && (recovery_of(pcb) & RECOVERING) != 0 ? pcb : NULL;
-}
-
-static bool is_active(const struct tcp_pcb *wanted)
-{
-    for (const struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
-        if (pcb == wanted)
-            return true;
-    }
-    return false;
 }
 
 static bool continues(struct tcp_pcb *pcb, const struct abi_frame_slot *next)
@@ -91,13 +84,15 @@ static bool continues(struct tcp_pcb *pcb, const struct abi_frame_slot *next)
     if (next == NULL || next->bytes < NETWORK_BULK_BYTES || next->bytes > ABI_FRAME_BYTES_MAX)
         return false;
     const struct heads heads = heads_of_frame(next);
-    return heads_connection(&heads, pcb, &segment) == pcb &&
-           lwip_ntohl(segment.seqno) == pcb->rcv_nxt;
+    return heads_connection(&heads, &segment) == pcb && lwip_ntohl(segment.seqno) == pcb->rcv_nxt;
 }
 
-void recovery_continue(struct tcp_pcb *pcb, uint32_t before, const struct abi_frame_slot *next)
+void recovery_continue(const struct heads *heads, uint32_t before,
+                       const struct abi_frame_slot *next)
 {
-    if (!is_active(pcb) || pcb->rcv_nxt == before)
+    struct tcp_hdr segment;
+    struct tcp_pcb *pcb = heads_connection(heads, &segment);
+    if (pcb == NULL || pcb->rcv_nxt == before)
         return;
     if (TCP_SEQ_GEQ(pcb->rcv_nxt, (u32_t)recovery_of(pcb)))
         set_recovery(pcb, 0);

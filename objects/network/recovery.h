@@ -21,6 +21,7 @@ struct tcp_pcb *recovery_connection(const struct heads *heads);
 
 /* After lwIP has taken that packet, which may have ended the connection. It had come to `before`.
  * `next`: the frame that is taken next, or NULL. */
-void recovery_continue(struct tcp_pcb *pcb, uint32_t before, const struct abi_frame_slot *next);
+void recovery_continue(const struct heads *heads, uint32_t before,
+                       const struct abi_frame_slot *next);
 
 #endif

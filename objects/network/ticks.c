@@ -11,11 +11,16 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/limits.h"
+#include "objects/core/state.h"
+#include "objects/network/keepalive.h"
+#include "objects/network/tcp_index.h"
+#include "objects/network/tunables.h"
 
 #define NS_PER_MS 1000000ull
 #define TCP_TICK_NS (TCP_TMR_INTERVAL * NS_PER_MS)
 #define TCP_SLOW_TICK_NS (TCP_SLOW_INTERVAL * NS_PER_MS)
 #define TCP_REST_TICKS (2 * TCP_MSL / TCP_SLOW_INTERVAL)
+#define TCP_TICKS_TO_WRAP 600u /* in a new world, so that a defect at the wrap shows early */
 #define ARP_TICK_NS (ARP_TMR_INTERVAL * NS_PER_MS)
 #define ARP_ANSWER_TICKS 8 /* within these a question is asked again, or given up */
 #define ARP_TICKS_MAX 400  /* more than an entry's life */
@@ -28,6 +33,9 @@ static uint64_t arp_last_ns;      /* ... and ARP's, */
 static uint64_t answer_due_ns;    /* then what was not acknowledged yet is; 0: all was */
 static uint64_t pieces_last_ns;   /* ... and that of datagrams which miss pieces */
 static uint32_t arp_ticks_wanted; /* ARP waits for an answer: so many ticks more */
+/* The first tick comes a whole interval after ticks begin. The part of a slow tick that had passed
+ * before is counted when they end. */
+STATE_VARIABLE(uint64_t, tcp_uncounted_ns);
 
 /* lwIP would start its own timers with these two. What needs ticks is looked at after each round. */
 void sys_timeouts_init(void)
@@ -40,18 +48,6 @@ void tcp_timer_needed(void)
 
 /* -- what needs them -- */
 
-/* The age in slow ticks at which a silent peer is asked whether it still lives, or is given up. */
-static u32_t silence_max(const struct tcp_pcb *pcb)
-{
-    return (pcb->keep_idle + pcb->keep_cnt_sent * pcb->keep_intvl) / TCP_SLOW_INTERVAL + 1;
-}
-
-static bool is_asked(const struct tcp_pcb *pcb)
-{
-    return ip_get_option(pcb, SOF_KEEPALIVE) &&
-           (pcb->state == ESTABLISHED || pcb->state == CLOSE_WAIT);
-}
-
 /* Does an open connection need TCP's ticks: for a retransmission, a close under way?
  * One that only its program has ended, and still reads, needs none. */
 static bool connection_needs_ticks(const struct tcp_pcb *pcb)
@@ -63,19 +59,33 @@ static bool connection_needs_ticks(const struct tcp_pcb *pcb)
     if (pcb->unsent != NULL || pcb->unacked != NULL || pcb->ooseq != NULL ||
         pcb->refused_data != NULL)
         return true;
-    if (is_asked(pcb) && tcp_ticks - pcb->tmr >= silence_max(pcb))
-        return true;
     return pcb->persist_backoff > 0 ||
            (pcb->flags & (TF_ACK_NOW | TF_CLOSEPEND | TF_NAGLEMEMERR)) != 0;
 }
 
+static enum tcp_queue choose_queue(const struct tcp_pcb *pcb)
+{
+    if (pcb->state == SYN_SENT || pcb->state == SYN_RCVD)
+        return pcb->state == SYN_SENT ? TCP_QUEUE_SYN_SENT : TCP_QUEUE_SYN_RCVD;
+    if ((pcb->flags & TF_ACK_DELAY) != 0)
+        return TCP_QUEUE_DELAYED_ACK;
+    return connection_needs_ticks(pcb) ? TCP_QUEUE_TIMER : keepalive_schedule(pcb);
+}
+
 static bool tcp_needs_ticks(void)
 {
-    for (const struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
-        if (connection_needs_ticks(pcb))
+    for (enum tcp_queue queue = TCP_QUEUE_DELAYED_ACK; queue <= TCP_QUEUE_TIMER; queue++) {
+        if (tcp_index_count(queue) > 0)
             return true;
     }
     return false;
+}
+
+struct tcp_pcb *ticks_first_busy(void)
+{
+    for (enum tcp_queue queue = TCP_QUEUE_DELAYED_ACK; queue <= TCP_QUEUE_TIMER; queue++)
+        tcp_index_touch_all(queue);
+    return tcp_index_first(TCP_QUEUE_CHANGED);
 }
 
 static bool pieces_are_missing(void)
@@ -86,27 +96,25 @@ static bool pieces_are_missing(void)
 /* -- time that passed -- */
 
 /* Count time in which no tick ran. A peer that is given up for its silence is given up for its own,
- * not for ours: so connections that end do not age by it, and a peer that is to be asked is asked
- * first. An answer that was awaited meanwhile says nothing about how long answers take. */
+ * not for ours: so connections that end do not age by it. An answer that was awaited meanwhile
+ * says nothing about how long answers take. */
 static void skip_tcp_ticks(u32_t ticks)
 {
     if (ticks == 0)
         return;
     tcp_ticks += ticks;
-    for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
+    for (struct tcp_pcb *pcb = ticks_first_busy(); pcb != NULL; pcb = tcp_index_next(pcb)) {
         if (pcb->rttest != 0)
             pcb->rttest = 0;
         if (pcb->state != ESTABLISHED && pcb->state != CLOSE_WAIT)
             pcb->tmr += ticks;
-        else if (is_asked(pcb) && tcp_ticks - pcb->tmr > silence_max(pcb))
-            pcb->tmr = tcp_ticks - silence_max(pcb);
     }
 }
 
 /* lwIP has no timeout for the state CLOSING, in which a peer can leave a connection for ever. */
 static void end_silent_closings(void)
 {
-    for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
+    for (struct tcp_pcb *pcb = ticks_first_busy(); pcb != NULL; pcb = tcp_index_next(pcb)) {
         if (pcb->state == CLOSING && tcp_ticks - pcb->tmr > 2 * STREAM_LINGER_TICKS) {
             tcp_abort(pcb);
             return; /* the list has changed; the next tick goes on */
@@ -121,11 +129,15 @@ static void run_tcp_ticks(uint64_t now_ns)
     uint64_t ticks = (now_ns - tcp_last_ns) / TCP_TICK_NS;
     tcp_last_ns += ticks * TCP_TICK_NS;
     if (ticks > NETWORK_TICKS_PER_POLL) {
-        skip_tcp_ticks((u32_t)((ticks - NETWORK_TICKS_PER_POLL) / 2));
-        ticks = NETWORK_TICKS_PER_POLL;
+        const uint64_t slow_ticks = (ticks - NETWORK_TICKS_PER_POLL + 1) / 2;
+        skip_tcp_ticks((u32_t)slow_ticks);
+        ticks -= 2 * slow_ticks;
     }
-    for (; ticks > 0; ticks--)
+    for (; ticks > 0; ticks--) {
+        for (struct tcp_pcb *pcb = ticks_first_busy(); pcb != NULL; pcb = tcp_index_next(pcb))
+            keepalive_forgive_delay(pcb, ticks > 2);
         tcp_tmr();
+    }
     end_silent_closings();
 }
 
@@ -163,9 +175,9 @@ static void acknowledge(uint64_t now_ns)
     if (answer_due_ns == 0 || now_ns < answer_due_ns)
         return;
     answer_due_ns = 0;
-    struct tcp_pcb *next;
-    for (struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = next) {
-        next = pcb->next;
+    tcp_index_touch_all(TCP_QUEUE_DELAYED_ACK);
+    for (struct tcp_pcb *pcb = tcp_index_first(TCP_QUEUE_CHANGED); pcb != NULL;
+         pcb = tcp_index_next(pcb)) {
         if ((pcb->flags & TF_ACK_DELAY) == 0)
             continue;
         tcp_ack_now(pcb);
@@ -176,6 +188,7 @@ static void acknowledge(uint64_t now_ns)
 void ticks_start(uint64_t now_ns)
 {
     tcp_last_ns = arp_last_ns = pieces_last_ns = now_ns;
+    tcp_ticks = 0 - TCP_TICKS_TO_WRAP;
 }
 
 void ticks_catch_up(uint64_t now_ns)
@@ -205,53 +218,43 @@ void ticks_question(bool open)
 
 bool ticks_end_rest(uint32_t ticks)
 {
-    struct tcp_pcb *oldest = NULL;
-    for (struct tcp_pcb *pcb = tcp_tw_pcbs; pcb != NULL; pcb = pcb->next) {
-        if (oldest == NULL || tcp_ticks - pcb->tmr > tcp_ticks - oldest->tmr)
-            oldest = pcb;
-    }
+    struct tcp_pcb *oldest = tcp_index_first(TCP_QUEUE_TIME_WAIT);
     if (oldest == NULL || tcp_ticks - oldest->tmr < ticks)
         return false;
     tcp_abort(oldest);
     return true;
 }
 
-/* When the first silent peer is to be asked whether it still lives. */
-static uint64_t next_question_ns(void)
-{
-    uint64_t next_ns = ABI_NEVER;
-    for (const struct tcp_pcb *pcb = tcp_active_pcbs; pcb != NULL; pcb = pcb->next) {
-        if (!is_asked(pcb))
-            continue;
-        uint64_t ticks = silence_max(pcb) - (tcp_ticks - pcb->tmr);
-        uint64_t due_ns = tcp_last_ns + ticks * TCP_SLOW_TICK_NS;
-        if (due_ns < next_ns)
-            next_ns = due_ns;
-    }
-    return next_ns;
-}
-
 /* A closed connection that only rests (TIME-WAIT) wakes nobody: it is looked at when the world is
  * awake anyway. */
 static void plan_tcp_ticks(uint64_t now_ns)
 {
-    bool runs = tcp_needs_ticks();
-    if (runs && !tcp_runs)
+    for (struct tcp_pcb *pcb; (pcb = tcp_index_first(TCP_QUEUE_CHANGED)) != NULL;)
+        tcp_index_move(pcb, choose_queue(pcb));
+    const uint32_t probe_ticks = keepalive_plan();
+    const bool runs = tcp_needs_ticks();
+    if (runs && !tcp_runs) {
+        STATE(tcp_uncounted_ns) = now_ns - tcp_last_ns;
         tcp_last_ns = now_ns;
+    } else if (!runs && tcp_runs) {
+        tcp_last_ns -= STATE(tcp_uncounted_ns);
+    }
     if (runs != tcp_runs)
         tcp_runs = runs;
     while (!runs && ticks_end_rest(TCP_REST_TICKS)) {
     }
-    uint64_t due_ns = runs ? tcp_last_ns + TCP_TICK_NS : next_question_ns();
+    while (tcp_index_count(TCP_QUEUE_TIME_WAIT) > tunable_get(TUNABLE_MAX_TW_BUCKETS))
+        (void)ticks_end_rest(0);
+    const uint64_t probe_ns =
+        probe_ticks == 0 ? ABI_NEVER : tcp_last_ns + probe_ticks * TCP_SLOW_TICK_NS;
+    const uint64_t due_ns = runs ? tcp_last_ns + TCP_TICK_NS : probe_ns;
     if (tcp_due_ns != due_ns)
         tcp_due_ns = due_ns;
 }
 
 static void plan_answer(uint64_t now_ns)
 {
-    const struct tcp_pcb *pcb = tcp_active_pcbs;
-    while (pcb != NULL && (pcb->flags & TF_ACK_DELAY) == 0)
-        pcb = pcb->next;
+    const struct tcp_pcb *pcb = tcp_index_first(TCP_QUEUE_DELAYED_ACK);
     if (pcb == NULL && answer_due_ns != 0)
         answer_due_ns = 0;
     else if (pcb != NULL && answer_due_ns == 0)

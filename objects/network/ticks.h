@@ -21,6 +21,10 @@ void ticks_run(uint64_t now_ns);
 /* Look at what needs ticks now. Returns when ticks_run has to be called next; ABI_NEVER. */
 uint64_t ticks_plan(uint64_t now_ns);
 
+/* The first of all connections that are not idle, or NULL; tcp_index_next gives the others. */
+struct tcp_pcb;
+struct tcp_pcb *ticks_first_busy(void);
+
 /* An ARP question has left, which is repeated until an answer came: then `open` is false. */
 void ticks_question(bool open);
 

@@ -5,15 +5,24 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
+#include "objects/core/state.h"
 #include "objects/network/heads.h"
 #include "objects/network/netns/bridge.h"
 #include "objects/network/network.h"
 
 /* The one that a connection has (lwipopts.h): network.c keeps a word there, too. */
 #define EXTRA_ARGUMENT 0
-#define TF_WIDENED 0x8000u /* by claim_width; a bit of `flags` that lwIP does not use */
+#define TF_WIDENED 0x8000u /* it was wide once; a bit of `flags` that lwIP does not use */
 #define WIDE_MAX (PBUF_POOL_SIZE / 2 / (TCP_WND / TCP_MSS)) /* together, half of all buffers */
 #define SLOTS_KEPT (ABI_FRAME_SLOTS - TCP_WND / TCP_MSS) /* of each ring, for other connections */
+#define WIDE_IDLE_TICKS 2
+
+struct wide_window {
+    const struct tcp_pcb *connection; /* NULL: free */
+    uint32_t received, tick;          /* its rcv_nxt when it last counted as busy, and when */
+};
+
+STATE_VARIABLE(struct wide_window[WIDE_MAX], wide_windows);
 
 /* No commit lies between the windows of a connection on the bridge, so they stay narrow. */
 static bool is_scaled(const struct tcp_pcb *connection)
@@ -27,17 +36,46 @@ static bool may_be_wide(const struct tcp_pcb *connection)
     return is_scaled(connection) && network_buffers_left() > PBUF_POOL_SIZE / 8 * 7;
 }
 
-/* True: the connection has just become one of those with a wide window. */
-static bool claim_width(struct tcp_pcb *connection)
+/* NULL: it has none. */
+static struct wide_window *place_of(const struct tcp_pcb *connection)
 {
-    if ((connection->flags & TF_WIDENED) != 0 || !may_be_wide(connection))
+    for (unsigned i = 0; (connection->flags & TF_WIDENED) != 0 && i < WIDE_MAX; i++) {
+        if (STATE(wide_windows)[i].connection == connection)
+            return &STATE(wide_windows)[i];
+    }
+    return NULL;
+}
+
+static void occupy(struct wide_window *place, struct tcp_pcb *connection)
+{
+    *place = (struct wide_window){connection, connection->rcv_nxt, tcp_ticks};
+    tcp_set_flags(connection, TF_WIDENED);
+}
+
+/* Whether the connection may have a wide window now. It gets a place only if it `is_bulk`. One that
+ * loses its place keeps the window that was announced, which narrows as data arrives. */
+static bool claim_width(struct tcp_pcb *connection, bool is_bulk)
+{
+    if (!may_be_wide(connection))
         return false;
-    unsigned wide = 0;
-    for (const struct tcp_pcb *other = tcp_active_pcbs; other != NULL; other = other->next)
-        wide += (other->flags & TF_WIDENED) != 0;
-    if (wide < WIDE_MAX)
-        tcp_set_flags(connection, TF_WIDENED);
-    return wide < WIDE_MAX;
+    struct wide_window *own = place_of(connection);
+    if (own != NULL && connection->rcv_nxt - own->received >= TCP_WND_START)
+        occupy(own, connection);
+    for (unsigned i = 0; own == NULL && is_bulk && i < WIDE_MAX; i++) {
+        struct wide_window *place = &STATE(wide_windows)[i];
+        if (place->connection == NULL || tcp_ticks - place->tick > WIDE_IDLE_TICKS) {
+            occupy(place, connection);
+            return true;
+        }
+    }
+    return own != NULL;
+}
+
+void window_release(const struct tcp_pcb *connection)
+{
+    struct wide_window *own = place_of(connection);
+    if (own != NULL)
+        own->connection = NULL;
 }
 
 static tcpwnd_size_t fair_window(void)
@@ -68,9 +106,7 @@ void window_watch(struct tcp_pcb *listener)
 void window_move(struct tcp_pcb *connection, size_t bytes, size_t unread)
 {
     const size_t promised = connection->rcv_wnd + bytes + unread;
-    if (bytes + unread >= TCP_WND_START / 4)
-        (void)claim_width(connection);
-    const bool is_wide = (connection->flags & TF_WIDENED) != 0 && may_be_wide(connection);
+    const bool is_wide = claim_width(connection, bytes + unread >= TCP_WND_START / 4);
     const size_t fair = is_wide ? TCP_WND : fair_window();
     if (promised < fair)
         bytes += LWIP_MIN(fair - promised, bytes);
@@ -95,7 +131,8 @@ void window_open(struct tcp_pcb *connection, size_t bytes)
 
 void window_widen(struct tcp_pcb *connection)
 {
-    if (claim_width(connection))
+    const bool was_wide = (connection->flags & TF_WIDENED) != 0;
+    if (claim_width(connection, true) && !was_wide)
         window_open(connection, TCP_WND - TCP_WND_START);
 }
 
@@ -122,11 +159,11 @@ void window_spare_ack(const struct heads *heads, const struct abi_frame_slot *ne
         next->bytes > ABI_FRAME_BYTES_MAX)
         return;
     struct tcp_hdr segment;
-    struct tcp_pcb *connection = heads_connection(heads, tcp_active_pcbs, &segment);
+    struct tcp_pcb *connection = heads_connection(heads, &segment);
     if (connection == NULL || !is_scaled(connection) || connection->ooseq != NULL ||
         lwip_ntohl(segment.seqno) != connection->rcv_nxt)
         return;
     const struct heads following = heads_of_frame(next);
-    if (heads_connection(&following, connection, &segment) == connection)
+    if (heads_connection(&following, &segment) == connection)
         connection->flags &= (tcpflags_t)~TF_ACK_DELAY;
 }

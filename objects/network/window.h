@@ -6,6 +6,7 @@
  *
  * A commit lies between two windows, so bulk transfers need more. A window grows up to TCP_WND, but
  * only while its data is read and nearly all buffers are free, and for 18 connections at a time.
+ * One that has received no bulk data for a second loses its place to another.
  *
  * Called by streams, by the world's own ports, and by network.c. */
 #ifndef OBJECTS_NETWORK_WINDOW_H
@@ -30,6 +31,9 @@ void window_open(struct tcp_pcb *connection, size_t bytes);
 void window_widen(struct tcp_pcb *connection);
 /* What such a connection has received and nobody has read. */
 size_t window_unread(const struct tcp_pcb *connection);
+
+/* The connection has ended. */
+void window_release(const struct tcp_pcb *connection);
 
 /* The bytes that may be written now. With those not acknowledged yet they are `buffer_bytes`, or
  * more if they can all be sent at once. */

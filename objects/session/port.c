@@ -2,6 +2,7 @@
  * only record what happened; connections are closed in port_poll, never inside a callback of their
  * own. */
 #include "objects/session/port.h"
+#include "objects/network/keepalive.h"
 
 #include <stdalign.h>
 #include <stdio.h>
@@ -543,6 +544,7 @@ uint64_t port_poll(uint64_t now_ns)
             close_now(connection);
             continue;
         }
+        keepalive_enable(connection->tcp); /* here, so that open ones follow the settings */
         if (again && connection->service != 0)
             service_of(connection)->writable(connection);
         if (connection->deadline_ns < due_ns)

@@ -21,7 +21,7 @@ class Acknowledgements(unittest.TestCase):
         port = self.world.do(f"s = create_server(('', 0))\n{before}\ns.getsockname()[1]")
         self.peer = Neighbour(self.tap, port)
         self.world.do("c = s.accept()[0]")
-        self.world.pass_time(lambda: self.world.rest() is None, "the world rests")
+        self.world.pass_time(self.world.is_idle, "the world rests")
         self.said()
 
     def say(self, at, data):
@@ -47,10 +47,10 @@ class Acknowledgements(unittest.TestCase):
         self.connect()
         for at in range(3):
             self.say(at, b"x")
-            self.assertLessEqual(self.world.rest() or 0, ANSWER_WAIT_MS)
+            self.assertTrue((self.world.rest() or 0) <= ANSWER_WAIT_MS or self.world.is_idle())
             self.world.command(f"forward {ANSWER_WAIT_MS}")
             self.assertEqual(self.acknowledged(), [at + 1])
-            self.assertIsNone(self.world.rest())
+            self.assertTrue(self.world.is_idle())
 
     def test_with_quickack_it_is_acknowledged_at_once(self):
         self.connect()

@@ -46,7 +46,7 @@ class Case(unittest.TestCase):
     def come_to_rest(self):
         def rests():
             list(self.tap.packets(0))
-            return self.world.rest() is None
+            return self.world.is_idle()
         self.world.pass_time(rests, "the world rests")
 
 

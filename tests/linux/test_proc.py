@@ -102,7 +102,7 @@ class Proc(unittest.TestCase):
         self.assertEqual(self.do("os.write(setting, b'1')"), "EPERM")
 
     def test_a_setting_that_would_have_no_effect_is_refused(self):
-        for name, value, answer in [("net/core/somaxconn", b"9", "EPERM"),
+        for name, value, answer in [("net/ipv4/tcp_sack", b"1", "EPERM"),
                                     ("net/ipv4/ip_local_port_range", b"49152 65535\n", 12),
                                     ("kernel/core_pattern", b"|/bin/cat", "ENOTSUP"),
                                     ("kernel/core_pattern", b"|/bin/false\n", 12),

@@ -185,7 +185,7 @@ class Memory(PythonTest):
         prompt = self.world.session()
         prompt.send("import asyncio, time; time.sleep(1000)\n\x03")
         prompt.expect("KeyboardInterrupt\n>>> $")
-        wait_until(lambda: self.world.rest() is None, "nothing is due")
+        wait_until(self.world.is_idle, "nothing is due")
 
 
 class Renewal(Renewing, PythonTest):

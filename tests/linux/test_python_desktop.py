@@ -41,7 +41,7 @@ class DesktopTest(PythonTest):
         self.addCleanup(self.client.socket.close)
 
     def settle(self):
-        self.world.pass_time(lambda: self.world.rest() is None, "the world has no deadline")
+        self.world.pass_time(self.world.is_idle, "the world has no deadline")
 
     def start(self, source):
         program = Run(self.world, "/bin/sh", "-c", source, input=None)

@@ -68,7 +68,7 @@ class Services(System):
         self.assertEqual(self.sh("cat /order").split("\n"), ["c", "b", "a", "d", "old start"])
         self.assertEqual(self.run_sh("systemctl is-active server a")[::2],
                          ("active\ninactive\n", 0))
-        self.world.pass_time(lambda: self.world.rest() is None, "nothing is due any more")
+        self.world.pass_time(self.world.is_idle, "nothing is due any more")
 
     def test_a_daemon_that_ended_starts_again_without_what_it_left(self):
         self.begin(member("daemon", b"sleep 1000 & echo $$ >/run/d.pid; wait"),

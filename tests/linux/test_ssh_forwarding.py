@@ -64,7 +64,7 @@ class Forwarding(test_renewal.Renewing, SshTest):
         self.assertRegex(self.as_root("cat /proc/net/tcp"), r" 0100007F:1000 \S+ 0A .* 1000 ")
         self.assertEqual(self.ask(shell, "exec 3<>/dev/tcp/127.0.0.1/4096; echo $?"), "0")
         before = self.accept()
-        self.world.pass_time(lambda: self.world.rest() is None, "idle forwards need no timer")
+        self.world.pass_time(self.world.is_idle, "idle forwards need no timer")
         self.assert_state_points_to_no_code()
         self.assertEqual(self.ask(shell, "exec 4<>/dev/tcp/::1/4096; echo $?"), "0")
         before.sendall(b"old\n")

@@ -101,7 +101,7 @@ class Terminal(BrowserTest):
         socket.expect(b">>> ")
         socket.send(PING, b"there?")
         self.assertEqual(socket.receive(), (PONG, b"there?"))
-        self.world.pass_time(lambda: self.world.rest() is None, "the world has no deadline")
+        self.world.pass_time(self.world.is_idle, "the world has no deadline")
 
     def test_a_message_that_is_too_long_ends_only_its_socket(self):
         socket = self.open("/terminal?session=main")
@@ -146,13 +146,13 @@ class Messages(BrowserTest):
         for path in (b"[]", b'"@windows"', b'"@cluster"', b'"@sessions"', b'"@undo"'):
             socket.send(TEXT, b'{"id": 1, "op": "watch", "path": ' + path + b"}")
             socket.expect(b'"id": 1')
-        self.world.pass_time(lambda: self.world.rest() is None, "the world has no deadline")
+        self.world.pass_time(self.world.is_idle, "the world has no deadline")
         wakes = self.world.stats()["wakes"]
         self.world.rest()
         self.assertEqual(self.world.stats()["wakes"], wakes)
         # What a program changes is told all the same.
         self.world.exec("root.lamp = 5")
-        self.world.pass_time(lambda: self.world.rest() is None, "the world has no deadline")
+        self.world.pass_time(self.world.is_idle, "the world has no deadline")
         socket.expect(b'["lamp", ["number", "5"')
 
 

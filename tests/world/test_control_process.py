@@ -225,7 +225,7 @@ class RootTest(PlantTest):
         self.run_source("root.kept = [1]")
         self.plant(IDLE + "root.kept.append(2); scan.stop()")
         self.run_source("import eidolon; eidolon.stop('plant')")
-        wait_until(lambda: self.world.rest() is None, "nothing is due")
+        wait_until(self.world.is_idle, "nothing is due")
         self.assertEqual(self.world.value("root.kept"), "[1, 2]")
         left = "__import__('os').listdir('/usr/lib/eidolon/shared')"
         self.assertEqual(self.world.value(left), "['python-0']")

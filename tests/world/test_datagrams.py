@@ -143,7 +143,7 @@ for i in range(5): s.sendto(bytes([i]) * 20000, ('{NEIGHBOUR_ADDRESS}', 5000))
     def test_datagram_that_misses_a_piece_is_forgotten(self):
         self.neighbour.send(self.neighbour.pieces(bytes(4000))[:-1])
         self.assert_echoes()
-        self.world.pass_time(lambda: self.world.rest() is None, "the world has no deadline left")
+        self.world.pass_time(self.world.is_idle, "the world has no deadline left")
         self.assert_echoes()
 
     def test_datagrams_that_miss_pieces_keep_nobody_out(self):

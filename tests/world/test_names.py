@@ -116,7 +116,7 @@ except socket.gaierror as error: print('error', error.errno)
 
     def test_names_cost_an_idle_world_nothing(self):
         self.ask("socket.gethostbyname('plant.example')")
-        while self.world.rest() is not None:
+        while not self.world.is_idle():
             pass
 
     def test_resolver_is_the_address_after_the_gateways(self):

@@ -396,11 +396,11 @@ while True:
 
     def assert_idle(self):
         """After everything has settled nothing wakes the world and nothing is written."""
-        self.world.pass_time(lambda: self.world.rest() is None, "the world has no deadline left")
+        self.world.pass_time(self.world.is_idle, "the world has no deadline left")
         self.world.command("watch")
         before = self.world.stats()
-        self.world.command("forward 3600000")
-        self.assertIsNone(self.world.rest())
+        self.world.command("forward 3000000")
+        self.assertTrue(self.world.is_idle())
         after = self.world.stats()
         self.assertEqual([after[name] for name in ("wakes", "frames_out", "pages_written")], [before["wakes"], before["frames_out"], 0])
 

@@ -286,7 +286,7 @@ class SshTest(WorldTest):
         for _ in range(4):
             self.terminal().expect(">>> ")
         wait_until(lambda: (ms := self.world.rest()) is None or ms > 250, "all is acknowledged")
-        self.assertIsNone(self.world.rest())
+        self.assertTrue(self.world.is_idle())
 
     def test_question_whether_the_world_is_there_is_answered(self):
         terminal = self.terminal("-oServerAliveInterval=1", "-oServerAliveCountMax=1")

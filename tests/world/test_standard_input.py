@@ -119,7 +119,7 @@ class StandardInputTest(WorldTest):
         feeding = Feeding(self.world, source, "blind")
         feeding.client.expect("up\n")
         feeding.client.close()
-        self.assertIsNotNone(self.world.rest())  # it waits, and goes on by itself
+        self.assertFalse(self.world.is_idle())  # it waits, and goes on by itself
         self.world.connect(first=b"exec /sessions/end/blind 0\n").expect("x 0\n")
 
     def test_select_tells_of_input_and_of_its_end(self):

@@ -47,7 +47,8 @@ static const struct proc_file *const tables[] = {[PROC_NONE] = none,
                                                  [PROC_SYSTEM] = proc_system_files,
                                                  [PROC_NETWORK] = proc_network_files,
                                                  [PROC_SYSCTL] = proc_sysctl_files,
-                                                 [PROC_SYSFS] = proc_sysfs_files};
+                                                 [PROC_SYSFS] = proc_sysfs_files,
+                                                 [PROC_NET_SYSCTL] = proc_net_sysctl_files};
 
 const struct proc_file *proc_file_of(const struct node *node)
 {

@@ -51,13 +51,14 @@ enum proc_table {
     PROC_SYSTEM,
     PROC_NETWORK,
     PROC_SYSCTL,
-    PROC_SYSFS
+    PROC_SYSFS,
+    PROC_NET_SYSCTL
 };
 
 extern const struct file_kind file_filled;   /* of those with `fill` */
 extern const struct file_kind file_changing; /* of those with `changes` */
 extern const struct proc_file proc_process_files[], proc_system_files[], proc_network_files[];
-extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[];
+extern const struct proc_file proc_sysctl_files[], proc_sysfs_files[], proc_net_sysctl_files[];
 
 /* Of PROC_FOLDERS: what stands for a number there. */
 enum proc_numbered { PROC_A_PROCESS, PROC_A_TASK, PROC_A_FILE, PROC_A_FILE_STATE };
@@ -133,8 +134,9 @@ int64_t proc_fill_netstat(struct text *text, const struct node *node);
 int64_t proc_fill_softnet(struct text *text, const struct node *node);
 int64_t proc_fill_arp(struct text *text, const struct node *node);
 
-/* proc_sysctl.c, sysfs.c: each adds what is missing below the root of its volume. */
+/* proc_sysctl.c, proc_net_sysctl.c, sysfs.c: each adds what is missing to its volume. */
 void proc_add_sysctl(struct node *root);
+void proc_add_net_sysctl(struct node *root);
 void sysfs_add(struct node *root);
 
 /* proc_core.c */

@@ -12,9 +12,8 @@
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/procfs/proc.h"
-#include "objects/linux/sockets/net_namespace.h"
 
-/* Nodes have the index of their row, so rows are added at the end. */
+/* Nodes have the index of their row, so rows are added at the end, and a removed one is empty. */
 static const struct {
     const char *path, *text;
 } constants[] = {
@@ -44,20 +43,20 @@ static const struct {
     {"sys/kernel/version", "#1 Eidolon\n"},
     {"sys/net/ipv4/conf/all/forwarding", "0\n"},
     {"sys/net/ipv4/ip_forward", "0\n"},
-    {"sys/net/ipv4/ip_nonlocal_bind", "0\n"},
-    {"sys/net/ipv4/ip_unprivileged_port_start", "1024\n"},
+    {NULL, NULL},
+    {NULL, NULL},
     {"sys/net/ipv4/tcp_allowed_congestion_control", "reno cubic\n"},
     {"sys/net/ipv4/tcp_available_congestion_control", "reno cubic\n"},
-    {"sys/net/ipv4/tcp_congestion_control", "reno\n"},
+    {NULL, NULL},
     {"sys/net/ipv4/tcp_ecn", "0\n"},
     {"sys/net/ipv4/tcp_fastopen", "0\n"},
-    {"sys/net/ipv4/tcp_keepalive_intvl", "75\n"},
-    {"sys/net/ipv4/tcp_keepalive_probes", "9\n"},
-    {"sys/net/ipv4/tcp_keepalive_time", "7200\n"},
-    {"sys/net/ipv4/tcp_syn_retries", "6\n"},
+    {NULL, NULL},
+    {NULL, NULL},
+    {NULL, NULL},
+    {NULL, NULL},
     {"sys/net/ipv4/tcp_syncookies", "0\n"},
     {"sys/net/ipv4/tcp_timestamps", "0\n"},
-    {"sys/net/ipv4/tcp_window_scaling", "0\n"},
+    {"sys/net/ipv4/tcp_window_scaling", "1\n"},
     {"sys/net/ipv6/auto_flowlabels", "0\n"},
     {"sys/net/ipv6/bindv6only", "0\n"},
     {"sys/net/ipv6/conf/all/disable_ipv6", "0\n"},
@@ -99,12 +98,12 @@ static const struct {
     {"sys/kernel/shmmax", "18446744073692774399\n"},
     {"sys/kernel/shmmni", "4096\n"},
     {"sys/kernel/threads-max", "1024\n"},
-    {"sys/net/core/rmem_default", "212992\n"},
-    {"sys/net/core/rmem_max", "4194304\n"},
-    {"sys/net/core/somaxconn", "4096\n"},
-    {"sys/net/core/wmem_default", "212992\n"},
-    {"sys/net/core/wmem_max", "4194304\n"},
-    {"sys/net/ipv4/ip_local_port_range", "49152\t65535\n"},
+    {NULL, NULL},
+    {NULL, NULL},
+    {NULL, NULL},
+    {NULL, NULL},
+    {NULL, NULL},
+    {NULL, NULL},
     {"sys/net/ipv4/tcp_rmem", "4096\t131072\t6291456\n"},
     {"sys/net/ipv4/tcp_sack", "0\n"},
     {"sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304\n"},
@@ -112,6 +111,15 @@ static const struct {
     {"sys/vm/mmap_min_addr", "65536\n"},
     {"sys/vm/overcommit_memory", "1\n"},
     {"sys/fs/lease-break-time", "45\n"},
+    {"sys/net/ipv4/conf/all/accept_redirects", "0\n"},
+    {"sys/net/ipv4/conf/all/send_redirects", "0\n"},
+    {"sys/net/ipv4/conf/default/accept_redirects", "0\n"},
+    {"sys/net/ipv4/conf/default/send_redirects", "0\n"},
+    {"sys/net/ipv4/icmp_echo_ignore_broadcasts", "1\n"},
+    {"sys/net/ipv4/tcp_mtu_probing", "0\n"},
+    {"sys/net/ipv4/tcp_no_metrics_save", "1\n"},
+    {"sys/net/ipv4/tcp_rfc1337", "1\n"},
+    {"sys/net/ipv4/tcp_slow_start_after_idle", "0\n"},
 };
 
 /* Of /sys/devices/system/node, for libnuma. Rows are added at the end here, too. */
@@ -129,24 +137,16 @@ static int64_t fill_numa(struct text *text, const struct node *node)
     return 0;
 }
 
-static const char *value_of(const struct node *node)
-{
-    if (netns_host(net_namespace_current()) != 0 &&
-        strcmp(constants[node->item].path, "sys/net/ipv4/ip_unprivileged_port_start") == 0)
-        return "0\n";
-    return constants[node->item].text;
-}
-
 static int64_t fill_constant(struct text *text, const struct node *node)
 {
-    text_add(text, "%s", value_of(node));
+    text_add(text, "%s", constants[node->item].text);
     return 0;
 }
 
 /* Only the value that it has is accepted. */
 static int64_t store_constant(const struct node *node, const char *text, size_t bytes)
 {
-    const char *value = value_of(node);
+    const char *value = constants[node->item].text;
     const size_t length = strlen(value);
     bool is_same = bytes == length || bytes + 1 == length;
     for (size_t i = 0; is_same && i < bytes; i++)
@@ -188,9 +188,12 @@ void proc_add_sysctl(struct node *root)
 {
     for (unsigned i = 0; i < sizeof constants / sizeof *constants; i++) {
         const char *path = constants[i].path;
+        if (path == NULL)
+            continue;
         proc_add_path(root, path, PROC_SYSCTL, strncmp(path, "sys/", 4) == 0 ? SETTING : TABLE,
                       (int)i);
     }
+    proc_add_net_sysctl(root);
     proc_add_path(root, "sys/fs/file-nr", PROC_SYSCTL, FILE_COUNT, 0);
     proc_add_path(root, "locks", PROC_SYSCTL, LOCKS, 0);
     proc_add_path(root, "sys/kernel/core_pattern", PROC_SYSCTL, CORE_PATTERN, 0);

@@ -7,10 +7,14 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/sockets/defaults.h"
 #include "objects/network/mailbox.h"
 #include "objects/network/network.h"
+#include "objects/network/pools.h"
 #include "objects/network/stream.h"
+#include "objects/network/tunables.h"
 
 int64_t error_of(enum network_status status)
 {
@@ -69,13 +73,6 @@ static bool is_only6(const struct socket *socket)
 {
     return socket->family == AF_INET6 &&
            (is_icmp(socket) || option_value(socket, IPPROTO_IPV6, IPV6_V6ONLY) != 0);
-}
-
-static bool is_known(const struct socket *socket, const struct endpoint *endpoint)
-{
-    return socket->netns != NETNS_FIRST || endpoint->version != ENDPOINT_IP4 ||
-           !endpoint_is_loopback(endpoint) || routes_is_broadcast(endpoint) ||
-           network_add_loopback(endpoint->address, !shortage_is_exempt());
 }
 
 static struct endpoint local_of(const struct socket *socket)
@@ -159,7 +156,8 @@ bool ip_is_another_users(const struct socket *socket, const struct endpoint *loc
 static int64_t may_bind(const struct socket *socket, const struct endpoint *local)
 {
     bool is_free = option_value(socket, IPPROTO_IP, IP_FREEBIND) != 0 ||
-                   option_value(socket, IPPROTO_IPV6, IPV6_FREEBIND) != 0;
+                   option_value(socket, IPPROTO_IPV6, IPV6_FREEBIND) != 0 ||
+                   (local->version == ENDPOINT_IP4 && tunable_get(TUNABLE_NONLOCAL_BIND) != 0);
     if (socket->kind == KIND_TCP && local->version == ENDPOINT_IP6 && endpoint_is_group(local))
         return -EINVAL;
     if (!is_icmp(socket) && routes_is_for_many(local) && socket->netns == NETNS_FIRST)
@@ -167,13 +165,12 @@ static int64_t may_bind(const struct socket *socket, const struct endpoint *loca
     if ((ip_has_port(socket) && socket->type != SOCK_RAW) ||
         (local->version == ENDPOINT_IP4 && is_only6(socket)))
         return -EINVAL;
-    if ((!endpoint_is_any(local) && !routes_is_own(socket->netns, local) && !is_free) ||
-        !is_known(socket, local))
+    if (!endpoint_is_any(local) && !routes_is_own(socket->netns, local) && !is_free)
         return -EADDRNOTAVAIL;
     if (is_icmp(socket))
         return 0;
-    if (local->port != 0 && local->port < PORT_OF_ALL_MIN && netns_host(socket->netns) == 0 &&
-        !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
+    if (local->port != 0 && local->port < tunable_get(TUNABLE_UNPRIVILEGED_PORT_START) &&
+        netns_host(socket->netns) == 0 && !identity_can(identity_current(), CAP_NET_BIND_SERVICE))
         return -EACCES;
     if (socket->kind == KIND_TCP && local->port == SSH_PORT && socket->netns == NETNS_FIRST)
         return -EADDRINUSE; /* also of IPv6: clients would meet two servers, with two host keys */
@@ -227,7 +224,7 @@ int64_t remote_of(const struct socket *socket, const struct address *address,
     if (remote->version == ENDPOINT_IP6)
         return bound->version == ENDPOINT_IP4 ? -EAFNOSUPPORT : 0;
     bool has_six = bound->version == ENDPOINT_IP6 && (!endpoint_is_any(bound) || is_only6(socket));
-    return has_six || !is_known(socket, remote) ? -ENETUNREACH : 0;
+    return has_six ? -ENETUNREACH : 0;
 }
 
 int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
@@ -250,7 +247,7 @@ int64_t ip_route_to(const struct socket *socket, const struct endpoint *remote,
         return 0;
     bool loops = endpoint_is_loopback(source);
     if (source->version != remote->version || !routes_is_own(socket->netns, source) ||
-        !is_known(socket, source) || (loops && route->link != LINK_LOOP) ||
+        (loops && route->link != LINK_LOOP) ||
         (socket->netns == NETNS_FIRST && owner == NETNS_OUTSIDE && routes_is_on_bridge(source)))
         return source->version == ENDPOINT_IP4 ? -EINVAL : -ENETUNREACH;
     if (source->version == ENDPOINT_IP6 && loops != endpoint_is_loopback(remote))
@@ -319,15 +316,19 @@ bool ip_is_ordinary(bool is_exempt, unsigned netns)
 
 bool ip_admits_connection(bool is_ordinary, bool is_new)
 {
-    return !is_ordinary ||
-           (network_ordinary_memory_left() > 0 && (!is_new || network_admits_ordinary()));
+    return !is_ordinary || (network_may_hold(true, 0) && (!is_new || network_admits_ordinary()));
+}
+
+bool pools_world_is_full(void)
+{
+    return frames_are_exhausted();
 }
 
 /* Those of the world's own ports and of root count, too. */
 void ip_note_shortages(void)
 {
     const unsigned relief = NETWORK_CONNECTIONS_OF_ROOT / 4;
-    unsigned left = network_ordinary_connections_left(relief);
+    unsigned left = network_ordinary_connections_left();
     if (left == 0 || left >= relief)
         shortage_set(SHORTAGE_CONNECTIONS, left == 0);
     size_t bytes = network_ordinary_memory_left();
@@ -342,7 +343,7 @@ static bool may_connect(void)
 {
     const struct process *process = process_current();
     unsigned left = network_connections_left(), own = 0;
-    if (left > NETWORK_CONNECTIONS_MAX / 2)
+    if (network_connections_used() <= left * NETWORK_CONNECTIONS_SHARE)
         return true;
     for (int i = number_next(process, 0); i >= 0; i = number_next(process, i + 1)) {
         const struct socket *socket = socket_of_file(number_file(process, i));
@@ -362,7 +363,10 @@ struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
             return NULL;
         stream_set_netns(stream, netns);
         (void)stream_set_option(stream, STREAM_ORDINARY, is_ordinary);
-        return ip_socket_of_stream(stream, family);
+        struct socket *socket = ip_socket_of_stream(stream, family);
+        if (socket != NULL)
+            defaults_apply(socket);
+        return socket;
     }
     if (!shortage_admits(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX))
         return NULL;
@@ -380,6 +384,7 @@ struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
     if (is_ordinary)
         mailbox_set_ordinary(mailbox);
     mailbox_listen(mailbox, MAILBOX_HEARS_PEER);
+    defaults_apply(&ip->socket);
     if (type == SOCK_RAW)
         (void)ip_take_port(&ip->socket); /* it receives from now on */
     return &ip->socket;

@@ -4,20 +4,17 @@
 #define OBJECTS_LINUX_SOCKETS_LIMITS_H
 
 /* As Linux has them. */
-#define MESSAGE_PIECES_MAX 1024     /* and messages of one call */
-#define CONTROL_BYTES_MAX 20480u    /* beside a message that is sent */
-#define PASSED_MAX 253              /* files in one message */
-#define BACKLOG_MAX 4096u           /* somaxconn */
-#define UDP_SEGMENTS_MAX 64u        /* of one call with UDP_SEGMENT */
-#define UDP_GROUP_SEGMENTS_MAX 2u   /* to many: each may go through all sockets and filters */
-#define FIN_TIMEOUT_S 60            /* tcp_fin_timeout, the default of TCP_LINGER2 */
-#define QUOTED_BYTES_MAX 520        /* of a datagram that nobody took, as ICMP has room for */
-#define PORT_OF_ALL_MIN 1024        /* ip_unprivileged_port_start */
-#define PRIORITY_OF_ALL_MAX 6u      /* SO_PRIORITY without a capability */
-#define ADDRESS_BYTES_MAX 128       /* of any family, */
-#define ADDRESS_UNIX_BYTES_MAX 110  /* ... and of sockets of the world */
-#define SEND_BUFFER_BYTES 212992    /* wmem_default, and rmem_default */
-#define BUFFER_BYTES_MAX (4u << 20) /* wmem_max: what a program can ask for */
+#define MESSAGE_PIECES_MAX 1024    /* and messages of one call */
+#define CONTROL_BYTES_MAX 20480u   /* beside a message that is sent */
+#define PASSED_MAX 253             /* files in one message */
+#define UDP_SEGMENTS_MAX 64u       /* of one call with UDP_SEGMENT */
+#define UDP_GROUP_SEGMENTS_MAX 2u  /* to many: each may go through all sockets and filters */
+#define FIN_TIMEOUT_S 60           /* tcp_fin_timeout, the default of TCP_LINGER2 */
+#define QUOTED_BYTES_MAX 520       /* of a datagram that nobody took, as ICMP has room for */
+#define PRIORITY_OF_ALL_MAX 6u     /* SO_PRIORITY without a capability */
+#define ADDRESS_BYTES_MAX 128      /* of any family, */
+#define ADDRESS_UNIX_BYTES_MAX 110 /* ... and of sockets of the world */
+#define SEND_BUFFER_BYTES 212992   /* wmem_default, and rmem_default */
 
 /* A connection whose program asks for a larger send buffer gets so much of it whole, and of all a part:
  * 319 KiB at most with its usual room, which the queue of its segments holds. */

@@ -14,12 +14,13 @@
 #include "objects/linux/sockets/unix.h"
 #include "objects/network/network.h"
 #include "objects/network/stream.h"
+#include "objects/network/tunables.h"
 
 enum { BACKLOG = 128 };
 
 int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct socket **listener)
 {
-    if (user != 0 && local->port != 0 && local->port < PORT_OF_ALL_MIN)
+    if (user != 0 && local->port != 0 && local->port < tunable_get(TUNABLE_UNPRIVILEGED_PORT_START))
         return -EACCES;
     if (!sockets_admit() || !ip_admits_connection(user != 0, true) ||
         (user != 0 && network_listeners_used() >= shortage_share(NETWORK_LISTENERS_MAX)))

@@ -9,6 +9,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/calls.h"
+#include "objects/linux/sockets/defaults.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"
@@ -135,6 +136,10 @@ void options_init(struct socket *socket)
 {
     for (unsigned i = 0; i < sizeof options / sizeof *options; i++)
         socket->values[i] = options[i].initial;
+    if (socket->kind == KIND_TCP)
+        return;
+    option_store(socket, SOL_SOCKET, SO_SNDBUF, (int)tunable_get(TUNABLE_WMEM_DEFAULT));
+    option_store(socket, SOL_SOCKET, SO_RCVBUF, (int)tunable_get(TUNABLE_RMEM_DEFAULT));
 }
 
 int option_value(const struct socket *socket, int level, int option)
@@ -213,10 +218,13 @@ static int64_t bound_of_tcp(const struct socket *socket, int option, int *wanted
         return -EOPNOTSUPP;
     if (option == TCP_FASTOPEN && !socket->listens && kind_of(socket)->phase(socket) != TCP_CLOSE)
         return -EINVAL;
-    if (option == TCP_FASTOPEN && *wanted > (int)BACKLOG_MAX)
-        *wanted = BACKLOG_MAX;
+    if (option == TCP_FASTOPEN)
+        *wanted = (int)defaults_limit_backlog(*wanted);
     if (option == TCP_LINGER2)
-        *wanted = *wanted < 0 ? -1 : *wanted == 0 ? FIN_TIMEOUT_S : *wanted > 120 ? 120 : *wanted;
+        *wanted = *wanted < 0     ? -1
+                  : *wanted == 0  ? (int)tunable_get(TUNABLE_FIN_TIMEOUT)
+                  : *wanted > 120 ? 120
+                                  : *wanted;
     if (option == TCP_DEFER_ACCEPT && *wanted < 0)
         *wanted = 0;
     if (option == TCP_WINDOW_CLAMP && *wanted == 0 && kind_of(socket)->phase(socket) != TCP_CLOSE)
@@ -272,8 +280,10 @@ static int64_t bound_of_socket(struct socket *socket, int option, int *wanted)
 
 static int buffer_bytes(const struct option *option, int wanted, bool forced)
 {
-    if (!forced && (unsigned)wanted > BUFFER_BYTES_MAX)
-        wanted = BUFFER_BYTES_MAX;
+    const unsigned most =
+        tunable_get(option->number == SO_SNDBUF ? TUNABLE_WMEM_MAX : TUNABLE_RMEM_MAX);
+    if (!forced && (unsigned)wanted > most)
+        wanted = (int)most;
     if (wanted < 0)
         wanted = 0;
     wanted = wanted > INT32_MAX / 2 ? INT32_MAX / 2 : wanted;

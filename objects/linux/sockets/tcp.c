@@ -9,6 +9,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/sockets/defaults.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/net_namespace.h"
@@ -41,7 +42,7 @@ static const struct {
 
 static enum network_status set_known(struct stream *stream, enum stream_option option, int value)
 {
-    bool is_default = option == STREAM_END_WAIT_S && value == FIN_TIMEOUT_S;
+    bool is_default = option == STREAM_END_WAIT_S && value == (int)tunable_get(TUNABLE_FIN_TIMEOUT);
     return stream_set_option(stream, option, is_default ? 0 : (unsigned)value);
 }
 
@@ -138,7 +139,7 @@ static int64_t tcp_bind_socket(struct socket *socket, const struct address *addr
 
 static int64_t tcp_listen(struct socket *socket, int backlog)
 {
-    unsigned waiting = (unsigned)backlog < BACKLOG_MAX ? (unsigned)backlog : BACKLOG_MAX;
+    unsigned waiting = defaults_limit_backlog(backlog);
     int64_t error = renew_if_failed(socket);
     if (error == 0)
         error = ip_take_port(socket);
@@ -435,7 +436,9 @@ static int64_t tcp_set(struct socket *socket, int level, int option, int value)
             set_known(ip_of(socket)->stream, known[i].known, value) == NETWORK_FULL)
             return -ENOBUFS;
     }
-    network_deliver();
+    if (level == IPPROTO_TCP &&
+        (option == TCP_NODELAY || option == TCP_CORK || option == TCP_QUICKACK))
+        network_deliver(); /* only these send */
     return 0;
 }
 

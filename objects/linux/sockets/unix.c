@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/linux/files/file.h"
+#include "objects/linux/sockets/defaults.h"
 #include "objects/linux/sockets/net_namespace.h"
 #include "objects/linux/sockets/unix.h"
 
@@ -109,7 +110,7 @@ static int64_t unix_listen(struct socket *socket, int backlog)
         return -EINVAL;
     if (!set_own_credentials(socket))
         return -ENOMEM;
-    end->backlog = (unsigned)backlog < BACKLOG_MAX ? (unsigned)backlog : BACKLOG_MAX;
+    end->backlog = defaults_limit_backlog(backlog);
     task_event(end);
     task_event(room_of(end));
     return 0;

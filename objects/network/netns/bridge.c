@@ -17,8 +17,6 @@
 
 #define NETMASK (UINT32_MAX << (32 - BRIDGE_PREFIX_BITS))
 
-_Static_assert(LOOPBACKS_MAX + 3 < NETNS_ABSENT, "with lo, the wire and the world's port");
-
 struct bridge_port {
     struct netif netif;
     struct network_counts counts;

@@ -129,3 +129,11 @@ unsigned netns_of_target(unsigned netns, const struct endpoint *target)
     const unsigned member = STATE(netns_by_host)[target->address[3]];
     return member != 0 ? member : NETNS_ABSENT;
 }
+
+unsigned netns_count(void)
+{
+    unsigned count = 0;
+    for (unsigned number = NETNS_ABSENT + 1; number <= UINT8_MAX; number++)
+        count += STATE(netns_table)[number].references != 0;
+    return count;
+}

@@ -51,4 +51,7 @@ bool netns_loopback_is_up(unsigned netns);
  * say that there is a route. */
 unsigned netns_of_target(unsigned netns, const struct endpoint *target);
 
+/* Without the first. */
+unsigned netns_count(void);
+
 #endif

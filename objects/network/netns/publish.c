@@ -95,3 +95,8 @@ struct tcp_pcb_listen *publish_find_listener(const ip_addr_t *address, uint16_t 
     }
     return NULL;
 }
+
+unsigned publish_count(void)
+{
+    return STATE(published_count);
+}

@@ -19,4 +19,7 @@ void publish_remove_all(unsigned netns);
 /* The listener in a namespace that this address and TCP port of the world lead to, or NULL. */
 struct tcp_pcb_listen *publish_find_listener(const struct ip_addr *address, uint16_t port);
 
+/* Of all namespaces. */
+unsigned publish_count(void);
+
 #endif

@@ -7,6 +7,7 @@
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/network.h"
 #include "objects/network/stream/inside.h"
+#include "objects/network/tunables.h"
 #include "objects/network/window.h"
 
 static void on_failed(void *argument, err_t error);
@@ -76,6 +77,7 @@ static void drop_unread(struct stream *stream)
         window_open(stream->connection, chain_bytes(stream->unread));
     (void)pbuf_free(stream->unread);
     stream->unread = NULL;
+    stream_wake_sender(stream);
 }
 
 /* lwIP finishes the connection alone. */
@@ -165,7 +167,7 @@ static err_t on_received(void *argument, struct tcp_pcb *connection, struct pbuf
     } else {
         pbuf_cat(stream->unread, packet);
     }
-    if (stream->acknowledges_at_once && stream->connection != NULL)
+    if ((stream->acknowledges_at_once || network_memory_is_short()) && stream->connection != NULL)
         tcp_ack_now(connection);
     stream_note_arrival(stream);
     return ERR_OK;
@@ -228,6 +230,8 @@ static err_t on_tick(void *argument, struct tcp_pcb *connection)
     const struct stream_extras *extras = stream_extras(stream);
     if (connection->state == FIN_WAIT_2 && extras != NULL && extras->end_wait_s != 0)
         return check_end_wait(stream, extras->end_wait_s);
+    if (connection->state == FIN_WAIT_2 && !tunable_is_default(TUNABLE_FIN_TIMEOUT))
+        return check_end_wait(stream, tunable_get(TUNABLE_FIN_TIMEOUT));
     if (all_arrived && stream->ticks > STREAM_END_TICKS) {
         stream_free(stream);
         (void)tcp_close(connection); /* from now on what the peer sends resets it */
@@ -254,7 +258,7 @@ static err_t on_connected(void *argument, struct tcp_pcb *connection, err_t erro
 
 struct stream *stream_new(void)
 {
-    struct tcp_pcb *connection = network_may_send(0) ? network_new_connection() : NULL;
+    struct tcp_pcb *connection = network_may_hold(false, 0) ? network_new_connection() : NULL;
     if (connection == NULL)
         return NULL;
     struct stream *stream = stream_make(connection);
@@ -319,7 +323,7 @@ enum network_status stream_connect_from(struct stream *stream, const struct endp
     connection->so_options = options;
     if (error != ERR_OK) {
         connection->local_ip = bound;
-        return network_status_of(error);
+        return error == ERR_BUF ? NETWORK_IN_USE : network_status_of(error); /* no port is free */
     }
     stream->state = STREAM_CONNECTING;
     stream->failure = NETWORK_OK;

@@ -3,10 +3,29 @@
 
 #include "objects/network/chain.h"
 #include "objects/network/endpoint_lwip.h"
-#include "objects/network/netns/bridge.h"
 #include "objects/network/network.h"
+#include "objects/network/ports.h"
 #include "objects/network/stream/inside.h"
+#include "objects/network/tcp_index.h"
 #include "objects/network/window.h"
+
+#define BUFFER_OVERHEAD_BYTES 128u /* of a received segment: its headers, and the heap's */
+
+/* While memory is short, the other end of a connection within the world. Otherwise NULL. */
+static const struct stream *accounted_peer(const struct stream *stream)
+{
+    if (stream->state != STREAM_OPEN || stream->connection == NULL || !network_memory_is_short())
+        return NULL;
+    const struct tcp_pcb *peer = tcp_index_peer(stream->connection);
+    return peer == NULL ? NULL : stream_of(peer);
+}
+
+void stream_wake_sender(const struct stream *stream)
+{
+    const struct stream *sender = accounted_peer(stream);
+    if (sender != NULL)
+        network_event(sender);
+}
 
 enum network_status stream_take_failure(struct stream *stream)
 {
@@ -28,6 +47,7 @@ enum network_status stream_read(struct stream *stream, void *buffer, size_t byte
         stream->unread = chain_drop(stream->unread, taken);
         if (stream->connection != NULL)
             window_move(stream->connection, taken, chain_bytes(stream->unread));
+        stream_wake_sender(stream);
         *got = taken;
         return NETWORK_OK;
     }
@@ -51,12 +71,6 @@ size_t stream_peek(const struct stream *stream, void *buffer, size_t bytes, size
 size_t stream_unread(const struct stream *stream)
 {
     return stream->reading_ended ? 0 : chain_bytes(stream->unread);
-}
-
-bool stream_is_full(const struct stream *stream)
-{
-    return stream->state == STREAM_OPEN && stream->connection != NULL &&
-           stream->connection->rcv_wnd < TCP_MSS + (1u << stream->connection->rcv_scale) - 1;
 }
 
 size_t stream_under_way(const struct stream *stream)
@@ -98,17 +112,26 @@ size_t stream_room(const struct stream *stream)
 /* Of the network's memory, at most: each piece under way stands in a buffer of its own. */
 static size_t held_bytes(const struct stream *stream)
 {
-    return (size_t)tcp_sndqueuelen(stream->connection) * TCP_MSS;
+    size_t bytes = (size_t)tcp_sndqueuelen(stream->connection) * TCP_MSS;
+    const struct stream *peer = accounted_peer(stream);
+    if (peer != NULL)
+        bytes +=
+            chain_bytes(peer->unread) + (size_t)pbuf_clen(peer->unread) * BUFFER_OVERHEAD_BYTES;
+    return bytes;
 }
 
 static bool may_send(const struct stream *stream)
 {
-    const struct tcp_pcb *connection = stream->connection;
-    bool leaves = !ip_addr_isloopback(&connection->remote_ip) &&
-                  !bridge_contains(&connection->local_ip) &&
-                  !bridge_contains(&connection->remote_ip) &&
-                  !ip_addr_eq(&connection->remote_ip, &connection->local_ip);
-    return network_may_send_for(connection->so_options, held_bytes(stream), leaves);
+    return network_may_hold(ip_get_option(stream->connection, SOF_ORDINARY), held_bytes(stream));
+}
+
+bool stream_is_full(const struct stream *stream)
+{
+    const struct stream *sender = accounted_peer(stream);
+    if (sender != NULL && stream->unread != NULL && !may_send(sender))
+        return true;
+    return stream->state == STREAM_OPEN && stream->connection != NULL &&
+           stream->connection->rcv_wnd < TCP_MSS + (1u << stream->connection->rcv_scale) - 1;
 }
 
 /* A short piece waits only for an earlier short one (Minshall's change to Nagle's rule): else the
@@ -242,8 +265,8 @@ unsigned stream_buffers(const struct tcp_pcb *connection)
 bool stream_keeps_up(const struct tcp_pcb *connection)
 {
     const struct stream *stream = stream_of(connection);
-    return stream != NULL && stream->listener == NULL &&
-           pbuf_clen(stream->unread) < NETWORK_READER_BUFFERS_MAX;
+    return stream != NULL &&
+           pbuf_clen(stream->unread) < (stream->listener == NULL ? NETWORK_READER_BUFFERS_MAX : 1);
 }
 
 void streams_note_memory(void)

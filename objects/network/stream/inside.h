@@ -152,6 +152,8 @@ void stream_end_listening(struct stream *listener);
 
 /* --- data.c --- */
 
+/* Unread data was freed: its sender, if that is in the world, may have waited for this. */
+void stream_wake_sender(const struct stream *stream);
 /* Send what waits. `all`: a short piece, too, that would wait for an earlier one. */
 void stream_push(struct stream *stream, bool all);
 

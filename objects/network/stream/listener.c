@@ -95,7 +95,8 @@ enum network_status stream_bind(struct stream *stream, const struct endpoint *lo
     if (stream->state != STREAM_NEW || stream->connection->local_port != 0)
         return NETWORK_INVALID;
     ip_addr_t address = endpoint_address(local);
-    return network_status_of(bind_connection(stream, &address, local->port));
+    const err_t error = bind_connection(stream, &address, local->port);
+    return error == ERR_BUF ? NETWORK_IN_USE : network_status_of(error); /* no port is free */
 }
 
 enum network_status stream_listen(struct stream *stream, unsigned backlog)

@@ -85,6 +85,8 @@ static enum network_status set_of_connection(struct tcp_pcb *connection, enum st
         connection->keep_intvl = value * 1000u;
     else
         connection->keep_cnt = value;
+    if (flag == SOF_KEEPALIVE || ip_get_option(connection, SOF_KEEPALIVE))
+        network_note_change(connection);
     return NETWORK_OK;
 }
 

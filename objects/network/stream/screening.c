@@ -27,7 +27,7 @@ bool streams_refuse(struct pbuf *packet, const struct heads *heads)
     if (STATE(screened_streams) == 0 || !heads_segment(heads, &segment))
         return false;
     const struct endpoint to = endpoint_at(heads->six, heads->target, lwip_ntohs(segment.dest));
-    const struct tcp_pcb *connection = heads_connection(heads, tcp_active_pcbs, &segment);
+    const struct tcp_pcb *connection = heads_connection(heads, &segment);
     const struct stream *stream =
         connection != NULL ? stream_of(connection) : stream_listener(heads->netns, &to);
     const struct stream_annex *annex = stream == NULL ? NULL : stream_annex(stream);

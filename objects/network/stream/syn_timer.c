@@ -10,6 +10,7 @@
  * Each interval starts with its SYN: a world that pauses for long loses one interval, not all. */
 #include "objects/core/abi_calls.h"
 #include "objects/network/stream/inside.h"
+#include "objects/network/tcp_index.h"
 
 #define NS_PER_MS 1000000ull
 #define RTO_OFF INT16_MAX /* lwIP's timer does not get that far between two SYNs */
@@ -71,12 +72,13 @@ void stream_end_syn_timer(struct tcp_pcb *connection)
     connection->nrtx = 0;
 }
 
-void streams_run_syn_timers(uint64_t now_ns)
+static void run_timers(enum tcp_queue queue, uint64_t now_ns)
 {
     struct tcp_pcb *next;
-    for (struct tcp_pcb *connection = tcp_active_pcbs; connection != NULL; connection = next) {
+    for (struct tcp_pcb *connection = tcp_index_first(queue); connection != NULL;
+         connection = next) {
         struct stream *stream = timed_stream(connection);
-        next = connection->next;
+        next = tcp_index_next(connection);
         if (stream == NULL || now_ns < due_ns(stream))
             continue;
         if (retransmission_ms(stream->ticks + 1) < stream->short_end)
@@ -86,11 +88,17 @@ void streams_run_syn_timers(uint64_t now_ns)
     }
 }
 
+void streams_run_syn_timers(uint64_t now_ns)
+{
+    run_timers(TCP_QUEUE_CHANGED, now_ns);
+    run_timers(TCP_QUEUE_SYN_SENT, now_ns);
+}
+
 uint64_t streams_syn_due_ns(void)
 {
     uint64_t first_ns = ABI_NEVER;
-    for (const struct tcp_pcb *connection = tcp_active_pcbs; connection != NULL;
-         connection = connection->next) {
+    for (const struct tcp_pcb *connection = tcp_index_first(TCP_QUEUE_SYN_SENT); connection != NULL;
+         connection = tcp_index_next(connection)) {
         const struct stream *stream = timed_stream(connection);
         if (stream != NULL && due_ns(stream) < first_ns)
             first_ns = due_ns(stream);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "include/check.h"
+#include "objects/network/tcp_index.h"
 
 #define BLOCKS_MAX 65536
 #define MALLOC_BYTES_MAX (3u << 20) /* in all: what a world of this size has */
@@ -208,7 +209,8 @@ WRAP(void, heap_give_back, void *at)
 WRAP(void *, memp_malloc, memp_t pool)
 {
     void *backing = fails() ? NULL : __real_memp_malloc(pool);
-    return backing == NULL ? NULL : take(memp_pools[pool]->size, backing);
+    const size_t behind = pool == MEMP_TCP_PCB ? sizeof(struct tcp_index_entry) : 0;
+    return backing == NULL ? NULL : take(memp_pools[pool]->size + behind, backing);
 }
 
 WRAP(void, memp_free, memp_t pool, void *at)

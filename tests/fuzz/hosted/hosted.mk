@@ -23,7 +23,7 @@ own_flags_$(1) := -w -isystem $(linux_include) -isystem $(sources_dir)/lwip/src/
 $(call variant_rules,$(1))
 endef
 $(foreach variant,hosted hosted-lines,$(eval $(call hosted_variant,$(variant))))
-third_party_flags_hosted_lwip := -iquote . -include counting.h -include objects/network/netns/lwip_hooks.h
+third_party_flags_hosted_lwip := -iquote . -include counting.h -include objects/network/lwip_hooks.h
 $(eval $(call third_party_library,hosted,lwip,liblwip.a,$(lwip_files) $(lwip_ipv6_files)))
 -include $(shell find $(build)/hosted $(build)/hosted-lines -name '*.d' 2>/dev/null)
 

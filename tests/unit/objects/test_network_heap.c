@@ -12,6 +12,19 @@
 #include "objects/network/heap.c" /* NOLINT(bugprone-suspicious-include): no library has it */
 
 #define PIECES (NETWORK_HEAP_BYTES / 1680) /* the half that is taken at a time fills the heap */
+
+static bool world_is_full = true;
+
+bool pools_world_is_full(void)
+{
+    return world_is_full;
+}
+
+size_t pools_heap_bytes_max(void)
+{
+    return (size_t)2 * NETWORK_HEAP_BYTES;
+}
+
 _Noreturn void world_check_failed(const char *what, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: %s\n", file, line, what);
@@ -96,12 +109,34 @@ static void test_heap_refuses_more_than_it_has(void **state)
     heap_give_back(nothing);
 }
 
+static void test_heap_grows_to_its_limit_before_it_uses_its_reserve(void **state)
+{
+    (void)state;
+    const size_t bytes = 1u << 16;
+    void **last = NULL, **next;
+    world_is_full = false;
+    while ((next = heap_take(bytes)) != NULL) {
+        *next = last;
+        last = next;
+        assert_true(heap_static_left() >= NETWORK_HEAP_RESERVE_BYTES ||
+                    heap_used() > pools_heap_bytes_max());
+    }
+    assert_in_range(heap_used(), pools_heap_bytes_max(),
+                    pools_heap_bytes_max() + NETWORK_HEAP_RESERVE_BYTES + bytes);
+    for (; last != NULL; last = next) {
+        next = *last;
+        heap_give_back(last);
+    }
+    assert_int_equal(heap_used(), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_heap_pieces_keep_what_stands_in_them),
         cmocka_unit_test(test_heap_is_one_piece_again_when_all_was_given_back),
         cmocka_unit_test(test_heap_refuses_more_than_it_has),
+        cmocka_unit_test(test_heap_grows_to_its_limit_before_it_uses_its_reserve),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

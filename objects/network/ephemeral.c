@@ -1,0 +1,74 @@
+#include "objects/network/ephemeral.h"
+
+#include <lwip/priv/tcp_priv.h>
+#include <lwip/udp.h>
+
+#include "objects/network/tcp_index.h"
+#include "objects/network/tunables.h"
+
+enum { REUSE_NONE, REUSE_ALL, REUSE_LOOPBACK }; /* tcp_tw_reuse */
+
+static bool list_has(const struct tcp_pcb *pcb, uint16_t port)
+{
+    while (pcb != NULL && pcb->local_port != port)
+        pcb = pcb->next;
+    return pcb != NULL;
+}
+
+static bool tcp_is_bound(uint16_t port)
+{
+    return list_has(tcp_listen_pcbs.pcbs, port) || list_has(tcp_bound_pcbs, port);
+}
+
+static bool tcp_is_free(uint16_t port)
+{
+    return tcp_index_port_count(port) == 0 && !tcp_is_bound(port);
+}
+
+static bool udp_is_free(uint16_t port)
+{
+    const struct udp_pcb *pcb = udp_pcbs;
+    while (pcb != NULL && pcb->local_port != port)
+        pcb = pcb->next;
+    return pcb == NULL;
+}
+
+static uint16_t search(uint16_t *last, bool (*is_free)(uint16_t port))
+{
+    const unsigned first = tunable_get(TUNABLE_LOCAL_PORT_FIRST);
+    const unsigned count = tunable_get(TUNABLE_LOCAL_PORT_LAST) + 1 - first;
+    for (unsigned i = 0; i < count; i++) {
+        *last = (uint16_t)(first + (*last + 1u - first) % count);
+        if (is_free(*last))
+            return *last;
+    }
+    return 0;
+}
+
+static uint16_t reuse_time_wait(void)
+{
+    const unsigned reuse = tunable_get(TUNABLE_TW_REUSE);
+    struct tcp_pcb *pcb = reuse == REUSE_NONE ? NULL : tcp_index_first(TCP_QUEUE_TIME_WAIT);
+    for (; pcb != NULL; pcb = tcp_index_next(pcb)) {
+        const uint16_t port = pcb->local_port;
+        if (port >= tunable_get(TUNABLE_LOCAL_PORT_FIRST) &&
+            port <= tunable_get(TUNABLE_LOCAL_PORT_LAST) && pcb != tcp_input_pcb &&
+            (reuse == REUSE_ALL || ip_addr_isloopback(&pcb->remote_ip)) &&
+            tcp_index_port_count(port) == 1 && !tcp_is_bound(port)) {
+            tcp_abort(pcb);
+            return port;
+        }
+    }
+    return 0;
+}
+
+uint16_t ephemeral_tcp_port(uint16_t *last)
+{
+    const uint16_t port = search(last, tcp_is_free);
+    return port != 0 ? port : reuse_time_wait();
+}
+
+uint16_t ephemeral_udp_port(uint16_t *last)
+{
+    return search(last, udp_is_free);
+}

@@ -1,0 +1,13 @@
+/* Chooses local ports from ip_local_port_range, for lwIP. Each is one that no socket of its
+ * protocol has, in any namespace. */
+#ifndef OBJECTS_NETWORK_EPHEMERAL_H
+#define OBJECTS_NETWORK_EPHEMERAL_H
+
+#include <stdint.h>
+
+/* The next free port after *last, which is advanced. 0: all are in use. TCP then ends the oldest
+ * connections in TIME-WAIT, as tcp_tw_reuse permits. */
+uint16_t ephemeral_tcp_port(uint16_t *last);
+uint16_t ephemeral_udp_port(uint16_t *last);
+
+#endif

@@ -1,0 +1,29 @@
+/* The bounds of the network that depend on the world's size. ../core/world_bounds.h has the sizes
+ * of the static pools, which every world has. */
+#ifndef OBJECTS_NETWORK_LIMITS_H
+#define OBJECTS_NETWORK_LIMITS_H
+
+#include "objects/core/limits.h"
+
+/* Of the world's memory. An idle socket takes about 1.5 KiB. */
+#define TCP_WORLD_BYTES_PER_SOCKET (16u << 10)
+#define TCP_SOCKETS_MAX 49152u /* leaves a quarter of all sockets to the other kinds */
+#define TCP_HASH_BUCKETS 16384u
+
+/* Sockets share this part of the world's memory for their data. */
+#define NETWORK_SHARED_PARTS 8u
+#define NETWORK_SHARED_BYTES_MAX (256u << 20) /* a world can be much larger than a node's RAM */
+/* Below this, unread data counts against its local sender. It is more than two windows. */
+#define NETWORK_SHORT_BYTES (1u << 20)
+
+/* A socket that holds no more than this can send even if the shared memory is used up. */
+#define NETWORK_GUARANTEED_BYTES 4096u
+#define NETWORK_GUARANTEE_COST_BYTES (8u << 10) /* with one more segment, headers and records */
+
+/* The end of the static heap, which is used only if malloc fails. */
+#define NETWORK_HEAP_RESERVE_BYTES \
+    (NETWORK_MEMORY_KEPT_BYTES + NETWORK_MEMORY_OF_ROOT_BYTES + NETWORK_SHORT_BYTES)
+
+_Static_assert(TCP_SOCKETS_MAX + NETWORK_CONNECTIONS_MAX <= 65535, "a port counts them in 16 bits");
+
+#endif
