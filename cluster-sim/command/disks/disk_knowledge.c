@@ -9,6 +9,13 @@
 #include "replicate/store/store_moments.h"
 #include "replicate/world/delta.h"
 
+static enum status open_log(struct disk_knowledge *out, const struct disk_superblock *superblock,
+                            char reason[REASON_BYTES_MAX])
+{
+    return log_open(out->log, superblock->log_offset, superblock->log_bytes, out->raft_id,
+                    superblock->raft_index, superblock->raft_term, reason);
+}
+
 enum status disk_knowledge_open(struct disk_knowledge *out, struct store_file *file,
                                 char reason[REASON_BYTES_MAX])
 {
@@ -16,8 +23,12 @@ enum status disk_knowledge_open(struct disk_knowledge *out, struct store_file *f
     out->raft_id = raft_id_make(superblock->node_number, superblock->incarnation);
     enum status status = log_create(&out->log, store_file_machine(file), LOG_REGION_BYTES_MAX);
     if (status == STATUS_OK) {
-        status = log_open(out->log, superblock->log_offset, superblock->log_bytes, out->raft_id,
-                          superblock->raft_index, superblock->raft_term, reason);
+        store_file_fail_bad_sectors(file, true);
+        status = open_log(out, superblock, reason);
+        store_file_fail_bad_sectors(file, false);
+        /* A node would refuse this log, but the entries before a bad sector are worth having. */
+        out->may_lack_entries = status != STATUS_OK;
+        status = status == STATUS_OK ? status : open_log(out, superblock, reason);
     }
     if (status == STATUS_OK) {
         bool empty = log_first_index(out->log) > log_last_index(out->log);

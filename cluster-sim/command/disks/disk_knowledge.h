@@ -14,7 +14,8 @@
 struct disk_knowledge {
     struct log *log; /* lives as long as the store file */
     uint64_t term, index;
-    uint64_t raft_id; /* whose disk it is */
+    uint64_t raft_id;      /* whose disk it is */
+    bool may_lack_entries; /* bad sectors may hide the end of its log */
 };
 
 /* CORRUPT, IO_ERROR, NO_MEMORY; `reason` says what was found. */

@@ -36,7 +36,7 @@ struct store_file {
     size_t unsent_bytes;           /* written to each since their disk was last set to work */
     int error;                     /* errno of the last write that failed */
     struct store_file *mirror;     /* whose disk is read instead; NULL: none */
-    bool has_bad_sector, is_cut_off, is_damaged;
+    bool fails_bad_sectors, has_bad_sector, is_cut_off, is_damaged;
     struct seal_keys keys;
     struct store *store;
     struct reserved *reserved;
@@ -82,7 +82,7 @@ static enum status read_source(struct store_file *file, uint64_t offset, void *b
 static enum status read_disk(struct store_file *file, uint64_t offset, void *buffer, size_t bytes)
 {
     const enum status status = read_source(file, offset, buffer, bytes);
-    if (status != STATUS_IO_ERROR || file->image_count > 0) {
+    if (status != STATUS_IO_ERROR || file->image_count > 0 || file->fails_bad_sectors) {
         return status == STATUS_OK ? STATUS_OK : STATUS_IO_ERROR;
     }
     for (size_t done = 0, part; done < bytes; done += part) {
@@ -372,6 +372,11 @@ int store_file_add_image(struct store_file *file, const char *path)
 void store_file_use_mirror(struct store_file *file, struct store_file *mirror)
 {
     file->mirror = mirror;
+}
+
+void store_file_fail_bad_sectors(struct store_file *file, bool fails)
+{
+    file->fails_bad_sectors = fails;
 }
 
 bool store_file_is_damaged(const struct store_file *file)

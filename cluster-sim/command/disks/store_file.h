@@ -36,6 +36,8 @@ MUST_CHECK enum status store_file_read(struct store_file **out, const struct sto
  * again. The disks of a cluster begin as equal copies, and each block is verified as always. */
 void store_file_use_mirror(struct store_file *file, struct store_file *mirror);
 
+/* Whether a read of a bad sector fails with IO_ERROR. At first it gives zeros. */
+void store_file_fail_bad_sectors(struct store_file *file, bool fails);
 /* Is its record, its table or the root of its map damaged (replicate/store/store_rescue.h)? */
 bool store_file_is_damaged(const struct store_file *file);
 /* Has the disk become unreachable? Then all further reads fail. */

@@ -260,6 +260,8 @@ static bool look_into(struct candidate *found, const struct cluster *cluster, un
         text_copy(why, REASON_BYTES_MAX, reason);
         found->knowledge =
             (struct disk_knowledge){.term = superblock->raft_term, .index = superblock->raft_index};
+    } else if (found->knowledge.may_lack_entries) {
+        text_copy(why, REASON_BYTES_MAX, "bad sectors may hide the end of its log");
     } else if (!store_file_is_damaged(found->source.file)) {
         why[0] = 0;
     }
@@ -302,7 +304,7 @@ static enum status count_voters(const struct candidate all[], unsigned best,
         survivors->voters += votes;
         if (votes && node <= COMMAND_NODES_MAX &&
             all[node].knowledge.raft_id == members[at].raft_id) {
-            (*logs)++;
+            *logs += !all[node].knowledge.may_lack_entries;
             survivors->is_whole_voter[node] = survivors->reasons[node][0] == 0;
             survivors->whole += survivors->is_whole_voter[node];
         }
@@ -387,7 +389,7 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
         if (node >= 1 && node <= cluster->nodes && !absent[node] &&
             look_into(found, cluster, node, survivors->reasons[node])) {
             present |= 1u << node;
-            logs += found->knowledge.log != NULL;
+            logs += found->knowledge.log != NULL && !found->knowledge.may_lack_entries;
         }
         if (found->source.file != NULL && store_file_is_cut_off(found->source.file)) {
             status = STATUS_IO_ERROR;

@@ -11,6 +11,7 @@
 
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/state/disk.h"
+#include "consensus/log_internal.h"
 #include "tests/unit/support/node_cluster.h"
 
 enum { TURNS = 5000, BLOCKS_MAX = 256 };
@@ -236,6 +237,22 @@ static void test_unreadable_sector_in_the_unused_log_costs_nothing(void **state)
     assert_true(read_world(3, 0).is_whole);
 }
 
+static void test_unreadable_end_of_the_log_is_reported(void **state)
+{
+    (void)state;
+    char reason[REASON_BYTES_MAX];
+    struct disk_knowledge whole, cut;
+    struct store_file *file = open_disk(3);
+    assert_int_equal(disk_knowledge_open(&whole, file, reason), STATUS_OK);
+    assert_false(whole.may_lack_entries);
+    disks[3].bad_offset = whole.log->offset + whole.log->head;
+    disks[3].failure = STATUS_IO_ERROR;
+    assert_int_equal(disk_knowledge_open(&cut, file, reason), STATUS_OK);
+    assert_true(cut.may_lack_entries);
+    assert_int_equal(cut.index, whole.index);
+    store_file_free(file);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -243,6 +260,7 @@ int main(void)
         cmocka_unit_test_teardown(test_block_of_the_only_disk_costs_the_pages_below_it, heal),
         cmocka_unit_test_teardown(test_disk_that_stops_answering_is_no_loss, heal),
         cmocka_unit_test_teardown(test_unreadable_sector_in_the_unused_log_costs_nothing, heal),
+        cmocka_unit_test_teardown(test_unreadable_end_of_the_log_is_reported, heal),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
