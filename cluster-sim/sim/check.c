@@ -22,6 +22,12 @@ static uint64_t *word_of(uint64_t **table, size_t *count, uint64_t index)
     return &(*table)[index];
 }
 
+static uint64_t *committed_term(struct sim *sim, uint64_t index)
+{
+    const uint64_t at = index > sim->index_base ? index - sim->index_base : 0;
+    return word_of(&sim->committed_terms, &sim->committed_count, at);
+}
+
 /* -- DURABLE and GATE: what the outside knows is in every image that a host of the newest term runs -- */
 
 static void check_hosted_state(struct sim_node *node)
@@ -81,7 +87,7 @@ static void check_leader(struct sim_node *node, const struct group_facts *facts)
         return;
     }
     for (uint64_t index = committed > COMPLETENESS_WINDOW ? committed - COMPLETENESS_WINDOW : 1; index <= committed; index++) {
-        uint64_t term = log_term_of(log, index), known = *word_of(&sim->committed_terms, &sim->committed_count, index);
+        uint64_t term = log_term_of(log, index), known = *committed_term(sim, index);
         if (term != 0 && known != 0 && term != known) {
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_RAFT, "RAFT leader completeness: node %u leads term %llu with another entry %llu than was committed",
                      node->number, (unsigned long long)facts->term, (unsigned long long)index);
@@ -98,7 +104,7 @@ static void check_commit(struct sim_node *node, const struct group_facts *facts)
         index = log_first_index(log) - 1;
     }
     for (index++; index <= facts->commit_index; index++) {
-        uint64_t term = log_term_of(log, index), *known = word_of(&sim->committed_terms, &sim->committed_count, index);
+        uint64_t term = log_term_of(log, index), *known = committed_term(sim, index);
         if (*known == 0) {
             *known = term;
         } else if (term != 0 && term != *known) {

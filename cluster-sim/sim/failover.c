@@ -4,7 +4,7 @@
  * election and the new leader's first commit. Nodes stall as emulated ones do on a quiet machine. */
 #include <stdio.h>
 
-#include "cluster-sim/sim/sim.h"
+#include "cluster-sim/sim/script.h"
 #include "consensus/group_internal.h"
 #include "replicate/node/node_internal.h"
 
@@ -18,11 +18,6 @@ enum {
 };
 
 static const char *const case_names[SIM_FAILOVER_CASES] = {"calm", "successive", "joined"};
-
-static void pass_ms(struct sim *sim, uint64_t ms)
-{
-    sim_run_until(sim, sim->now_ns + ms * SIM_MS);
-}
 
 static bool world_runs(struct sim *sim)
 {
@@ -54,7 +49,7 @@ static unsigned wait_until(struct sim *sim, bool (*condition)(struct sim *))
         if (ms == WAIT_MS_MAX) {
             sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS no recovery within %u ms", ms);
         }
-        pass_ms(sim, 1);
+        script_pass_ms(sim, 1);
     }
     return ms;
 }
@@ -71,14 +66,14 @@ static void insert_sorted(struct sim_pauses *pauses, unsigned ms)
 static void measure(struct sim *sim, enum sim_failover_case which)
 {
     if (which == SIM_FAILOVER_JOINED) {
-        pass_ms(sim, REBOOT_MS + TIMERS_SETTLE_MS); /* one newcomer at a time */
+        script_pass_ms(sim, REBOOT_MS + TIMERS_SETTLE_MS); /* one newcomer at a time */
     }
     wait_until(sim, sim_all_are_voters);
     if (which == SIM_FAILOVER_JOINED && sim->failed == 0) {
         sim_replace_disk(&sim->nodes[sim_host(sim)->number % sim->node_count + 1]);
         wait_until(sim, sim_all_are_voters);
     }
-    pass_ms(sim, (which == SIM_FAILOVER_CALM ? CALM_MS : 0) + sim_below(sim, SOON_MS));
+    script_pass_ms(sim, (which == SIM_FAILOVER_CALM ? CALM_MS : 0) + sim_below(sim, SOON_MS));
     wait_until(sim, world_runs);
     if (sim->failed != 0) {
         return;

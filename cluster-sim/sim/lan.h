@@ -21,13 +21,8 @@ struct sim_lan {
     uint64_t gateway_probes;
 };
 
-/* --- lan.c --- */
 void sim_lan_prepare(struct sim *sim);
 /* Between node_create and node_start. */
 void sim_lan_attach(struct sim_node *node);
-
-/* --- placement.c: the scenarios `placement` and `slow` --- */
-void sim_placement_run(struct sim *sim);
-void sim_slow_run(struct sim *sim);
 
 #endif

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster-sim/sim/script.h"
 #include "cluster-sim/sim/sim.h"
 #include "crypto/random.h"
 #include "include/check.h"
@@ -54,6 +55,8 @@ static const struct scenario {
     {.name = "placement", .faults = "none", .pause_ms = 10000, .script = sim_placement_run,
      .prepare = sim_lan_prepare},
     {.name = "lan", .faults = "all", .prepare = sim_lan_prepare},
+    {.name = "aged", .faults = "none", .pause_ms = 10000, .script = sim_aged_run,
+     .prepare = sim_aged_prepare},
     {.name = "calm", .faults = "none", .interval_ms = 1000, .pause_ms = 2000},
     {.name = "plain", .faults = "none", .interval_ms = 1000, .pause_ms = 2000, .plain = true},
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},

@@ -350,7 +350,7 @@ void sim_node_create(struct sim *sim, unsigned number)
     struct sim_node *node = &sim->nodes[number];
     node->sim = sim;
     node->number = number;
-    node->clock_node_ns = sim_below(sim, 1000 * SIM_SECOND);
+    node->clock_node_ns = sim->uptime_ns != 0 ? sim->uptime_ns : sim_below(sim, 1000 * SIM_SECOND);
     sim_frames_create(node);
     sim_survey_create(node);
     node->memory =
