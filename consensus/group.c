@@ -420,6 +420,11 @@ void group_facts(const struct group *group, struct group_facts *out)
     out->majority = group_is_leader(group) ? group_majority_heard(group, 0) : leader_heard(group);
 }
 
+bool group_disk_failed(const struct group *group)
+{
+    return group->disk_failed;
+}
+
 void group_member(const struct group *group, unsigned node, struct group_member_facts *out)
 {
     memset(out, 0, sizeof *out);

@@ -189,6 +189,8 @@ struct group_facts {
     uint64_t replay_entries;           /* behind the last checkpoint: what the next start finds in the log */
 };
 void group_facts(const struct group *group, struct group_facts *out);
+/* That fact alone, for each round of the loop. */
+bool group_disk_failed(const struct group *group);
 struct group_member_facts {
     uint64_t raft_id;         /* 0: no id of this node number is in the configuration */
     uint32_t role;            /* enum disk_role */

@@ -42,6 +42,7 @@ enum {
     CAPABILITY_PAGING = 1u << 7,
     CAPABILITY_FEATURES = 1u << 12,    /* understands NODE_MESSAGE_FEATURES, and sends it */
     CAPABILITY_LINK_REPORTS = 1u << 8, /* sends and echoes NODE_MESSAGE_LINK_REPORT */
+    CAPABILITY_WALL_STATE = 1u << 16,  /* understands `wall_state` in a clock note */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \

@@ -49,6 +49,8 @@ static const struct disk_kind *kind;
 static struct disk_shape shape;
 static uint64_t used_bytes;
 static bool failed;
+static bool has_refused;             /* a write or a flush */
+static struct disk_transfer refused; /* the last such write; 0 bytes: none */
 
 static struct slot slots[BLOCK_REQUESTS_MAX];
 static uint16_t free_slots[BLOCK_REQUESTS_MAX];
@@ -189,6 +191,8 @@ static void take_back(unsigned number, enum status outcome)
     if (outcome != STATUS_OK) {
         platform_log(LOG_ERROR, "disk: a %s at byte %llu failed", command_names[slot->left.command],
                      (unsigned long long)slot->left.offset);
+        has_refused |= slot->left.command != DISK_READ;
+        refused = slot->left.command == DISK_WRITE ? slot->left : refused;
     } else if (done < slot->left.bytes) {
         slot->left.offset += done;
         slot->left.address += done;
@@ -334,6 +338,22 @@ enum status disk_write(uint64_t offset, const void *buffer, size_t bytes)
     return status == STATUS_OK ? sync_request(DISK_FLUSH, 0, 0) : status;
 }
 
+enum status disk_retry(void)
+{
+    if (!has_refused) {
+        return STATUS_EMPTY;
+    }
+    if (!sync_possible() || with_device > 0) {
+        return failed ? STATUS_IO_ERROR : STATUS_BUSY;
+    }
+    if (refused.bytes > 0 &&
+        (sync_request(DISK_READ, refused.offset, refused.bytes) != STATUS_OK ||
+         sync_request(DISK_WRITE, refused.offset, refused.bytes) != STATUS_OK)) {
+        return STATUS_IO_ERROR;
+    }
+    return sync_request(DISK_FLUSH, 0, 0);
+}
+
 /* What was asked for before, whether it is there or not; NULL: it was not, or was written to
  * since. */
 static struct bounce *asked_before(uint64_t offset, size_t bytes)
@@ -413,7 +433,8 @@ static enum status start(const struct disk_kind *of, unsigned n)
         return status;
     }
     kind = of;
-    failed = false;
+    failed = has_refused = false;
+    refused.bytes = 0;
     memset(bounces, 0, sizeof bounces);
     shape.bytes -= shape.bytes % MACHINE_BLOCK_BYTES;
     CHECK(shape.transfers_max >= 1);

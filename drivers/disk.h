@@ -47,6 +47,9 @@ enum status disk_fetch(uint64_t offset, void *buffer, size_t bytes) MUST_CHECK;
  * IO_ERROR: what stands there now is not known. */
 enum status disk_write(uint64_t offset, const void *buffer, size_t bytes) MUST_CHECK;
 
+/* As block_retry of include/machine.h. */
+enum status disk_retry(void) MUST_CHECK;
+
 /* Call `done` of every completed request. By the loop after every wake. True: more were completed
  * meanwhile; do not halt. */
 bool disk_poll(void);

@@ -55,6 +55,8 @@
  *
  * Lines of `agent status`:
  *   agent release A.B.C
+ *   space size N free N sparse N
+ *                     bytes of the disk image's file system, and by which the image can still grow
  *   backup last_ms N  when the last one was made (ms since 1970), if the host knows of one
  *   bundle waits      if one does: the node does not start then
  *   qemu state running|stopped|failed pid N reason TEXT

@@ -12,6 +12,9 @@
 
 enum { CONDITION_TEXT_BYTES = 160 }; /* what is wrong; the advice follows it in a line of the log */
 
+/* How the world's notice (struct abi_notice) begins that names services in a crash loop. */
+#define CONDITION_CRASH_LOOP_NOTICE "- crash-loop "
+
 enum condition_kind {
     CONDITION_WORLD_HANGS,
     CONDITION_WORLD_EXHAUSTED,
@@ -27,6 +30,8 @@ enum condition_kind {
     CONDITION_WORLD_DAMAGED,
     CONDITION_BLOCKS_LOST,
     CONDITION_STORE_FULL,
+    CONDITION_WORLD_FULL,
+    CONDITION_HOST_LOW,
     CONDITION_HOST_FULL,
     CONDITION_CRASH_LOOP,
     CONDITION_WORLD_CLOCK,
@@ -78,11 +83,14 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
                                  "or continue as it is: eidolon world acknowledge DIR"},
     [CONDITION_BLOCKS_LOST] =
         {"blocks-lost", EVENT_DISK, true,
-         "save all the rest first: eidolon backup DIR FILE\n"
+         "save all the rest first: eidolon backup DIR FILE; "
          "name the damaged files, and what to do with them: eidolon scrub DIR"},
-    [CONDITION_STORE_FULL] = {"store-full", EVENT_DISK, true,
+    [CONDITION_STORE_FULL] = {"store-full", EVENT_DISK, false,
                               "drop restore points that you no longer need: eidolon history DIR; "
                               "or enlarge the disks: eidolon resize DIR --disk SIZE"},
+    [CONDITION_WORLD_FULL] = {"world-full", EVENT_WORLD, false,
+                              "remove files, or enlarge it: eidolon resize DIR --size SIZE"},
+    [CONDITION_HOST_LOW] = {"host-low", EVENT_DISK, false, "free some space there, or enlarge it"},
     [CONDITION_HOST_FULL] =
         {"host-full", EVENT_DISK, true,
          "free some space there; a node that cannot write pauses, and returns by itself"},
@@ -92,8 +100,9 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
         {"world-clock", EVENT_CLOCK, false,
          "if the nodes' time is wrong, correct their time server or their hosts' clocks; if it is "
          "right, step the world's clock: eidolon ntp DIR --step"},
-    [CONDITION_NODE_CLOCK] = {"node-clock", EVENT_CLOCK, false,
-                              "set it, or name a time server: eidolon ntp DIR ADDRESS"},
+    [CONDITION_NODE_CLOCK] =
+        {"node-clock", EVENT_CLOCK, false,
+         "correct the one that is wrong, or name a time server: eidolon ntp DIR ADDRESS"},
 };
 
 #endif

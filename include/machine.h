@@ -94,6 +94,10 @@ struct machine {
     enum status (*block_write)(void *context, uint64_t offset, const void *buffer, size_t bytes);
     /* Takes the request until its `done`. FULL: the device queue is full (bound: at least 64), try after a completion. */
     enum status (*block_submit)(void *context, struct block_request *request);
+    /* Synchronous: does the disk now accept the write or flush that it refused last? What it has
+     * there is read, written back and flushed. EMPTY: it refused none. BUSY: requests are under
+     * way. IO_ERROR: no. NULL: the machine cannot tell. */
+    enum status (*block_retry)(void *context);
 
     /* Links to peers: ordered byte streams, one per peer node and lane, that may end at any time and are re-established by the
      * machine without being asked (events: up, data, down). Bytes are not trusted: crypto/channel runs on top. */

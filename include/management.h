@@ -84,6 +84,10 @@
  *
  *   time-server ADDRESS:PORT | none
  *                 ask this one for the time (IPv4), until this node's next boot
+ *   time-step     (leader only; since release 0.10) set the world's wall clock to the time of most
+ *                 nodes. Ask again until `stepped 1 time_ms N`: that is committed
+ *   time-suspended SECONDS
+ *                 the host was suspended for so long, so a step of that size is no fault
  *
  * histogram NAME count N sum_ns N max_ns N buckets B:N B:N ...      durations; empty buckets are left out; numbers as in include/histogram.h
  *

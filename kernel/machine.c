@@ -70,6 +70,12 @@ static enum status block_submit(void *context, struct block_request *request)
     return disk_submit(request);
 }
 
+static enum status block_retry(void *context)
+{
+    (void)context;
+    return disk_retry();
+}
+
 static void restart(void *context, const char *why)
 {
     (void)context;
@@ -156,6 +162,7 @@ struct machine *machine_init(const struct boot_config *boot)
         .block_fetch = block_fetch,
         .block_write = block_write,
         .block_submit = block_submit,
+        .block_retry = block_retry,
         .link_room = link_room,
         .link_send = link_send,
         .link_flush = link_flush,

@@ -304,6 +304,8 @@ const struct help_topic help_topics[] = {
      .example = "move demo 2"},
     {.name = "ntp",
      .details = "ADDRESS is IPV4[:PORT]. Nodes on hosts use their hosts' clocks instead.",
+     .options = OPTIONS(
+         {"--step", "set the world's wall clock to the nodes' time now, forward or back", NULL}),
      .example = "ntp demo 192.168.1.1"},
     {.name = "upgrade",
      .details = "Restarts one node at a time, then updates the world's code. Programs keep running "

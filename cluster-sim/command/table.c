@@ -165,7 +165,14 @@ static enum outcome desktop(struct cluster *cluster, const struct arguments *arg
 
 static enum outcome ntp(struct cluster *cluster, const struct arguments *arguments)
 {
-    return command_ntp(cluster, arguments_word(arguments, 1));
+    const char *server = arguments_word(arguments, 1);
+    if (!arguments_has(arguments, "--step")) {
+        return command_ntp(cluster, server);
+    }
+    return server == NULL
+               ? command_ntp_step(cluster)
+               : outcome_fail(OUTCOME_USAGE, "--step takes no address: set the time server first, "
+                                             "and see in `status` that it answers");
 }
 
 static enum outcome move(struct cluster *cluster, const struct arguments *arguments)
@@ -405,7 +412,7 @@ const struct command commands[] = {
      .with = forward_add},
     {"move", "DIR NODE [--force]", "move the world to another node: a planned switchover",
      .with = move},
-    {"ntp", "DIR [ADDRESS|none]", "show or set the nodes' time server", .with = ntp},
+    {"ntp", "DIR [ADDRESS|none] [--step]", "show or set the nodes' time server", .with = ntp},
     {"upgrade", "DIR [--to KERNEL]", "upgrade a running cluster to this command's release",
      .with = upgrade},
     {"resize", "DIR [--size SIZE] [--memory MIB] [--world-memory MIB] [--disk MIB]",

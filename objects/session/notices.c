@@ -8,8 +8,6 @@
 
 enum { PLACES = ABI_NOTICES_MAX - 1, MORE = PLACES };
 
-#define KEY_OF_WORLD 1 /* without a session */
-
 /* Whose notice stands in which place. */
 static struct owner {
     const struct session *session; /* NULL: nobody's */
@@ -67,9 +65,9 @@ void notice_put(const struct session *session, unsigned key, uint64_t until_ns, 
     write_notice(place, until_ns, line);
 }
 
-void notice_put_of_world(const char *text)
+void notice_put_of_world(enum world_notice key, const char *text)
 {
-    unsigned place = find(NULL, KEY_OF_WORLD);
+    unsigned place = find(NULL, key);
     if (text[0] == 0) {
         if (place < PLACES)
             take_back(place);
@@ -78,10 +76,10 @@ void notice_put_of_world(const char *text)
     if (place == PLACES)
         place = find(NULL, 0);
     if (place == PLACES) {
-        place = 0;
+        place = owners[0].session != NULL ? 0 : 1;
         write_notice(MORE, 0, "- more");
     }
-    owners[place] = (struct owner){NULL, KEY_OF_WORLD};
+    owners[place] = (struct owner){NULL, key};
     write_notice(place, 0, text);
 }
 

@@ -23,12 +23,15 @@ struct session;
 void notice_put(const struct session *session, unsigned key, uint64_t until_ns, const char *text,
                 size_t bytes);
 
-/* The one notice of the world itself, which takes another's place if it has to:
+enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS };
+
+/* A notice of the world itself, which takes a session's place if it has to:
  *
  *   - objects lost_ms N point N   when Python ended, since 1970; the restore point before, or 0
+ *   - crash-loop NAME...          services that keep restarting
  *
  * An empty text takes it back. */
-void notice_put_of_world(const char *text);
+void notice_put_of_world(enum world_notice key, const char *text);
 
 /* The session has ended. */
 void notices_forget(const struct session *session);

@@ -42,6 +42,7 @@
 #include "objects/world/screen/relay.h"
 #include "objects/world/services/arrival.h"
 #include "objects/world/services/boot.h"
+#include "objects/world/services/crash_loops.h"
 #include "objects/world/update/renewal.h"
 
 #define XSAVE_BYTES_MAX 2784 /* entry.S has room for so much */
@@ -108,7 +109,7 @@ static uint64_t poll(uint64_t now_ns)
     arrival_poll();
     throttle_poll(now_ns);
     network_poll(now_ns);
-    uint64_t boot_due_ns = boot_poll(now_ns);
+    uint64_t boot_due_ns = earlier(boot_poll(now_ns), crash_loops_poll(now_ns));
     runs_poll();
     uint64_t python_due_ns = python_poll(now_ns);
     viewers_poll();

@@ -373,9 +373,10 @@ static bool moment_is_due(const struct node *node, const struct world_facts *wor
     if (last == NULL) {
         return node_now_ns(node) - keeper->empty_since_ns >= every_ms(keeper) * MS;
     }
-    /* After a restart the clock may be a little behind the last one's time. */
-    return last->epoch != world->epoch &&
-           time_of(node).wall_ns / MS >= last->time_ms + every_ms(keeper);
+    /* After a restart the clock may be a little behind the last one's time; after a step, far. */
+    const uint64_t now_ms = time_of(node).wall_ns / MS;
+    return last->epoch != world->epoch && (now_ms >= last->time_ms + every_ms(keeper) ||
+                                           now_ms + MOMENTS_EVERY_MS < last->time_ms);
 }
 
 static bool trim_is_due(struct node *node)

@@ -499,6 +499,7 @@ static void resume_world(struct node *node)
 
 void node_tick(struct node *node)
 {
+    node_disk_retry_tick(node);
     if (node_awaits_repair(node)) {
         peers_tick(node->peers, node_now_ns(node));
         peers_flush(node->peers);
@@ -565,7 +566,7 @@ uint64_t node_deadline_ns(const struct node *node)
         return peers_deadline_ns(node->peers);
     }
     if (!takes_part(node)) {
-        return UINT64_MAX;
+        return node_disk_retry_deadline_ns(node);
     }
     if (node->filling && !node->fill_waits) {
         return 0;
@@ -582,6 +583,7 @@ uint64_t node_deadline_ns(const struct node *node)
     deadline = earlier(deadline, node_arp_deadline_ns(node));
     deadline = earlier(deadline, node_features_deadline_ns(node));
     deadline = earlier(deadline, node_disk_health_deadline_ns(node));
+    deadline = earlier(deadline, node_disk_retry_deadline_ns(node));
     deadline = earlier(deadline, node_agreement_deadline_ns(node));
     deadline = earlier(deadline, node_probe_deadline_ns(node));
     deadline = earlier(deadline, node_clock_deadline_ns(node));

@@ -78,6 +78,14 @@ uint64_t node_clock_own_ns(const struct node *node)
     return told_ns >= CLOCK_REAL_NS_MIN ? told_ns : 0;
 }
 
+uint64_t node_clock_hardware_ns(const struct node *node)
+{
+    int64_t distance;
+    return clock_span_middle(&node->clock.hardware, &distance)
+               ? node_now_ns(node) + (uint64_t)distance
+               : 0;
+}
+
 bool node_clock_use_server(struct node *node, const uint8_t address[4], uint16_t port)
 {
     struct node_clock *clock = &node->clock;
@@ -137,8 +145,11 @@ void node_clock_steer(struct node *node)
     struct world_time time;
     note_own(node, now_ns);
     world_time(node->world, now_ns, &time);
-    if (real_time(node, &time, now_ns, &real_ns)) {
-        world_real_time(node->world, real_ns);
+    const bool is_known = real_time(node, &time, now_ns, &real_ns);
+    if (!world_hosting(node->world)) {
+        node_condition_forget(node, CONDITION_WORLD_CLOCK);
+    } else if (is_known) {
+        node_wall_clock_steer(node, real_ns);
     }
 }
 
@@ -166,9 +177,19 @@ static void tell(struct node *node, unsigned peer)
         .source = clock->clocks.peers[node->boot->node_number].source,
         .hosts = world_hosting(node->world),
     };
+    if ((node_peer_capabilities(node, peer) & CAPABILITY_WALL_STATE) != 0) {
+        note.wall_state = (uint16_t)clock->wall.state;
+    }
     enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_CLOCK,
                                     (const uint8_t *)&note, sizeof note, NULL, 0);
     (void)status; /* the next one comes soon */
+}
+
+void node_clock_tell_all(struct node *node)
+{
+    for (unsigned peer = 1; peer <= node->boot->node_count; peer++) {
+        tell(node, peer);
+    }
 }
 
 void node_clock_tick(struct node *node)
@@ -182,12 +203,10 @@ void node_clock_tick(struct node *node)
     bool in_turn = node_now_ns(node) >= clock->tell_due_ns;
     bool due = in_turn || (hosts && !clock->hosts);
     clock->tells += in_turn && !clock->agreed; /* who has agreed waits no more */
-    for (unsigned peer = 1; peer <= node->boot->node_count && due; peer++) {
-        tell(node, peer);
-    }
     clock->hosts = hosts;
     clock->from_host |= hosts;
     if (due) {
+        node_clock_tell_all(node);
         node_clock_steer(node);
         clock->tell_due_ns = node_now_ns(node) + (uint64_t)CLOCK_TELL_MS * MS;
     }
@@ -214,6 +233,9 @@ enum status node_clock_message(struct node *node, unsigned peer,
         const struct world_time told = {note.world_ns, note.wall_ns, note.epoch};
         world_follow_time(node->world, &told, &age, from_host);
         node->clock.from_host = from_host;
+        if (!world_hosting(node->world)) {
+            node->clock.wall.state = (enum wall_state)note.wall_state;
+        }
     }
     return STATUS_OK;
 }
@@ -232,6 +254,8 @@ void node_clock_init(struct node *node)
 {
     const uint8_t *port = node->boot->time_server_port;
     clocks_init(&node->clock.clocks);
+    node->clock.wall.state = WALL_UNSET;
+    node->release.capabilities |= CAPABILITY_WALL_STATE;
     node->clock.hardware = CLOCK_SPAN_UNKNOWN;
     (void)node_clock_use_server(node, node->boot->time_server, (uint16_t)(port[0] | port[1] << 8));
 }

@@ -23,7 +23,14 @@ static uint64_t time_of_day(const struct node *node, int64_t *wrong_ns)
     if (wrong_ns != NULL) {
         *wrong_ns = known && own_ns != 0 ? (int64_t)(own_ns - agreed_ns) : 0;
     }
-    return known ? agreed_ns : own_ns;
+    const uint64_t time_ns = known ? agreed_ns : own_ns;
+    /* A time server that the world's clock and the hardware clock contradict dates no event. */
+    struct world_time world;
+    world_time(node->world, now_ns, &world);
+    const bool is_outvoted = world.wall_ns >= CLOCK_REAL_NS_MIN &&
+                             !wall_clock_is_near(world.wall_ns, time_ns) &&
+                             wall_clock_is_near(world.wall_ns, node_clock_hardware_ns(node));
+    return is_outvoted ? world.wall_ns : time_ns;
 }
 
 uint64_t node_event(const struct node *node, enum log_level level, const char *kind,
@@ -166,7 +173,15 @@ static void look_at_clock(struct node *node)
     (void)time_of_day(node, &wrong_ns);
     int64_t wrong_s = wrong_ns / SECOND;
     bool wrong = wrong_s > NODE_CLOCK_WRONG_S || wrong_s < -NODE_CLOCK_WRONG_S;
-    if (wrong) {
+    const uint64_t hardware_ns = node_clock_hardware_ns(node), own_ns = node_clock_own_ns(node);
+    if (hardware_ns != 0 && !wall_clock_is_near(hardware_ns, own_ns)) {
+        const bool is_ahead = own_ns > hardware_ns;
+        const uint64_t apart_ns = is_ahead ? own_ns - hardware_ns : hardware_ns - own_ns;
+        node_condition_raise(node, CONDITION_NODE_CLOCK,
+                             "the time server of node %u is %llu s %s its hardware clock", self,
+                             (unsigned long long)(apart_ns / SECOND),
+                             is_ahead ? "ahead of" : "behind");
+    } else if (wrong) {
         node_condition_raise(
             node, CONDITION_NODE_CLOCK, "the clock below node %u is %lld s %s those of the others",
             self, (long long)(wrong_s < 0 ? -wrong_s : wrong_s), wrong_s < 0 ? "behind" : "before");
@@ -211,4 +226,5 @@ void node_events_tick(struct node *node)
     look_at_majority(node, &facts);
     look_at_world(node);
     look_at_clock(node);
+    node_health_tick(node);
 }

@@ -15,10 +15,13 @@
 #include "replicate/node/node.h"
 #include "replicate/node/node_arp.h"
 #include "replicate/node/node_conditions.h"
+#include "replicate/node/node_disk_retry.h"
 #include "replicate/node/node_features.h"
+#include "replicate/node/node_health.h"
 #include "replicate/node/node_links.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
+#include "replicate/node/node_wall_clock.h"
 #include "replicate/node/repair.h"
 #include "replicate/store/store.h"
 #include "replicate/world/clocks.h"
@@ -99,6 +102,7 @@ struct node_disk_report {
 /* What this node knows of time (node_clock.c). */
 struct node_clock {
     struct clocks clocks;
+    struct node_wall_clock wall;
     struct clock_span hardware;       /* real time by the hardware clock, over our machine time */
     struct clock_span server;         /* the same by the time server */
     uint64_t server_heard_ns;         /* machine time; 0: never */
@@ -190,6 +194,8 @@ struct node {
     struct node_clock clock;
     struct node_events events;
     struct node_conditions conditions;
+    struct node_health health;
+    struct node_disk_retry disk_retry;
     struct agreement agreement;
     struct node_contradiction contradiction; /* of the host, by us; epoch 0: none */
     uint64_t contradiction_checks;
@@ -208,6 +214,7 @@ uint32_t node_capabilities(const struct node *node);
 /* Those of one peer; none while it is not linked. */
 uint32_t node_peer_capabilities(const struct node *node, unsigned peer);
 /* node_disk.c */
+#define NODE_WRITE_FAILED "a write failed, as on a full host: the node restarts when it succeeds"
 void node_open_disk(struct node *node);
 /* The disk is damaged, `damage` says where: take no part and leave it as it is, until a leader says that a majority does without this node. */
 void node_await_repair(struct node *node, const char *damage);
@@ -261,6 +268,9 @@ enum clock_source node_clock_source(const struct node *node);
 void node_clock_steer(struct node *node);
 /* This node's own time of day, whatever others say; 0: it has none. */
 uint64_t node_clock_own_ns(const struct node *node);
+/* The same by its hardware clock alone. */
+uint64_t node_clock_hardware_ns(const struct node *node);
+void node_clock_tell_all(struct node *node);
 void node_clock_peer_up(struct node *node, unsigned peer);
 void node_clock_peer_down(struct node *node, unsigned peer);
 /* INVALID. */

@@ -299,7 +299,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
         (ull)group.term, (ull)group.commit_index, (ull)group.applied_index, (ull)group.last_index, raft_id_node(group.leader_id), group.voter ? 1 : 0,
         group.majority ? 1 : 0);
     node_say(answer, "disk state %s reason %s", group.disk_failed ? "failed" : disk_word(node->disk),
-        group.disk_failed ? "a write failed: the node stands aside until it is started again" : node->disk_reason);
+        group.disk_failed ? NODE_WRITE_FAILED : node->disk_reason);
     if (part) {
         node_say(answer, "disk_health %s takes_us %llu others_us %llu", node_disk_health_word(node->disk_health),
             (ull)disk_watch_median_ns(&node->disk_watch) / 1000u, (ull)node_disk_others_ns(node) / 1000u);
@@ -448,6 +448,8 @@ static void command_time_server(struct node *node, const struct node_answer *ans
     const uint8_t address[4] = {(uint8_t)numbers[0], (uint8_t)numbers[1], (uint8_t)numbers[2],
                                 (uint8_t)numbers[3]};
     if (node_clock_use_server(node, address, (uint16_t)numbers[4])) {
+        node->clock.wall.has_new_server = true;
+        node->clock.wall.named_ns = node_now_ns(node);
         node_say(answer, "ok");
     } else {
         node_fail(answer, STATUS_REFUSED, "this machine can ask no time server");
@@ -619,6 +621,10 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         command_keep_checkpoint(node, &answer, text + 16);
     } else if (strncmp(text, "time-server ", 12) == 0) {
         command_time_server(node, &answer, text + 12);
+    } else if (strcmp(text, "time-step") == 0 && part) {
+        node_wall_clock_step(node, &answer);
+    } else if (strncmp(text, "time-suspended ", 15) == 0) {
+        node_wall_clock_suspended(node, &answer, text + 15);
     } else if (strncmp(text, "ping ", 5) == 0) {
         node_say(&answer, "pong %s", text + 5);
         node_say(&answer, "ok");

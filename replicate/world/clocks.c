@@ -57,6 +57,7 @@ bool clock_note_valid(const struct clock_note *note)
     return lead && note->sent_ns < time_max_ns && note->world_ns < time_max_ns &&
            note->wall_ns < 2 * time_max_ns && note->real_ns < 2 * time_max_ns &&
            note->source <= CLOCK_SOURCE_SERVER && note->hosts <= 1 &&
+           note->wall_state <= WALL_UNSET &&
            (note->source == CLOCK_SOURCE_NONE || note->real_ns >= CLOCK_REAL_NS_MIN);
 }
 
@@ -132,4 +133,15 @@ bool clocks_real(const struct clocks *clocks, unsigned voices, uint64_t shown_ns
     uint64_t earliest = times[count - voices], latest = times[voices - 1];
     *out = shown_ns < earliest ? earliest : shown_ns > latest ? latest : shown_ns;
     return true;
+}
+
+unsigned clocks_count_near(const struct clocks *clocks, enum clock_source source, uint64_t time_ns,
+                           uint64_t within_ns, uint64_t now_ns)
+{
+    uint64_t times[MACHINE_PEERS_MAX];
+    unsigned near = 0;
+    for (unsigned i = collect(clocks, source, now_ns, times); i-- > 0;) {
+        near += times[i] <= time_ns + within_ns && time_ns <= times[i] + within_ns;
+    }
+    return near;
 }

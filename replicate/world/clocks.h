@@ -9,7 +9,7 @@
  *                counter. Nobody is believed alone: clocks_real takes the median of the nodes.
  *   world clock  monotonic, from 1 at birth (world_clock.h). It runs with the counter of
  *                the host. The others know what it shows, as they know their lead over the host.
- *   wall clock   the world's UTC (ditto): is led towards the median, and never set back.
+ *   wall clock   the world's UTC (ditto): is led towards the median; only the owner sets it back.
  *
  * HOW A LEAD IS MEASURED. Every node tells every other what its counter shows (struct clock_note).
  * A note takes some time to arrive, never less than none: so whoever gets it knows a least lead of
@@ -20,7 +20,7 @@
  * counter that jumped: the older ones are forgotten.
  *
  * Notes go only to peers that told CAPABILITY_CLOCKS. Pure data: no I/O, no memory of its own; what
- * comes from a peer is checked by clock_note_valid. Called by replicate/node/node_clock.c alone. */
+ * comes from a peer is checked by clock_note_valid. Called by replicate/node alone. */
 #ifndef EIDOLON_REPLICATE_CLOCKS_H
 #define EIDOLON_REPLICATE_CLOCKS_H
 
@@ -65,16 +65,21 @@ enum clock_source { CLOCK_SOURCE_NONE, CLOCK_SOURCE_HARDWARE, CLOCK_SOURCE_SERVE
 /* After 2110. */
 #define CLOCK_REAL_NS_MAX (1ull << 62)
 
+/* Has the wall clock been set since all nodes were off (replicate/node/node_wall_clock.h)? Numbers
+ * are part of the protocol. */
+enum wall_state { WALL_SET, WALL_AWAITS_SERVER, WALL_UNSET };
+
 /* What a node tells a peer. On the wire as it stands: little-endian. */
 struct clock_note {
     uint64_t sent_ns;   /* the sender's counter; the fields below are of that instant */
     int64_t lead_least; /* of the receiver over the sender; CLOCK_LEAST_UNKNOWN */
     uint64_t world_ns;  /* the world's clocks; 0: not known */
     uint64_t wall_ns;
-    uint64_t epoch;   /* the last one that the sender has committed */
-    uint64_t real_ns; /* UTC by the sender alone */
-    uint32_t source;  /* enum clock_source, of real_ns */
-    uint32_t hosts;   /* 1: the sender runs the world, so its clocks are the world's */
+    uint64_t epoch;      /* the last one that the sender has committed */
+    uint64_t real_ns;    /* UTC by the sender alone */
+    uint32_t source;     /* enum clock_source, of real_ns */
+    uint16_t hosts;      /* 1: the sender runs the world, so its clocks are the world's */
+    uint16_t wall_state; /* enum wall_state; 0 without CAPABILITY_WALL_STATE */
 };
 static_assert(sizeof(struct clock_note) == 56, "clock note layout");
 
@@ -107,5 +112,9 @@ void clocks_own(struct clocks *clocks, unsigned self, uint64_t real_ns, enum clo
  * the others do not count. `voices` 0: most of those heard. False: too few were heard. */
 bool clocks_real(const struct clocks *clocks, unsigned voices, uint64_t shown_ns, uint64_t now_ns,
                  uint64_t *out);
+/* How many of those that were heard lately, and have at least `source`, are within `within_ns` of
+ * `time_ns`. */
+unsigned clocks_count_near(const struct clocks *clocks, enum clock_source source, uint64_t time_ns,
+                           uint64_t within_ns, uint64_t now_ns);
 
 #endif

@@ -180,17 +180,34 @@ uint32_t moment_list_add(struct moment_list *list, const struct moment *moment,
     return added->number;
 }
 
-/* Does the schedule do without `moment`, which `next` follows? */
-static bool is_outlived(const struct moment *moment, const struct moment *next, uint64_t now_ms,
+/* The age of the restore point in `row`, for a rule that keeps one in each `span_ms`. A longer gap
+ * than that rule leaves may be a step of the clock, so it counts as one span. */
+static uint64_t age_of(const struct moment_list *list, uint32_t row, uint64_t now_ms,
+                       uint64_t span_ms)
+{
+    uint64_t age_ms = 0;
+    for (; row < list->count; row++) {
+        const uint64_t from_ms = list->moments[row].time_ms;
+        const uint64_t to_ms = row + 1 < list->count ? list->moments[row + 1].time_ms : now_ms;
+        const uint64_t gap_ms = to_ms > from_ms ? to_ms - from_ms : 0;
+        age_ms += gap_ms > 2 * span_ms ? span_ms : gap_ms;
+    }
+    return age_ms;
+}
+
+/* Does the schedule do without the one in `row`, which is not the last? */
+static bool is_outlived(const struct moment_list *list, uint32_t row, uint64_t now_ms,
                         uint64_t every_ms)
 {
-    uint64_t hour_ms = PER_HOUR * every_ms, day_ms = HOURS_PER_DAY * hour_ms;
-    uint64_t age_ms = now_ms > next->time_ms ? now_ms - next->time_ms : 0;
-    if (moment->kind != MOMENT_SCHEDULED || age_ms >= DAYS * day_ms) {
-        return moment->kind != MOMENT_NAMED && age_ms >= DAYS * day_ms;
+    const struct moment *moment = &list->moments[row], *next = moment + 1;
+    const uint64_t hour_ms = PER_HOUR * every_ms, day_ms = HOURS_PER_DAY * hour_ms;
+    const bool is_expired = age_of(list, row + 1, now_ms, day_ms) >= DAYS * day_ms;
+    if (moment->kind != MOMENT_SCHEDULED || is_expired) {
+        return moment->kind != MOMENT_NAMED && is_expired;
     }
-    uint64_t span_ms = age_ms >= day_ms ? day_ms : hour_ms;
-    return age_ms >= hour_ms && moment->time_ms / span_ms == next->time_ms / span_ms &&
+    const uint64_t span_ms = age_of(list, row + 1, now_ms, hour_ms) >= day_ms ? day_ms : hour_ms;
+    return age_of(list, row + 1, now_ms, every_ms) >= hour_ms &&
+           moment->time_ms / span_ms == next->time_ms / span_ms &&
            moment_kind_of(next) != MOMENT_BEFORE_CRASH;
 }
 
@@ -198,8 +215,7 @@ void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_
                       const struct moment_uses *uses)
 {
     for (uint32_t row = 0; row + 1 < list->count;) {
-        if (!is_in_use(&list->moments[row], uses) &&
-            is_outlived(&list->moments[row], &list->moments[row + 1], now_ms, every_ms)) {
+        if (!is_in_use(&list->moments[row], uses) && is_outlived(list, row, now_ms, every_ms)) {
             remove_row(list, row);
         } else {
             row++;

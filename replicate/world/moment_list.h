@@ -111,7 +111,7 @@ void moment_list_remove(struct moment_list *list, uint32_t number);
 /* Remove what the schedule no longer keeps at `now_ms`, where a moment is due each `every_ms`: after
  * six times as long only the last of each such "hour" stays, after 24 of these the last of each
  * "day", after 14 days none. A moment ages from the next one on, as the world may have rested in it
- * until then. Those in use stay. */
+ * until then. A long gap, such as a step of the clock, counts as one interval. Those in use stay. */
 void moment_list_thin(struct moment_list *list, uint64_t now_ms, uint64_t every_ms,
                       const struct moment_uses *uses);
 

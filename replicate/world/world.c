@@ -315,11 +315,26 @@ static void begin_history(const struct world *world, struct abi_info *info)
     }
 }
 
+/* The rewind that made the last committed epoch; NULL: none did. */
+static const struct moment_rewind *last_rewind(const struct world *world)
+{
+    const struct moment_rewind *rewind =
+        world->ops.moments != NULL ? &world->ops.moments(world->ops.context)->rewind : NULL;
+    return rewind != NULL && rewind->epoch == world->committed ? rewind : NULL;
+}
+
+/* A restore point from before a step back must not bring its date along. */
+static uint64_t recorded_wall_ns(const struct world *world)
+{
+    const struct moment_rewind *rewind = last_rewind(world);
+    return rewind != NULL ? rewind->wall_clock_ns : world->record.wall_clock_ns;
+}
+
 /* If the world has just gone back to a moment, it lives that time once more. */
 static void tell_rewind(struct world *world, struct abi_info *info)
 {
-    const struct moment_rewind *rewind = world->ops.moments != NULL ? &world->ops.moments(world->ops.context)->rewind : NULL;
-    if (rewind == NULL || rewind->epoch != world->committed) {
+    const struct moment_rewind *rewind = last_rewind(world);
+    if (rewind == NULL) {
         return;
     }
     struct rewound rewound = {.boot_history = world->network != NULL ? world->network->history : 0};
@@ -347,7 +362,7 @@ static void announce_resume(struct world *world, uint32_t kind)
         begin_history(world, &info);
     }
     tell_rewind(world, &info);
-    info.off_ns += world_clock_set_since(&world->clock, world->record.clock_ns, world->record.wall_clock_ns);
+    info.off_ns += world_clock_set_since(&world->clock, world->record.clock_ns, recorded_wall_ns(world));
     world->resumed = info.resumed;
     world->progress_written = info.transmit_released;
     world->console_progress_written = info.console_released;
@@ -390,7 +405,7 @@ void world_host(struct world *world)
         world_try_birth(world);
     } else if (world->record.life == WORLD_LIFE_RUNNING) {
         world->clock_guessed = world->clock.world_ns == 0;
-        world_clock_resume(&world->clock, world->record.clock_ns, world->record.wall_clock_ns,
+        world_clock_resume(&world->clock, world->record.clock_ns, recorded_wall_ns(world),
                            world->came_ns, now);
         announce_resume(world, kind);
     }
@@ -540,22 +555,45 @@ uint64_t world_off_ns(const struct world *world)
     return off_ns;
 }
 
-void world_real_time(struct world *world, uint64_t real_ns)
+static bool may_set_clock(struct world *world)
 {
+    return world->hosting && world->record.life == WORLD_LIFE_RUNNING && world_has_room(world);
+}
+
+/* The world learns of a step by a change of off_ns. */
+static void announce_step(struct world *world, uint64_t added_ns)
+{
+    const uint64_t off_ns = world_off_ns(world) + added_ns;
     const uint64_t place = ABI_INFO_ADDRESS + offsetof(struct abi_info, off_ns);
-    uint64_t off_ns;
-    if (!world->hosting || world->record.life != WORLD_LIFE_RUNNING || !world_has_room(world) ||
-        image_read(world->image, place - ABI_WORLD_BASE, &off_ns, sizeof off_ns) != STATUS_OK) {
-        return; /* it is told again */
+    enum status status = world_write(world, place, &off_ns, sizeof off_ns);
+    CHECK(status == STATUS_OK); /* there is room */
+    world->wake = true;         /* timers of the wall clock may be overdue */
+}
+
+bool world_real_time(struct world *world, uint64_t real_ns)
+{
+    if (!may_set_clock(world)) {
+        return false;
     }
     uint64_t now_ns = world->machine->now_ns(world->machine->context);
     uint64_t set_ns = world_clock_steer(&world->clock, real_ns, now_ns);
     if (set_ns != 0) {
-        off_ns += set_ns;
-        enum status status = world_write(world, place, &off_ns, sizeof off_ns);
-        CHECK(status == STATUS_OK); /* there is room */
-        world->wake = true;         /* timers of the wall clock may be overdue */
+        announce_step(world, set_ns);
     }
+    return true;
+}
+
+bool world_step_wall_clock(struct world *world, uint64_t wall_ns)
+{
+    if (!may_set_clock(world) || world->paused) {
+        return false;
+    }
+    const uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    world_clock_set(&world->clock, now_ns, world_clock_at(&world->clock, now_ns), wall_ns,
+                    world->clock.epoch);
+    announce_step(world, 1); /* it is no time off */
+    world->freeze_asked = true;
+    return true;
 }
 
 /* -- facts -- */

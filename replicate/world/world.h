@@ -128,8 +128,11 @@ void world_epoch_came(struct world *world, uint64_t epoch, uint64_t came_ns);
 /* For so long in all no node was on, as the ABI page says. */
 uint64_t world_off_ns(const struct world *world);
 /* Now it is `real_ns`, by the median of the nodes: the host leads the wall clock there. To be told
- * as soon as the world is resumed, and at least every CLOCK_STEER_MAX_MS. */
-void world_real_time(struct world *world, uint64_t real_ns);
+ * as soon as the world is resumed, and at least every CLOCK_STEER_MAX_MS.
+ * False: not now, or the world does not run here. */
+bool world_real_time(struct world *world, uint64_t real_ns);
+/* Set the wall clock in either direction, and no other clock. False: as above. */
+MUST_CHECK bool world_step_wall_clock(struct world *world, uint64_t wall_ns);
 
 /* -- the running world: as node_world_* (replicate/node/node.h) -- */
 /* Host: the world's heap reaches to the end of what this node has for it, from the open epoch on.

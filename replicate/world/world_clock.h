@@ -3,7 +3,7 @@
  * What holds, whatever is killed, moved, cut, frozen or switched off:
  *
  *   1. No clock steps back. What a program read stands in an epoch, and whoever resumes that epoch
- *      begins at least with what its record says.
+ *      begins at least with what its record says. Only the owner steps the wall clock back.
  *   2. The monotonic clock contains each outage, to 10 ms, as long as one node was on that knew it:
  *      all nodes follow it (replicate/world/clocks.h), and tell it to those that come back.
  *   3. While no node was on it stands still, with all that waits for it. Of an idle world that is
@@ -12,7 +12,7 @@
  *      difference in a second, at most CLOCK_SLEW_PPM_MAX. One that is early runs slower until it
  *      is right. One that is late by more than CLOCK_STEP_MS is set forward: no node was on, or the
  *      host's machine slept. All that it was set by is the ABI page's off_ns: what the monotonic
- *      clock lacks.
+ *      clock lacks. replicate/node/node_wall_clock.h decides whether a large step is made.
  *
  * Where a node does not know the clock (it just started, or the host is of a release that does not
  * tell), the time since it applied the last epoch stands in for it. Embedded in struct world; pure

@@ -3,6 +3,7 @@
 import os
 import unittest
 
+import system_files
 from linux_world import LinuxWorld
 from puppet import PuppetWorld
 from world import BUILD
@@ -49,6 +50,27 @@ class Outage(unittest.TestCase):
         self.assertEqual(world.do("import time\ntime.monotonic() // 86400"), 0)
         self.assertEqual(world.do("time.clock_gettime(time.CLOCK_BOOTTIME) // 86400"), 1)
         self.assertEqual(world.do("float(open('/proc/uptime').read().split()[0]) // 86400"), 1)
+
+    def test_wall_timers_follow_a_step_back_and_the_uptime_does_not(self):
+        world = PuppetWorld(system_files.python("ctypes"))
+        self.addCleanup(world.stop)
+        world.do("""
+import ctypes, os, select, struct, time
+def timer(seconds):
+    library = ctypes.CDLL(None)
+    file = library.timerfd_create(time.CLOCK_REALTIME, 0)
+    at = divmod(int((time.time() + seconds) * 1e9), 10**9)
+    assert library.timerfd_settime(file, 1, struct.pack("4q", 0, 0, *at), None) == 0
+    return file
+waiter, old = select.epoll(), timer(3600)
+waiter.register(old)""")
+        self.assertEqual(world.do("len(os.read(timer(0.05), 8))"), 8)
+        world.command(f"back {DAY_MS}")
+        self.assertEqual(world.do("len(os.read(timer(0.05), 8))"), 8)
+        self.assertEqual(world.do("time.clock_gettime(time.CLOCK_BOOTTIME) // 3600"), 0)
+        for expired in 0, 1:
+            world.command(f"forward {DAY_MS}")
+            self.assertEqual(world.do("len(waiter.poll(0))"), expired)
 
     def test_no_clock_can_be_set(self):
         world = PuppetWorld()

@@ -70,6 +70,22 @@ class Services(System):
                          ("active\ninactive\n", 0))
         self.world.pass_time(self.world.is_idle, "nothing is due any more")
 
+    def test_a_crash_loop_is_noticed_until_the_service_runs_steadily_or_is_stopped(self):
+        def await_loops(names):
+            def noticed():
+                page = bytes.fromhex(self.world.command("notices"))
+                return page.partition(b"- crash-loop ")[2].partition(b"\0")[0].decode()
+            self.world.pass_time(lambda: noticed() == names, f"the notice names `{names}`")
+
+        lines = "Restart=always", "RestartSec=1", "ExecStart=/bin/sh -c 'read x </fifo'"
+        self.begin(*unit("b", *lines, enabled=True), *unit("a", *lines, enabled=True))
+        await_loops("a.service b.service")
+        self.sh("systemctl stop a")
+        await_loops("b.service")
+        self.sh("mkfifo /fifo")
+        await_loops("")
+        self.world.pass_time(lambda: self.world.rest() is None, "nothing is due any more")
+
     def test_a_daemon_that_ended_starts_again_without_what_it_left(self):
         self.begin(member("daemon", b"sleep 1000 & echo $$ >/run/d.pid; wait"),
                    *unit("d", "Type=forking", "PIDFile=/run/d.pid", "KillMode=mixed",

@@ -8,15 +8,14 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/network/host_watch.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk_cache.h"
-#include "cluster-sim/command/state/log_rotation.h"
 #include "cluster-sim/command/state/placement.h"
 
 enum {
     PAUSE_FIRST_MS = 100,
     LIVED_MS = 10000, /* a node that ran so long did not fail to start */
-    LOOK_MS = 2000,
 };
 
 static volatile sig_atomic_t terminated;
@@ -110,9 +109,15 @@ enum outcome agent_end(struct agent *agent, int signal_number, const char *note)
 
 /* --- Life --- */
 
+static void announce(enum event_level level, const char *sentence)
+{
+    agent_say(level, "%s", sentence);
+}
+
 static void serve_round(struct agent *agent, struct poll_set *set)
 {
     static uint64_t uncache_ms;
+    static struct host_watch host = {.announce = announce};
     uint64_t now_ms = clock_ms();
     if (agent->wanted && agent->process < 0 && now_ms >= agent->next_start_ms) {
         start(agent);
@@ -121,9 +126,9 @@ static void serve_round(struct agent *agent, struct poll_set *set)
     if (now_ms >= agent->next_look_ms) {
         host_wire_tend(&agent->wire);
         agent_tell_events(agent);
-        log_rotate_running(agent->node);
+        host_watch_tend(&host, &agent->link);
         disk_cache_tend(agent->node, agent->node, now_ms, &uncache_ms);
-        agent->next_look_ms = now_ms + LOOK_MS;
+        agent->next_look_ms = now_ms + HOST_WATCH_MS;
     }
     set->count = 0;
     set->timeout_ms = UINT32_MAX;

@@ -18,6 +18,7 @@
 #include "cluster-sim/command/nodes/status_past.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/disk_cache.h"
+#include "cluster-sim/command/state/host_space.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "include/agent.h"
 #include "include/boot_config.h"
@@ -83,7 +84,8 @@ static const char *uncache(const struct agent *agent, const char *from)
 
 static void answer_status(struct agent *agent, uint64_t ticket)
 {
-    char text[REASON_BYTES + 192], reason[REASON_BYTES] = "-", backup[48] = "";
+    char text[REASON_BYTES + 288], reason[REASON_BYTES] = "-", backup[48] = "";
+    const struct host_space space = host_space_measure(agent->node);
     uint64_t backup_ms = status_past_backup_ms(agent->node);
     pid_t pid = 0;
     bool runs = qemu_running(agent->node, &pid);
@@ -95,8 +97,11 @@ static void answer_status(struct agent *agent, uint64_t ticket)
                        (unsigned long long)backup_ms);
     }
     (void)snprintf(text, sizeof text,
-                   "agent release " RELEASE_TEXT "\n%s%sqemu state %s pid %ld reason %s\nok\n",
-                   backup, node_folder_waits() ? "bundle waits\n" : "",
+                   "agent release " RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
+                   "%s%sqemu state %s pid %ld reason %s\nok\n",
+                   (unsigned long long)space.size_bytes, (unsigned long long)space.free_bytes,
+                   (unsigned long long)space.sparse_bytes, backup,
+                   node_folder_waits() ? "bundle waits\n" : "",
                    runs            ? "running"
                    : agent->wanted ? "failed"
                                    : "stopped",

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/status_world.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_print.h"
 
 enum { LOG_TAIL_BYTES = 1 << 18 };
@@ -109,6 +110,7 @@ static void print_all(const struct cluster *cluster, unsigned node,
     cluster_world_address(cluster, world);
     (void)inet_ntop(AF_INET, world, address, sizeof address);
     print_node(cluster, node, &status->nodes[node]);
+    status_conditions_print(cluster, status);
     if (status->world_answers) {
         printf("the world answers at %s\n", address);
     } else {
@@ -144,6 +146,8 @@ enum outcome node_status_print(const struct cluster *cluster, unsigned node, boo
     status.state = !status.world_answers ? CLUSTER_NO_QUORUM
                    : about->pid == 0     ? CLUSTER_DEGRADED
                                          : CLUSTER_OK;
+    about->space = host_space_measure(node);
+    status_conditions_judge(&status);
     if (json) {
         status_print_json(cluster, &status);
     } else {

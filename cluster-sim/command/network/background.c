@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/network/host_watch.h"
 #include "cluster-sim/command/network/switch_log.h"
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/placement.h"
@@ -236,6 +237,21 @@ static void serve_hosts_round(struct background *background, struct poll_set *se
     serve_commands(background, set);
 }
 
+static void watch_host(struct background *background, struct poll_set *set, uint64_t now_ms)
+{
+    static struct host_watch watches[COMMAND_NODES_MAX];
+    static uint64_t due_ms;
+    if (now_ms >= due_ms) {
+        for (unsigned at = 0; at < background->cluster.nodes; at++) {
+            if (background->links[at].state != MANAGEMENT_DOWN) {
+                host_watch_tend(&watches[at], &background->links[at]);
+            }
+        }
+        due_ms = now_ms + HOST_WATCH_MS;
+    }
+    poll_set_wake_at(set, now_ms, due_ms);
+}
+
 static void serve_round(struct background *background, struct poll_set *set)
 {
     static uint64_t uncache_ms;
@@ -246,6 +262,7 @@ static void serve_round(struct background *background, struct poll_set *set)
     wake_for_nodes(background, set, now_ms);
     disk_cache_tend(1, background->cluster.nodes, now_ms, &uncache_ms);
     poll_set_wake_at(set, now_ms, uncache_ms);
+    watch_host(background, set, now_ms);
     background->control_poll_index = poll_set_add(set, background_server_has_room(background) ? background->control : -1, POLLIN);
     background->taps_poll_index = poll_set_add(set, background->taps, POLLIN);
     background->wake_poll_index = poll_set_add(set, background->wake, POLLIN);

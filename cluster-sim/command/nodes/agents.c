@@ -54,6 +54,16 @@ static void take_backup(struct cluster_status *status, const char *text)
     }
 }
 
+static void take_space(struct node_status *node, const char *text)
+{
+    const char *line = strstr(text, "\nspace ");
+    unsigned long long size, left, sparse;
+    if (line != NULL &&
+        sscanf(line, " space size %llu free %llu sparse %llu", &size, &left, &sparse) == 3) {
+        node->space = (struct host_space){size, left, sparse};
+    }
+}
+
 void agents_collect(const struct cluster *cluster, struct cluster_status *status)
 {
     ask_all(cluster, "agent status", COMMAND_STATUS_DEADLINE_MS);
@@ -67,6 +77,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
             continue;
         }
         take_state(about, call->text);
+        take_space(about, call->text);
         take_backup(status, call->text);
         about->bundle_waits = strstr(call->text, "\nbundle waits\n") != NULL;
         if (!about->bundle_waits) {

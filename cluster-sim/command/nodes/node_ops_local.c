@@ -198,6 +198,7 @@ static void survey(const struct cluster *cluster, struct cluster_status *status)
     for (unsigned node = 1; node <= cluster->nodes; node++) {
         pid_t pid;
         status->nodes[node].pid = qemu_running(node, &pid) ? pid : 0;
+        status->nodes[node].space = host_space_measure(node);
     }
     status->backup_ms = status_past_backup_ms(1);
 }

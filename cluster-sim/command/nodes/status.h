@@ -15,6 +15,7 @@
 #include "cluster-sim/command/nodes/status_store.h"
 #include "cluster-sim/command/nodes/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/host_space.h"
 #include "include/abi.h"
 #include "include/condition.h"
 
@@ -124,6 +125,7 @@ struct node_status {
     char last_words[STATUS_REASON_BYTES];
     struct node_past past;
     struct node_store store;
+    struct host_space space;
     struct world_health health;
     struct condition conditions[CONDITION_KINDS];
     unsigned notice_count;

@@ -262,7 +262,7 @@ void event_follow(unsigned node, uint64_t *from,
 
 /* --- Writing --- */
 
-static void append(unsigned node, const char *line)
+static bool append(unsigned node, const char *line)
 {
     char path[NODE_PATH_BYTES], older[NODE_PATH_BYTES], whole[LINE_BYTES_MAX + 1];
     struct stat about;
@@ -272,17 +272,19 @@ static void append(unsigned node, const char *line)
         (void)rename(path, node_path(older, node, "events.1"));
     }
     int descriptor = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
-    if (descriptor >= 0) {
-        ssize_t put = write(descriptor, whole, (size_t)bytes); /* at once, as two may write */
-        if (put > 0 && put < bytes) {
-            /* The disk is full. Half a line would swallow the next event. */
-            (void)!ftruncate(descriptor, lseek(descriptor, 0, SEEK_CUR) - put);
-        }
-        close(descriptor);
+    if (descriptor < 0) {
+        return false;
     }
+    ssize_t put = write(descriptor, whole, (size_t)bytes); /* at once, as two may write */
+    if (put > 0 && put < bytes) {
+        /* The disk is full. Half a line would swallow the next event. */
+        (void)!ftruncate(descriptor, lseek(descriptor, 0, SEEK_CUR) - put);
+    }
+    close(descriptor);
+    return put == bytes;
 }
 
-void event_note(unsigned node, enum event_level level, const char *kind, const char *format, ...)
+bool event_note(unsigned node, enum event_level level, const char *kind, const char *format, ...)
 {
     char sentence[LINE_BYTES_MAX - 64], line[LINE_BYTES_MAX];
     struct timespec now;
@@ -295,7 +297,7 @@ void event_note(unsigned node, enum event_level level, const char *kind, const c
                    (unsigned long long)now.tv_sec * 1000 +
                        (unsigned long long)now.tv_nsec / 1000000,
                    level_words[level], kind, sentence);
-    append(node, line);
+    return append(node, line);
 }
 
 static void keep_line(void *context, const char *line, size_t bytes)

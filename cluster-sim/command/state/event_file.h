@@ -53,9 +53,8 @@ void event_list_load(struct event_list *list, unsigned node, uint64_t since_ms);
 void event_list_sort(struct event_list *list);
 void event_list_free(struct event_list *list);
 
-/* Note what only this machine can tell. What cannot be written is lost without a word: it is said
- * elsewhere, too. */
-void event_note(unsigned node, enum event_level level, const char *kind, const char *format, ...)
+/* Note what only this machine can tell. False: it could not be written; nothing is printed. */
+bool event_note(unsigned node, enum event_level level, const char *kind, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 /* The log of `node` is about to be set aside: keep its events for longer. */

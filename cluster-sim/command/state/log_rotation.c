@@ -49,7 +49,7 @@ static int copy_log(const char *path, const char *older)
  * otherwise each failed attempt would append them again, and displace older ones. */
 void log_rotate_running(unsigned node)
 {
-    static bool has_failed;
+    static bool has_failed[COMMAND_NODES_MAX + 1];
     char path[NODE_PATH_BYTES], older[NODE_PATH_BYTES];
     if (!exceeds(node_path(path, node, "node.log"), COMMAND_LOG_BYTES_MAX)) {
         return;
@@ -59,8 +59,8 @@ void log_rotate_running(unsigned node)
         event_keep(node);
         error = truncate(path, 0) == 0 ? 0 : errno;
     }
-    if (error != 0 && !has_failed) {
+    if (error != 0 && !has_failed[node]) {
         progress("cannot rotate the log of node %u: %s", node, strerror(error));
     }
-    has_failed = error != 0;
+    has_failed[node] = error != 0;
 }

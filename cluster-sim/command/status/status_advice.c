@@ -29,10 +29,10 @@ static const struct advice advices[NODE_NEEDS] = {
                    NULL},
     [NEED_START] = {"node @n is down; start it: @e node start @d @n", NULL, NULL},
     [NEED_ANSWER] = {"node @n is silent; read its log: @e log @d @n", NULL, NULL},
-    [NEED_DISK_MENDED] =
-        {"node @n takes no part: @r",
-         "when @f can be written again (is there space?): @e node stop @d @n; @e node start @d @n",
-         NULL},
+    [NEED_DISK_MENDED] = {"node @n takes no part: @r",
+                          "it returns by itself when @f can be written again (is there space?); if "
+                          "it does not: @e node stop @d @n; @e node start @d @n",
+                          NULL},
     [NEED_DISK_FASTER] = {"node @n: @r", "look at what holds @f",
                           "with another disk below it, it can begin with a blank one, " BLANK},
     [NEED_PROCESSOR] =

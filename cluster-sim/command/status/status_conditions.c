@@ -66,6 +66,11 @@ static void derive(struct cluster_status *status, unsigned number)
                 node->past.lost_points, node->past.oldest_lost);
         lost->number = node->past.oldest_lost;
     }
+    if (host_space_level(&node->space) != HOST_HAS_SPACE) {
+        char text[CONDITION_TEXT_BYTES];
+        const enum condition_kind kind = host_space_describe(&node->space, number, text);
+        add(node, kind, "%s", text);
+    }
     if (node->store.damaged > 0) {
         add(node, CONDITION_BLOCKS_LOST,
             "node %u found damaged blocks that it could not repair: %" PRIu64, number,

@@ -197,6 +197,7 @@ static void print_node_json(unsigned number, const struct node_status *node)
     json_string_field("release", node->release, node->answered);
     status_past_print_node(&node->past, node->answered);
     status_print_store_json(&node->store);
+    json_number_field("host_free_bytes", node->space.free_bytes, node->space.size_bytes != 0);
     printf(",\"worlds\":[");
     if (node->world_name[0] != 0 && node->answered) {
         printf("{\"name\":");

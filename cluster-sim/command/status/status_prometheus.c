@@ -167,6 +167,12 @@ static void print_room(const struct cluster_status *status)
             sample("eidolon_node_free_bytes", node, status->nodes[node].past.free_bytes);
         }
     }
+    metric("eidolon_host_free_bytes", "gauge", "Free space beside the node's disk image.");
+    for (unsigned node = 1; node <= about->nodes; node++) {
+        if (status->nodes[node].space.size_bytes != 0) {
+            sample("eidolon_host_free_bytes", node, status->nodes[node].space.free_bytes);
+        }
+    }
     const struct node_past *leader = &status->nodes[status->leader].past;
     if (leader->disk_bytes != 0) {
         metric("eidolon_lost_restore_points", "gauge",

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/rootfs/boot/birth.h"
 #include "cluster-sim/command/rootfs/bring.h"
 #include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/state/host_space.h"
 
 enum outcome create_take_place(const struct arguments *arguments, struct create_options *options)
 {
@@ -130,6 +131,9 @@ enum outcome create_command(const struct arguments *arguments)
     if (options.system != NULL && birth_is_possible()) {
         options.heritage = &born;
     }
-    return outcome == OUTCOME_OK ? create_explain_place(create_cluster(&options), &options)
-                                 : outcome;
+    outcome = outcome == OUTCOME_OK ? create_cluster(&options) : outcome;
+    if (outcome == OUTCOME_OK && options.hosts.count == 0) {
+        host_space_warn();
+    }
+    return create_explain_place(outcome, &options);
 }

@@ -4,8 +4,11 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/moment.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/moment_request.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/time_server.h"
 
@@ -90,5 +93,46 @@ enum outcome command_ntp(const struct cluster *cluster, const char *text)
         }
     }
     puts(shown);
+    return OUTCOME_OK;
+}
+
+/* The server may have been corrected since the nodes asked it last. */
+static enum outcome ask_server_again(const struct cluster *cluster)
+{
+    struct time_server server = {0};
+    char text[TEXT_BYTES] = "none";
+    enum outcome outcome = placement_of(cluster)->has_agents ? OUTCOME_OK : visit(1, NULL, text);
+    outcome = outcome == OUTCOME_OK ? time_server_parse(text, &server) : outcome;
+    for (unsigned node = 1; node <= cluster->nodes && server.port != 0; node++) {
+        if (qemu_running(node, NULL)) {
+            (void)tell(node, &server); /* a majority is enough */
+        }
+    }
+    return outcome;
+}
+
+enum outcome command_ntp_step(const struct cluster *cluster)
+{
+    static struct cluster_status status;
+    static struct background_call call;
+    char when[MOMENT_BYTES];
+    unsigned long long time_ms;
+    enum outcome outcome = status_await_world(cluster, &status, "ntp --step", 0);
+    outcome = outcome == OUTCOME_OK ? ask_server_again(cluster) : outcome;
+    if (outcome != OUTCOME_OK) {
+        return outcome;
+    }
+    const enum status result = nodes_change(cluster, "time-step", &call);
+    if (result == STATUS_INVALID) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the nodes' release cannot step the clock; first run: %s upgrade %s",
+                            command_name(), cluster->shown);
+    }
+    if (result != STATUS_OK || sscanf(call.text, "stepped 1 time_ms %llu", &time_ms) != 1) {
+        return outcome_fail(result == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
+                            "ntp --step failed: %s; look at: %s status %s", call.sentence,
+                            command_name(), cluster->shown);
+    }
+    printf("the world's clock shows %s\n", moment_text(time_ms / 1000, when));
     return OUTCOME_OK;
 }

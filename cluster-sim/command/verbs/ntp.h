@@ -7,4 +7,7 @@
 /* `text` NULL: print it. */
 MUST_CHECK enum outcome command_ntp(const struct cluster *cluster, const char *text);
 
+/* Step the world's wall clock to the nodes' time, and print that. */
+MUST_CHECK enum outcome command_ntp_step(const struct cluster *cluster);
+
 #endif

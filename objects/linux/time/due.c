@@ -55,6 +55,24 @@ static void link_due(struct dues *all, struct due *due)
     *due->link = due;
 }
 
+/* If the wall clock was stepped back to before the base, all its timers move to new lists. */
+static void follow_step_back(void)
+{
+    struct other_dues *wall = &STATE(other_dues)[TIMELINE_WALL - 1];
+    struct due **end = &wall->first;
+    if (timeline_now_ns(TIMELINE_WALL) >= wall->heap.base_ns)
+        return;
+    for (unsigned list = 0; list < LISTS; list++) {
+        while (*end != NULL)
+            end = &(*end)->next;
+        *end = wall->heap.lists[list];
+        if (*end != NULL)
+            (*end)->link = end;
+        wall->heap.lists[list] = NULL;
+    }
+    wall->heap.base_ns = wall->wake_ns = 0;
+}
+
 void due_set(struct due *due, enum due_kind kind, uint64_t at_ns)
 {
     due_set_on(due, kind, TIMELINE_MONOTONIC, at_ns);
@@ -69,6 +87,8 @@ void due_set_on(struct due *due, enum due_kind kind, enum timeline timeline, uin
     *due = (struct due){.kind = kind};
     if (at_ns == 0 || at_ns == ABI_NEVER)
         return;
+    if (timeline == TIMELINE_WALL && at_ns <= all->base_ns)
+        follow_step_back();
     /* One that is set to the past again and again must not overtake those that wait in list 0. */
     due->at_ns = at_ns > all->base_ns ? at_ns : all->base_ns + 1;
     link_due(all, due);
@@ -151,6 +171,8 @@ static uint64_t poll_other(enum timeline timeline, bool has_stepped, uint64_t no
 uint64_t dues_poll(uint64_t now_ns)
 {
     const bool has_stepped = timelines_poll();
+    if (has_stepped)
+        follow_step_back();
     const uint64_t wall_ns = poll_other(TIMELINE_WALL, has_stepped, now_ns);
     const uint64_t boot_ns = poll_other(TIMELINE_BOOT, has_stepped, now_ns);
     const uint64_t others_ns = wall_ns < boot_ns ? wall_ns : boot_ns;

@@ -2,7 +2,8 @@
  *
  * While no node is on, the monotonic clock stands still. Afterwards the kernel steps the wall clock
  * forward. Programs see that as a suspend of Linux: CLOCK_BOOTTIME makes the same step, and what is
- * overdue on either timeline expires at once. The wall clock also slews against the other two. */
+ * overdue on either timeline expires at once. The wall clock also slews against the other two,
+ * and the owner can step it alone, also back. */
 #ifndef OBJECTS_LINUX_TIME_TIMELINE_H
 #define OBJECTS_LINUX_TIME_TIMELINE_H
 

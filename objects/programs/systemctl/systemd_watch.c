@@ -11,6 +11,7 @@
 
 #include "objects/programs/systemctl/pool.h"
 #include "objects/programs/systemctl/systemd.h"
+#include "objects/programs/systemctl/systemd_restarts.h"
 #include "objects/world/services/places.h"
 
 /* systemd sends all its D-Bus signals to each client of its private socket. Only those about the
@@ -56,6 +57,7 @@ int systemd_watch(void)
     ssize_t got;
     for (bool is_first = true; (got = read(bus, buffer + OVERLAP, sizeof buffer - OVERLAP)) > 0;
          is_first = false) {
+        systemd_restarts_take(buffer + OVERLAP, (size_t)got);
         if (is_first || memmem(buffer, OVERLAP + (size_t)got, PROPERTY, strlen(PROPERTY)) != NULL)
             write_list();
         memmove(buffer, buffer + got, OVERLAP);

@@ -149,7 +149,7 @@ static void set_notice(uint64_t lost_ms, uint32_t point)
     LOSS->point = point;
     if (lost_ms != 0)
         (void)snprintf(text, sizeof text, "- objects lost_ms %lu point %u", lost_ms, point);
-    notice_put_of_world(text);
+    notice_put_of_world(NOTICE_OBJECTS, text);
 }
 
 static const char *obstacle_of(int64_t result)

@@ -18,6 +18,14 @@
 #define FAILURES_NAMED_MAX 16 /* with the next: `status` reads an answer of 4 KiB */
 #define FAILURE_NAME_BYTES_MAX 127
 
+#define CRASH_LOOP_RESTARTS 5        /* systemd's StartLimitBurst */
+#define CRASH_LOOP_FAILED_RESTARTS 3 /* before the service was given up */
+#define CRASH_LOOP_STEADY_S 60       /* a slow server may take half of that to crash again */
+#define CRASH_SCAN_MS 250            /* while the world is awake; systemd gives up after 500 ms */
+#define CRASH_WATCH_S 5              /* while it is idle, and a service has just restarted */
+#define CRASH_SCAN_FILES_MAX 1024    /* of a directory: a scan holds up the scheduler */
+#define CRASH_SUSPECTS_MAX 32        /* more names than a notice holds */
+
 #define UTMP_RECORDS_MAX 1024      /* a record for each terminal; all are read at a login */
 #define WTMP_BYTES_MAX (16u << 20) /* it is memory, and a system may have no logrotate */
 

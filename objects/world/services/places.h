@@ -30,6 +30,9 @@
 #define SERVICES_FAILED SERVICES_STATE "/failed"      /* systemd's failed units, one a line */
 #define SERVICES_FAILED_NEXT SERVICES_FAILED ".next"  /* exists while that is outdated */
 
+/* SERVICES_STATE/UNIT.restarts exists if systemd has restarted the unit. */
+#define SERVICES_RESTARTS "restarts"
+
 /* The option of prctl(2) by which the program asks the world; it needs CAP_SYS_BOOT. Running
  * programs keep these numbers. */
 #define SERVICES_CONTROL 0x45494e49

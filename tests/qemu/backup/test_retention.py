@@ -92,6 +92,8 @@ class Retention(lab.TestCase):
                 break
         self.assertExit(rewound, FAILED, "rewind refused", "the world is unchanged")
         self.assertEqual(cluster.execute("print(table[0])"), f"{WRONG}\n")
+        wait_until(lambda: "store of node 1 is nearly full" in cluster.command("events"),
+                   "the warning")
         self.assertEqual(cluster.status()["lost_restore_points"], 0)
         cluster.wait_ok()
 

@@ -196,15 +196,22 @@ class OneNode(Commands):
         self.assertEqual(len(tap.resolve(WORLD_ADDRESS)), 6, "the world answers ARP")
 
     @covers("ntp")
-    def test_ntp_names_the_server_whose_time_the_world_takes(self):
+    def test_ntp_names_the_server_whose_time_the_world_takes_on_request(self):
         server = TimeServer()
         self.addCleanup(server.close)
         self.cluster.command("ntp", server.address)
         self.assertEqual(self.cluster.command("ntp").strip(), server.address)
-        wait_until(lambda: int(self.shell("date +%s")) - time.time() > AHEAD_S / 2,
-                   "the world has the server's time", pause_s=0.5)
+
+        def is_ahead():
+            return int(self.shell("date +%s")) - time.time() > AHEAD_S / 2
+        wait_until(lambda: "clock is refused" in self.cluster.command("events"), "the refusal")
+        self.assertFalse(is_ahead())
+        self.cluster.command("ntp", "--step")
+        self.assertTrue(is_ahead())
         self.cluster.command("ntp", "none")
         wait_until(lambda: self.cluster.node(1)["time_source"] == "hardware", "it asks no more")
+        self.cluster.command("ntp", "--step")
+        self.assertFalse(is_ahead())
 
     @covers("stop", "start")
     def test_stop_ends_the_node_and_start_resumes_the_world(self):

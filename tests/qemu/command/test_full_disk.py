@@ -10,10 +10,11 @@ import compat
 import fakes
 import lab
 from container_registry import Registry
-from lab import EIDOLON, FAILED, OK, eidolon
+from lab import EIDOLON, FAILED, OK, eidolon, wait_until
 from privileges import needs_root
 from processes import Process, wait_for
 from test_container_images import BASE, ONE, TWO, ImageCase, padded
+from test_hosts_command import OnHosts
 
 MIB = 1 << 20
 
@@ -77,21 +78,29 @@ class Worlds(OwnFileSystem):
             cluster.command(*words)
         self.assert_kept(cluster)
 
-    def test_a_node_that_fills_the_disk_loses_nothing_that_was_acknowledged(self):
-        cluster = self.start_world()
+    def test_nodes_that_fill_the_disk_announce_it_lose_nothing_and_return(self):
+        cluster = self.start_world(nodes=3)
+        cluster.wait_ok()
         cluster.command("history", "keep", "then")
         cluster.execute("root.kept = 43")
-        self.leave_free(8 * MIB)
+        self.leave_free(16 * MIB)
+        wait_until(lambda: "of node 3 is nearly full" in cluster.command("events"), "the event")
+        self.assertEqual(cluster.status()["state"], "degraded")
+        self.assertIn('node="3",kind="host-full"} 1', cluster.command("status", "-o", "prometheus"))
         with Process([EIDOLON, "exec", cluster.directory,
-                      "import os\nwhile True: root.noise = os.urandom(4 << 20)"]) as writer:
-            wait_for(writer, lambda: os.statvfs(self.place).f_bfree == 0 and
-                     cluster.status()["state"] != "ok", "the node notices the full disk")
-        cluster.stop()
+                      "import os\nfor _ in range(3): root.noise = os.urandom(4 << 20)"]) as writer:
+            wait_for(writer, lambda: [node["disk"] for node in cluster.status()["nodes"]].count(
+                "failed") >= 2, "most nodes notice the full disk")
         self.make_room()
-        cluster.start()
+        cluster.wait_ok()
+        wait_until(lambda: "of node 3 has space again" in cluster.command("events"), "its end")
         self.assertEqual(cluster.execute("print(root.kept)", "other"), "43\n")
         cluster.command("rewind", "then", "--yes")
         self.assert_kept(cluster)
+
+    def test_create_warns_of_disks_that_cannot_reach_their_size(self):
+        result = eidolon("create", "c", "--nodes", 1, "--disk", 4000, folder=self.place)
+        self.assertExit(result, OK, "warning: the disk images can grow by")
 
     def lose_majority(self):
         cluster = self.start_world(nodes=3)
@@ -157,6 +166,34 @@ class Worlds(OwnFileSystem):
 
 
 @needs_root
+class FullHost(OnHosts):
+    def make(self):
+        super().make()
+        self.small = Path(self.place, "small")
+        self.small.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=300m", "none", self.small], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", self.small], check=True)
+
+    def files(self, host):
+        return str(self.small / "node") if host is self.hosts[0] else super().files(host)
+
+    def test_the_node_of_a_full_host_is_reported_and_returns(self):
+        self.wait_state("ok")
+        with open(self.small / "ballast", "wb") as ballast:
+            subprocess.run(["cat", "/dev/zero"], stdout=ballast, stderr=subprocess.DEVNULL)
+        self.text_of("import os; root.noise = os.urandom(1 << 20)")
+        wait_until(lambda: self.status()["nodes"][0]["disk"] == "failed", "a write fails")
+        self.assertEqual([(one["kind"], one["node"]) for one in self.status()["conditions"]
+                          if one["degrades"]], [("host-full", 1)])
+        wait_until(lambda: "nearly full" in Path(self.log(self.hosts[0])).read_text(),
+                   "the agent's journal has it")
+        (self.small / "ballast").unlink()
+        self.wait_state("ok")
+        wait_until(lambda: "of node 1 is nearly full" in self.done("events", self.directory),
+                   "the event is written when there is space for it")
+
+
+@needs_root
 @compat.needs_compat
 class Migration(OwnFileSystem):
     def test_renew_that_does_not_fit_leaves_the_old_world_running(self):
@@ -182,6 +219,15 @@ class Migration(OwnFileSystem):
 
 @needs_root
 class Logs(OwnFileSystem, fakes.FakeTestCase):
+    def test_the_log_of_a_running_node_is_rotated(self):
+        cluster = self.create(environment=fakes.ENVIRONMENT)
+        cluster.start_node(1)
+        log = self.place / "c/node1/node.log"
+        log.write_text("1.0 info event 1 start marked\n")
+        os.truncate(log, 33 * MIB)
+        wait_until(lambda: log.stat().st_size < MIB, "the rotation")
+        self.assertIn("marked", cluster.command("events"))
+
     def test_a_log_stays_until_its_events_can_be_saved(self):
         cluster = self.create(environment=fakes.ENVIRONMENT)
         log = self.place / "c/node1/node.log"

@@ -114,6 +114,17 @@ class Systemd(lab.TestCase):
         self.sh("systemctl reset-failed")
         wait_until(lambda: self.failed() == [], "status forgets it")
 
+    def test_crash_loops_are_in_events_and_status_until_they_end(self):
+        self.sh("systemd-run -u end-less -p Restart=always -p RestartSec=1 "
+                "-p StartLimitIntervalSec=0 false; "
+                "systemd-run -u limited -p Restart=always -p StartLimitIntervalSec=1h false")
+        text = "crash loop: end-less.service limited.service"
+        wait_until(lambda: text in self.debian.command("events"), "the event", pause_s=1)
+        self.assertIn(text, self.debian.try_command("status").stdout)
+        self.sh("systemctl stop end-less; systemctl reset-failed")
+        wait_until(lambda: "crash loop" not in self.debian.try_command("status").stdout,
+                   "status forgets them", pause_s=1)
+
     def test_a_service_with_a_private_network_has_only_its_own_loopback(self):
         said = self.sh("systemd-run -qPG -p PrivateNetwork=yes "
                        "bash -c 'cat /proc/net/dev; : </dev/tcp/127.0.0.1/80; true' 2>&1 | cat")

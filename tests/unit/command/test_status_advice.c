@@ -13,16 +13,16 @@
 #include "include/release.h"
 
 /* What a node can tell of itself, or what is known of one that tells nothing. */
-struct condition {
+struct node_case {
     const char *name;
     const char *disk, *reason; /* as include/management.h has them */
     const char *health;
     bool down, silent, joining, filling, host_silent, never_seen;
 };
 
-static const struct condition well = {.name = "well"};
+static const struct node_case well = {.name = "well"};
 
-static const struct condition conditions[] = {
+static const struct node_case conditions[] = {
     {.name = "well"},
     {.name = "down", .down = true},
     {.name = "silent", .silent = true},
@@ -64,12 +64,12 @@ static void set_up(unsigned nodes, bool on_hosts)
     }
 }
 
-static bool takes_part(const struct condition *condition)
+static bool takes_part(const struct node_case *condition)
 {
     return !condition->down && !condition->silent && condition->disk == NULL && !condition->joining;
 }
 
-static void set(unsigned number, const struct condition *condition)
+static void set(unsigned number, const struct node_case *condition)
 {
     struct node_status *node = &bench.status.nodes[number];
     *node = (struct node_status){
@@ -131,7 +131,7 @@ static const char *advise(void)
 /* What is advised where one node is so and all others are well. */
 static const char *advice_for(unsigned nodes, bool on_hosts, const char *name)
 {
-    const struct condition *condition = &well;
+    const struct node_case *condition = &well;
     for (unsigned at = 0; at < CONDITIONS; at++) {
         condition = strcmp(conditions[at].name, name) == 0 ? &conditions[at] : condition;
     }
@@ -245,7 +245,7 @@ static void test_status_advice_without_quorum_no_disk_is_slow(void **state)
 {
     (void)state;
     set_up(3, false);
-    set(1, &(struct condition){.health = "slow"});
+    set(1, &(struct node_case){.health = "slow"});
     set(2, &conditions[1]);
     set(3, &conditions[1]);
     assert_unsaid(advise(), "slow");

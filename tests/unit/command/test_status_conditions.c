@@ -13,6 +13,12 @@
 static const struct cluster cluster = {.shown = "d", .nodes = 3};
 static struct cluster_status status;
 
+const char *node_path(char path[NODE_PATH_BYTES], unsigned node, const char *file)
+{
+    (void)snprintf(path, NODE_PATH_BYTES, "node%u/%s", node, file);
+    return path;
+}
+
 static int begin(void **state)
 {
     (void)state;
@@ -65,9 +71,26 @@ static void test_conditions_losses_degrade_and_share_their_advice(void **state)
     assert_int_equal(status.state, CLUSTER_DEGRADED);
 }
 
+static enum host_level level_of(uint64_t size_mib, uint64_t free_mib, uint64_t sparse_mib)
+{
+    return host_space_level(&(struct host_space){size_mib << 20, free_mib << 20, sparse_mib << 20});
+}
+
+static void test_conditions_host_is_full_only_if_little_is_free_and_more_is_needed(void **state)
+{
+    (void)state;
+    assert_int_equal(level_of(1000000, 200000, 900000), HOST_HAS_SPACE);
+    assert_int_equal(level_of(1000000, 900, 500), HOST_HAS_SPACE);
+    assert_int_equal(level_of(1000000, 20000, 900000), HOST_LOW);
+    assert_int_equal(level_of(1000000, 900, 1500), HOST_FULL);
+    assert_int_equal(level_of(700, 400, 900000), HOST_HAS_SPACE);
+    assert_int_equal(level_of(700, 100, 900000), HOST_FULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_conditions_host_is_full_only_if_little_is_free_and_more_is_needed),
         cmocka_unit_test_setup(test_conditions_healthy_cluster_has_none, begin),
         cmocka_unit_test_setup(test_conditions_warning_leaves_the_cluster_ok, begin),
         cmocka_unit_test_setup(test_conditions_losses_degrade_and_share_their_advice, begin),

@@ -34,6 +34,7 @@ static struct fake_disk {
     uint8_t front[FRONT_BYTES], end[END_BYTES];
     uint64_t bytes;
     bool unreadable, written;
+    bool is_full; /* it refuses writes behind its front */
 } disks[DISKS];
 static unsigned disk_count, started;
 
@@ -89,6 +90,9 @@ static enum status take(unsigned *slot, enum status *outcome)
     const struct disk_transfer *transfer = &given[taken_count % GIVEN_MAX].transfer;
     *slot = given[taken_count++ % GIVEN_MAX].slot;
     *outcome = disk->unreadable ? STATUS_IO_ERROR : STATUS_OK;
+    if (disk->is_full && transfer->command == DISK_WRITE && transfer->offset >= FRONT_BYTES) {
+        *outcome = STATUS_IO_ERROR;
+    }
     disk->written |= transfer->command == DISK_WRITE;
     for (size_t at = 0; transfer->command == DISK_READ && at < transfer->bytes; at += 4096) {
         uint8_t *memory = fake_board_memory(transfer->address + at);
@@ -407,9 +411,25 @@ static void test_disk_has_room_for_others_when_who_fetched_does_not_come_back(vo
     assert_int_equal(first, 109);
 }
 
+static void test_disk_retry_succeeds_only_when_the_refused_write_does(void **state)
+{
+    static const uint8_t block[DISK_BLOCK_BYTES];
+    (void)state;
+    disk_count = 1;
+    assert_int_equal(disk_start(&boot), STATUS_OK);
+    assert_int_equal(disk_retry(), STATUS_EMPTY);
+    disks[0].is_full = true;
+    assert_int_equal(disk_write(FRONT_BYTES, block, sizeof block), STATUS_IO_ERROR);
+    assert_int_equal(disk_write(0, block, sizeof block), STATUS_OK);
+    assert_int_equal(disk_retry(), STATUS_IO_ERROR);
+    disks[0].is_full = false;
+    assert_int_equal(disk_retry(), STATUS_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_disk_retry_succeeds_only_when_the_refused_write_does, begin),
         cmocka_unit_test_setup(test_disk_writes_pass_reads_without_starving_them, begin),
         cmocka_unit_test_setup(test_disk_of_the_node_is_chosen, begin),
         cmocka_unit_test_setup(test_disk_that_is_blank_is_chosen_before_one_of_another_cluster,

@@ -153,8 +153,13 @@ static void test_crash_point_does_not_stand_in_for_a_scheduled_one(void **state)
         (void)moment_list_add(&draft, &moment, NULL);
         assert_int_equal(moment_kind_of(&moment), kinds[at]);
     }
+    for (uint64_t at = 1; at <= 20; at++) {
+        const struct moment later = {.kind = MOMENT_BEFORE_UPGRADE,
+                                     .time_ms = at * MOMENTS_EVERY_MS};
+        (void)moment_list_add(&draft, &later, NULL);
+    }
     moment_list_thin(&draft, 20ull * MOMENTS_EVERY_MS, MOMENTS_EVERY_MS, NULL);
-    assert_int_equal(draft.count, 3);
+    assert_int_equal(draft.count, 3 + 20);
 }
 
 static void test_many_crashes_do_not_hide_a_loss(void **state)

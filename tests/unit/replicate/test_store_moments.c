@@ -234,14 +234,21 @@ static void test_schedule_keeps_minutes_hours_and_days(void **state)
     }
 }
 
-static void test_last_moment_before_a_long_rest_stays(void **state)
+static void test_steps_of_the_clock_expire_nothing_and_stop_no_ageing(void **state)
 {
     (void)state;
-    keep_at(0, MOMENT_SCHEDULED);
-    keep_at(MOMENTS_EVERY_MS, MOMENT_SCHEDULED);
-    keep_at(100ull * DAY_MS, MOMENT_SCHEDULED);
-    assert_int_equal(list.count, 2);
-    assert_int_equal(list.moments[0].number, 2);
+    uint64_t now_ms = 0;
+    keep_at(now_ms, MOMENT_BEFORE_UPGRADE);
+    while (list.count < 5) {
+        keep_at(now_ms += MOMENTS_EVERY_MS, MOMENT_SCHEDULED);
+    }
+    keep_at(365ull * DAY_MS, MOMENT_SCHEDULED);
+    keep_at(now_ms += MOMENTS_EVERY_MS, MOMENT_SCHEDULED);
+    assert_int_equal(list.count, 7);
+    while (now_ms < 16ull * DAY_MS) {
+        keep_at(now_ms += MOMENTS_EVERY_MS, MOMENT_SCHEDULED);
+    }
+    assert_true(list.moments[0].number > 7);
 }
 
 /* Without upkeep dropped images pile up until nothing begins. Then all restore points go at once. */
@@ -280,7 +287,7 @@ int main(void)
         TEST(test_checkpoint_that_is_waited_for_outlasts_a_busy_world),
         TEST(test_image_that_was_cut_short_or_rots_is_taken_on),
         TEST(test_schedule_keeps_minutes_hours_and_days),
-        TEST(test_last_moment_before_a_long_rest_stays),
+        TEST(test_steps_of_the_clock_expire_nothing_and_stop_no_ageing),
         TEST(test_longest_list_of_dropped_images_survives_a_power_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
