@@ -69,7 +69,7 @@ waiter.register(old)""")
         self.assertEqual(world.do("len(os.read(timer(0.05), 8))"), 8)
         self.assertEqual(world.do("time.clock_gettime(time.CLOCK_BOOTTIME) // 3600"), 0)
         for expired in 0, 1:
-            world.command(f"forward {DAY_MS}")
+            world.command(f"off {DAY_MS}")
             self.assertEqual(world.do("len(waiter.poll(0))"), expired)
 
     def test_no_clock_can_be_set(self):
