@@ -121,7 +121,7 @@ entry_again: /* a task that rested is taken up here: rbx, r12 and rsp are as bef
 3:  fxrstor64 (%rsp)
 4:  movq %rbx, %rdi
     cmpq $entry_on_own_fault, %r12 /* back to our own code, which is no program */
-    je 6f
+    je return_to_own_code
 
 /* With isolation the kernel loads all registers, as a program cannot read them here. That returns
  * only from a kernel that does not know how. */
@@ -141,24 +141,12 @@ entry_go:
     movq %rax, %rsi
     andq $-16, %rsp
     call abi_call_refused
-/* `iretq` would do for both ways back, but QEMU 7.2 lets it fault in ring 3 where the kernel has SMAP. */
 6:  testl $FLAG_TRAP, FLAGS(%rdi)
     jnz 8f
+    cmpq $0, WHOLE(%rdi)
+    jne 8f
     movq %rdi, %rsp
-    cmpq $0, WHOLE(%rsp)
-    je 5f
-    movq RSP(%rsp), %rax /* flags and address go below what the program may use without moving rsp */
-    movq FLAGS(%rsp), %rcx
-    movq %rcx, -RED_ZONE-16(%rax)
     movq RIP(%rsp), %rcx
-    movq %rcx, -RED_ZONE-8(%rax)
-    pop_general
-    movq RSP-WHOLE(%rsp), %rsp
-    leaq -RED_ZONE-16(%rsp), %rsp
-    popfq
-    ret $RED_ZONE
-
-5:  movq RIP(%rsp), %rcx
     movq %rcx, RCX(%rsp)
     pop_general
     addq $16, %rsp
@@ -166,8 +154,11 @@ entry_go:
     popq %rsp
     jmp *%rcx
 
-/* Only `iretq` sets the trap flag without a trap in our own code. If it faults, the kernel does it. */
-8:  movl %ss, %eax
+/* Only `iretq` loads all registers without using the program's stack, and sets the trap flag without
+ * a trap in our own code. QEMU 7.2 lets it fault where the kernel has SMAP; the kernel does it then. */
+8:  pushq $0 /* with the nested-task flag it would fault */
+    popfq
+    movl %ss, %eax
     pushq %rax
     pushq RSP(%rdi)
     pushq FLAGS(%rdi)
@@ -180,6 +171,19 @@ entry_go:
     jnz 9b
     pop_general
     iretq
+
+return_to_own_code:
+    movq %rdi, %rsp
+    movq RSP(%rsp), %rax /* flags and address go below the red zone */
+    movq FLAGS(%rsp), %rcx
+    movq %rcx, -RED_ZONE-16(%rax)
+    movq RIP(%rsp), %rcx
+    movq %rcx, -RED_ZONE-8(%rax)
+    pop_general
+    movq RSP-WHOLE(%rsp), %rsp
+    leaq -RED_ZONE-16(%rsp), %rsp
+    popfq
+    ret $RED_ZONE
 
 /* memory/kernel_calls.h. At a miss, entry_on_own_fault skips the load and sets the result. */
     .globl kernel_probe, kernel_probe_first, kernel_probe_end

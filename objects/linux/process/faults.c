@@ -40,9 +40,8 @@ static bool bring_page(const struct abi_fault *fault)
                        (fault->error & FAULT_EXECUTES) != 0);
 }
 
-/* A page may be missing where entry.S leaves a program its way back, and an older kernel has no
- * ABI_FLUSH_PAGE. All else was brought before anybody touched it (program_memory.h), so any other
- * fault is a defect. */
+/* A missing page of a program is brought, and an older kernel has no ABI_FLUSH_PAGE. Any other fault
+ * is a defect. */
 void entry_on_own_fault(struct registers *registers)
 {
     const struct abi_fault fault = fault_take();
@@ -206,9 +205,7 @@ void entry_on_fault(struct registers *registers)
     const bool is_brought = bring_page(&fault);
     usage_end_call(task_current(), USAGE_FAULT, 0);
     if (is_brought) {
-        if (!registers_have_way_back(registers))
-            signals_deliver(registers, -1); /* which ends it */
-        else if (entry_watch.tick_is_due && thread_yield_is_due())
+        if (entry_watch.tick_is_due && thread_yield_is_due())
             entry_on_tick(registers);
         return;
     }

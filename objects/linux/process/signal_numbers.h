@@ -32,8 +32,6 @@ int64_t signals_peek(const struct signals *signals, uint64_t skipped, int64_t co
 /* The current task blocks others from now on; those that it took until now go to another one. */
 void signals_block(uint64_t blocked);
 
-/* Whether a program can go on with them; its stack is there then. Asked last. */
-bool registers_have_way_back(const struct registers *registers);
 /* The program goes on with the signal's handler. False: there is no stack for it. (handlers.c) */
 bool handler_call(struct registers *registers, const struct signal_info *info);
 /* The si_code for the x87 or SSE exception that the current task has just raised. (handlers.c) */

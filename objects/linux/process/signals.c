@@ -18,7 +18,6 @@
 #include "objects/linux/tracing/stops.h"
 #include "objects/linux/tracing/tracee.h"
 
-#define RED_ZONE_BYTES 128
 /* Of the program's own instructions: they come before others. */
 #define OWN_FAULTS                                                                        \
     (SIGNAL_BIT(SIGILL) | SIGNAL_BIT(SIGTRAP) | SIGNAL_BIT(SIGBUS) | SIGNAL_BIT(SIGFPE) | \
@@ -307,19 +306,6 @@ uint64_t signals_poll(uint64_t now_ns)
 
 /* --- Delivery --------------------------------------------------------------------------------- */
 
-/* Who goes on where no program can be, or returns over a stack that is none, ends here: the
- * processor would find the personality at it. */
-bool registers_have_way_back(const struct registers *registers)
-{
-    if (registers->rip >= PROGRAM_END)
-        return false;
-    if (registers->whole == 0)
-        return true;
-    size_t bytes = 2 * sizeof(uint64_t);
-    return program_write(registers->rsp - RED_ZONE_BYTES - bytes, &bytes) != NULL &&
-           bytes == 2 * sizeof(uint64_t);
-}
-
 /* Decides whether the interrupted call fails, or is made again behind all handlers. `action` is the
  * first handler's; without one (NULL) the call keeps its deadline. */
 static void settle_call(struct task *task, const struct signal_action *action)
@@ -406,7 +392,7 @@ void signals_deliver(struct registers *registers, int64_t restart)
         while (next_signal(task, &taken, &info))
             act_on(task, &info);
     }
-    if (!registers_have_way_back(registers)) {
+    if (registers->rip >= PROGRAM_END) { /* the return itself would fault */
         core_end_process(&(struct signal_info){.number = SIGSEGV, .code = SI_KERNEL});
         task_exit();
     }
