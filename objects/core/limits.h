@@ -7,6 +7,9 @@
 #include "include/abi.h"
 #include "objects/core/world_bounds.h"
 
+/* Where 32-bit counters begin that may wrap, so that every test passes the wrap. */
+#define COUNTER_START (0u - 16u)
+
 /* Sessions: enough for a team at work; each has a fixed block of static memory (terminal, replay). */
 #define SESSIONS_MAX 32
 #define SESSION_NAME_BYTES_MAX 32
@@ -51,6 +54,8 @@
 #define PLACE_WAIT_MS 1000            /* for which who comes waits for one of them: many short programs may come at once */
 #define THREADS_FILES_KEPT 2          /* of both together, for files and for the keys that may enter: programs leave them */
 #define THREADS_PROGRAM_SESSION_MAX 48 /* of one session: others find some left */
+#define THREADS_PROGRAM_STATIC 1024   /* in static arrays; larger worlds add more (table.h) */
+#define THREADS_STATIC (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_PROGRAM_STATIC)
 #define THREADS_MAX (THREADS_SESSION_MAX + THREADS_EXEC_MAX + THREADS_PROGRAM_MAX)
 #define THREAD_SESSION_STACK_BYTES (192u * 1024u)
 #define THREAD_PROGRAM_STACK_BYTES (96u * 1024u)

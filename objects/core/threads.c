@@ -7,6 +7,7 @@
 #include "objects/core/console.h"
 #include "objects/core/limits.h"
 #include "objects/core/state.h"
+#include "objects/core/table.h"
 #include "objects/core/threads_before.h"
 
 /* The lowest page of each stack is a guard. It has a canary in every 64 bytes, which is cheap enough
@@ -18,15 +19,18 @@
 void thread_switch_stacks(uintptr_t *save, uintptr_t load);
 extern const char thread_first_steps;
 
-static struct thread threads[THREADS_MAX];
+static struct thread threads[THREADS_STATIC];
+STATE_VARIABLE(struct thread *[THREADS_MAX - THREADS_STATIC], added_threads); /* all for programs */
+STATE_VARIABLE(unsigned, added_thread_count);
 static uint32_t kind_count[THREAD_KINDS];
 static uint32_t last_number;
+STATE_VARIABLE(bool, numbers_have_wrapped);
 struct thread *threads_running;
 static struct queue {
     struct thread *first, *last;
 } urgent, others;
 /* Parked threads, by what they are parked for. */
-static struct queue parked[THREADS_MAX / 4];
+static struct queue parked[THREADS_STATIC / 4];
 static unsigned threads_used; /* no thread stands behind so many */
 static uint64_t parked_due_ns; /* no parked thread's deadline is before it */
 static uint32_t any_events;   /* how often threads_any_event came. Wraps */
@@ -41,19 +45,36 @@ uint64_t threads_commit_epoch;
 const char threads_commit_event = 0, threads_resume_event = 0, threads_exit_event = 0;
 char threads_any_event; /* no constant: files point to it while new code comes */
 
-static const uint32_t kind_max[THREAD_KINDS] = {THREADS_SESSION_MAX, THREADS_EXEC_MAX, THREADS_PROGRAM_MAX};
+static const uint32_t kind_max[THREAD_KINDS] = {THREADS_SESSION_MAX, THREADS_EXEC_MAX, THREADS_PROGRAM_STATIC};
+
+#define FIRST_OF_PROGRAMS (THREADS_SESSION_MAX + THREADS_EXEC_MAX)
+
+static struct thread *thread_at(unsigned index)
+{
+    return index < THREADS_STATIC ? &threads[index] : STATE(added_threads)[index - THREADS_STATIC];
+}
+
+static unsigned table_length(void)
+{
+    return THREADS_STATIC + STATE(added_thread_count);
+}
+
+static unsigned slots_of(enum thread_kind kind)
+{
+    return kind_max[kind] + (kind == THREAD_PROGRAM ? STATE(added_thread_count) : 0);
+}
 
 size_t threads_stack_bytes(void)
 {
     return (size_t)(THREADS_SESSION_MAX + THREADS_EXEC_MAX) * THREAD_SESSION_STACK_BYTES
-           + (size_t)THREADS_PROGRAM_MAX * THREAD_PROGRAM_STACK_BYTES;
+           + (size_t)THREADS_PROGRAM_STATIC * THREAD_PROGRAM_STACK_BYTES;
 }
 
 size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *threads_hooks)
 {
     CHECK(bytes >= threads_stack_bytes());
     uint8_t *at = base;
-    for (unsigned i = 0; i < THREADS_MAX; i++) {
+    for (unsigned i = 0; i < THREADS_STATIC; i++) {
         struct thread *thread = &threads[i];
         thread->stack = at;
         thread->stack_bytes =
@@ -61,6 +82,7 @@ size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *thr
         at += thread->stack_bytes;
     }
     hooks = threads_hooks;
+    any_events = COUNTER_START;
     resumed_seen = abi_info()->resumed;
     return (size_t)(at - base);
 }
@@ -68,7 +90,7 @@ size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *thr
 size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions,
                         const struct threads_hooks *threads_hooks)
 {
-    CHECK(programs <= THREADS_PROGRAM_MAX);
+    CHECK(programs <= THREADS_PROGRAM_STATIC);
     uint8_t *at = base;
     unsigned lacking = has_sessions ? 0 : THREADS_SESSION_MAX;
     unsigned first = THREADS_SESSION_MAX + THREADS_EXEC_MAX - lacking;
@@ -80,18 +102,36 @@ size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions,
     }
     /* Places without a stack count as taken. */
     kind_count[THREAD_SESSION] = lacking;
-    kind_count[THREAD_PROGRAM] = THREADS_PROGRAM_MAX - programs;
+    kind_count[THREAD_PROGRAM] = THREADS_PROGRAM_STATIC - programs;
     hooks = threads_hooks;
+    any_events = COUNTER_START;
     resumed_seen = abi_info()->resumed;
     return (size_t)(at - base);
 }
 
-bool threads_lack_stack(void)
+unsigned threads_program_stacks(void)
 {
-    unsigned end = THREADS_MAX;
-    while (end > THREADS_SESSION_MAX + THREADS_EXEC_MAX && threads[end - 1].stack != NULL)
-        end--;
-    return end > THREADS_SESSION_MAX + THREADS_EXEC_MAX;
+    unsigned count = 0;
+    for (unsigned i = FIRST_OF_PROGRAMS; i < table_length(); i++)
+        count += thread_at(i)->stack != NULL;
+    return count;
+}
+
+struct thread *threads_find_stackless(unsigned count_max)
+{
+    CHECK(count_max <= THREADS_PROGRAM_MAX);
+    for (unsigned i = FIRST_OF_PROGRAMS; i < FIRST_OF_PROGRAMS + count_max; i++) {
+        if (i == table_length()) {
+            struct thread *added = table_new_entry(i, sizeof *added);
+            if (added == NULL)
+                return NULL;
+            STATE(added_threads)[STATE(added_thread_count)++] = added;
+            kind_count[THREAD_PROGRAM]++;
+        }
+        if (thread_at(i)->stack == NULL)
+            return thread_at(i);
+    }
+    return NULL;
 }
 
 bool threads_lack_session_stack(void)
@@ -109,10 +149,10 @@ static void give_stack(struct thread *thread, enum thread_kind kind, uint8_t *st
     kind_count[kind]--;
 }
 
-void threads_give_stack(uint8_t *stack)
+void threads_give_stack(struct thread *stackless, uint8_t *stack)
 {
-    CHECK(threads_lack_stack());
-    give_stack(&threads[THREADS_SESSION_MAX + THREADS_EXEC_MAX], THREAD_PROGRAM, stack);
+    CHECK(stackless->stack == NULL);
+    give_stack(stackless, THREAD_PROGRAM, stack);
 }
 
 uint8_t *threads_take_stack(struct thread *thread)
@@ -191,7 +231,7 @@ static unsigned count_lodgers(void)
 
 unsigned threads_left(enum thread_kind kind)
 {
-    unsigned left = kind_max[kind] - kind_count[kind];
+    unsigned left = slots_of(kind) - kind_count[kind];
     if (kind != THREAD_EXEC)
         return left;
     unsigned more = THREADS_EXEC_MORE_MAX - count_lodgers(), room = threads_left(THREAD_PROGRAM);
@@ -200,15 +240,15 @@ unsigned threads_left(enum thread_kind kind)
 
 static struct thread *free_slot(enum thread_kind kind)
 {
-    if (kind_count[kind] >= kind_max[kind])
+    if (kind_count[kind] >= slots_of(kind))
         return NULL;
     unsigned first = kind == THREAD_PROGRAM ? THREADS_SESSION_MAX + THREADS_EXEC_MAX : 0;
-    unsigned end = kind == THREAD_PROGRAM ? THREADS_MAX : THREADS_SESSION_MAX + THREADS_EXEC_MAX;
+    unsigned end = kind == THREAD_PROGRAM ? table_length() : THREADS_SESSION_MAX + THREADS_EXEC_MAX;
     for (unsigned i = first; i < end; i++) {
-        if (threads[i].state != THREAD_FREE || threads[i].stack == NULL)
+        if (thread_at(i)->state != THREAD_FREE || thread_at(i)->stack == NULL)
             continue;
         threads_used = i >= threads_used ? i + 1 : threads_used;
-        return &threads[i];
+        return thread_at(i);
     }
     return NULL;
 }
@@ -244,6 +284,23 @@ void thread_replace_stack(uint8_t *stack)
     write_canary(threads_running);
 }
 
+static bool is_number_used(uint32_t number)
+{
+    const struct thread *thread = threads_next(NULL);
+    while (thread != NULL && thread->number != number)
+        thread = threads_next(thread);
+    return thread != NULL;
+}
+
+static uint32_t new_number(void)
+{
+    do {
+        if (++last_number == 0)
+            STATE(numbers_have_wrapped) = true;
+    } while (STATE(numbers_have_wrapped) && (last_number == 0 || is_number_used(last_number)));
+    return last_number;
+}
+
 struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void *argument, struct session *session)
 {
     enum thread_kind place = kind == THREAD_EXEC && kind_count[kind] >= kind_max[kind] ? THREAD_PROGRAM : kind;
@@ -253,7 +310,7 @@ struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void 
     kind_count[place]++;
     thread->kind = kind;
     thread->place = place;
-    thread->number = ++last_number;
+    thread->number = new_number();
     thread->session = session;
     thread->exec = NULL;
     thread->sent = kind == THREAD_EXEC;
@@ -448,7 +505,7 @@ uint64_t threads_first_due_ns(void)
         return urgent.first != NULL ? 0 : first_due_ns;
     uint64_t nearest = ABI_NEVER;
     for (unsigned i = 0; i < threads_used; i++) {
-        const struct thread *thread = &threads[i];
+        const struct thread *thread = thread_at(i);
         if (thread->state == THREAD_PARKED && thread->comes_first && thread->deadline_ns < nearest)
             nearest = thread->deadline_ns;
     }
@@ -489,10 +546,10 @@ void thread_run_next(struct thread *thread)
 
 struct thread *threads_next(const struct thread *previous)
 {
-    unsigned i = previous == NULL ? 0 : (unsigned)(previous - threads) + 1;
+    unsigned i = previous == NULL ? 0 : TABLE_INDEX(threads, previous) + 1;
     for (; i < threads_used; i++) {
-        if (threads[i].state != THREAD_FREE)
-            return &threads[i];
+        if (thread_at(i)->state != THREAD_FREE)
+            return thread_at(i);
     }
     return NULL;
 }
@@ -513,7 +570,7 @@ static uint64_t wake_due(uint64_t now_ns)
     if (now_ns < parked_due_ns && (urgent.first != NULL || others.first != NULL))
         return parked_due_ns;
     for (unsigned i = 0; i < threads_used; i++) {
-        struct thread *thread = &threads[i];
+        struct thread *thread = thread_at(i);
         if (thread->state != THREAD_PARKED)
             continue;
         if (thread->deadline_ns <= now_ns) {
@@ -649,7 +706,7 @@ void thread_rest(void *at, unsigned how)
 static void convert_threads(struct state_memory *memory)
 {
     (void)memory;
-    for (struct thread *thread = threads; thread < threads + THREADS_MAX; thread++) {
+    for (struct thread *thread = threads; thread < threads + THREADS_STATIC; thread++) {
         struct thread_before_5 old;
         memcpy(&old, thread, sizeof old);
         thread->at_prompt = old.at_prompt;

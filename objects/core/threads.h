@@ -27,7 +27,7 @@ struct thread {
     enum thread_state state;
     enum thread_kind kind;
     enum thread_kind place;      /* whose place it has: of what clients send, some have one of threads that programs start */
-    uint32_t number;             /* 1.. , never reused within 2^32 */
+    uint32_t number;             /* unique, never 0; used again after 2^32 */
     struct thread *next, *previous; /* in the run queue, or among those that are parked for the same */
     uintptr_t stack_pointer;     /* while it does not run */
     uint8_t *stack;
@@ -73,9 +73,12 @@ size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *hoo
 /* In its place, for a world that has no room for all stacks: only so many threads of programs, and
  * those of sessions if it `has_sessions`. All have the smaller stacks. */
 size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions, const struct threads_hooks *hooks);
-/* Could programs have more threads, with more stacks? One more: THREAD_PROGRAM_STACK_BYTES. */
-bool threads_lack_stack(void);
-void threads_give_stack(uint8_t *stack);
+/* How many stacks there are for programs' threads, used or not. */
+unsigned threads_program_stacks(void);
+/* A slot without a stack among the first `count_max` of programs; the table grows for it. NULL:
+ * there is none, or no memory. With THREAD_PROGRAM_STACK_BYTES it can take a thread. */
+struct thread *threads_find_stackless(unsigned count_max);
+void threads_give_stack(struct thread *stackless, uint8_t *stack);
 /* From the scheduler: returns the stack of a program's thread that has ended. */
 uint8_t *threads_take_stack(struct thread *thread);
 /* Likewise for sessions. */

@@ -2,7 +2,7 @@
 #ifndef OBJECTS_CORE_WORLD_BOUNDS_H
 #define OBJECTS_CORE_WORLD_BOUNDS_H
 
-#define THREADS_PROGRAM_MAX 1024
+#define THREADS_PROGRAM_MAX 4096
 /* The static pool. It grows with the world, as do heap and segments (objects/network/pools.h). */
 #define NETWORK_CONNECTIONS_MAX 4688
 /* What routers advertise beyond these is left aside. */

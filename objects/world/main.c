@@ -16,6 +16,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/budget.h"
+#include "objects/linux/memory/compaction.h"
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/vdso.h"
 #include "objects/linux/misc/random.h"
@@ -122,12 +123,13 @@ static uint64_t poll(uint64_t now_ns)
     shares_poll(now_ns);
     nice_poll();
     health_poll();
+    uint64_t compaction_due_ns = compaction_poll(now_ns);
     uint64_t sweep_due_ns = sweep_poll(now_ns); /* last, as the others release frames */
     if (poll_is_due())
         return now_ns;
     uint64_t due_ns = earlier(earlier(signals_due_ns, network_due_ns), boot_due_ns);
     due_ns = earlier(due_ns, earlier(throttle_due_ns(now_ns), screens_due_ns));
-    due_ns = earlier(due_ns, earlier(dropping_due_ns, sweep_due_ns));
+    due_ns = earlier(due_ns, earlier(dropping_due_ns, earlier(compaction_due_ns, sweep_due_ns)));
     return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 

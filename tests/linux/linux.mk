@@ -69,7 +69,7 @@ endif
 endif
 
 .PHONY: test-linux-programs
-linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(linux_next) $(world_run) $(linux_programs)
+linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(linux_next) $(linux_planted) $(world_run) $(linux_programs)
 test-long: $(linux_test_needs)
 test-qemu: $(linux_programs)
 

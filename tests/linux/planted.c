@@ -1,16 +1,20 @@
 /* Defects planted in the world's own code. Linked into build/tests/linux_planted.elf.
  *
  * rename(2) to one of the names below renames the file, and then fails as the name says. Data that
- * arrives for PLANTED_PORT makes lwIP fault. */
+ * arrives for PLANTED_PORT makes lwIP fault. Two names do not fail: "renamed" leaks a block, and
+ * "/old-inotify" ages the inotify instance at OLD_INOTIFY by nearly 2^31 watches. */
 #include <lwip/priv/tcp_priv.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/threads.h"
+#include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 
 #define PLANTED_PORT 8001
+#define OLD_INOTIFY 100
 
 int64_t __real_linux_rename(uint64_t from, uint64_t to);
 int64_t __wrap_linux_rename(uint64_t from, uint64_t to);
@@ -65,6 +69,10 @@ int64_t __wrap_linux_rename(uint64_t from, uint64_t to)
         else
             (void)thread_park(name, 0);
     }
+    if (strcmp(name, "renamed") == 0)
+        __asm__ volatile("" : : "r"(malloc(1)));
+    if (strcmp(name, "/old-inotify") == 0) /* last_number follows a pointer */
+        ((int *)file_of(OLD_INOTIFY)->state)[2] = INT32_MAX - 1;
     while (strcmp(name, "/endless") == 0)
         __asm__ volatile("" ::: "memory");
     return result;

@@ -22,7 +22,7 @@
 /* Of the heap what is the world's own: stacks, then what it allocates. */
 #define STACKS_BYTES                                                         \
     ((THREADS_SESSION_MAX + THREADS_EXEC_MAX) * THREAD_SESSION_STACK_BYTES + \
-     THREADS_PROGRAM_MAX * THREAD_PROGRAM_STACK_BYTES)
+     THREADS_PROGRAM_STATIC * THREAD_PROGRAM_STACK_BYTES)
 #define ALLOCATED_BYTES (16u << 20)
 
 static uint8_t *elf;

@@ -8,6 +8,7 @@
 #include "objects/linux/cgroups/limits.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/usage.h"
 
@@ -258,4 +259,9 @@ void cgroup_apply_freeze(struct cgroup *top)
     for (const struct process *process = NULL;
          (process = cgroup_next_process(top, process)) != NULL;)
         wake(process);
+}
+
+struct table_use table_use_cgroups(void)
+{
+    return (struct table_use){STATE(cgroup_count), CGROUPS_MAX - 1};
 }

@@ -132,6 +132,19 @@ uint64_t memcg_take_page(struct node *node, uint64_t number)
     return 0;
 }
 
+bool memcg_migrate(uint64_t from, uint64_t to)
+{
+    uint16_t *owner = owner_of(from, false);
+    if (owner == NULL || *owner == 0)
+        return true;
+    uint16_t *heir = owner_of(to, true);
+    if (heir == NULL)
+        return false;
+    *heir = *owner;
+    *owner = 0;
+    return true;
+}
+
 void memcg_uncharge(uint64_t frame)
 {
     uint16_t *owner = memcg_is_used ? owner_of(frame, false) : NULL;

@@ -34,6 +34,8 @@ uint64_t memcg_take_frames(uint64_t *count, enum charge charge);
 bool memcg_counts(const struct node *node);
 /* As pages_take of the node's pages, within the caller's limits. */
 uint64_t memcg_take_page(struct node *node, uint64_t number);
+/* The charge of `from` moves to `to`, which has none. False: there is no memory. */
+bool memcg_migrate(uint64_t from, uint64_t to);
 /* The frame has become free. */
 void memcg_uncharge(uint64_t frame);
 

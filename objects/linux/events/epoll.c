@@ -21,6 +21,8 @@
 #include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/misc/text.h"
 
 struct watched {
@@ -190,7 +192,8 @@ static void drop(struct watched *watched)
         watched->next->link = watched->link;
     free(watched);
     STATE(watched_count) -= STATE(watched_count) > 0;
-    shortage_released(SHORTAGE_EPOLL_WATCHES, STATE(watched_count), EPOLL_WATCHES_MAX);
+    shortage_released(SHORTAGE_EPOLL_WATCHES, STATE(watched_count),
+                      sysctl_get(SYSCTL_EPOLL_WATCHES));
 }
 
 static void epoll_close(struct file *file)
@@ -307,7 +310,8 @@ static int64_t add(struct epoll *epoll, struct file *file, int number, struct wa
 {
     if (file->kind == &epoll_kind && is_too_deep(epoll, file->state))
         return -ELOOP;
-    if (!shortage_admits(SHORTAGE_EPOLL_WATCHES, STATE(watched_count), EPOLL_WATCHES_MAX))
+    if (!shortage_admits(SHORTAGE_EPOLL_WATCHES, STATE(watched_count),
+                         sysctl_get(SYSCTL_EPOLL_WATCHES)))
         return -ENOSPC;
     struct watched *watched = calloc(1, sizeof *watched);
     if (watched == NULL)
@@ -412,4 +416,9 @@ int64_t linux_epoll_pwait2(int number, uint64_t events, int count, uint64_t time
 int64_t linux_epoll_wait(int number, uint64_t events, int count, int timeout_ms)
 {
     return wait_for_events(number, events, count, deadline_ms(timeout_ms));
+}
+
+struct table_use table_use_epoll_watches(void)
+{
+    return (struct table_use){STATE(watched_count), sysctl_get(SYSCTL_EPOLL_WATCHES)};
 }

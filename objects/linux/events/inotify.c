@@ -17,6 +17,8 @@
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/identity.h"
@@ -46,7 +48,8 @@ struct watcher {
     struct told *overflow; /* made with the watcher; NULL: it is told already */
     unsigned count;
     size_t bytes;
-    uint64_t reserved[4];
+    int last_free; /* the numbers after last_number are free up to it; 0: up to INT32_MAX */
+    uint64_t reserved[3];
 };
 
 static unsigned watcher_count, watch_count;
@@ -75,8 +78,9 @@ static struct told *told_new(int number, uint32_t mask, uint32_t cookie, const c
 static void tell(struct watcher *watcher, int number, uint32_t mask, uint32_t cookie,
                  const char *name)
 {
-    struct told *told =
-        watcher->count >= WATCH_EVENTS_MAX ? NULL : told_new(number, mask, cookie, name);
+    struct told *told = watcher->count >= sysctl_get(SYSCTL_INOTIFY_EVENTS)
+                            ? NULL
+                            : told_new(number, mask, cookie, name);
     const struct told *last = watcher->last;
     if (told != NULL && last != NULL && last->bytes == told->bytes &&
         memcmp(last->event, told->event, told->bytes) == 0) {
@@ -106,7 +110,7 @@ static void remove_watch(struct watch *watch)
         watch->next_of_watcher->link_of_watcher = watch->link_of_watcher;
     tell(watch->watcher, watch->number, IN_IGNORED, 0, NULL);
     watch_count--;
-    shortage_released(SHORTAGE_INOTIFY_WATCHES, watch_count, WATCHES_MAX);
+    shortage_released(SHORTAGE_INOTIFY_WATCHES, watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES));
     free(watch);
 }
 
@@ -209,7 +213,8 @@ static void watcher_close(struct file *file)
     free(watcher->overflow);
     free(watcher);
     watcher_count--;
-    shortage_released(SHORTAGE_INOTIFY_INSTANCES, watcher_count, WATCHERS_MAX);
+    shortage_released(SHORTAGE_INOTIFY_INSTANCES, watcher_count,
+                      sysctl_get(SYSCTL_INOTIFY_INSTANCES));
 }
 
 static void watcher_describe(const struct file *file, struct text *text)
@@ -236,7 +241,8 @@ int64_t linux_inotify_init1(uint32_t flags)
 {
     if ((flags & ~(uint32_t)(O_NONBLOCK | O_CLOEXEC)) != 0)
         return -EINVAL;
-    if (!shortage_admits(SHORTAGE_INOTIFY_INSTANCES, watcher_count, WATCHERS_MAX))
+    if (!shortage_admits(SHORTAGE_INOTIFY_INSTANCES, watcher_count,
+                         sysctl_get(SYSCTL_INOTIFY_INSTANCES)))
         return -EMFILE;
     struct watcher *watcher = calloc(1, sizeof *watcher);
     struct told *overflow = told_new(-1, IN_Q_OVERFLOW, 0, NULL);
@@ -268,9 +274,31 @@ static int64_t watcher_of(int number, struct watcher **watcher)
     return 0;
 }
 
+/* When the free numbers end, bisection finds another range, in 31 passes at most. */
+static int new_number(struct watcher *watcher)
+{
+    if (watcher->last_number != (watcher->last_free == 0 ? INT32_MAX : watcher->last_free))
+        return ++watcher->last_number;
+    int first = 1, last = INT32_MAX;
+    for (bool is_free = false; !is_free;) {
+        const int middle = first + (last - first) / 2;
+        unsigned used[2] = {0};
+        for (const struct watch *at = watcher->watches; at != NULL; at = at->next_of_watcher)
+            used[at->number > middle] += at->number >= first && at->number <= last;
+        if (used[0] <= used[1])
+            last = middle;
+        else
+            first = middle + 1;
+        is_free = used[0] == 0 || used[1] == 0;
+    }
+    watcher->last_free = last;
+    return watcher->last_number = first;
+}
+
 static int64_t add_watch(struct watcher *watcher, struct node *node, uint32_t mask)
 {
-    bool has_room = shortage_admits(SHORTAGE_INOTIFY_WATCHES, watch_count, WATCHES_MAX);
+    bool has_room =
+        shortage_admits(SHORTAGE_INOTIFY_WATCHES, watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES));
     struct watch *watch = has_room ? calloc(1, sizeof *watch) : NULL;
     if (watch == NULL)
         return -ENOSPC;
@@ -280,7 +308,7 @@ static int64_t add_watch(struct watcher *watcher, struct node *node, uint32_t ma
                             .link_of_watcher = &watcher->watches,
                             .watcher = watcher,
                             .node = node,
-                            .number = ++watcher->last_number,
+                            .number = new_number(watcher),
                             .mask = mask};
     if (watch->next != NULL)
         watch->next->link = &watch->next;
@@ -332,4 +360,14 @@ int64_t linux_inotify_rm_watch(int number, int watch_number)
         return -EINVAL;
     remove_watch(watch);
     return 0;
+}
+
+struct table_use table_use_inotify_instances(void)
+{
+    return (struct table_use){watcher_count, sysctl_get(SYSCTL_INOTIFY_INSTANCES)};
+}
+
+struct table_use table_use_inotify_watches(void)
+{
+    return (struct table_use){watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES)};
 }

@@ -17,6 +17,8 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/misc/table_use.h"
 
 #define AIO_RING_MAGIC 0xa10a10a1
 #define ONE_TIME_FLAGS (RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)
@@ -34,7 +36,7 @@ static uint32_t results_wanted; /* by all contexts; each has its part in node->i
 static void ring_end(struct node *ring)
 {
     results_wanted -= (uint32_t)ring->item;
-    shortage_released(SHORTAGE_AIO, results_wanted, AIO_RESULTS_MAX);
+    shortage_released(SHORTAGE_AIO, results_wanted, sysctl_get(SYSCTL_AIO_MAX_NR));
 }
 
 KEPT(182)
@@ -110,9 +112,10 @@ int64_t linux_io_setup(uint32_t results, uint64_t told)
     if (context != 0 || results == 0 || results > INT32_MAX)
         return -EINVAL;
     /* A request that could never be met is no sign of a shortage. */
-    uint64_t most = shortage_is_exempt() ? AIO_RESULTS_MAX : shortage_share(AIO_RESULTS_MAX);
-    if (results > most ||
-        !shortage_admits(SHORTAGE_AIO, (uint64_t)results_wanted + results - 1, AIO_RESULTS_MAX))
+    const uint64_t limit = sysctl_get(SYSCTL_AIO_MAX_NR);
+    uint64_t most = shortage_is_exempt() ? limit : shortage_share(limit);
+    if (results > most || results > AIO_RESULTS_MAX ||
+        !shortage_admits(SHORTAGE_AIO, (uint64_t)results_wanted + results - 1, limit))
         return -EAGAIN;
     const struct region what = {.node = ring_new(results),
                                 .shared = true,
@@ -308,4 +311,9 @@ int64_t linux_io_pgetevents(uint64_t context, int64_t least, int64_t most, uint6
         return -EFAULT;
     int64_t error = poll_block(mask[0], mask[1]);
     return error != 0 ? error : linux_io_getevents(context, least, most, to, timeout);
+}
+
+struct table_use table_use_aio_events(void)
+{
+    return (struct table_use){results_wanted, sysctl_get(SYSCTL_AIO_MAX_NR)};
 }

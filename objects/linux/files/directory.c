@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/mounts/volume.h"
@@ -163,9 +164,25 @@ static void leave_index(struct node *folder, struct entry *entry)
     *link = last;
 }
 
+struct entry *entry_after_subtree(const struct entry *entry)
+{
+    while (entry != NULL && entry->next == NULL)
+        entry = entry->folder->names;
+    return entry == NULL ? NULL : entry->next;
+}
+
+STATE_VARIABLE(struct entry *, walk_cursor);
+
+struct entry **directory_cursor(void)
+{
+    return &STATE(walk_cursor);
+}
+
 void entry_remove(struct entry *entry)
 {
     struct node *folder = entry->folder, *node = entry->node;
+    if (STATE(walk_cursor) == entry)
+        STATE(walk_cursor) = entry_after_subtree(entry);
     leave_index(folder, entry);
     *(entry->previous == NULL ? &folder->first : &entry->previous->next) = entry->next;
     *(entry->next == NULL ? &folder->last : &entry->next->previous) = entry->previous;

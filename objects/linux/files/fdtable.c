@@ -116,6 +116,10 @@ bool fdtable_copy(struct fdtable *table, const struct fdtable *from)
     int used = from->room;
     while (used > 0 && from->first[used - 1].file == NULL)
         used--;
+    for (int i = 0; i < used; i++) { /* many large tables could overflow a count */
+        if (from->first[i].file != NULL && from->first[i].file->references > INT32_MAX)
+            return false;
+    }
     if (used > 0 && !make_room(table, used - 1))
         return false;
     table->free = from->free;

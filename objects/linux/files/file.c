@@ -27,6 +27,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/load.h"
@@ -106,7 +107,11 @@ int64_t file_number(struct file *file, int least, bool closes_at_exec)
 {
     if (file == NULL)
         return -ENOMEM;
-    int64_t number = number_give(process_current(), file, least, closes_at_exec);
+    const bool is_refused = file->references == 1 &&
+                            load_counters()->open_files > sysctl_get(SYSCTL_FILE_MAX) &&
+                            !identity_can(identity_current(), CAP_SYS_ADMIN);
+    int64_t number =
+        is_refused ? -ENFILE : number_give(process_current(), file, least, closes_at_exec);
     if (number < 0)
         file_release(file);
     return number;

@@ -78,7 +78,7 @@ bool file_is_writer(const struct file *file);
 struct node *file_node(struct file *file);
 /* Likewise, with its mount. 0, -ENOMEM, or -EBADF: `file` is NULL. */
 int64_t file_spot(struct file *file, struct spot *spot);
-/* The lowest free number from `least` on, or -EMFILE; takes the reference. */
+/* The lowest free number from `least` on, -EMFILE or -ENFILE; takes the reference. */
 int64_t file_number(struct file *file, int least, bool closes_at_exec);
 /* The process gives up a descriptor of it, and with that its record locks. */
 void file_leave(struct file *file, const struct process *process);

@@ -11,6 +11,8 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/uses.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/misc/table_use.h"
 
 struct lease {
     struct file *file;
@@ -104,7 +106,7 @@ int64_t leases_break(struct node *node, bool writes, bool waits)
             continue;
         if (at->target != target && at->target != F_UNLCK) {
             at->target = target;
-            at->deadline_ns = abi_clock() + LEASE_BREAK_NS;
+            at->deadline_ns = abi_clock() + sysctl_get(SYSCTL_LEASE_BREAK_TIME) * 1000000000;
             listener_break_lease(at->file);
         }
         deadline_ns = at->deadline_ns < deadline_ns ? at->deadline_ns : deadline_ns;
@@ -119,4 +121,9 @@ int64_t leases_break(struct node *node, bool writes, bool waits)
     node->opened--;
     node_release(node);
     return error != 0 ? -ERESTARTSYS : LEASE_RETRY;
+}
+
+struct table_use table_use_leases(void)
+{
+    return (struct table_use){STATE(lease_count), LEASES_MAX};
 }

@@ -16,7 +16,6 @@
 #define ATTRIBUTE_BYTES_MAX 65536u   /* of an extended one's value, as on Linux, */
 #define ATTRIBUTES_BYTES_MAX 131072u /* ... and of all of a file, with their names */
 #define LEASES_MAX 256               /* of all files: each open and close searches them */
-#define LEASE_BREAK_NS 45000000000ul /* fs.lease-break-time, as on Linux */
 #define LOCKS_MAX 65536              /* of all files: a server's with many clients */
 #define CIRCLE_MAX 10 /* processes that wait for each other's locks; Linux looks as far */
 
@@ -26,17 +25,18 @@
 #define CLONE_PIECE_PAGES 1024u /* that are cloned before others may run */
 
 /* Of open files; processes have their numbers in process/limits.h. */
-#define CALL_BYTES_MAX 0x7ffff000u    /* that one call reads or writes, as on Linux */
-#define PIECES_MAX 1024               /* of memory that one call names, likewise */
-#define READ_PIECE_BYTES (1u << 20)   /* between two of them others run; a pipe has no more */
-#define DROP_PIECE_PAGES 1024u        /* of a file, that are given back before others may run */
-#define DROP_RETRY_NS 10000000ull     /* ... when no task does it, and writers are throttled */
-#define LISTED_BYTES_MAX (128u << 10) /* of a directory, that one call returns */
-#define CLOSES_AT_ONCE 64             /* of descriptors, before others may run */
-#define PIPE_BYTES 65536u             /* as Linux has it, */
-#define PIPE_BYTES_MAX 1048576u       /* ... and so much for who has no special right */
-#define PIPE_PACKETS_MAX 256u         /* each takes a page of PIPE_BYTES_MAX */
-#define PIPE_WHOLE_BYTES 4096u        /* what others write never stands within so much */
-#define AIO_RESULTS_MAX 65536u        /* that all contexts of io_setup have room for, likewise */
+#define CALL_BYTES_MAX 0x7ffff000u     /* that one call reads or writes, as on Linux */
+#define PIECES_MAX 1024                /* of memory that one call names, likewise */
+#define READ_PIECE_BYTES (1u << 20)    /* between two of them others run; a pipe has no more */
+#define DROP_PIECE_PAGES 1024u         /* of a file, that are given back before others may run */
+#define DROP_RETRY_NS 10000000ull      /* ... when no task does it, and writers are throttled */
+#define LISTED_BYTES_MAX (128u << 10)  /* of a directory, that one call returns */
+#define CLOSES_AT_ONCE 64              /* of descriptors, before others may run */
+#define PIPE_BYTES 65536u              /* as Linux has it, */
+#define PIPE_BYTES_MAX 1048576u        /* ... and so much for who has no special right */
+#define PIPE_BYTES_ALLOWED (32u << 20) /* as fs.pipe-max-size: the ring is a block of the heap */
+#define PIPE_PACKETS_MAX 256u          /* each takes a page of PIPE_BYTES_MAX */
+#define PIPE_WHOLE_BYTES 4096u         /* what others write never stands within so much */
+#define AIO_RESULTS_MAX 65536u         /* of one context of io_setup, and by default of all */
 
 #endif

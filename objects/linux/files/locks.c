@@ -14,6 +14,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/pid_namespace.h"
@@ -358,4 +359,9 @@ int64_t linux_flock(int number, int operation)
             return error;
     }
     return kind == LOCK_UN ? 0 : set(file, &wanted, false, (operation & LOCK_NB) == 0);
+}
+
+struct table_use table_use_file_locks(void)
+{
+    return (struct table_use){lock_count, LOCKS_MAX};
 }

@@ -85,7 +85,7 @@ static int64_t may_replace(const struct place *old, const struct place *new)
 static void tell_of_move(const struct place *old, const struct place *new, const struct node *node)
 {
     static uint32_t cookie;
-    cookie++;
+    cookie = cookie == 0 ? COUNTER_START : cookie == UINT32_MAX ? 1 : cookie + 1;
     inotify_notify_name(old->folder, old->name, node, IN_MOVED_FROM, cookie);
     inotify_notify_name(new->folder, new->name, node, IN_MOVED_TO, cookie);
     inotify_notify_name(node, NULL, node, IN_MOVE_SELF, 0);

@@ -16,6 +16,8 @@ struct spot;
 struct node_operations {
     /* Brings the entries of a directory up to date. Nobody else adds any. */
     void (*list)(struct node *folder);
+    /* Comes with `list`, and does that at least for one name. */
+    void (*lookup)(struct node *folder, const char *name);
     /* What open(2) gives, unless the node has a `device`. */
     const struct file_kind *kind;
     /* The text of a symbolic link. Returns its bytes, or a negative error number. */

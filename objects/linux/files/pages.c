@@ -262,6 +262,30 @@ uint64_t pages_tail(const struct pages *pages, uint64_t count)
     return found == PAGES_NONE ? 0 : found;
 }
 
+/* As pages_visit, below `slot`, whose first page is `base`. It calls itself once a level. */
+// NOLINTNEXTLINE(misc-no-recursion)
+static bool visit_below(uint64_t *slot, uint32_t level, uint64_t base, uint64_t *number,
+                        uint64_t end, frame_visitor *visit)
+{
+    *number = *number > base ? *number : base;
+    const enum frame_visit result = visit(slot, level > 0, false);
+    if (result != VISIT_CONTINUE || level == 0)
+        return result != VISIT_STOP;
+    uint64_t *table = (uint64_t *)*slot;
+    const uint64_t below = pages_below(level - 1);
+    for (uint64_t i = (*number - base) / below; i < SLOTS && base + i * below < end; i++) {
+        if (table[i] != 0 &&
+            !visit_below(&table[i], level - 1, base + i * below, number, end, visit))
+            return false;
+    }
+    return true;
+}
+
+bool pages_visit(struct pages *pages, uint64_t *number, uint64_t end, frame_visitor *visit)
+{
+    return pages->root == 0 || visit_below(&pages->root, pages->levels, 0, number, end, visit);
+}
+
 uint64_t pages_next(const struct pages *pages, uint64_t number)
 {
     struct pages found = *pages;

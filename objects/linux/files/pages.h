@@ -1,7 +1,7 @@
 /* The bytes of a file: pages by their number in it.
  *
- * A page is a frame that stays where it is until the file loses it. So a file grows without a copy,
- * and whoever has mapped it goes on. A page that nobody wrote to is a hole: it costs nothing and
+ * A page is a frame. Only compaction moves it, and not while it is mapped. So a file grows without a
+ * copy, and whoever has mapped it goes on. A page that nobody wrote to is a hole: it costs nothing and
  * reads as zeros. Tables of 512 frames stand above the pages, as many levels as the last one needs.
  * Cloned pages share a frame until one of them is written (ficlone.h). */
 #ifndef OBJECTS_LINUX_FILES_PAGES_H
@@ -9,6 +9,8 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "objects/linux/memory/frames.h"
 
 #define PAGES_NONE UINT64_MAX
 
@@ -48,6 +50,9 @@ uint64_t pages_next(const struct pages *pages, uint64_t number);
 /* The number of the `count`th page from the end, where a table counts as a page too. 0: there are
  * no more than that, or all fit one table. */
 uint64_t pages_tail(const struct pages *pages, uint64_t count);
+/* Visits the pages from *number to before `end`, and their tables. False: the visitor has stopped,
+ * and *number is where to continue. */
+bool pages_visit(struct pages *pages, uint64_t *number, uint64_t end, frame_visitor *visit);
 /* How many are there. A cloned frame counts once. */
 uint64_t pages_of_all_files(void);
 uint64_t pages_with_tables(void);

@@ -16,6 +16,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/sysctl.h"
 
 struct pipe {
     size_t capacity, first, bytes;
@@ -380,7 +381,8 @@ int64_t pipe_control_bytes(struct file *file, bool sets, uint64_t bytes)
     size_t capacity = PAGE_BYTES;
     while (capacity < bytes)
         capacity *= 2;
-    if (capacity > PIPE_BYTES_MAX && !identity_can(identity_current(), CAP_SYS_RESOURCE))
+    if (capacity > sysctl_get(SYSCTL_PIPE_MAX_SIZE) &&
+        !identity_can(identity_current(), CAP_SYS_RESOURCE))
         return -EPERM;
     if (capacity < used_bytes(pipe))
         return -EBUSY;

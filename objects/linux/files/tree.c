@@ -104,8 +104,8 @@ static int64_t go_down(const struct walk *walk, struct place *place)
     if (probe != NULL && (node_operations_of(folder)->list != NULL ||
                           !folder_is_resident(folder, place->name, probe)))
         return -EAGAIN;
-    if (node_operations_of(folder)->list != NULL)
-        node_operations_of(folder)->list(folder);
+    if (node_operations_of(folder)->lookup != NULL)
+        node_operations_of(folder)->lookup(folder, place->name);
     const struct entry *entry = folder_entry(folder, place->name);
     place->node = entry == NULL ? NULL : entry->node;
     if (place->node == NULL || place->node->mounts == NULL)

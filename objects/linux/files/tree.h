@@ -151,6 +151,10 @@ bool folder_has_room(const struct node *folder, const char *name);
 void folder_note_name(const struct node *folder, const char *name, struct node *node);
 /* The first one with a higher number. */
 struct entry *folder_after(struct node *folder, uint64_t number);
+/* The next one of its volume in preorder that is not below it. NULL: there is none. */
+struct entry *entry_after_subtree(const struct entry *entry);
+/* Where compaction's walk continues. It moves on when that entry is removed. */
+struct entry **directory_cursor(void);
 /* Ends the entry, and its node if nothing else has it. */
 void entry_remove(struct entry *entry);
 /* Each gets the other's node. */

@@ -6,6 +6,7 @@
 #include "objects/linux/ipc/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/table_use.h"
 
 static size_t letters_bytes;
 
@@ -63,4 +64,9 @@ void letters_clear(struct letters *letters)
 {
     while (letters->first != NULL)
         letter_free(letters_take(letters, NULL));
+}
+
+struct table_use table_use_message_bytes(void)
+{
+    return (struct table_use){letters_bytes, MESSAGES_ALL_BYTES_MAX};
 }

@@ -20,6 +20,7 @@
 #include "objects/linux/ipc/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
@@ -85,7 +86,8 @@ static void queue_end(struct node *node)
     struct named_queue *queue = node->bound;
     letters_clear(&queue->letters);
     free(queue);
-    shortage_released(SHORTAGE_POSIX_QUEUES, node->volume->nodes, QUEUES_MAX);
+    shortage_released(SHORTAGE_POSIX_QUEUES, node->volume->nodes,
+                      sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX));
 }
 
 KEPT(180)
@@ -119,13 +121,15 @@ static int64_t look_for(uint64_t name, struct place *place)
 static int64_t check_sizes(const struct mq_attr *sizes)
 {
     bool is_free = identity_can(identity_current(), CAP_SYS_RESOURCE);
-    if (!is_free && ipc_namespace_queues()->nodes > QUEUES_MAX) {
+    if (!is_free && ipc_namespace_queues()->nodes > sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX)) {
         shortage_set(SHORTAGE_POSIX_QUEUES, true);
         return -ENOSPC;
     }
     if (sizes->mq_maxmsg <= 0 || sizes->mq_msgsize <= 0 ||
-        sizes->mq_maxmsg > (is_free ? QUEUE_MESSAGES_MAX : QUEUE_MESSAGES_USUAL) ||
-        sizes->mq_msgsize > (is_free ? QUEUE_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX))
+        sizes->mq_maxmsg >
+            (is_free ? QUEUE_MESSAGES_MAX : (int64_t)sysctl_get(SYSCTL_MQUEUE_MSG_MAX)) ||
+        sizes->mq_msgsize >
+            (is_free ? QUEUE_MESSAGE_BYTES_MAX : (int64_t)sysctl_get(SYSCTL_MQUEUE_MSGSIZE_MAX)))
         return -EINVAL;
     uint64_t bytes = (uint64_t)(sizes->mq_maxmsg * sizes->mq_msgsize);
     return bytes > process_limit(process_current(), RLIMIT_MSGQUEUE) ? -EMFILE : 0;

@@ -10,6 +10,8 @@
 #include "objects/linux/ipc/letters.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/task.h"
@@ -31,12 +33,12 @@ int64_t linux_msgget(int32_t key, int flags)
     int64_t error = keyed_find(&keyed_queues, key, flags, &found);
     if (error != 0 || found != NULL)
         return error != 0 ? error : found->number;
-    if (!shortage_admits(SHORTAGE_MESSAGE_QUEUES, keyed_queues.count, KEYED_MAX))
+    if (!shortage_admits(SHORTAGE_MESSAGE_QUEUES, keyed_queues.count, sysctl_get(SYSCTL_MSGMNI)))
         return -ENOSPC;
     struct keyed_queue *queue = calloc(1, sizeof *queue);
     if (queue == NULL)
         return -ENOMEM;
-    queue->bytes_max = MESSAGES_BYTES_USUAL;
+    queue->bytes_max = sysctl_get(SYSCTL_MSGMNB);
     return keyed_add(&keyed_queues, &queue->keyed, key, flags);
 }
 
@@ -67,7 +69,7 @@ int64_t linux_msgsnd(int number, uint64_t from, size_t bytes, int flags)
     struct letter *letter;
     if (!program_take(&type, from, sizeof type))
         return -EFAULT;
-    if (bytes > MESSAGE_BYTES_MAX || number < 0 || type < 1)
+    if (bytes > sysctl_get(SYSCTL_MSGMAX) || number < 0 || type < 1)
         return -EINVAL;
     int64_t error = letter_new(from + sizeof type, bytes, type, &letter);
     if (error != 0)
@@ -160,9 +162,9 @@ static int64_t tell_of_all(bool now, uint64_t to)
     struct msginfo told = {.msgpool = now ? (int)keyed_count(&keyed_queues) : MSGPOOL,
                            .msgmap = now ? 0 : MSGMAP,
                            .msgtql = now ? 0 : MSGTQL,
-                           .msgmax = MESSAGE_BYTES_MAX,
-                           .msgmnb = MESSAGES_BYTES_USUAL,
-                           .msgmni = KEYED_MAX,
+                           .msgmax = (int)sysctl_get(SYSCTL_MSGMAX),
+                           .msgmnb = (int)sysctl_get(SYSCTL_MSGMNB),
+                           .msgmni = (int)sysctl_get(SYSCTL_MSGMNI),
                            .msgssz = MSGSSZ,
                            .msgseg = MSGSEG};
     for (int i = 0; now && i < (int)keyed_queues.end; i++) {
@@ -180,7 +182,7 @@ static int64_t set_queue(struct keyed_queue *queue, uint64_t from)
         return -EFAULT;
     if (queue == NULL)
         return -EINVAL;
-    if (wanted.msg_qbytes > MESSAGES_BYTES_USUAL &&
+    if (wanted.msg_qbytes > sysctl_get(SYSCTL_MSGMNB) &&
         !identity_can(identity_current(), CAP_SYS_RESOURCE))
         return -EPERM;
     int64_t error = keyed_set(&queue->keyed, &wanted.msg_perm);
@@ -194,7 +196,7 @@ static int64_t set_queue(struct keyed_queue *queue, uint64_t from)
 static void free_queue(struct keyed_queue *queue)
 {
     keyed_remove(&keyed_queues, &queue->keyed);
-    shortage_released(SHORTAGE_MESSAGE_QUEUES, keyed_queues.count, KEYED_MAX);
+    shortage_released(SHORTAGE_MESSAGE_QUEUES, keyed_queues.count, sysctl_get(SYSCTL_MSGMNI));
     letters_clear(&queue->letters);
     task_event(queue);
     free(queue);
@@ -253,4 +255,9 @@ int64_t proc_fill_queues(struct text *text, const struct node *node, uint64_t *n
                  keyed->changed_s);
     }
     return 1;
+}
+
+struct table_use table_use_message_queues(void)
+{
+    return (struct table_use){keyed_queues.count, sysctl_get(SYSCTL_MSGMNI)};
 }

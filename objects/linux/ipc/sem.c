@@ -10,6 +10,8 @@
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
@@ -65,7 +67,7 @@ static struct set *set_of(int number)
 int64_t linux_semget(int32_t key, int count, int flags)
 {
     struct keyed *found;
-    if (count < 0 || count > SEMAPHORES_MAX)
+    if (count < 0 || count > (int)sysctl_get(SYSCTL_SEMMSL))
         return -EINVAL;
     int64_t error = keyed_find(&sets, key, flags, &found);
     if (error != 0)
@@ -74,7 +76,8 @@ int64_t linux_semget(int32_t key, int count, int flags)
         return (unsigned)count > ((struct set *)found)->count ? -EINVAL : found->number;
     if (count == 0)
         return -EINVAL;
-    if (!admits(sets.count, 1, KEYED_MAX))
+    if (!admits(sets.count, 1, sysctl_get(SYSCTL_SEMMNI)) ||
+        semaphore_count + (unsigned)count > sysctl_get(SYSCTL_SEMMNS))
         return -ENOSPC;
     if (!admits(semaphore_count, (unsigned)count, SEMAPHORES_ALL_MAX))
         return -ENOMEM;
@@ -234,7 +237,7 @@ int64_t linux_semtimedop(int number, uint64_t told, size_t count, uint64_t timeo
         return -EFAULT;
     if (count == 0 || (timeout != 0 && !time_is_valid(&time)))
         return -EINVAL;
-    if (count > SEMAPHORE_OPERATIONS_MAX)
+    if (count > sysctl_get(SYSCTL_SEMOPM))
         return -E2BIG;
     if (!program_take(operations, told, count * sizeof *operations))
         return -EFAULT;
@@ -274,11 +277,11 @@ static int64_t tell_state(const struct set *set, uint64_t at)
 static int64_t tell_limits(bool now, uint64_t at)
 {
     const struct seminfo told = {.semmap = SEMMAP,
-                                 .semmni = KEYED_MAX,
-                                 .semmns = KEYED_MAX * SEMAPHORES_MAX,
+                                 .semmni = (int)sysctl_get(SYSCTL_SEMMNI),
+                                 .semmns = (int)sysctl_get(SYSCTL_SEMMNS),
                                  .semmnu = SEMMNU,
-                                 .semmsl = SEMAPHORES_MAX,
-                                 .semopm = SEMAPHORE_OPERATIONS_MAX,
+                                 .semmsl = (int)sysctl_get(SYSCTL_SEMMSL),
+                                 .semopm = (int)sysctl_get(SYSCTL_SEMOPM),
                                  .semume = SEMAPHORE_OPERATIONS_MAX,
                                  .semusz = now ? (int)keyed_count(&sets) : SEMUSZ,
                                  .semvmx = SEMAPHORE_VALUE_MAX,
@@ -422,4 +425,9 @@ int64_t proc_fill_semaphores(struct text *text, const struct node *node, uint64_
                  keyed->maker, keyed->maker_group, set->operated_s, keyed->changed_s);
     }
     return 1;
+}
+
+struct table_use table_use_semaphores(void)
+{
+    return (struct table_use){semaphore_count, SEMAPHORES_ALL_MAX};
 }

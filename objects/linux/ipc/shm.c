@@ -19,6 +19,8 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
@@ -26,7 +28,6 @@
 enum { SHM_RDONLY = 010000, SHM_RND = 020000, SHM_REMAP = 040000, SHM_EXEC = 0100000 };
 enum { SHM_LOCK = 11, SHM_UNLOCK = 12, SHM_STAT = 13, SHM_INFO = 14, SHM_STAT_ANY = 15 };
 enum { SHM_DEST = 01000, SHM_LOCKED = 02000, SHM_HUGETLB = 04000 };
-#define SEGMENT_BYTES_MAX (UINT64_MAX - (1u << 24)) /* as Linux tells it */
 
 struct segment {
     struct keyed keyed;
@@ -42,7 +43,7 @@ static struct keyed_table segments;
 static void segment_end(struct node *node)
 {
     keyed_remove(&segments, node->bound);
-    shortage_released(SHORTAGE_SHARED_MEMORY, segments.count, SEGMENTS_MAX);
+    shortage_released(SHORTAGE_SHARED_MEMORY, segments.count, sysctl_get(SYSCTL_SHMMNI));
     free(node->bound);
 }
 
@@ -69,6 +70,17 @@ static int64_t make_segment(int32_t key, uint64_t bytes, int flags)
     return keyed_add(&segments, &segment->keyed, key, flags);
 }
 
+static bool fits_shmall(uint64_t pages)
+{
+    for (int i = 0; i < (int)segments.end; i++) {
+        const struct segment *segment = keyed_at(&segments, i);
+        if (segment != NULL &&
+            __builtin_add_overflow(pages, segment->node->bytes / PAGE_BYTES, &pages))
+            return false;
+    }
+    return pages <= sysctl_get(SYSCTL_SHMALL);
+}
+
 int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
 {
     struct keyed *found;
@@ -77,9 +89,11 @@ int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
         return error;
     if (found != NULL)
         return bytes > ((struct segment *)found)->bytes ? -EINVAL : found->number;
-    if (!shortage_admits(SHORTAGE_SHARED_MEMORY, segments.count, SEGMENTS_MAX))
+    if (!shortage_admits(SHORTAGE_SHARED_MEMORY, segments.count, sysctl_get(SYSCTL_SHMMNI)))
         return -ENOSPC;
-    return bytes == 0 || bytes > INT64_MAX - PAGE_BYTES ? -EINVAL : make_segment(key, bytes, flags);
+    if (bytes == 0 || bytes > INT64_MAX - PAGE_BYTES || bytes > sysctl_get(SYSCTL_SHMMAX))
+        return -EINVAL;
+    return fits_shmall(PAGE_UP(bytes) / PAGE_BYTES) ? make_segment(key, bytes, flags) : -ENOSPC;
 }
 
 int64_t linux_shmat(int number, uint64_t at, int flags)
@@ -173,11 +187,11 @@ static int64_t tell_segment(const struct segment *segment, uint64_t to)
 
 static int64_t tell_of_segments(bool now, uint64_t to)
 {
-    const struct shminfo64 bounds = {.shmmax = SEGMENT_BYTES_MAX,
+    const struct shminfo64 bounds = {.shmmax = sysctl_get(SYSCTL_SHMMAX),
                                      .shmmin = 1,
-                                     .shmmni = SEGMENTS_MAX,
-                                     .shmseg = SEGMENTS_MAX,
-                                     .shmall = SEGMENT_BYTES_MAX};
+                                     .shmmni = sysctl_get(SYSCTL_SHMMNI),
+                                     .shmseg = sysctl_get(SYSCTL_SHMMNI),
+                                     .shmall = sysctl_get(SYSCTL_SHMALL)};
     struct {
         uint64_t count, pages, used_pages, of_swapping[3];
     } use = {.count = keyed_count(&segments)};
@@ -270,4 +284,9 @@ int64_t proc_fill_segments(struct text *text, const struct node *node, uint64_t 
             (uint64_t)(segment->node->pages.count * PAGE_BYTES), 0);
     }
     return 1;
+}
+
+struct table_use table_use_shm_segments(void)
+{
+    return (struct table_use){segments.count, sysctl_get(SYSCTL_SHMMNI)};
 }

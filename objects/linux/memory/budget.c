@@ -6,6 +6,7 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/limits.h"
+#include "objects/core/state.h"
 #include "objects/linux/files/pages.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
@@ -22,10 +23,9 @@ void *sbrk(ptrdiff_t more);
 static uint8_t *own_heap, *own_heap_end;
 static uint64_t own_heap_bytes; /* its share of the world's memory */
 static uint64_t
-    own_heap_owed;           /* ... of them not in its arena: it takes frames when it needs them */
-static uint64_t stacks_owed; /* of threads: it takes frames for them, too */
-static uint64_t own_frames;  /* that budget_take has given */
-static uint64_t far_bytes;   /* of the world, behind entry_memory_end */
+    own_heap_owed;          /* ... of them not in its arena: it takes frames when it needs them */
+static uint64_t own_frames; /* that budget_take has given */
+static uint64_t far_bytes;  /* of the world, behind entry_memory_end */
 
 static void set_end(uint64_t end)
 {
@@ -57,6 +57,15 @@ void *sbrk(ptrdiff_t more)
     return own_heap - more;
 }
 
+/* Earlier releases did not count the heap's blocks. */
+static void estimate_heap_use(struct state_memory *memory)
+{
+    (void)memory;
+    own_heap_assume_used(own_heap_bytes - own_heap_owed - (uint64_t)(own_heap_end - own_heap));
+}
+
+STATE_CONVERSION(15, heap_use, NULL, estimate_heap_use);
+
 void budget_init(const struct threads_hooks *hooks)
 {
     const volatile struct abi_info *info = abi_info();
@@ -71,8 +80,6 @@ void budget_init(const struct threads_hooks *hooks)
         heap += threads_init(heap, bytes, hooks);
     } else if (bytes >= SESSIONS_HEAP_BYTES_MIN) {
         heap += threads_init_few(heap, FEW_THREADS_FIRST, true, hooks);
-        bool fits_all = bytes >= threads_stack_bytes() + OTHER_BYTES_MIN;
-        stacks_owed = fits_all ? THREADS_PROGRAM_MAX : bytes / FEW_THREAD_BYTES - FEW_THREADS_FIRST;
         own_heap_owed = own_heap_bytes / 2 & ~(PAGE_BYTES - 1);
     } else {
         heap += threads_init_few(heap, (unsigned)(bytes / FEW_THREAD_BYTES), false, hooks);
@@ -90,7 +97,6 @@ void budget_poll(void)
     uint64_t end = ABI_WORLD_BASE + abi_info()->memory_bytes;
     if (end == entry_memory_end + far_bytes || !frames_grow(end))
         return;
-    stacks_owed += (end - entry_memory_end - far_bytes) / FEW_THREAD_BYTES;
     set_end(end);
     budget_add_session_stacks();
 }
@@ -106,14 +112,33 @@ void budget_add_session_stacks(void)
     }
 }
 
-void budget_add_stack(void)
+unsigned budget_processes_max(void)
 {
-    bool may = stacks_owed > 0 && threads_lack_stack();
-    uint8_t *stack = may ? budget_take(THREAD_PROGRAM_STACK_BYTES) : NULL;
-    if (stack == NULL)
-        return;
-    threads_give_stack(stack);
-    stacks_owed--;
+    const uint64_t bytes = entry_memory_end - ABI_WORLD_BASE;
+    const uint64_t more =
+        bytes > TABLES_GROW_BYTES ? (bytes - TABLES_GROW_BYTES) / PROCESS_BYTES : 0;
+    return more < PROCESSES_MAX - PROCESSES_STATIC ? PROCESSES_STATIC + (unsigned)more
+                                                   : PROCESSES_MAX;
+}
+
+unsigned budget_threads_max(void)
+{
+    const uint64_t bytes = entry_memory_end - abi_info()->heap_base;
+    if (bytes < threads_stack_bytes() + OTHER_BYTES_MIN)
+        return (unsigned)(bytes / FEW_THREAD_BYTES);
+    const unsigned count = THREADS_PROGRAM_STATIC + budget_processes_max() - PROCESSES_STATIC;
+    return count < THREADS_PROGRAM_MAX ? count : THREADS_PROGRAM_MAX;
+}
+
+void budget_add_stacks(unsigned spare)
+{
+    while (threads_left(THREAD_PROGRAM) < spare) {
+        struct thread *slot = threads_find_stackless(budget_threads_max());
+        uint8_t *stack = slot == NULL ? NULL : budget_take(THREAD_PROGRAM_STACK_BYTES);
+        if (stack == NULL)
+            return;
+        threads_give_stack(slot, stack);
+    }
 }
 
 void budget_release_stack(struct thread *thread)
@@ -124,7 +149,6 @@ void budget_release_stack(struct thread *thread)
         return;
     frames_release((uint64_t)threads_take_stack(thread), pages);
     own_frames -= pages;
-    stacks_owed++;
 }
 
 /* --- Who has what ----------------------------------------------------------------------------- */

@@ -19,8 +19,11 @@ void budget_poll(void);
 void *budget_take(uint64_t bytes);
 /* Sessions get their threads, where the world was born without them and has the size for them. */
 void budget_add_session_stacks(void);
-/* Programs can have one more thread, if the world's size allows it and frames are free. */
-void budget_add_stack(void);
+/* How many processes, and threads of programs, the world's size allows. */
+unsigned budget_processes_max(void);
+unsigned budget_threads_max(void);
+/* Makes room for `spare` more threads, as far as that limit and free frames allow. */
+void budget_add_stacks(unsigned spare);
 /* From the scheduler, when `thread` has ended: such a stack is given back if enough are left. */
 void budget_release_stack(struct thread *thread);
 

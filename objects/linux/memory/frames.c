@@ -10,6 +10,7 @@
 
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
+#include "objects/linux/memory/compaction.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/memory/zone.h"
@@ -296,10 +297,13 @@ static uint64_t take_up_to_zone(uint64_t last, uint64_t count)
     uint64_t frame = 0;
     if (count == 0)
         return 0;
-    if (has_room_for_files(count))
+    if (has_room_for_files(count)) {
         frame = count == 1 ? take_lowest(0, last, &count) : take_run(last, count);
-    else if (frames_are_exhausted())
+        if (frame == 0 && count > 1 && compaction_make_run(count))
+            frame = take_run(0, count);
+    } else if (frames_are_exhausted()) {
         shortage_set(SHORTAGE_MEMORY, true);
+    }
     return frame != 0 ? frame : take_from_reserve(count);
 }
 
@@ -311,6 +315,13 @@ uint64_t frames_take(uint64_t count)
 uint64_t frames_take_near(uint64_t count)
 {
     return take_up_to_zone(less(last_zone, ZONES_NEAR - 1), count);
+}
+
+uint64_t frames_take_pinned(void)
+{
+    const struct zone zone = common_zone(0);
+    const uint64_t frame = has_room_for_files(1) ? take(&zone, zone_find_highest(&zone), 1) : 0;
+    return frame != 0 ? frame : frames_take(1);
 }
 
 /* Within the group of `previous`. */
@@ -424,6 +435,45 @@ bool frames_discard_section(uint64_t section, uint64_t *discarded)
     return zone_discard_free(&zone, count_below(&zone, first),
                              count_below(&zone, first + FRAMES_SECTION_BYTES), discarded);
 }
+
+/* --- For compaction --------------------------------------------------------------------------- */
+
+struct frame_range frames_compactable(void)
+{
+    return (struct frame_range){first_frame, first_frame + reserve_first() * PAGE_BYTES};
+}
+
+uint64_t frames_free_in(struct frame_range range)
+{
+    uint64_t count = 0;
+    for (uint64_t at = range.first; at < range.end; at += ZONE_GROUP * PAGE_BYTES)
+        count += ZONE_GROUP - group_used[(at - first_frame) / PAGE_BYTES / ZONE_GROUP];
+    return count;
+}
+
+bool frames_have_run(struct frame_range range, uint64_t count)
+{
+    struct zone zone = common_zone(0);
+    zone.count = count_below(&zone, range.end);
+    return zone_find_run(&zone, count_below(&zone, range.first), count) != ZONE_NOWHERE;
+}
+
+uint64_t frames_take_outside(struct frame_range range)
+{
+    const struct zone zone = common_zone(0);
+    uint64_t number = zone_find_lowest(&zone), one = 1;
+    if (number >= count_below(&zone, range.first) && number < count_below(&zone, range.end))
+        number = zone_find_run(&zone, count_below(&zone, range.end), 1);
+    return number != ZONE_NOWHERE ? take(&zone, number, 1) : take_lowest(1, last_zone, &one);
+}
+
+uint64_t frames_longest_run(void)
+{
+    const struct zone zone = common_zone(0);
+    return zone_longest_run(&zone);
+}
+
+/* --- Counts ----------------------------------------------------------------------------------- */
 
 uint64_t frames_free(void)
 {

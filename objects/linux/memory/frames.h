@@ -22,10 +22,12 @@ void frames_init(uint64_t base, uint64_t end);
 bool frames_grow(uint64_t end);
 
 /* So many in a row for a file, which read as zero and have one user each. 0: there is no such room;
- * the last ones are kept for programs' pages. */
+ * the last ones are kept for programs' pages. Other pages may move for a run (compaction.h). */
 uint64_t frames_take(uint64_t count);
 /* Likewise, never in the far window: for stacks, and for buffers of kernel calls. */
 uint64_t frames_take_near(uint64_t count);
+/* Likewise one that can never move. It comes from the top, so that it splits no run. */
+uint64_t frames_take_pinned(void);
 /* Likewise one for the content of a file that has `file_pages`. If possible it follows `previous`,
  * the frame of the page before (0: none), so that the file is sequential on the nodes' disks. */
 uint64_t frames_take_content(uint64_t previous, uint64_t file_pages);
@@ -39,6 +41,26 @@ const void *frame_count_address(uint64_t frame);
 bool frame_is_reserved(uint64_t frame);
 /* One user less of each. */
 void frames_release(uint64_t first, uint64_t count);
+
+/* For compaction: addresses of frames. Each range is within frames_compactable(), and begins and ends
+ * a multiple of 2 MiB behind its start. */
+struct frame_range {
+    uint64_t first, end;
+};
+
+/* The first 4 GiB without root's reserve. */
+struct frame_range frames_compactable(void);
+uint64_t frames_free_in(struct frame_range range);
+bool frames_have_run(struct frame_range range, uint64_t count);
+/* The lowest free frame elsewhere. 0: there is none. */
+uint64_t frames_take_outside(struct frame_range range);
+/* Of the free frames in frames_compactable(). */
+uint64_t frames_longest_run(void);
+
+/* Called for each frame of a file or a space, for a table before it is read. It may put a copy in
+ * the place of a frame that is not pinned. */
+enum frame_visit { VISIT_CONTINUE, VISIT_SKIP, VISIT_STOP };
+typedef enum frame_visit frame_visitor(uint64_t *frame, bool is_table, bool is_pinned);
 
 /* For the sweep, the world's memory is divided into sections. */
 #define FRAMES_SECTION_BYTES (4ull << 20)

@@ -4,8 +4,8 @@
 
 #include <assert.h>
 
-#define REGIONS_MAX 65530u    /* of a space, as Linux has it: vm.max_map_count */
-#define REGIONS_HEIGHT_MAX 24 /* of their tree: 1.44 times the logarithm of how many there are */
+#define REGIONS_MAX 65530u    /* of a space, unless vm.max_map_count is set; as on Linux */
+#define REGIONS_HEIGHT_MAX 30 /* of a tree: 1.44 times the logarithm of how many there are */
 
 #define REGIONS_ALL_MAX (1u << 20) /* of all spaces: truncating a file goes through them */
 
@@ -28,6 +28,19 @@
 #define SWEEP_STEP_NS 5000000ull
 #define SWEEP_STEP_PAGES 256u   /* a step ends with the section in which it has discarded these */
 #define SWEEP_STEP_SECTIONS 16u /* ... or when it has read the counts of so many */
+
+/* Of compaction (compaction.h). Looking at a page costs 1, about 50 ns under emulation. */
+#define COMPACT_WINDOW_PAGES 2048u      /* emptied by one walk of all files and spaces */
+#define COMPACT_RUN_PAGES_MAX 4097u     /* the largest table of file descriptors */
+#define COMPACT_SPARSE_SHARE 8          /* windows with so much free come first */
+#define COMPACT_WINDOWS_MAX 64u         /* that are tried for one run, */
+#define COMPACT_DEFER_NS 10000000000ull /* ... and the pause if that was in vain */
+#define COMPACT_CALL_COST (4 << 20)     /* that an allocation waits for */
+#define COMPACT_STEP_COST (1 << 15)     /* of a step in the background */
+#define COMPACT_STEP_NS 5000000ull
+#define COMPACT_COST_OF_TABLE 16 /* or of a file */
+#define COMPACT_COST_OF_MISS 256
+#define COMPACT_COST_OF_MOVE 512
 
 /* Of the own heap (own_heap.h). */
 #define OWN_BLOCK_BYTES_MAX (64u << 20)     /* beyond its arena: the longest text of /proc fits */
@@ -52,7 +65,7 @@
 #define SCRIPTS_MAX 5                   /* that name each other as their programs, as on Linux */
 #define SCRIPT_LINE_BYTES_MAX 255       /* the first one, as on Linux */
 
-static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits its height");
+static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_ALL_MAX, "each tree fits its height");
 
 /* How a world's heap is divided (budget.h). What is not used costs its nodes nothing. */
 #define OWN_HEAP_SHARE 8 /* for the personality itself: names of files, pipes, sockets */
@@ -62,7 +75,9 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_MAX, "each tree fits
 #define HEAP_BYTES_MIN (16ull << 20)      /* of one that has no room for all of these */
 #define FEW_THREAD_BYTES (512u << 10)     /* ... for each thread that it has room for */
 #define SESSIONS_HEAP_BYTES_MIN \
-    (48ull << 20) /* of such a one that has sessions: their stacks take 3 */
+    (48ull << 20)                        /* of such a one that has sessions: their stacks take 3 */
+#define TABLES_GROW_BYTES (256ull << 20) /* a larger world has more processes and threads: */
+#define PROCESS_BYTES (128u << 10)       /* ... one for so much, the least that a process takes */
 #define FEW_THREADS_FIRST \
     32u                 /* ... it has so many stacks at once, the others when they are needed */
 #define STACKS_SPARE 64 /* more unused ones go back to the free frames */

@@ -48,6 +48,7 @@ static_assert(sizeof(struct slab_lists) <= PAGE_BYTES, "they fit a frame");
 /* No STATE_VARIABLE: a live update allocates before those exist. */
 static struct slab_lists *slab_lists;
 static uint64_t grown_frames;
+static struct own_heap_use heap_use;
 static int64_t freed_since_refusal; /* bytes, less those that were allocated since */
 static uint32_t grower, grower_lead_bytes;
 
@@ -81,6 +82,16 @@ bool own_heap_may_extend(uint64_t more_bytes, uint64_t left_bytes, uint64_t all_
     return true;
 }
 
+struct own_heap_use own_heap_use(void)
+{
+    return heap_use;
+}
+
+void own_heap_assume_used(uint64_t arena_bytes)
+{
+    heap_use.bytes = arena_bytes + grown_frames * PAGE_BYTES;
+}
+
 uint64_t own_heap_frames(void)
 {
     return grown_frames;
@@ -90,7 +101,7 @@ uint64_t own_heap_frames(void)
 
 static uint64_t grow(uint64_t pages)
 {
-    uint64_t frames = frames_take(pages);
+    uint64_t frames = pages == 1 ? frames_take_pinned() : frames_take(pages);
     if (frames != 0) {
         grown_frames += pages;
         note_growth(pages * PAGE_BYTES);
@@ -208,6 +219,10 @@ void *own_malloc(size_t bytes)
     void *block = arena_malloc(bytes);
     if (block == NULL)
         block = take_from_frames(bytes);
+    if (block != NULL) {
+        heap_use.blocks++;
+        heap_use.bytes += bytes_of(block);
+    }
     if (block != NULL && is_exhausted())
         freed_since_refusal -= (int64_t)bytes_of(block);
     if (block == NULL && bytes <= OWN_HEAP_RELIEF_BYTES && frames_are_exhausted()) {
@@ -223,6 +238,8 @@ void own_free(void *block)
         return;
     uint64_t bytes = bytes_of(block);
     CHECK(bytes > 0);
+    heap_use.blocks -= heap_use.blocks > 0;
+    heap_use.bytes -= bytes;
     if (is_exhausted() && (freed_since_refusal += (int64_t)bytes) > OWN_HEAP_RELIEF_BYTES)
         shortage_set(SHORTAGE_HEAP, false);
     if ((*word_of(block) & FROM_FRAMES) == 0)

@@ -13,6 +13,15 @@
  * used yet, by `more_bytes`. */
 bool own_heap_may_extend(uint64_t more_bytes, uint64_t left_bytes, uint64_t all_bytes);
 
+/* What is allocated. `blocks` lacks those of releases before 0.10.0. */
+struct own_heap_use {
+    uint64_t blocks, bytes;
+};
+
+struct own_heap_use own_heap_use(void);
+/* After such a release: counts so much of the arena, and all its frames, as allocated. */
+void own_heap_assume_used(uint64_t arena_bytes);
+
 /* How many frames it has grown by. */
 uint64_t own_heap_frames(void);
 

@@ -6,6 +6,7 @@
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/regions.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/table_use.h"
 
 /* Stands at the beginning of its frame. */
 struct shelf {
@@ -71,4 +72,9 @@ void shelves_give(struct region *region)
         return;
     close_shelf(shelf);
     frames_release((uint64_t)shelf, 1);
+}
+
+struct table_use table_use_mappings(void)
+{
+    return (struct table_use){places_used, REGIONS_ALL_MAX};
 }

@@ -16,6 +16,7 @@
 #include "objects/linux/memory/shelves.h"
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/memory/tables.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/process/usage.h"
 
 /* Programs that stand at fixed addresses stand below the world's own memory or overlap it, all
@@ -119,7 +120,8 @@ static bool split(struct space *space, uint64_t at)
     struct region *region = regions_find(&space->regions, at);
     if (region == NULL || region->first >= at)
         return true;
-    struct region *rest = space->regions.count >= REGIONS_MAX ? NULL : shelves_take();
+    struct region *rest =
+        space->regions.count >= sysctl_get(SYSCTL_MAX_MAP_COUNT) ? NULL : shelves_take();
     if (rest == NULL)
         return false;
     *rest = *region;
@@ -164,8 +166,8 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     if (!space_is_for_programs(space, at, bytes) || !allows_rights(at, bytes, what->rights))
         return -ENOMEM;
     use_node(what->node); /* first, as what is replaced may have its last use */
-    bool has_room =
-        (!fixed || space_unmap(space, at, bytes) == 0) && space->regions.count < REGIONS_MAX;
+    bool has_room = (!fixed || space_unmap(space, at, bytes) == 0) &&
+                    space->regions.count < sysctl_get(SYSCTL_MAX_MAP_COUNT);
     struct region *region = has_room ? shelves_take() : NULL;
     if (region == NULL) {
         if (what->node != NULL)

@@ -159,6 +159,52 @@ void tables_end(struct tables *tables)
 
 /* --- Pages ------------------------------------------------------------------------------------ */
 
+/* The pages of a last table, whose first entry is for `base`. */
+static bool visit_pages(const struct tables *tables, uint64_t *entries, uint64_t base,
+                        frame_visitor *visit)
+{
+    bool has_moved = false, continues = true;
+    for (unsigned i = 0; i < TABLE_ENTRIES && continues; i++) {
+        if ((entries[i] & ENTRY_HELD) == 0)
+            continue;
+        uint64_t frame = tables_frame(entries[i]);
+        continues = visit(&frame, false, false) != VISIT_STOP;
+        if (frame != tables_frame(entries[i])) {
+            entries[i] = (entries[i] & ~ABI_ENTRY_PLACE) | abi_place_of(frame);
+            has_moved = true;
+        }
+    }
+    if (has_moved)
+        tables_forget(tables, base, base + TABLE_COVERS);
+    return continues;
+}
+
+/* As tables_visit, below `table`. Four levels deep. */
+// NOLINTNEXTLINE(misc-no-recursion)
+static bool visit_table(const struct tables *tables, uint64_t table, int shift, uint64_t base,
+                        uint64_t *at, frame_visitor *visit)
+{
+    *at = *at > base ? *at : base;
+    const enum frame_visit result = visit(&table, true, true);
+    if (result != VISIT_CONTINUE)
+        return result == VISIT_SKIP;
+    uint64_t *entries = (uint64_t *)table;
+    if (shift == LAST_SHIFT)
+        return visit_pages(tables, entries, base, visit);
+    for (uint64_t i = (*at - base) >> shift; i < TABLE_ENTRIES; i++) {
+        if ((entries[i] & ENTRY_PRESENT) != 0 &&
+            !visit_table(tables, tables_frame(entries[i]), shift - 9, base + (i << shift), at,
+                         visit))
+            return false;
+    }
+    return true;
+}
+
+bool tables_visit(const struct tables *tables, uint64_t *at, frame_visitor *visit)
+{
+    return visit_table(tables, tables->root, TOP_SHIFT, 0, at, visit);
+}
+
 /* Behind what the table that is missing for `at` would be for. */
 static uint64_t behind_missing(const struct tables *tables, uint64_t at)
 {

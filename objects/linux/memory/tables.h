@@ -56,6 +56,10 @@ uint64_t tables_frame(uint64_t entry);
 /* For a frame with these rights; it is writable only if it is `own`: no others see what is written. */
 uint64_t tables_entry_for(uint64_t frame, unsigned rights, bool own);
 
+/* Visits the pages from *at on, and their tables, which are pinned. False: the visitor has stopped,
+ * and *at is where to continue. */
+bool tables_visit(const struct tables *tables, uint64_t *at, frame_visitor *visit);
+
 /* Entries of pages that were PRESENT have changed. */
 void tables_forget(const struct tables *tables, uint64_t first, uint64_t end);
 void tables_drop(struct tables *tables, uint64_t first, uint64_t end);

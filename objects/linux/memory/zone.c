@@ -34,6 +34,30 @@ uint64_t zone_find_lowest(const struct zone *zone)
     return ZONE_NOWHERE;
 }
 
+uint64_t zone_find_highest(const struct zone *zone)
+{
+    for (uint64_t number = zone->count; number-- > *zone->lowest_free;) {
+        if (zone->group_used[number / ZONE_GROUP] == ZONE_GROUP)
+            number -= number % ZONE_GROUP;
+        else if (zone_is_free(zone, number))
+            return number;
+    }
+    return ZONE_NOWHERE;
+}
+
+uint64_t zone_longest_run(const struct zone *zone)
+{
+    uint64_t longest = 0, run = 0;
+    for (uint64_t number = 0, next; number < zone->count; number = next) {
+        const unsigned used = zone->group_used[number / ZONE_GROUP];
+        const bool is_mixed = used > 0 && used < ZONE_GROUP;
+        next = is_mixed ? number + 1 : next_group(zone, number);
+        run = (is_mixed ? zone_is_free(zone, number) : used == 0) ? run + next - number : 0;
+        longest = run > longest ? run : longest;
+    }
+    return longest;
+}
+
 /* Passes the groups that have more than `used_max` frames in use. */
 static uint64_t find(const struct zone *zone, uint64_t number, uint64_t count, unsigned used_max)
 {

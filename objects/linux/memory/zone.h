@@ -26,12 +26,16 @@ static inline bool zone_is_free(const struct zone *zone, uint64_t number)
     return zone->users[number] == 0 || zone->users[number] == ZONE_USED_BEFORE;
 }
 
-/* These return the number of a frame, or ZONE_NOWHERE. The lowest free one: */
+/* These return the number of a frame, or ZONE_NOWHERE. The lowest and the highest free one: */
 uint64_t zone_find_lowest(const struct zone *zone);
+uint64_t zone_find_highest(const struct zone *zone);
 /* The first of `count` free ones in a row, from `number` on. */
 uint64_t zone_find_run(const struct zone *zone, uint64_t number, uint64_t count);
 /* Likewise in empty groups alone. It reads no counts of users. */
 uint64_t zone_find_groups(const struct zone *zone, uint64_t count);
+
+/* How many frames the longest free run has. */
+uint64_t zone_longest_run(const struct zone *zone);
 
 /* Free frames become zeros with one user each. Returns the address of the first. */
 uint64_t zone_take(const struct zone *zone, uint64_t first, uint64_t count);

@@ -4,13 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/misc/ida.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/mounts/limits.h"
 #include "objects/linux/mounts/volume.h"
 
 static struct mount first_mount;
 static char first_source[sizeof "world"];
-static uint32_t mount_count, last_mount_number;
+static uint32_t mount_count;
+static uint32_t last_mount_number; /* of those that are not from mount_ids */
+STATE_VARIABLE(struct ida, mount_ids);
+
+_Static_assert(MOUNTS_ALL_MAX <= IDA_IDS, "each mount gets an id");
 
 void mounts_init(struct node *root)
 {
@@ -99,6 +106,7 @@ void mount_free_if_unused(struct mount *mount)
     if (--mount->volume->mounts == 0)
         volume_clear(mount->volume);
     mount_count--;
+    ida_free(&STATE(mount_ids), last_mount_number, mount->number);
     free(mount);
 }
 
@@ -141,7 +149,7 @@ int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct 
         return mount_count < MOUNTS_ALL_MAX ? -ENOMEM : -ENOSPC;
     *mount = (struct mount){.root = root,
                             .volume = volume_of(root),
-                            .number = ++last_mount_number,
+                            .number = ida_alloc(&STATE(mount_ids), last_mount_number),
                             .flags = flags,
                             .is_loose = true,
                             .source = memcpy(mount + 1, source, bytes)};
@@ -150,4 +158,9 @@ int64_t mount_new(struct node *root, const char *source, uint32_t flags, struct 
     mount_count++;
     *made = mount;
     return 0;
+}
+
+struct table_use table_use_mounts(void)
+{
+    return (struct table_use){mount_count, MOUNTS_ALL_MAX};
 }

@@ -3,8 +3,10 @@
 #include <stdlib.h>
 
 #include "objects/core/state.h"
+#include "objects/linux/misc/ida.h"
 
-STATE_VARIABLE(uint32_t, last_group_number);
+STATE_VARIABLE(uint32_t, last_group_number); /* of those that are not from group_ids */
+STATE_VARIABLE(struct ida, group_ids);
 
 bool mount_is_shared(const struct mount *mount)
 {
@@ -48,8 +50,8 @@ bool peers_make_shared(struct mount *mount)
 {
     if (mount->peers == NULL && !move_to_new_group(mount, NULL))
         return false;
-    while (mount->peers->number == 0)
-        mount->peers->number = ++STATE(last_group_number);
+    if (mount->peers->number == 0)
+        mount->peers->number = ida_alloc(&STATE(group_ids), STATE(last_group_number));
     mount->unbindable = false;
     return true;
 }
@@ -82,6 +84,7 @@ void peers_make_private(struct mount *mount)
     while (group->slaves != NULL)
         set_master(group->slaves, group->master);
     set_master(group, NULL);
+    ida_free(&STATE(group_ids), STATE(last_group_number), group->number);
     free(group);
 }
 

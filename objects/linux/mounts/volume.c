@@ -5,20 +5,35 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/misc/ida.h"
+#include "objects/linux/misc/table_use.h"
 
 static struct volume volumes[VOLUME_TYPES];
 static struct node volume_roots[VOLUME_TYPES]; /* but for the first one's */
-static uint32_t last_volume_number;
+static uint32_t last_volume_number;            /* of those that are not from volume_ids */
+STATE_VARIABLE(struct ida, volume_ids);
+STATE_VARIABLE(uint32_t, volume_count); /* that have one of them */
 STATE_VARIABLE(struct volume, cgroup_volume);
 STATE_VARIABLE(struct node, cgroup_volume_root);
+
+static uint32_t new_number(void)
+{
+    STATE(volume_count)++;
+    return ida_alloc(&STATE(volume_ids), last_volume_number);
+}
+
+/* One id is left for the cgroup volume. */
+static struct volume *allocate(void)
+{
+    return STATE(volume_count) + 1 < IDA_IDS ? malloc(sizeof(struct volume)) : NULL;
+}
 
 static void begin(struct volume *volume, enum volume_type type, struct node *root)
 {
     uint32_t rights = type == VOLUME_QUEUES                                ? 01777
                       : type == VOLUME_DEVICES || type == VOLUME_TERMINALS ? 0755
                                                                            : 0555;
-    *volume =
-        (struct volume){.type = type, .number = ++last_volume_number, .root = root, .nodes = 1};
+    *volume = (struct volume){.type = type, .number = new_number(), .root = root, .nodes = 1};
     *root = (struct node){
         .mode = S_IFDIR | rights, .number = 1, .links = 1, .parent = root, .volume = volume};
     node_touch(root);
@@ -30,6 +45,7 @@ void volumes_init(struct node *root)
     last_volume_number = 1;
     for (unsigned type = VOLUME_MEMORY + 1; type < VOLUME_TYPES; type++)
         begin(&volumes[type], type, &volume_roots[type]);
+    volume_enlist(&volumes[VOLUME_DEVICES]);
 }
 
 struct volume *volume_of_type(enum volume_type type)
@@ -68,22 +84,35 @@ bool volume_is_for_programs(const struct volume *volume)
 
 struct volume *volume_new(void)
 {
-    struct volume *volume = malloc(sizeof *volume);
+    struct volume *volume = allocate();
     struct node *root = volume == NULL ? NULL : node_new(S_IFDIR | 01777);
     if (root == NULL) {
         free(volume);
         return NULL;
     }
-    *volume = (struct volume){.number = ++last_volume_number, .root = root, .nodes = 1};
+    *volume = (struct volume){.number = new_number(), .root = root, .nodes = 1};
     root->links = 1;
     root->parent = root;
     root->volume = volume;
+    volume_enlist(volume);
     return volume;
+}
+
+void volume_enlist(struct volume *volume)
+{
+    struct volume *first = &volumes[VOLUME_MEMORY];
+    if (volume == first || volume->link != NULL || !volume_is_for_programs(volume))
+        return;
+    volume->link = &first->next;
+    volume->next = first->next;
+    if (volume->next != NULL)
+        volume->next->link = &volume->next;
+    first->next = volume;
 }
 
 struct volume *volume_new_of_type(enum volume_type type)
 {
-    struct volume *volume = malloc(sizeof *volume);
+    struct volume *volume = allocate();
     struct node *root = volume == NULL ? NULL : malloc(sizeof *root);
     if (root == NULL) {
         free(volume);
@@ -121,8 +150,16 @@ void volume_join(struct node *node, const struct node *folder)
 
 void volume_leave(struct node *node)
 {
-    if (node->volume != NULL && --node->volume->nodes == 0)
-        free(node->volume);
+    struct volume *volume = node->volume;
+    if (volume == NULL || --volume->nodes > 0)
+        return;
+    if (volume->link != NULL)
+        *volume->link = volume->next;
+    if (volume->next != NULL)
+        volume->next->link = volume->link;
+    STATE(volume_count) -= volume->number > last_volume_number;
+    ida_free(&STATE(volume_ids), last_volume_number, volume->number);
+    free(volume);
 }
 
 bool volume_lacks_pages(const struct volume *volume)
@@ -133,4 +170,9 @@ bool volume_lacks_pages(const struct volume *volume)
 bool volume_lacks_nodes(const struct volume *volume)
 {
     return volume != NULL && volume->nodes_max != 0 && volume->nodes >= volume->nodes_max;
+}
+
+struct table_use table_use_file_systems(void)
+{
+    return (struct table_use){STATE(volume_count), IDA_IDS};
 }

@@ -34,7 +34,8 @@ struct volume {
     uint64_t pages, nodes;
     uint64_t pages_max, nodes_max; /* 0: as many as there is memory for */
     struct node *pid_namespace;    /* that a proc shows; held. NULL: the first */
-    uint64_t reserved[3];
+    struct volume *next, **link;   /* of those with programs' files, from the first one on */
+    uint64_t reserved[1];
 };
 
 /* The first one, with this root. */
@@ -53,6 +54,8 @@ bool volume_is_for_programs(const struct volume *volume);
 struct volume *volume_new(void);
 /* Likewise of another type, whose files the caller adds. */
 struct volume *volume_new_of_type(enum volume_type type);
+/* Adds one of an earlier release to that list. Others are left alone. */
+void volume_enlist(struct volume *volume);
 /* It has no mount any more. */
 void volume_clear(struct volume *volume);
 

@@ -15,6 +15,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/ipc_namespace.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/mounts/attach.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/limits.h"
@@ -296,4 +297,9 @@ int64_t linux_setns(int number, int flags)
     if (other == NULL || other->ended)
         return -ESRCH;
     return process_may_access(other, REAL) ? enter((uint32_t)flags, NULL, other) : -EPERM;
+}
+
+struct table_use table_use_namespaces(void)
+{
+    return (struct table_use){STATE(namespace_count), NAMESPACES_MAX};
 }

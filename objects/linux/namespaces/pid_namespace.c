@@ -6,6 +6,7 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/namespaces/limits.h"
 #include "objects/linux/namespaces/namespace.h"
@@ -114,7 +115,7 @@ static void insert(struct pid_namespace *pids, int id)
 {
     int pid = pids->last_pid;
     do {
-        pid = pid >= PID_MAX ? PID_AFTER_WRAP : pid + 1;
+        pid = pid + 1 >= (int)sysctl_get(SYSCTL_PID_MAX) ? PID_AFTER_WRAP : pid + 1;
     } while (find_id(pids, pid) != ID_OF_NOBODY);
     const uint32_t index = index_of(pids, id);
     struct pid_entry *entry = &pids->entries[index];

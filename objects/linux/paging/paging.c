@@ -6,6 +6,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/paging/limits.h"
+#include "objects/linux/process/side_table.h"
 #include "objects/linux/process/task.h"
 
 /* A static variable, because the scheduler writes to that page in each round anyway. */
@@ -22,7 +23,7 @@ struct spared_writes {
     uint16_t second, pages;
 };
 
-STATE_VARIABLE(struct spared_writes[THREADS_PROGRAM_MAX], spared_writes);
+STATE_VARIABLE(struct spared_writes[THREADS_PROGRAM_STATIC], spared_writes);
 
 /* --- The node's cache ------------------------------------------------------------------------- */
 
@@ -174,7 +175,7 @@ bool paging_wait_for(const struct probe *probe)
 
 static bool is_spared(uint64_t pages)
 {
-    struct spared_writes *spared = &STATE(spared_writes)[task_index(task_current())];
+    struct spared_writes *spared = TASK_ENTRY(STATE(spared_writes), task_current(), spared_writes);
     const uint16_t second = (uint16_t)(abi_clock() / 1000000000u);
     if (spared->second != second)
         *spared = (struct spared_writes){.second = second};

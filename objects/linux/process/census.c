@@ -3,14 +3,15 @@
 #include "objects/core/state.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/process/task.h"
 
 /* Programs leave the others to the world's ports. */
-#define PROCESSES_OF_PROGRAMS (PROCESSES_MAX - PLACES_KEPT)
+#define PROCESSES_OF_PROGRAMS (budget_processes_max() - PLACES_KEPT)
 
 STATE_VARIABLE(unsigned, threads_left_polled);
 
-static unsigned count_processes(void)
+unsigned census_processes(void)
 {
     unsigned count = 0;
     for (const struct process *process = processes_next(NULL); process != NULL;
@@ -19,7 +20,7 @@ static unsigned count_processes(void)
     return count;
 }
 
-static unsigned count_tasks(void)
+unsigned census_tasks(void)
 {
     unsigned count = 0;
     for (const struct task *task = tasks_next(NULL); task != NULL; task = tasks_next(task))
@@ -31,7 +32,9 @@ static unsigned count_tasks(void)
 static unsigned tasks_limit(unsigned used)
 {
     unsigned left = threads_left(THREAD_PROGRAM);
-    return used + (left > PLACES_KEPT ? left - PLACES_KEPT : 0);
+    unsigned limit = used + (left > PLACES_KEPT ? left - PLACES_KEPT : 0);
+    return limit < sysctl_get(SYSCTL_THREADS_MAX) ? limit
+                                                  : (unsigned)sysctl_get(SYSCTL_THREADS_MAX);
 }
 
 static bool is_within_rlimit(void)
@@ -53,13 +56,12 @@ static bool is_within_rlimit(void)
  * be no memory for them when root comes. */
 static void add_stacks(unsigned spare)
 {
-    for (unsigned left = threads_left(THREAD_PROGRAM); left < PLACES_KEPT + spare; left++)
-        budget_add_stack();
+    budget_add_stacks(PLACES_KEPT + spare);
 }
 
 static bool admit_task(void)
 {
-    unsigned used = count_tasks();
+    unsigned used = census_tasks();
     add_stacks(shortage_is_exempt() ? 1 : used / 7 + 2);
     return shortage_admits(SHORTAGE_THREADS, used, tasks_limit(used));
 }
@@ -69,7 +71,7 @@ bool census_admit(bool is_thread)
     if (!is_within_rlimit())
         return false;
     if (!is_thread &&
-        !shortage_admits(SHORTAGE_PROCESSES, count_processes(), PROCESSES_OF_PROGRAMS))
+        !shortage_admits(SHORTAGE_PROCESSES, census_processes(), PROCESSES_OF_PROGRAMS))
         return false;
     return admit_task();
 }
@@ -82,7 +84,7 @@ static bool is_exhausted(enum shortage shortage)
 void census_note_free_process(void)
 {
     if (is_exhausted(SHORTAGE_PROCESSES))
-        shortage_released(SHORTAGE_PROCESSES, count_processes(), PROCESSES_OF_PROGRAMS);
+        shortage_released(SHORTAGE_PROCESSES, census_processes(), PROCESSES_OF_PROGRAMS);
 }
 
 void census_poll(void)
@@ -93,7 +95,7 @@ void census_poll(void)
     STATE(threads_left_polled) = left;
     if (!is_exhausted(SHORTAGE_THREADS))
         return;
-    unsigned used = count_tasks();
+    unsigned used = census_tasks();
     add_stacks(used / 5 + 2); /* perhaps only memory was missing */
     shortage_released(SHORTAGE_THREADS, used, tasks_limit(used));
 }

@@ -5,6 +5,10 @@
 
 #include <stdbool.h>
 
+/* How many there are, zombie processes included. */
+unsigned census_processes(void);
+unsigned census_tasks(void);
+
 /* Whether the current task may make another thread, or another process with its first thread. */
 bool census_admit(bool is_thread);
 

@@ -13,8 +13,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 
-#define SLOTS 2048
-static_assert(SLOTS > THREADS_PROGRAM_MAX + PROCESSES_MAX + 1, "one is always free; 0 is unused");
+#define SLOTS 2048 /* slot 0 is unused */
 
 struct group_list {
     uint32_t handle; /* its slot, plus a serial number times SLOTS */
@@ -67,13 +66,14 @@ uint32_t group_lists_free_unused(void)
     return slot;
 }
 
-/* Returns its handle. 0: there is no memory. */
+/* Returns its handle. 0: there is no memory, or no slot. */
 static uint32_t add_list(const uint32_t *ids, uint32_t count)
 {
-    struct group_list *list = malloc(sizeof *list + count * sizeof *ids);
+    const uint32_t slot = group_lists_free_unused();
+    struct group_list *list = slot == 0 ? NULL : malloc(sizeof *list + count * sizeof *ids);
     if (list == NULL)
         return 0;
-    list->handle = group_lists_free_unused() + ++STATE(group_list_serial) * SLOTS;
+    list->handle = slot + (COUNTER_START + ++STATE(group_list_serial)) * SLOTS;
     list->count = count;
     memcpy(list->ids, ids, count * sizeof *ids);
     STATE(group_lists)[list->handle % SLOTS] = list;

@@ -8,14 +8,17 @@
 
 #include "objects/core/limits.h"
 
-#define PROCESSES_MAX 512 /* a database with some hundred clients; each has a thread at least */
-#define PLACES_KEPT 8     /* of both: programs leave them to who comes from outside to help */
+#define PROCESSES_MAX 4096   /* of a large world: fork, exit and wait visit all */
+#define PROCESSES_STATIC 512 /* of a small one (objects/core/table.h) */
+#define IDS_SEARCHED_MAX 64  /* in a longer table, a lookup tries where it found the id last */
+#define PLACES_KEPT 8        /* of both: programs leave them to who comes from outside to help */
 #define PLACES_KEPT_BY_SESSIONS 24 /* of threads: what sessions start leaves some to new ones */
 /* A session that has so many threads leaves more, for the threads of others. */
 #define PLACES_OF_SESSION 48
 #define PLACES_KEPT_BY_LARGE_SESSIONS 40
-#define FILES_DEFAULT 4096 /* the soft RLIMIT_NOFILE: some programs close each descriptor below it */
-#define FILES_MAX 1048576  /* the hard one, as on Linux; such a table takes 16 MiB */
+#define FILES_DEFAULT \
+    4096                  /* the soft RLIMIT_NOFILE: some programs close each descriptor below it */
+#define FILES_MAX 1048576 /* the hard one, as on Linux; such a table takes 16 MiB */
 #define SIGNALS_QUEUED_MAX \
     4096 /* of a process, or of a task, that nobody took yet: 150 bytes each */
 /* Real-time signals that wait in the whole world: 5 MB. A process or task may have a few whatever
@@ -37,6 +40,8 @@
 #define TURN_BRIEF_NS 250000ull  /* of a throttled writer, which dirties a small batch in it */
 
 #define PID_MAX 4194303    /* below /proc/sys/kernel/pid_max */
+#define PID_MAX_MIN 32768  /* of that setting: tasks, groups and sessions leave some ids free */
+#define THREADS_MAX_MIN 20 /* of kernel.threads-max, as on Linux */
 #define PID_AFTER_WRAP 300 /* the lowest that is used again, as on Linux */
 
 static_assert(PROCESSES_MAX <= THREADS_PROGRAM_MAX, "each process has a thread");

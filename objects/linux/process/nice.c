@@ -3,6 +3,7 @@
 #include <linux/sched.h>
 
 #include "objects/core/state.h"
+#include "objects/linux/process/side_table.h"
 #include "objects/linux/process/task.h"
 
 #define IDLE_LEVEL 26
@@ -13,14 +14,14 @@ struct nice_leads {
     bool is_contended; /* tasks of different levels compete in this round, */
     int lowest_level;  /* ... whose time counts unscaled */
     uint64_t reserved[3];
-    uint64_t lead_ns[THREADS_PROGRAM_MAX]; /* scaled time, over the rival that has had least */
+    uint64_t lead_ns[THREADS_PROGRAM_STATIC]; /* scaled time, over the rival that has had least */
 };
 
 STATE_VARIABLE(struct nice_leads, nice_leads);
 
 static uint64_t *lead_of(const struct task *task)
 {
-    return &STATE(nice_leads).lead_ns[task_index(task)];
+    return TASK_ENTRY(STATE(nice_leads).lead_ns, task, lead_ns);
 }
 
 static int level_of(const struct task *task)

@@ -8,50 +8,68 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"
+#include "objects/core/table.h"
 #include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/init.h"
+#include "objects/linux/process/side_table.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/terminals/terminal.h"
 #include "objects/linux/tracing/tracee.h"
 
-static struct process processes[PROCESSES_MAX];
-static unsigned processes_used; /* no process stands behind so many */
+static struct process processes[PROCESSES_STATIC];
+STATE_VARIABLE(struct added_process * [PROCESSES_MAX - PROCESSES_STATIC], added_processes);
+STATE_VARIABLE(uint16_t[2 * PROCESSES_MAX], process_hints); /* indexes, by id */
+static unsigned processes_used;                             /* no process stands behind so many */
 static int last_id;
 STATE_VARIABLE(uint32_t, programs_begun);
 
 /* Earlier releases counted in each process, from 0. */
 #define PROGRAMS_FIRST 0x80000000u
 
+static struct process *process_at(unsigned index)
+{
+    return index < PROCESSES_STATIC ? &processes[index]
+                                    : &STATE(added_processes)[index - PROCESSES_STATIC]->process;
+}
+
 struct process *process_of(int id)
 {
+    uint16_t *hint = &STATE(process_hints)[(unsigned)id % (2 * PROCESSES_MAX)];
+    const bool is_long = processes_used > IDS_SEARCHED_MAX;
+    if (is_long && id > 0 && process_at(*hint)->id == id)
+        return process_at(*hint);
     for (unsigned i = 0; i < processes_used && id > 0; i++) {
-        if (processes[i].id == id)
-            return &processes[i];
+        if (process_at(i)->id != id)
+            continue;
+        if (is_long)
+            *hint = (uint16_t)i;
+        return process_at(i);
     }
     return NULL;
 }
 
 struct process *processes_next(const struct process *previous)
 {
-    for (unsigned i = previous == NULL ? 0 : (unsigned)(previous - processes) + 1;
-         i < processes_used; i++) {
-        if (processes[i].id != 0)
-            return &processes[i];
+    for (unsigned i = previous == NULL ? 0 : process_index(previous) + 1; i < processes_used; i++) {
+        if (process_at(i)->id != 0)
+            return process_at(i);
     }
     return NULL;
 }
 
 unsigned process_index(const struct process *process)
 {
-    return (unsigned)(process - processes);
+    return TABLE_INDEX(processes, process);
 }
 
 uint64_t process_cpu_ns(const struct process *process)
@@ -83,7 +101,7 @@ static bool is_used(int id)
 int process_new_id(void)
 {
     do {
-        last_id = last_id >= PID_MAX ? PID_AFTER_WRAP : last_id + 1;
+        last_id = last_id + 1 >= (int)sysctl_get(SYSCTL_PID_MAX) ? PID_AFTER_WRAP : last_id + 1;
     } while (last_id == INIT_ID || is_used(last_id));
     pid_namespaces_forget(last_id);
     return last_id;
@@ -110,7 +128,7 @@ static void set_image(struct process *process, struct spot image)
     if (image.node != NULL)
         image.node->runners++;
     spot_set(&process->image, image);
-    process->programs = PROGRAMS_FIRST | ++STATE(programs_begun);
+    process->programs = PROGRAMS_FIRST | (COUNTER_START + ++STATE(programs_begun));
 }
 
 void process_set_image(struct process *process, struct spot image)
@@ -156,7 +174,7 @@ static void set_limits(struct process *process)
     process->limits[RLIMIT_CORE][0] = 0;
     process->limits[RLIMIT_NPROC][0] = process->limits[RLIMIT_NPROC][1] = THREADS_PROGRAM_MAX;
     process->limits[RLIMIT_NOFILE][0] = FILES_DEFAULT;
-    process->limits[RLIMIT_NOFILE][1] = FILES_MAX;
+    process->limits[RLIMIT_NOFILE][1] = sysctl_get(SYSCTL_NR_OPEN);
     process->limits[RLIMIT_NICE][0] = process->limits[RLIMIT_NICE][1] = 0;
     process->limits[RLIMIT_RTPRIO][0] = process->limits[RLIMIT_RTPRIO][1] = 0;
     process->limits[RLIMIT_SIGPENDING][0] = process->limits[RLIMIT_SIGPENDING][1] =
@@ -165,17 +183,37 @@ static void set_limits(struct process *process)
     process->limits[RLIMIT_MSGQUEUE][0] = process->limits[RLIMIT_MSGQUEUE][1] = 819200;
 }
 
+/* The former maximum stood for no limit. */
+static void raise_nproc_limits(struct state_memory *memory)
+{
+    (void)memory;
+    for (struct process *process = NULL; (process = processes_next(process)) != NULL;) {
+        for (unsigned i = 0; i < 2; i++) {
+            if (process->limits[RLIMIT_NPROC][i] == THREADS_PROGRAM_STATIC)
+                process->limits[RLIMIT_NPROC][i] = THREADS_PROGRAM_MAX;
+        }
+    }
+}
+
+STATE_CONVERSION(15, nproc_limit, NULL, raise_nproc_limits);
+
+/* NULL: no more than `kept` are left, or the table cannot grow. */
 static struct process *free_place(unsigned kept)
 {
-    struct process *found = NULL;
-    unsigned left = 0;
-    for (unsigned i = 0; i < PROCESSES_MAX && (found == NULL || left <= kept); i++) {
-        if (i < processes_used && processes[i].id != 0)
-            continue;
-        found = found == NULL ? &processes[i] : found;
-        left++;
+    if (processes_used + kept >= budget_processes_max() &&
+        census_processes() + kept >= budget_processes_max())
+        return NULL;
+    for (unsigned i = 0; i < processes_used; i++) {
+        if (process_at(i)->id == 0)
+            return process_at(i);
     }
-    return left > kept ? found : NULL;
+    if (processes_used >= PROCESSES_STATIC) {
+        struct added_process *added = table_new_entry(processes_used, sizeof *added);
+        if (added == NULL)
+            return NULL;
+        STATE(added_processes)[processes_used - PROCESSES_STATIC] = added;
+    }
+    return process_at(processes_used++);
 }
 
 /* What a child has of its parent, and what not. False: there is no memory. */
@@ -230,8 +268,6 @@ struct process *process_new(struct process *from, struct space *space)
     process->id = init_take_reservation(from) ? INIT_ID : process_new_id();
     if (from == NULL)
         process->group = process->session = process->id;
-    unsigned place = (unsigned)(process - processes);
-    processes_used = place >= processes_used ? place + 1 : processes_used;
     return process;
 }
 

@@ -4,12 +4,13 @@
 
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 
 /* What no program can raise, whoever runs it: there is no more. */
 static uint64_t bound_of(unsigned resource)
 {
-    return resource == RLIMIT_NOFILE       ? FILES_MAX
+    return resource == RLIMIT_NOFILE       ? sysctl_get(SYSCTL_NR_OPEN)
            : resource == RLIMIT_NPROC      ? THREADS_PROGRAM_MAX
            : resource == RLIMIT_SIGPENDING ? SIGNALS_QUEUED_MAX
                                            : UINT64_MAX;

@@ -9,6 +9,7 @@
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/init.h"
@@ -398,4 +399,9 @@ void signals_deliver(struct registers *registers, int64_t restart)
     }
     if (task->is_traced)
         stops_leave(task);
+}
+
+struct table_use table_use_queued_signals(void)
+{
+    return (struct table_use){STATE(queued_count), SIGNALS_ALL_MAX};
 }

@@ -7,6 +7,8 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
+#include "objects/core/state.h"
+#include "objects/core/table.h"
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/dropping.h"
@@ -18,16 +20,26 @@
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/nice.h"
 #include "objects/linux/process/shares.h"
+#include "objects/linux/process/side_table.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
 #include "objects/linux/process/usage.h"
 #include "objects/linux/tracing/stops.h"
 #include "objects/linux/tracing/tracee.h"
 
-static struct task tasks[THREADS_PROGRAM_MAX];
-static unsigned tasks_used;           /* no task stands behind so many */
-static uint64_t loaded_fs, loaded_gs; /* in the processor */
-static uint64_t entered_ns;           /* the current task began to run */
+static struct task tasks[THREADS_PROGRAM_STATIC];
+STATE_VARIABLE(struct added_task * [THREADS_PROGRAM_MAX - THREADS_PROGRAM_STATIC], added_tasks);
+STATE_VARIABLE(uint16_t[2 * THREADS_PROGRAM_MAX], task_hints); /* indexes, by id */
+static unsigned tasks_used;                                    /* no task stands behind so many */
+static uint64_t loaded_fs, loaded_gs;                          /* in the processor */
+static uint64_t entered_ns;                                    /* the current task began to run */
+
+static struct task *task_at(unsigned index)
+{
+    return index < THREADS_PROGRAM_STATIC
+               ? &tasks[index]
+               : &STATE(added_tasks)[index - THREADS_PROGRAM_STATIC]->task;
+}
 
 struct task *task_current(void)
 {
@@ -43,24 +55,30 @@ struct process *process_current(void)
 
 struct task *tasks_next(const struct task *previous)
 {
-    for (unsigned i = previous == NULL ? 0 : (unsigned)(previous - tasks) + 1; i < tasks_used;
-         i++) {
-        if (tasks[i].thread != NULL)
-            return &tasks[i];
+    for (unsigned i = previous == NULL ? 0 : task_index(previous) + 1; i < tasks_used; i++) {
+        if (task_at(i)->thread != NULL)
+            return task_at(i);
     }
     return NULL;
 }
 
 unsigned task_index(const struct task *task)
 {
-    return (unsigned)(task - tasks);
+    return TABLE_INDEX(tasks, task);
 }
 
 struct task *task_of(int id)
 {
-    for (struct task *task = tasks_next(NULL); task != NULL && id > 0; task = tasks_next(task)) {
-        if (task->id == id)
-            return task;
+    uint16_t *hint = &STATE(task_hints)[(unsigned)id % (2 * THREADS_PROGRAM_MAX)];
+    const bool is_long = tasks_used > IDS_SEARCHED_MAX;
+    if (is_long && task_at(*hint)->thread != NULL && task_at(*hint)->id == id)
+        return task_at(*hint);
+    for (unsigned i = 0; i < tasks_used && id > 0; i++) {
+        if (task_at(i)->thread == NULL || task_at(i)->id != id)
+            continue;
+        if (is_long)
+            *hint = (uint16_t)i;
+        return task_at(i);
     }
     return NULL;
 }
@@ -247,25 +265,38 @@ static unsigned places_to_leave(const struct task *maker)
         return maker == NULL ? 0 : PLACES_KEPT;
     unsigned own = 0;
     for (unsigned i = 0; i < tasks_used; i++)
-        own += tasks[i].thread != NULL && tasks[i].seat.session == maker->seat.session;
+        own += task_at(i)->thread != NULL && task_at(i)->seat.session == maker->seat.session;
     return own < PLACES_OF_SESSION ? PLACES_KEPT_BY_SESSIONS : PLACES_KEPT_BY_LARGE_SESSIONS;
+}
+
+/* NULL: the table cannot grow. */
+static struct task *free_slot(void)
+{
+    for (unsigned i = 0; i < tasks_used; i++) {
+        if (task_at(i)->thread == NULL)
+            return task_at(i);
+    }
+    if (tasks_used == THREADS_PROGRAM_MAX)
+        return NULL;
+    if (tasks_used >= THREADS_PROGRAM_STATIC) {
+        struct added_task *added = table_new_entry(tasks_used, sizeof *added);
+        if (added == NULL)
+            return NULL;
+        STATE(added_tasks)[tasks_used - THREADS_PROGRAM_STATIC] = added;
+    }
+    return task_at(tasks_used++);
 }
 
 struct task *task_new(struct process *process, const struct registers *begins)
 {
-    unsigned i = 0;
-    while (i < THREADS_PROGRAM_MAX && tasks[i].thread != NULL)
-        i++;
     unsigned kept = places_to_leave(task_current());
-    for (unsigned left = threads_left(THREAD_PROGRAM); left <= kept; left++)
-        budget_add_stack();
-    if (i == THREADS_PROGRAM_MAX || threads_left(THREAD_PROGRAM) <= kept)
+    budget_add_stacks(kept + 1);
+    struct task *task = threads_left(THREAD_PROGRAM) <= kept ? NULL : free_slot();
+    if (task == NULL)
         return NULL;
-    struct task *task = &tasks[i];
     struct thread *thread = thread_create(THREAD_PROGRAM, gate_task_begin, task, NULL);
     if (thread == NULL)
         return NULL;
-    tasks_used = i >= tasks_used ? i + 1 : tasks_used;
     *task = (struct task){.thread = thread, .process = process, .begins = *begins};
     task->id = process->tasks == 0 ? process->id : process_new_id();
     task->identity = process->tasks == 0 ? process->identity : task_current()->identity;

@@ -7,6 +7,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/dirtying.h"
+#include "objects/linux/process/side_table.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/turns.h"
 
@@ -37,14 +38,14 @@ struct throttle {
     struct abi_throttled last;
     uint64_t has_request; /* one has come in since a bulk reader last made way */
     uint64_t reserved[3];
-    struct throttle_task tasks[THREADS_PROGRAM_MAX];
+    struct throttle_task tasks[THREADS_PROGRAM_STATIC];
 };
 
 STATE_VARIABLE(struct throttle, throttle);
 
 static struct throttle_task *entry_of(const struct task *task)
 {
-    return &STATE(throttle).tasks[task_index(task)];
+    return TASK_ENTRY(STATE(throttle).tasks, task, throttle);
 }
 
 void throttle_begin_task(const struct task *task)

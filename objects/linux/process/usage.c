@@ -10,6 +10,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/load.h"
+#include "objects/linux/process/side_table.h"
 
 /* Timing a call costs two kernel calls, so of the fast ones only one in 2^SAMPLE_BITS is timed. */
 #define SAMPLE_BITS 6
@@ -38,18 +39,18 @@ struct process_account {
     uint64_t reserved;
 };
 
-STATE_VARIABLE(struct task_account[THREADS_PROGRAM_MAX], task_accounts);
-STATE_VARIABLE(struct process_account[PROCESSES_MAX], process_accounts);
+STATE_VARIABLE(struct task_account[THREADS_PROGRAM_STATIC], task_accounts);
+STATE_VARIABLE(struct process_account[PROCESSES_STATIC], process_accounts);
 STATE_VARIABLE(bool[CALLS], call_was_fast);
 
 static struct task_account *account_of_task(const struct task *task)
 {
-    return &STATE(task_accounts)[task_index(task)];
+    return TASK_ENTRY(STATE(task_accounts), task, account);
 }
 
 static struct process_account *account_of(const struct process *process)
 {
-    return &STATE(process_accounts)[process_index(process)];
+    return PROCESS_ENTRY(STATE(process_accounts), process, account);
 }
 
 static uint64_t greater(uint64_t one, uint64_t other)

@@ -10,10 +10,13 @@
 #define PROC_STATUS_PAGES 262144   /* of mapped files that status and statm check: 1 GiB */
 #define PROC_MEMINFO_REGIONS 65536 /* of all processes; the size of others counts as committed */
 
+#define PROC_RELISTED_MAX 256      /* entries of a directory that each lookup lists again */
+#define PROC_DESCRIPTORS_MAX 65536 /* that fd/ lists, in one turn; a lookup finds all */
+
 /* A path may lead through thousands of directories, and each is brought up to date on the way. Once
  * a call has done so much, it sees the others as they were last listed. Finding an entry counts 1.
  * That leaves room for the longest useful path: all tasks are new in /proc, and again in task/. */
-#define PROC_LISTED_MAX 24576
+#define PROC_LISTED_MAX 81920
 #define PROC_COST_OF_LISTING 16
 #define PROC_COST_OF_NEW_NODE 8
 /* Nodes of processes that have gone. What is left is not listed, and goes in later calls. */

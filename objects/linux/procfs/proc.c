@@ -269,6 +269,36 @@ static void list(struct node *folder)
     proc_file_of(folder)->list(folder);
 }
 
+/* Whether `name` is up to date, or could be made so without a listing. */
+static bool refresh_one(struct node *folder, const char *name)
+{
+    const struct proc_file *file = proc_file_of(folder);
+    long number = 0;
+    const bool is_numeric = proc_parse_number(name, strlen(name), &number) && number == (int)number;
+    if (file->list == proc_list_files || file->list == proc_list_file_states) {
+        const struct process *process = proc_process(folder);
+        const enum proc_numbered what =
+            file->list == proc_list_files ? PROC_A_FILE : PROC_A_FILE_STATE;
+        return is_numeric && process != NULL && number_file(process, (int)number) != NULL &&
+               proc_add_number(folder, (int)number, what, process, (int)number) != NULL;
+    }
+    const struct entry *entry = file == &folders[ALL] ? folder_entry(folder, name) : NULL;
+    if (entry == NULL || !is_numeric)
+        return entry != NULL;
+    const struct process *process = proc_process(entry->node);
+    return process != NULL && proc_pid(folder, process->id) == number &&
+           proc_add_number(folder, (int)number, PROC_A_PROCESS, process, 0) != NULL;
+}
+
+static void lookup(struct node *folder, const char *name)
+{
+    if (folder->entries > PROC_RELISTED_MAX && refresh_one(folder, name))
+        return;
+    list(folder);
+    if (folder->entries >= PROC_DESCRIPTORS_MAX)
+        (void)refresh_one(folder, name);
+}
+
 static int64_t read_link(const struct node *link, char *told, size_t bytes_max)
 {
     struct text text = {0};
@@ -302,7 +332,8 @@ static int process_id(const struct node *node)
 const struct node_operations *node_operations_of(const struct node *node)
 {
     static const struct node_operations stored = {0};
-    static const struct node_operations folder = {.list = list, .process_id = process_id};
+    static const struct node_operations folder = {
+        .list = list, .lookup = lookup, .process_id = process_id};
     static const struct node_operations text = {.kind = &file_filled, .read_link = read_link};
     static const struct node_operations magic_link = {
         .kind = &file_filled, .read_link = read_link, .follow = follow};

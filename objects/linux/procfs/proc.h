@@ -117,6 +117,9 @@ int64_t proc_fill_oom_score(struct text *text, const struct node *node);
 int64_t proc_fill_oom_score_adj(struct text *text, const struct node *node);
 int64_t proc_store_oom_score_adj(const struct node *node, const char *text, size_t bytes);
 
+/* proc_slabinfo.c */
+int64_t proc_fill_slabinfo(struct text *text, const struct node *node);
+
 /* proc_mounts.c */
 int64_t proc_fill_mounts(struct text *text, const struct node *node);
 int64_t proc_fill_mountinfo(struct text *text, const struct node *node);

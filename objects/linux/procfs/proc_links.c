@@ -10,6 +10,7 @@
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 
 /* NULL: it is closed, or the process has gone. */
@@ -76,8 +77,8 @@ static void list_numbers(struct node *folder, enum proc_numbered what)
 {
     const struct process *process = proc_process(folder);
     unsigned needed = 0;
-    for (int i = process == NULL ? -1 : number_next(process, 0); i >= 0;
-         i = number_next(process, i + 1))
+    for (int i = process == NULL ? -1 : number_next(process, 0);
+         i >= 0 && needed < PROC_DESCRIPTORS_MAX; i = number_next(process, i + 1))
         needed += proc_add_number(folder, i, what, process, i) != NULL;
     proc_drop_gone(folder, needed, has_file);
 }

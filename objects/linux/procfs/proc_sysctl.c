@@ -8,12 +8,14 @@
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/meminfo.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/procfs/proc.h"
 
-/* Nodes have the index of their row, so rows are added at the end, and a removed one is empty. */
+/* Nodes have the index of their row, so rows are added at the end, and a removed one is empty.
+ * A path without a text is a setting of misc/sysctl.h. */
 static const struct {
     const char *path, *text;
 } constants[] = {
@@ -24,7 +26,7 @@ static const struct {
     {"tty/drivers", "/dev/tty             /dev/tty        5       0 system:/dev/tty\n"
                     "/dev/ptmx            /dev/ptmx       5       2 system\n"
                     "pty_slave            /dev/pts      136 0-1048575 pty:slave\n"},
-    {"sys/fs/epoll/max_user_watches", "65536\n"},
+    {"sys/fs/epoll/max_user_watches", NULL},
     {"sys/fs/leases-enable", "1\n"},
     {"sys/fs/overflowgid", "65534\n"},
     {"sys/fs/overflowuid", "65534\n"},
@@ -66,38 +68,38 @@ static const struct {
     {"sys/net/ipv6/conf/lo/disable_ipv6", "0\n"},
     {"sys/vm/min_free_kbytes", "0\n"},
     {"sys/vm/nr_hugepages", "0\n"},
-    {"sys/vm/overcommit_ratio", "100\n"},
+    {"sys/vm/overcommit_ratio", NULL},
     {"sys/vm/panic_on_oom", "0\n"},
-    {"sys/vm/swappiness", "0\n"},
-    {"sys/fs/aio-max-nr", "65536\n"},
-    {"sys/fs/file-max", "1048576\n"},
-    {"sys/fs/inotify/max_queued_events", "16384\n"},
-    {"sys/fs/inotify/max_user_instances", "128\n"},
-    {"sys/fs/inotify/max_user_watches", "524288\n"},
+    {"sys/vm/swappiness", NULL},
+    {"sys/fs/aio-max-nr", NULL},
+    {"sys/fs/file-max", NULL},
+    {"sys/fs/inotify/max_queued_events", NULL},
+    {"sys/fs/inotify/max_user_instances", NULL},
+    {"sys/fs/inotify/max_user_watches", NULL},
     {"sys/fs/mqueue/msg_default", "10\n"},
-    {"sys/fs/mqueue/msg_max", "10\n"},
+    {"sys/fs/mqueue/msg_max", NULL},
     {"sys/fs/mqueue/msgsize_default", "8192\n"},
-    {"sys/fs/mqueue/msgsize_max", "8192\n"},
-    {"sys/fs/mqueue/queues_max", "256\n"},
-    {"sys/fs/nr_open", "1048576\n"},
-    {"sys/fs/pipe-max-size", "1048576\n"},
+    {"sys/fs/mqueue/msgsize_max", NULL},
+    {"sys/fs/mqueue/queues_max", NULL},
+    {"sys/fs/nr_open", NULL},
+    {"sys/fs/pipe-max-size", NULL},
     {"sys/kernel/cap_last_cap", "40\n"},
     {"sys/kernel/keys/maxkeys", "200\n"},
-    {"sys/kernel/msgmax", "8192\n"},
-    {"sys/kernel/msgmnb", "16384\n"},
-    {"sys/kernel/msgmni", "32000\n"},
+    {"sys/kernel/msgmax", NULL},
+    {"sys/kernel/msgmnb", NULL},
+    {"sys/kernel/msgmni", NULL},
     {"sys/kernel/ngroups_max", "1024\n"},
     {"sys/kernel/osrelease", "6.1.0\n"},
     {"sys/kernel/ostype", "Linux\n"},
     {"sys/kernel/overflowgid", "65534\n"},
     {"sys/kernel/overflowuid", "65534\n"},
-    {"sys/kernel/pid_max", "4194304\n"},
+    {"sys/kernel/pid_max", NULL},
     {"sys/kernel/randomize_va_space", "0\n"},
-    {"sys/kernel/sem", "32000\t1024000000\t500\t32000\n"},
-    {"sys/kernel/shmall", "18446744073692774399\n"},
-    {"sys/kernel/shmmax", "18446744073692774399\n"},
-    {"sys/kernel/shmmni", "4096\n"},
-    {"sys/kernel/threads-max", "1024\n"},
+    {"sys/kernel/sem", NULL},
+    {"sys/kernel/shmall", NULL},
+    {"sys/kernel/shmmax", NULL},
+    {"sys/kernel/shmmni", NULL},
+    {"sys/kernel/threads-max", NULL},
     {NULL, NULL},
     {NULL, NULL},
     {NULL, NULL},
@@ -107,10 +109,10 @@ static const struct {
     {"sys/net/ipv4/tcp_rmem", "4096\t131072\t6291456\n"},
     {"sys/net/ipv4/tcp_sack", "0\n"},
     {"sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304\n"},
-    {"sys/vm/max_map_count", "65530\n"},
+    {"sys/vm/max_map_count", NULL},
     {"sys/vm/mmap_min_addr", "65536\n"},
     {"sys/vm/overcommit_memory", "1\n"},
-    {"sys/fs/lease-break-time", "45\n"},
+    {"sys/fs/lease-break-time", NULL},
     {"sys/net/ipv4/conf/all/accept_redirects", "0\n"},
     {"sys/net/ipv4/conf/all/send_redirects", "0\n"},
     {"sys/net/ipv4/conf/default/accept_redirects", "0\n"},
@@ -120,6 +122,16 @@ static const struct {
     {"sys/net/ipv4/tcp_no_metrics_save", "1\n"},
     {"sys/net/ipv4/tcp_rfc1337", "1\n"},
     {"sys/net/ipv4/tcp_slow_start_after_idle", "0\n"},
+    {"sys/vm/vfs_cache_pressure", NULL},
+    {"sys/vm/dirty_ratio", NULL},
+    {"sys/vm/dirty_background_ratio", NULL},
+    {"sys/vm/dirty_bytes", NULL},
+    {"sys/vm/dirty_background_bytes", NULL},
+    {"sys/vm/dirty_expire_centisecs", NULL},
+    {"sys/vm/dirty_writeback_centisecs", NULL},
+    {"sys/vm/zone_reclaim_mode", NULL},
+    {"sys/kernel/numa_balancing", NULL},
+    {"sys/kernel/kptr_restrict", NULL},
 };
 
 /* Of /sys/devices/system/node, for libnuma. Rows are added at the end here, too. */
@@ -137,16 +149,29 @@ static int64_t fill_numa(struct text *text, const struct node *node)
     return 0;
 }
 
+static enum sysctl setting_of(const struct node *node)
+{
+    enum sysctl setting = 0;
+    while (strcmp(sysctl_path(setting), constants[node->item].path) != 0)
+        setting++;
+    return setting;
+}
+
 static int64_t fill_constant(struct text *text, const struct node *node)
 {
-    text_add(text, "%s", constants[node->item].text);
+    if (constants[node->item].text == NULL)
+        sysctl_read(setting_of(node), text);
+    else
+        text_add(text, "%s", constants[node->item].text);
     return 0;
 }
 
-/* Only the value that it has is accepted. */
+/* A constant accepts only the value that it has. */
 static int64_t store_constant(const struct node *node, const char *text, size_t bytes)
 {
     const char *value = constants[node->item].text;
+    if (value == NULL)
+        return sysctl_write(setting_of(node), text, bytes);
     const size_t length = strlen(value);
     bool is_same = bytes == length || bytes + 1 == length;
     for (size_t i = 0; is_same && i < bytes; i++)
@@ -157,7 +182,7 @@ static int64_t store_constant(const struct node *node, const char *text, size_t 
 static int64_t fill_file_count(struct text *text, const struct node *node)
 {
     (void)node;
-    text_add(text, "%lu\t0\t1048576\n", load_counters()->open_files);
+    text_add(text, "%lu\t0\t%lu\n", load_counters()->open_files, sysctl_get(SYSCTL_FILE_MAX));
     return 0;
 }
 
@@ -168,7 +193,7 @@ static int64_t fill_cgroups(struct text *text, const struct node *node)
     return 0;
 }
 
-enum { TABLE, SETTING, FILE_COUNT, LOCKS, CORE_PATTERN, CORE_USES_PID, CGROUPS, NUMA };
+enum { TABLE, SETTING, FILE_COUNT, LOCKS, CORE_PATTERN, CORE_USES_PID, CGROUPS, NUMA, SLABINFO };
 
 const struct proc_file proc_sysctl_files[] = {
     [TABLE] = {.mode = S_IFREG | 0444, .fill = fill_constant},
@@ -181,6 +206,7 @@ const struct proc_file proc_sysctl_files[] = {
                        .fill = proc_fill_core_uses_pid,
                        .store = proc_store_core_uses_pid},
     [FILE_COUNT] = {.mode = S_IFREG | 0444, .fill = fill_file_count},
+    [SLABINFO] = {.mode = S_IFREG | 0400, .fill = proc_fill_slabinfo},
     [NUMA] = {.mode = S_IFREG | 0444, .fill = fill_numa},
     [CGROUPS] = {.mode = S_IFREG | 0444, .fill = fill_cgroups}};
 
@@ -195,6 +221,7 @@ void proc_add_sysctl(struct node *root)
     }
     proc_add_net_sysctl(root);
     proc_add_path(root, "sys/fs/file-nr", PROC_SYSCTL, FILE_COUNT, 0);
+    proc_add_path(root, "slabinfo", PROC_SYSCTL, SLABINFO, 0);
     proc_add_path(root, "locks", PROC_SYSCTL, LOCKS, 0);
     proc_add_path(root, "sys/kernel/core_pattern", PROC_SYSCTL, CORE_PATTERN, 0);
     proc_add_path(root, "sys/kernel/core_uses_pid", PROC_SYSCTL, CORE_USES_PID, 0);

@@ -9,10 +9,12 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/meminfo.h"
+#include "objects/linux/memory/own_heap.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/misc/text.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/usage.h"
@@ -62,7 +64,7 @@ static int64_t fill_memory(struct text *text, const struct node *node)
     const struct meminfo info = meminfo_read();
     const uint64_t tables = table_bytes(&info), anonymous = info.programs - tables;
     const uint64_t active = anonymous + info.shared, inactive = info.cached - info.shared;
-    const uint64_t own = info.total - info.free - info.programs - info.cached;
+    const uint64_t own = own_heap_use().bytes;
     proc_add_sizes(text, "MemTotal MemFree MemAvailable Buffers Cached SwapCached",
                    (uint64_t[]){info.total, info.free, info.available, 0, info.cached, 0});
     proc_add_sizes(text, "Active Inactive Active(anon) Inactive(anon) Active(file) Inactive(file)",
@@ -71,6 +73,8 @@ static int64_t fill_memory(struct text *text, const struct node *node)
                    (uint64_t[]){info.swap_total, info.swap_free, 0, 0});
     proc_add_sizes(text, "AnonPages Shmem Slab SReclaimable SUnreclaim PageTables",
                    (uint64_t[]){anonymous, info.shared, own, 0, own, tables});
+    proc_add_sizes(text, "KernelStack",
+                   (uint64_t[]){census_tasks() * (uint64_t)THREAD_PROGRAM_STACK_BYTES});
     proc_add_sizes(text, "CommitLimit Committed_AS",
                    (uint64_t[]){info.total + info.swap_total, committed_bytes() + info.shared});
     proc_add_sizes(text, "VmallocTotal VmallocUsed VmallocChunk", NULL);

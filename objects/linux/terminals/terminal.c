@@ -17,6 +17,7 @@
 #include "objects/linux/files/pipes.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/terminals/limits.h"
 #include "objects/linux/terminals/pty.h"
@@ -463,4 +464,9 @@ void terminals_init(void)
         node->device_number = i == 0 ? 0x500 : PTMX_DEVICE;
         node->device = terminal_device(node->device_number);
     }
+}
+
+struct table_use table_use_terminals(void)
+{
+    return (struct table_use){count_terminals(), TERMINALS_MAX};
 }

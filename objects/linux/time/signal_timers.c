@@ -10,6 +10,7 @@
 #include "objects/linux/entry/calls.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/table_use.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
@@ -524,4 +525,9 @@ void timers_end(const struct process *process)
         else
             link = &(*link)->next;
     }
+}
+
+struct table_use table_use_timers(void)
+{
+    return (struct table_use){timer_count, TIMERS_MAX};
 }

@@ -14,6 +14,7 @@
 #include "objects/linux/misc/bpf.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/side_table.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/core.h"
 #include "objects/linux/tracing/limits.h"
@@ -37,12 +38,13 @@ struct seccomp_filter {
     struct sock_filter program[];
 };
 
-STATE_VARIABLE(struct seccomp_filter *[THREADS_PROGRAM_MAX], seccomp_filters); /* by task_index */
+STATE_VARIABLE(struct seccomp_filter *[THREADS_PROGRAM_STATIC],
+               seccomp_filters); /* by task_index */
 STATE_VARIABLE(uint64_t, seccomp_bytes);
 
 static struct seccomp_filter *filter_of(const struct task *task)
 {
-    return STATE(seccomp_filters)[task_index(task)];
+    return *TASK_ENTRY(STATE(seccomp_filters), task, filter);
 }
 
 static size_t filter_bytes(size_t count)
@@ -146,7 +148,7 @@ enum seccomp_verdict seccomp_judge(struct task *task, int number, uint16_t *mess
 static void set_filter(const struct task *task, struct seccomp_filter *filter)
 {
     struct seccomp_filter *old = filter_of(task);
-    STATE(seccomp_filters)[task_index(task)] = filter;
+    *TASK_ENTRY(STATE(seccomp_filters), task, filter) = filter;
     if (filter != NULL)
         filter->references++;
     while (old != NULL && --old->references == 0) {
@@ -215,7 +217,7 @@ static int64_t install(struct task *task, struct seccomp_filter *filter, uint32_
     filter->depth = seccomp_filter_count(task) + 1;
     filter->cost = cost + SECCOMP_FILTER_SURCHARGE;
     filter->logs = (flags & SECCOMP_FILTER_FLAG_LOG) != 0;
-    STATE(seccomp_filters)[task_index(task)] = filter;
+    *TASK_ENTRY(STATE(seccomp_filters), task, filter) = filter;
     task->seccomp_mode = SECCOMP_MODE_FILTER;
     for (struct task *other = task->process->first; syncs && other != NULL; other = other->next) {
         seccomp_inherit(other);

@@ -6,20 +6,21 @@
 #include "objects/core/state.h"
 #include "objects/linux/misc/shortage.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/side_table.h"
 #include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/tracing/limits.h"
 
 struct tracees {
     struct tracee *first; /* the newest */
     uint64_t count;       /* with the spare ones */
-    struct tracee *by_task[THREADS_PROGRAM_MAX];
+    struct tracee *by_task[THREADS_PROGRAM_STATIC];
 };
 
 STATE_VARIABLE(struct tracees, tracees);
 
 struct tracee *tracee_of(const struct task *task)
 {
-    return task->is_traced ? STATE(tracees).by_task[task_index(task)] : NULL;
+    return task->is_traced ? *TASK_ENTRY(STATE(tracees).by_task, task, tracee) : NULL;
 }
 
 struct tracee *tracees_next(const struct tracee *previous)
@@ -70,7 +71,7 @@ static void bind(struct tracee *tracee, struct task *task)
     tracee->next = STATE(tracees).first;
     if (tracee->next != NULL)
         tracee->next->link = &tracee->next;
-    STATE(tracees).first = STATE(tracees).by_task[task_index(task)] = tracee;
+    STATE(tracees).first = *TASK_ENTRY(STATE(tracees).by_task, task, tracee) = tracee;
     task->is_traced = true;
 }
 

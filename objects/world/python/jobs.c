@@ -285,7 +285,7 @@ static bool take_job(struct python_job *news)
     struct job *job = NULL;
     for (struct job *one = python->jobs; one < JOBS_END; one++) {
         bool waits = one->thread != NULL && one->stage == JOB_POSTED && is_own(one);
-        if (waits && (job == NULL || one->thread->number < job->thread->number))
+        if (waits && (job == NULL || (int32_t)(one->thread->number - job->thread->number) < 0))
             job = one;
     }
     if (job == NULL)

@@ -46,9 +46,11 @@ static void many_spinners(void)
         __asm__ volatile("");
 }
 
+static const struct rlimit many_files = {8192, 8192}; /* they leave memory for a fork */
+
 static void open_all_pipes(void)
 {
-    abuse_raise_limit(RLIMIT_NOFILE);
+    REQUIRE(setrlimit(RLIMIT_NOFILE, &many_files) == 0);
     for (int ends[2]; pipe(ends) == 0;)
         continue;
     in_child(do_nothing);
@@ -56,7 +58,7 @@ static void open_all_pipes(void)
 
 static void open_all_sockets(void)
 {
-    abuse_raise_limit(RLIMIT_NOFILE);
+    REQUIRE(setrlimit(RLIMIT_NOFILE, &many_files) == 0);
     for (int ends[2]; socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0;)
         REQUIRE(write(ends[0], "x", 1) == 1);
     in_child(do_nothing);

@@ -15,10 +15,12 @@
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
+#include "objects/linux/memory/compaction.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/space.c" // NOLINT(bugprone-suspicious-include): to check its regions
 #include "objects/linux/memory/sweep.h"
 #include "objects/linux/misc/shortage.h"
+#include "objects/linux/misc/sysctl.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/identity.h"
@@ -87,6 +89,18 @@ uint64_t memcg_take_frames(uint64_t *count, enum charge charge)
 {
     (void)charge;
     return frames_take_some(count);
+}
+
+bool compaction_make_run(uint64_t count)
+{
+    (void)count;
+    return false;
+}
+
+uint64_t sysctl_get(enum sysctl setting)
+{
+    assert_int_equal(setting, SYSCTL_MAX_MAP_COUNT);
+    return REGIONS_MAX;
 }
 
 void memcg_uncharge(uint64_t frame)
