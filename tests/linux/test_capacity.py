@@ -44,6 +44,22 @@ class Fragmentation(unittest.TestCase):
         before, after = measure(self.new_world(), "pipes scatter=56 pipes")
         self.assertGreater(after, before - 28 * 16)
 
+    def test_compaction_continues_when_a_stalled_disk_does(self):
+        machine = self.new_world()
+        client = machine.start("/tests/capacity fill=30000 wait pipes thin" + " wait pipes" * 2 +
+                               " clear")
+        self.addCleanup(client.close)
+        for commands in ("cache 64 0", "rest", "evict 0"), ("disk 0",):
+            client.expect(r"(?m)^0\n")
+            for command in commands:
+                machine.command(command)
+            client.send("\n")
+        stalled = int(client.expect(r"(\d+)\n0\n")[1])
+        machine.command("disk 1")
+        machine.pass_time(lambda: machine.rest() is None, "compaction has ended")
+        client.send("\n")
+        self.assertGreater(int(client.read_to_end()), stalled + 50)
+
 
 class ManyProcesses(unittest.TestCase):
     def test_an_ordinary_user_has_2000_across_a_live_update(self):

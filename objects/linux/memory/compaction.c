@@ -167,13 +167,25 @@ static struct frame_range next_window(struct compaction *state)
     }
 }
 
+static void prefetch(struct frame_range window)
+{
+    struct fetch fetch = {0};
+    if (paging_is_whole())
+        return;
+    for (uint64_t frame = window.first; frame < window.end; frame += PAGE_BYTES)
+        paging_fetch(&fetch, frame);
+    paging_fetch(&fetch, 0);
+}
+
 /* True: the wanted run is free. */
 static bool work(struct compaction *state, int64_t budget)
 {
     struct compaction_walk *walk = &state->walk;
     for (state->budget = budget; state->windows_left > 0; state->windows_left--) {
-        if (walk->window.end == 0)
+        if (walk->window.end == 0) {
             walk->window = next_window(state);
+            prefetch(walk->window);
+        }
         if ((!walk->has_seen_files && !walk_files(walk)) || !walk_spaces(walk))
             return false;
         const bool has_run = frames_have_run(walk->window, state->wanted);

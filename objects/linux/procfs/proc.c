@@ -605,8 +605,23 @@ void generated_nodes_init(void)
     generated_nodes_update();
 }
 
+/* Each PID namespace has a proc of its own. */
+static void update_other_procs(void)
+{
+    for (struct process *process = NULL; (process = processes_next(process)) != NULL;) {
+        if (process->ended || !pid_namespace_is_init(process))
+            continue;
+        for (const struct mount *mount = mount_root_of(namespace_of(process, NAMESPACE_MOUNT));
+             mount != NULL; mount = mount->next) {
+            if (mount->volume->pid_namespace != NULL && mount->root == mount->volume->root)
+                proc_add_sysctl(mount->root);
+        }
+    }
+}
+
 void generated_nodes_update(void)
 {
+    update_other_procs();
     proc_add_sysctl(volume_of_type(VOLUME_PROC)->root);
     sysfs_add(volume_of_type(VOLUME_SYSTEM)->root);
     (void)proc_make_path(volume_of_type(VOLUME_SYSTEM)->root, "fs/cgroup", S_IFDIR | 0555);

@@ -159,6 +159,8 @@ static enum sysctl setting_of(const struct node *node)
 
 static int64_t fill_constant(struct text *text, const struct node *node)
 {
+    if (constants[node->item].path == NULL) /* in a proc that no live update has found */
+        return -ENOENT;
     if (constants[node->item].text == NULL)
         sysctl_read(setting_of(node), text);
     else
@@ -170,6 +172,8 @@ static int64_t fill_constant(struct text *text, const struct node *node)
 static int64_t store_constant(const struct node *node, const char *text, size_t bytes)
 {
     const char *value = constants[node->item].text;
+    if (constants[node->item].path == NULL)
+        return -ENOENT;
     if (value == NULL)
         return sysctl_write(setting_of(node), text, bytes);
     const size_t length = strlen(value);

@@ -12,7 +12,6 @@
 #include "objects/linux/files/tree.h"
 #include "tests/unit/support/small_tree.h"
 
-#define PAGE_BYTES 4096u
 #define NAMES 2000u
 
 static uint32_t seed;
