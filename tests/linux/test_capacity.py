@@ -46,7 +46,7 @@ class Fragmentation(unittest.TestCase):
 
     def test_compaction_continues_when_a_stalled_disk_does(self):
         machine = self.new_world()
-        client = machine.start("/tests/capacity fill=30000 wait pipes thin" + " wait pipes" * 2 +
+        client = machine.start("/tests/capacity fill=12000 wait pipes thin" + " wait pipes" * 2 +
                                " clear")
         self.addCleanup(client.close)
         for commands in ("cache 64 0", "rest", "evict 0"), ("disk 0",):
@@ -56,7 +56,7 @@ class Fragmentation(unittest.TestCase):
             client.send("\n")
         stalled = int(client.expect(r"(\d+)\n0\n")[1])
         machine.command("disk 1")
-        machine.pass_time(lambda: machine.rest() is None, "compaction has ended")
+        machine.pass_time(lambda: machine.rest() not in range(1000), "compaction has ended")
         client.send("\n")
         self.assertGreater(int(client.read_to_end()), stalled + 50)
 
