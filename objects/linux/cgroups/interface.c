@@ -143,10 +143,16 @@ static void show_events(struct text *text, const struct cgroup *group)
 
 static int64_t store_freeze(const struct setting *setting)
 {
-    int64_t error = store_switch(setting);
-    if (error == 0)
-        cgroup_apply_freeze(setting->group);
-    return error;
+    struct cgroup *group = setting->group;
+    const uint64_t before = group->freeze;
+    const int64_t error = store_switch(setting);
+    if (error != 0)
+        return error;
+    cgroup_apply_freeze(group);
+    /* The writer waits for an event, also if a frozen parent keeps the state from changing. */
+    if (group->freeze != before && group->parent != NULL && group->parent->is_frozen)
+        interface_notify(group, "cgroup.events");
+    return 0;
 }
 
 static int64_t store_kill(const struct setting *setting)

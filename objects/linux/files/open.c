@@ -21,7 +21,7 @@
 
 #define KEPT_FLAGS                                                                                \
     (O_ACCMODE | O_NONBLOCK | O_APPEND | O_SYNC | O_DIRECT | O_NOATIME | O_DIRECTORY | O_NOCTTY | \
-     O_NOFOLLOW)
+     O_NOFOLLOW | __O_TMPFILE)
 #define PATH_FLAGS (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define ALL_FLAGS 037777703 /* that Linux knows */
 #define ALL_BOUNDS                                                                     \
@@ -169,7 +169,7 @@ static int64_t open_unnamed(const struct place *place, uint32_t flags, uint32_t 
     if (node == NULL)
         return -ENOSPC;
     node->can_be_named = (flags & O_EXCL) == 0;
-    return open_new((struct spot){place->mount, node}, flags & ~(uint32_t)O_TMPFILE);
+    return open_new((struct spot){place->mount, node}, flags);
 }
 
 static int64_t try_open(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)

@@ -338,7 +338,7 @@ static int64_t find_deadline(int operation, uint64_t timeout, uint64_t *deadline
                  command == FUTEX_WAIT_REQUEUE_PI;
     struct linux_time time;
     *deadline_ns = ABI_NEVER;
-    if (!waits && by_wall_clock)
+    if ((!waits || command == FUTEX_LOCK_PI) && (operation & FUTEX_CLOCK_REALTIME) != 0)
         return -ENOSYS;
     if (!waits || timeout == 0)
         return 0;

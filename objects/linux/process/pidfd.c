@@ -83,7 +83,7 @@ int64_t linux_pidfd_getfd(int number, int wanted, uint32_t flags)
 {
     int64_t id = pidfd_process(number);
     if (id < 0 || flags != 0)
-        return id < 0 ? id : -EINVAL;
+        return flags != 0 ? -EINVAL : id;
     struct process *process = process_at(file_of(number));
     if (process == NULL || process->ended)
         return -ESRCH;
