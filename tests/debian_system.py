@@ -30,6 +30,9 @@ FILES = {
                  "*/15/lib/libpqwalreceiver.so", "./usr/share/postgresql/*",
                  "./var/lib/postgresql/*", "*/zoneinfo/Etc/*"),
     "redis": ("*/bin/redis-check-rdb",),
+    "stress-ng": ("*/libgcc_s.so.1", "*/libm.so.6", "*/libcap.so.*", "*/libstdbuf.so",
+                  *(f"*/bin/{name}" for name in (
+                      "stress-ng", "grep", "hostname", "mount", "stdbuf", "timeout", "true"))),
     "etcd": ("*/bin/etcd",),
     "nginx": ("*/sbin/nginx", "*/nginx/modules*/*"),
     "node": ("*/bin/node", "./usr/share/nodejs/*"),

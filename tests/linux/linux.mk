@@ -61,10 +61,8 @@ ifneq ($(filter test-linux%,$(MAKECMDGOALS)),)
 ifneq ($(filter-out node world_run,$(ON))$(word 2,$(ON)),)
 $(error ON=$(ON): tests run on world_run or node)
 endif
-ifeq ($(ON),node)
-ifneq ($(SUITES)$(filter test-linux-suites,$(MAKECMDGOALS)),)
-$(error the suites run under world_run only: leave out ON=node)
-endif
+ifneq ($(CALLS),)
+$(error CALLS is no longer an option: see SUITES in tests/linux/README.md)
 endif
 endif
 
@@ -73,27 +71,21 @@ linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linu
 test-long: $(linux_test_needs)
 test-qemu: $(linux_programs)
 
-# Others' tests, too: of Linux's calls (tests/linux/calls) and of programs (tests/linux/suites).
-# CALLS= or SUITES= names some, and then the rest is left out.
-.PHONY: test-linux-calls test-linux-suites
-linux_chosen := $(strip $(if $(CALLS),test-linux-calls) $(if $(SUITES),test-linux-suites))
+# Tests from Debian's packages, too (tests/linux/suites). SUITES= names some, and then the rest is
+# left out. Each suite has its place, a node or world_run, whatever ON says.
+.PHONY: test-linux-suites
+test-linux: $(if $(SUITES),,test-linux-programs) test-linux-suites
 
 ifeq ($(ON),node)
-test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls)
-	@echo "not run on a node: the suites, and the tests of tests/linux that control world_run"
-test-linux-calls: all
+linux_suites := $(or $(SUITES),selftests stress)
 test-linux-programs: all $(linux_programs)
 	@BUILD=$(abspath $(build)) ON=node tests/qemu/run test_linux_programs
 else
-test-linux: $(or $(linux_chosen),test-linux-programs test-linux-calls test-linux-suites)
-test-linux-calls: $(linux_image) $(world_run)
+linux_suites := $(SUITES)
 test-linux-programs: $(linux_test_needs)
 	@BUILD=$(abspath $(build)) tests/linux/run
 endif
 
-test-linux-calls:
-	@third-party/setup.sh packages-calls
-	@BUILD=$(abspath $(build)) ON=$(ON) tests/linux/calls $(CALLS)
-
-test-linux-suites: $(linux_image) $(world_run) $(build)/python.tar
-	@set -f; BUILD=$(abspath $(build)) tests/linux/suites/run $(SUITES)
+test-linux-suites: all $(linux_image) $(world_run) $(build)/python.tar
+	@third-party/setup.sh packages-suites
+	@set -f; BUILD=$(abspath $(build)) tests/linux/suites/run $(linux_suites)

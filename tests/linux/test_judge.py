@@ -10,6 +10,8 @@ from missing import Missing
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "suites"))
 from judge import verdicts  # noqa: E402
 from suite import Result  # noqa: E402
+from suite_selftests import results_of  # noqa: E402
+from suite_stress import result_of  # noqa: E402
 
 
 def results(tests):
@@ -55,3 +57,22 @@ class Verdicts(unittest.TestCase):
     def test_list_without_a_reason_is_refused(self):
         with self.assertRaisesRegex(ValueError, "no reason"):
             counted({}, listed="unit:a")
+
+
+class Outputs(unittest.TestCase):
+    def test_a_selftest_fails_itself_unless_its_cases_explain_its_status(self):
+        for output, status, expected in (
+                ("1..2\nok 1 a\nnot ok 2 b c\n", 1, {"p.a": "passed", "p.2": "failed"}),
+                ("1..2\nnot ok 1 a\n", 1, {"p.a": "failed", "p": "failed"}),
+                ("1..2\nnot ok 1 a\nok 2 a\n", 1, {"p.a": "failed"}),
+                ("1..1\nok 1 a\n", 139, {"p.a": "passed", "p": "failed"}),
+                ("1..1\nok 1 # SKIP no disk\n", 0, {"p.SKIP_no_disk": "skipped"}),
+                ("", 4, {"p": "skipped"}), ("", None, {"p": "failed"})):
+            found = results_of("p", output, status)
+            self.assertEqual({name: result.how for name, result in found.items()}, expected)
+
+    def test_a_stressor_does_not_pass_by_its_status_alone(self):
+        for line, how in (("metrc: [1] cpu  5  1.00", "passed"), ("fail:  [1] wrong sum", "failed"),
+                          ("metrc: [1] cpu  0  1.00", "skipped"),
+                          ("info:  [1] no device, skipping stress test", "skipped")):
+            self.assertEqual(result_of("cpu", "stress-ng: " + line, 0).how, how)

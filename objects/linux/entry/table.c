@@ -43,7 +43,8 @@ const struct call calls[CALLS] = {
     PARTIAL(brk, "The heap grows to 1 GiB at most."),
     FULL(rt_sigaction),
     FULL(rt_sigprocmask),
-    FULL(rt_sigreturn),
+    PARTIAL(rt_sigreturn,
+            "A return to a non-canonical address kills the process, even if it handles SIGSEGV."),
     PARTIAL(ioctl, "Only requests for terminals, the generic `FIO` requests, reading network "
                    "interfaces, and `FICLONE` and `FICLONERANGE` on the root file system. "
                    "`TIOCSTI` needs `CAP_SYS_ADMIN`. No `TIOCCONS`, locked termios, `ECHOPRT`, "
@@ -58,7 +59,8 @@ const struct call calls[CALLS] = {
     FULL(sched_yield),
     FULL(mremap),
     PARTIAL(msync, "As `fsync`."),
-    PARTIAL(mincore, "Pages that the node has evicted count as resident."),
+    PARTIAL(mincore, "Pages that the node has evicted count as resident, and so do those that "
+                     "`fallocate` has added."),
     PARTIAL(madvise, "No `MADV_COLLAPSE` or `MADV_HWPOISON`."),
     PARTIAL(shmget, "No `SHM_HUGETLB`."),
     FULL(shmat),
@@ -83,7 +85,7 @@ const struct call calls[CALLS] = {
     PARTIAL(recvmsg, "As `recvfrom`."),
     FULL(shutdown),
     FULL(bind),
-    FULL(listen),
+    PARTIAL(listen, "With `SO_REUSEPORT`, an IPv4 listener is not preferred to a dual-stack one."),
     FULL(getsockname),
     FULL(getpeername),
     FULL(socketpair),
@@ -171,7 +173,7 @@ const struct call calls[CALLS] = {
     FULL(capset),
     FULL(rt_sigpending),
     FULL(rt_sigtimedwait),
-    FULL(rt_sigqueueinfo),
+    PARTIAL(rt_sigqueueinfo, "Signals with the code `SI_TIMER` are merged like those of a timer."),
     FULL(rt_sigsuspend),
     FULL(sigaltstack),
     FULL(utime),
@@ -217,7 +219,7 @@ const struct call calls[CALLS] = {
     PARTIAL(settimeofday, "A valid call fails with `EPERM`."),
     PARTIAL(mount, "Only tmpfs, proc, sysfs, devtmpfs, devpts, mqueue and cgroup2; bind, move, "
                    "remount and propagation. Without `newinstance`, devpts mounts show the same "
-                   "terminals. A namespace's file cannot be bound."),
+                   "terminals. A namespace's file cannot be bound. No FUSE or ramfs."),
     PARTIAL(umount2, "No `MNT_EXPIRE`."),
     ABSENT(swapon),
     ABSENT(swapoff),
@@ -353,7 +355,7 @@ const struct call calls[CALLS] = {
     FULL(inotify_init1),
     FULL(preadv),
     FULL(pwritev),
-    FULL(rt_tgsigqueueinfo),
+    PARTIAL(rt_tgsigqueueinfo, "As `rt_sigqueueinfo`."),
     ABSENT(perf_event_open),
     PARTIAL(recvmmsg, "As `recvfrom`."),
     ABSENT(fanotify_init),
@@ -382,7 +384,8 @@ const struct call calls[CALLS] = {
     PARTIAL(execveat, "As `execve`."),
     ABSENT(userfaultfd),
     PARTIAL(membarrier, "No commands for `rseq`."),
-    PARTIAL(mlock2, "Fetches the pages; the node may evict them again."),
+    PARTIAL(mlock2, "Fetches the pages; the node may evict them again. With `MLOCK_ONFAULT`, "
+                    "untouched pages may become resident."),
     FULL(copy_file_range),
     FULL(preadv2),
     FULL(pwritev2),

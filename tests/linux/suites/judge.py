@@ -1,7 +1,8 @@
 """Runs the units of a suite in worlds, and says which of their tests count as failed.
 
 A test that does not pass in a world and is not in the suite's list is run on Linux itself. It
-counts if it passes there: so does one that only a world skips, or never comes to."""
+counts if it passes there: so does one that only a world skips, or never comes to. In a suite
+that runs on a node, each such test counts."""
 
 import collections
 import os
@@ -11,7 +12,7 @@ import time
 from concurrent.futures import CancelledError, ThreadPoolExecutor
 
 from missing import Missing
-from places import InWorld, OnLinux
+from places import OnLinux, world_for
 from suite import Result
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -34,8 +35,8 @@ def verdicts(unit, in_world, on_linux, missing):
         elif complaint := missing.complaint(name, *result):
             counts["failed"] += 1
             if test in in_world:
-                complaints.append(complaint + ("" if test in linux or result.how == "passed"
-                                               else " (Linux has no result of it)"))
+                is_new = linux and test not in linux and result.how != "passed"
+                complaints.append(complaint + (" (Linux has no result of it)" if is_new else ""))
         elif test != END or result.how != "passed":
             counts["passed" if result.how == "passed" else "listed"] += 1
     return counts, complaints
@@ -48,8 +49,7 @@ class Judge:
         self.name, self.suite, self.folder = name, suite, folder
         self.missing = Missing(*(os.path.join(HERE, one + "_missing")
                                  for one in (name, *suite.MISSES_AS)))
-        self.archives = suite.archives()
-        self.linux = OnLinux(self.archives)
+        self.linux = OnLinux(suite.archives())
         self.worlds = set()
         self.idle = queue.SimpleQueue()  # of them, those in which nothing has failed
         self.ended = False
@@ -73,21 +73,27 @@ class Judge:
         try:
             world = self.idle.get_nowait()
         except queue.Empty:
-            world = InWorld(self.archives, self.suite.MEMORY_MIB)
+            world = world_for(self.suite)
             self.worlds.add(world)
         results = self.results(world, "world", unit)
-        if any(result.how == "failed" for result in results.values()):
+        # A node is slow to boot, so it outlives the failures that are expected.
+        if any(result.how == "failed"
+               and not (self.suite.ON_NODE and self.missing.has(f"{unit}:{test}"))
+               for test, result in results.items()):
             self.worlds.remove(world)
             world.close()
         else:
             self.idle.put(world)
         return results
 
+    def on_linux(self, unit, tests):
+        return {} if self.suite.ON_NODE else self.results(self.linux, "linux", unit, tests)
+
     def run_unit(self, unit):
         begun = time.monotonic()
         counts, complaints = verdicts(
             unit, self.in_world(unit),
-            lambda tests: self.results(self.linux, "linux", unit, tests), self.missing)
+            lambda tests: self.on_linux(unit, tests), self.missing)
         with self.telling:
             print(f"{self.name} {unit}: {tell(counts)}  {time.monotonic() - begun:.0f} s",
                   *complaints, sep="\n    ", flush=True)

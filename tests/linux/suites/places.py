@@ -1,14 +1,18 @@
-"""Where a script runs: in a world, or on Linux itself with the same files.
+"""Where a script runs: in a world under world_run or on a node, or on Linux with the same files.
 
-`run` of both writes the script's output and errors to `log` as they come, and returns None if it
+`run` of each writes the script's output and errors to `log` as they come, and returns None if it
 ended with status 0, else what happened."""
 
+import contextlib
 import os
+import re
+import socket
 import subprocess
 import tempfile
 import threading
 
 from linux_world import LinuxWorld
+from node_world import NodeWorld
 from way_client import Run
 
 ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root",
@@ -61,13 +65,19 @@ class LoggedRun(Run):
 
 class InWorld:
     def __init__(self, archives, memory_mib):
-        self.world = LinuxWorld(None, memory_mib=memory_mib, carriers=CARRIERS)
+        self.world = self.create(memory_mib)
         try:
             for number, path in enumerate(archives):
                 self.bring(b"files" if number else b"system", path)
         except BaseException:
             self.close()
             raise
+
+    def create(self, memory_mib):
+        return LinuxWorld(None, memory_mib=memory_mib, carriers=CARRIERS)
+
+    def last_words(self):
+        return self.world.wait_end()
 
     def bring(self, service, path):
         client = self.world.connect(first=b"%s %d\n" % (service, os.path.getsize(path)))
@@ -81,7 +91,7 @@ class InWorld:
         timer = threading.Timer(limit_s, lambda: (late.set(), self.interrupt()))
         timer.daemon = True
         timer.start()
-        program = LoggedRun(self.world, "hostname world\n" + PROLOGUE + script, log)
+        program = self.program = LoggedRun(self.world, "hostname world\n" + PROLOGUE + script, log)
         program.end()
         timer.cancel()
         if late.is_set():
@@ -89,7 +99,7 @@ class InWorld:
         if program.signal is not None:
             return f"signal {program.signal}"
         if program.status is None:
-            return "its world was lost: " + " ".join(self.world.wait_end().splitlines()[-2:])
+            return "its world was lost: " + " ".join(self.last_words().splitlines()[-2:])
         return f"status {program.status}" if program.status else None
 
     def interrupt(self):
@@ -97,6 +107,34 @@ class InWorld:
 
     def close(self):
         self.world.stop()
+
+
+class OnNode(InWorld):
+    program = None
+
+    def create(self, memory_mib):
+        return NodeWorld(None, memory_mib)
+
+    def last_words(self):
+        return self.world.cluster.log(1)
+
+    def run(self, script, log, limit_s):
+        """A defect of the Linux layer or a restart of the node fails it, whatever is listed."""
+        trouble = super().run(script, log, limit_s)
+        if defect := re.search(".*a defect .*", self.last_words()):
+            return defect[0]
+        return trouble or (None if self.world.alive() else "its node restarted")
+
+    def interrupt(self):
+        """A forward keeps its connections while the node is down."""
+        self.world.cluster.try_command("node", "kill", 1)
+        if self.program:
+            with contextlib.suppress(OSError):  # it has ended
+                self.program.client.socket.shutdown(socket.SHUT_RDWR)
+
+
+def world_for(suite):
+    return (OnNode if suite.ON_NODE else InWorld)(suite.archives(), suite.MEMORY_MIB)
 
 
 class OnLinux:

@@ -53,3 +53,16 @@ def tar(system, package, source, parts, prepare=None):
                     made.add(os.path.join(top, part), arcname="source/" + part)
             os.rename(path + ".new", path + ".tar")
     return path + ".tar"
+
+
+def unpack_linux(package, parts, directory):
+    """Unpack these paths of Debian's linux-source `package` there, without installing it."""
+    script = """package=$1; shift
+        apt-get -o APT::Sandbox::User=root download "$package"
+        dpkg-deb --fsys-tarfile ./*.deb | tar -xO "./usr/src/$package.tar.xz" |
+            tar -xJ --strip-components=1 "${@/#/$package/}" """
+    done = subprocess.run(["bash", "-eo", "pipefail", "-c", script, "bash", package, *parts],
+                          cwd=directory, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise RuntimeError(f"could not fetch {package}; run apt-get update and try again:\n"
+                           + done.stderr[-2000:])

@@ -2,6 +2,9 @@
 and NAME_missing beside it lists what does not pass (../missing.py)."""
 
 import collections
+import functools
+import re
+import tempfile
 
 import debian_system
 
@@ -13,6 +16,7 @@ class Base:
     PACKAGES = ()  # of Debian, besides the essential ones
     MEMORY_MIB = 1024  # of a world, with the system in it
     LIMIT_S = 900  # ends a unit that hangs; a busy machine takes long
+    ON_NODE = False  # under world_run otherwise
     MISSES_AS = ()  # other suites, whose lists count for this one, too
 
     def archives(self):
@@ -35,3 +39,30 @@ class Base:
         """A Result by each test's name, which has no blank, from the script's output and errors.
         The runner adds one called `end`: that the script came to its end, with status 0."""
         raise NotImplementedError
+
+
+class NodeBase(Base):
+    """A suite that tests the kernel, and so runs on a QEMU node. It never runs on this machine's
+    Linux, whose clock, devices and settings it would change: its list alone decides."""
+
+    PACKAGES = ("stress-ng", "acl", "attr", "libcap2-bin", "mount")
+    ON_NODE = True
+    LIMIT_S = 3600
+
+    @functools.cached_property
+    def system(self):
+        file = tempfile.TemporaryFile()  # without a name, as the runner calls exec
+        debian_system.write_part(f"/dev/fd/{file.fileno()}", self.PACKAGES, ["stress-ng"], {})
+        return file
+
+    def archives(self):
+        return [f"/dev/fd/{self.system.fileno()}"]
+
+
+def sections(output):
+    """Name, output and exit status of each program, from the lines `begins NAME` and `status N`.
+    The status is None if the program did not end."""
+    parts = re.split(r"^begins (\S+)\n", output, flags=re.M)
+    for name, text in zip(parts[1::2], parts[2::2]):
+        end = re.search(r"^status (\d+)$", text, re.M)
+        yield (name, text[:end.start()], int(end[1])) if end else (name, text, None)
