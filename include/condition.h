@@ -50,7 +50,8 @@ struct condition_type {
 static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_WORLD_HANGS] = {"world-hangs", EVENT_DEFECT, true,
                                "a watchdog ends a system call after 10 s; if it lasts longer, roll "
-                               "back to a restore point: eidolon history DIR"},
+                               "back to a restore point: eidolon history DIR\n"
+                               "or boot it again with its files: eidolon world reboot DIR --cold"},
     [CONDITION_WORLD_EXHAUSTED] = {"world-exhausted", EVENT_WORLD, true,
                                    "root has a reserve; end the program or remove the files that "
                                    "use it up: eidolon shell DIR"},
@@ -77,10 +78,12 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
         {"objects-lost", EVENT_PYTHON, true,
          "see why, and whether it has ended again since: eidolon events DIR\n"
          "or continue without them: eidolon world acknowledge DIR"},
-    [CONDITION_WORLD_DAMAGED] = {"world-damaged", EVENT_DEFECT, true,
-                                 "see which one, and please report it: eidolon events DIR\n"
-                                 "roll back to an earlier restore point: eidolon history DIR\n"
-                                 "or continue as it is: eidolon world acknowledge DIR"},
+    [CONDITION_WORLD_DAMAGED] =
+        {"world-damaged", EVENT_DEFECT, true,
+         "see which one, and please report it: eidolon events DIR\n"
+         "roll back to an earlier restore point: eidolon history DIR\n"
+         "or boot it again with its files: eidolon world reboot DIR --cold\n"
+         "or continue as it is: eidolon world acknowledge DIR"},
     [CONDITION_BLOCKS_LOST] =
         {"blocks-lost", EVENT_DISK, true,
          "save all the rest first: eidolon backup DIR FILE; "

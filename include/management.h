@@ -10,6 +10,12 @@
  *   move N        ask for a planned switchover of the world to node N. Answer at once; progress shows in status. A node that does
  *                 not host answers `error NOT_LEADER ... reason host is node K`.
  *   reset         a fresh world in place of a stopped one (host only; `error REFUSED` if the world is not stopped)
+ *   suspend idle|now|hung
+ *                 (host only, since release 0.10) stop the world for a cold reboot. Ask again until
+ *                 `suspended 1`: it is stopped, and that is committed. idle: only if it is between
+ *                 two system calls. hung: as now, but the reason says that it did not answer
+ *   resume        let a suspended world continue; ask again until `resumed 1`. It also does so
+ *                 after a rewind to that state, and in a copy. `error REFUSED`: it has crashed
  *   grow          give the world all the memory that this node has for it (host only). `error BUSY`
  *                 until that is committed: ask again. A node that has less stands aside then.
  *                 `error UNSUPPORTED`: the world's code cannot use that much; upgrade it first
@@ -158,6 +164,10 @@
 #define MANAGEMENT_LINE_BYTES_MAX 256
 #define MANAGEMENT_ANSWER_BYTES_MAX 8192
 #define MANAGEMENT_VERSION 1
+
+/* The reasons of a suspended world. The command looks for them. */
+#define MANAGEMENT_SUSPENDED "it is suspended for a cold reboot"
+#define MANAGEMENT_SUSPENDED_HUNG MANAGEMENT_SUSPENDED ", as it did not answer"
 
 /* How the reason of a world begins that cannot be born. The command looks for it. */
 #define MANAGEMENT_NO_PROGRAM \

@@ -11,6 +11,9 @@
 #define SETTING_ENVIRONMENT SETTINGS_FOLDER "/environment" /* NAME=VALUE a line */
 #define SETTING_MAIN SETTINGS_FOLDER "/main"   /* the unit of an image's program: it alone starts */
 #define SETTING_PORTS SETTINGS_FOLDER "/ports" /* for `start` to forward; blanks between them */
+/* A cold reboot: the number of the restore point that has the old world. The system is this world's
+ * own already, so only SETTING_PORTS counts, and whether SETTING_MAIN exists. */
+#define SETTING_COLD SETTINGS_FOLDER "/cold"
 /* The files have marks in place of their bytes until the world lives in another history. */
 #define SETTING_MARKED SETTINGS_FOLDER "/marked"
 /* With marks: many clusters will begin from that next history. In it the world's Python starts ahead, and

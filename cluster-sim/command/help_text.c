@@ -235,7 +235,8 @@ const struct help_topic help_topics[] = {
      .example = "put demo index.html --to /srv/www/"},
     {.name = "get",
      .details = "OBJECT is a path in the world. PATH is where to write it: - is standard output, "
-                "and the default is its own name in the current directory. " MOMENT_TEXT,
+                "and the default is its own name in the current directory. If the world has "
+                "crashed or hangs, the files are read from the nodes' disks. " MOMENT_TEXT,
      .options = OPTIONS({"--at MOMENT",
                          "read from this restore point, even if the file has been deleted since",
                          "the present"},
@@ -334,10 +335,16 @@ const struct help_topic help_topics[] = {
                 "themselves, slowly, every two weeks.",
      .example = "scrub demo"},
     {.name = "world reboot",
-     .details = "Stops the services, ends all other Linux programs, boots the system, and waits "
-                "until its services have started. A system that contains systemd boots with it. "
-                "Files, Python's objects and Python sessions stay; the nodes keep running.",
-     .options = OPTIONS({"--force", "kill all programs without stopping the services", NULL}),
+     .details =
+         "Stops the services, ends all other Linux programs, boots the system, and waits "
+         "until its services have started. A system that contains systemd boots with it. "
+         "Files, Python's objects and Python sessions stay; the nodes keep running. "
+         "--cold also works if the world has crashed or hangs. It keeps a restore point, and "
+         "copies the files into a fresh Linux layer, and Python's objects if the old world "
+         "still answers. It names what it could not read, and then exits with 3. If it is "
+         "interrupted, run it again.",
+     .options = OPTIONS({"--force", "kill all programs without stopping the services", NULL},
+                        {"--cold", "also replace the Linux layer; Python's threads end", NULL}),
      .example = "world reboot demo"},
     {.name = "world isolation",
      .details =
@@ -351,7 +358,7 @@ const struct help_topic help_topics[] = {
      .example = "world acknowledge demo"},
     {.name = "world reset",
      .details = "Deletes all files and programs of the old world. It is refused unless `status` "
-                "shows the world as stopped.",
+                "shows the world as stopped. To keep the files, use `world reboot --cold`.",
      .example = "world reset demo"},
     {.name = "world renew",
      .details = "Copies the objects into a new world. Programs and connections end, and the old "

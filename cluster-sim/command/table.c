@@ -419,7 +419,7 @@ const struct command commands[] = {
      "grow a running world, or change the memory of its nodes", .with = resize},
     {"scrub", "DIR", "verify all disks now, and repair damaged blocks",
      .ask_cluster = scrub_cluster},
-    {"world reboot", "DIR [--force]", "restart all programs of the world; files stay",
+    {"world reboot", "DIR [--force] [--cold]", "restart all programs of the world; files stay",
      .with = command_world_reboot},
     {"world isolation", "DIR on|off", "switch the isolation of processes on or off",
      .with = command_world_isolation},

@@ -168,7 +168,8 @@ static void command_rewind(struct node *node, const struct node_answer *answer,
     if (rewind->token != request->token) {
         ask(node, answer, request, "rewound 0");
     } else if (!world_hosting(node->world) ||
-               (record->epoch == rewind->epoch && record->life == WORLD_LIFE_RUNNING)) {
+               (record->epoch == rewind->epoch &&
+                (record->life == WORLD_LIFE_RUNNING || world_record_is_suspended(record)))) {
         ask(node, answer, NULL, "rewound 0");
     } else {
         node_say(answer, "rewound 1 present %u epoch %llu", (unsigned)rewind->present,

@@ -29,7 +29,8 @@ static uint64_t read_features(const uint8_t registers[WORLD_REGISTERS_BYTES])
 /* The copy in which a restore point is read is thrown away, so it runs on any processor. */
 static bool is_checked(const struct node *node, const struct world_record *record)
 {
-    return node->features.own != 0 && record->life == WORLD_LIFE_RUNNING &&
+    return node->features.own != 0 &&
+           (record->life == WORLD_LIFE_RUNNING || world_record_is_suspended(record)) &&
            record->abi_version >= ABI_VERSION_PROGRAMS && !node->features.is_exempt;
 }
 

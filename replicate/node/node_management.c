@@ -575,6 +575,34 @@ static void command_reset(struct node *node, const struct node_answer *answer)
     node_say(answer, "ok");
 }
 
+/* `how`: the argument of `suspend`; NULL: `resume`. */
+static void command_suspend(struct node *node, const struct node_answer *answer, const char *how)
+{
+    const bool is_idle = how != NULL && strcmp(how, "idle") == 0;
+    const bool is_hung = how != NULL && strcmp(how, "hung") == 0;
+    if (how != NULL && !is_idle && !is_hung && strcmp(how, "now") != 0) {
+        node_fail(answer, STATUS_INVALID, "suspend takes idle, now or hung");
+        return;
+    }
+    if (!world_hosting(node->world)) {
+        node_fail_not_host(node, answer);
+        return;
+    }
+    if (node->keeper.request.kind == REQUEST_REWIND || node_move_deadline_ns(node) != UINT64_MAX) {
+        node_fail(answer, STATUS_BUSY, "a rewind or a move is under way");
+        return;
+    }
+    const char *reason = is_hung ? MANAGEMENT_SUSPENDED_HUNG : MANAGEMENT_SUSPENDED;
+    const enum status status =
+        how == NULL ? world_resume(node->world) : world_suspend(node->world, reason, is_idle);
+    if (status == STATUS_REFUSED) {
+        node_fail(answer, status, "there is no world that can run");
+        return;
+    }
+    node_say(answer, "%s %d", how == NULL ? "resumed" : "suspended", status == STATUS_OK);
+    node_say(answer, "ok");
+}
+
 static void command_grow(struct node *node, const struct node_answer *answer)
 {
     enum status status = world_hosting(node->world) ? world_grow(node->world) : STATUS_NOT_LEADER;
@@ -642,6 +670,10 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
     } else if (strcmp(text, "scrub") == 0 && part) {
         repair_scrub_now(node);
         node_say(&answer, "ok");
+    } else if (strncmp(text, "suspend ", 8) == 0 && part) {
+        command_suspend(node, &answer, text + 8);
+    } else if (strcmp(text, "resume") == 0 && part) {
+        command_suspend(node, &answer, NULL);
     } else if (strcmp(text, "reset") == 0 && part) {
         command_reset(node, &answer);
     } else {

@@ -380,6 +380,57 @@ static void announce_resume(struct world *world, uint32_t kind)
     machine->world_address_hold(machine->context, true);
 }
 
+static bool begins_history(const struct world *world)
+{
+    struct abi_info info;
+    enum status status =
+        image_read(world->image, ABI_INFO_ADDRESS - ABI_WORLD_BASE, &info, sizeof info);
+    CHECK(status == STATUS_OK);
+    const uint64_t history = info.history;
+    world_tell_surroundings(world, &info);
+    return info.history != history ||
+           (world->ops.moments != NULL &&
+            world->ops.moments(world->ops.context)->rewind.epoch == world->committed);
+}
+
+static void end_suspension(struct world *world, uint32_t kind)
+{
+    world->record.life = WORLD_LIFE_RUNNING;
+    world->record.stop_code = 0;
+    memset(world->record.stop_reason, 0, sizeof world->record.stop_reason);
+    world->wake = world->freeze_asked = true;
+    announce_resume(world, kind);
+}
+
+enum status world_suspend(struct world *world, const char *reason, bool only_if_idle)
+{
+    CHECK(world->hosting);
+    if (world->record.life == WORLD_LIFE_NONE) {
+        return STATUS_REFUSED;
+    }
+    if (!only_if_idle || world->record.waiting != 0 ||
+        world_register(world->registers, WORLD_REGISTERS_PROGRAM_OFFSET) != 0) {
+        world_stop(world, WORLD_STOP_SUSPENDED, reason);
+    }
+    return world->record.life == WORLD_LIFE_STOPPED && world_drained(world) ? STATUS_OK
+                                                                            : STATUS_BUSY;
+}
+
+enum status world_resume(struct world *world)
+{
+    CHECK(world->hosting);
+    if (world_record_is_suspended(&world->record)) {
+        if (world_drained(world) && !world->paused) {
+            end_suspension(world, ABI_RESUME_TAKEOVER);
+        }
+        return STATUS_BUSY;
+    }
+    if (world->record.life != WORLD_LIFE_RUNNING) {
+        return STATUS_REFUSED;
+    }
+    return world->committed_record.life == WORLD_LIFE_RUNNING ? STATUS_OK : STATUS_BUSY;
+}
+
 void world_host(struct world *world)
 {
     CHECK(!world->hosting);
@@ -403,11 +454,16 @@ void world_host(struct world *world)
     }
     if (world->record.life == WORLD_LIFE_NONE) {
         world_try_birth(world);
-    } else if (world->record.life == WORLD_LIFE_RUNNING) {
+    } else if (world->record.life == WORLD_LIFE_RUNNING ||
+               world_record_is_suspended(&world->record)) {
         world->clock_guessed = world->clock.world_ns == 0;
         world_clock_resume(&world->clock, world->record.clock_ns, recorded_wall_ns(world),
                            world->came_ns, now);
-        announce_resume(world, kind);
+        if (world->record.life == WORLD_LIFE_RUNNING) {
+            announce_resume(world, kind);
+        } else if (begins_history(world)) {
+            end_suspension(world, kind);
+        }
     }
 }
 

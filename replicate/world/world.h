@@ -97,6 +97,13 @@ void world_tick(struct world *world);
 uint64_t world_deadline_ns(const struct world *world);
 /* For a planned move: the world does not run, and the open epoch is closed as soon as possible; false: it goes on. */
 void world_pause(struct world *world, bool pause);
+/* Stop a running world on all nodes, so that it can resume: by world_resume, or when this state
+ * begins another history, after a rewind or in a copy. `only_if_idle`: not while its own code runs.
+ * OK: it is stopped, for whatever reason, and that is committed. BUSY: call again. REFUSED: there
+ * is no world. */
+MUST_CHECK enum status world_suspend(struct world *world, const char *reason, bool only_if_idle);
+/* OK: it runs, and that is committed. BUSY: call again. REFUSED: it cannot run. */
+MUST_CHECK enum status world_resume(struct world *world);
 /* For a checkpoint: no new freeze, so that the pipeline drains. */
 void world_hold_freezes(struct world *world, bool hold);
 /* The same for a moment, whatever the other one says. */

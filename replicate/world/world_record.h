@@ -6,8 +6,10 @@
 #define EIDOLON_REPLICATE_WORLD_RECORD_H
 
 #include <assert.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "include/hash64.h"
 #include "include/status.h"
@@ -21,10 +23,22 @@ enum { WORLD_SEGMENTS_MAX = 12, WORLD_REGISTERS_BYTES = 1024, WORLD_REASON_BYTES
  * world has seen (include/cpu_features.h). */
 enum { WORLD_REGISTERS_FEATURES_OFFSET = 288 };
 
+/* Likewise: not zero while an isolated program runs, and not the world's own code; and for how many
+ * ns that code has computed without progress. */
+enum { WORLD_REGISTERS_PROGRAM_OFFSET = 240, WORLD_REGISTERS_STALLED_OFFSET = 280 };
+
+static inline uint64_t world_register(const uint8_t *registers, size_t offset)
+{
+    uint64_t value;
+    memcpy(&value, registers + offset, sizeof value);
+    return value;
+}
+
 enum world_life { WORLD_LIFE_NONE = 0, WORLD_LIFE_RUNNING = 1, WORLD_LIFE_STOPPED = 2 };
 
 /* Why the kernel stopped the world. A world that ends itself puts a number of its own there (ABI_CALL_EXIT). */
 enum world_stop_code { WORLD_STOP_RINGS = 1, WORLD_STOP_ACCESS = 2, WORLD_STOP_NO_MEMORY = 3, WORLD_STOP_BIRTH = 4, WORLD_STOP_FAULT = 5 };
+enum { WORLD_STOP_SUSPENDED = 0x53555350 }; /* by its owner: it can resume (world_suspend) */
 
 struct world_segment {
     uint32_t first_page;
@@ -48,7 +62,7 @@ struct world_record {
     uint64_t wait_resumed;        /* resumed count that the world had seen; kept for who reads a record, nothing here decides by it */
     uint64_t wait_epoch;          /* 0: none; else WAIT also ends when this epoch is committed */
     uint32_t segment_count;
-    uint32_t stop_code;           /* enum world_stop_code, or what the world gave ABI_CALL_EXIT; likewise only kept */
+    uint32_t stop_code;           /* enum world_stop_code, or what the world gave ABI_CALL_EXIT */
     struct world_segment segments[WORLD_SEGMENTS_MAX];
     char stop_reason[WORLD_REASON_BYTES]; /* text, zero-terminated */
     /* Sum of all pages' checks (replicate/world/page_check.h) at the end of `checks_epoch`. A host of
@@ -65,6 +79,11 @@ static_assert(offsetof(struct world_record, checks_epoch) + sizeof(uint64_t) == 
               "no padding before the registers");
 static_assert(sizeof(struct world_record) == offsetof(struct world_record, registers) + WORLD_REGISTERS_BYTES, "no tail padding");
 static_assert(sizeof(struct world_record) <= 2048, "fits the delta header");
+
+static inline bool world_record_is_suspended(const struct world_record *record)
+{
+    return record->life == WORLD_LIFE_STOPPED && record->stop_code == WORLD_STOP_SUSPENDED;
+}
 
 /* The record's share of the digest, as one more page. */
 static inline uint64_t world_record_hash(const struct world_record *record)

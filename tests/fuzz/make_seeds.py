@@ -265,6 +265,14 @@ seed("tar", "holes_in_records", [9, 255], tar_records(b"GNU.sparse.size=99", b"G
      struct.pack("512s", b"abcde"), bytes(512))
 seed("tar", "holes_in_bytes", [9, 255], tar_records(b"GNU.sparse.major=1", b"GNU.sparse.name=b", b"GNU.sparse.realsize=9999"),
      tar_head(b"a", size=517), struct.pack("512s512s", b"2\n0\n3\n9000\n2\n", b"abcde"), bytes(512))
+seed("tar", "clone", [255, 255], tar_records(b"GNU.sparse.size=9000", b"GNU.sparse.map=0,5",
+                                             b"EIDOLON.times=1,2", b"EIDOLON.xattr=user.=\0b"),
+     tar_head(b"f", size=5), struct.pack("512s", b"hello"), tar_records(b"EIDOLON.clone=1,0,2"),
+     tar_head(b"f", b"C", link=b"f"), bytes(512))
+
+seed("stored_tree", "sound", [0])
+seed("stored_tree", "cycles", [0, 4, 48, 0], [0, 2, 0, 2])
+seed("stored_tree", "names_and_lost_page", [9, 4, 69, 46], [14, 0, 3])
 
 
 # Steps of fuzz_frames.c, by their first byte.

@@ -73,7 +73,9 @@ int64_t __wrap_linux_rename(uint64_t from, uint64_t to)
         __asm__ volatile("" : : "r"(malloc(1)));
     if (strcmp(name, "/old-inotify") == 0) /* last_number follows a pointer */
         ((int *)file_of(OLD_INOTIFY)->state)[2] = INT32_MAX - 1;
-    while (strcmp(name, "/endless") == 0)
+    if (strcmp(name, "/unwatched") == 0)
+        abi_require(ABI_CALL_FAULT, 0, 0, 0); /* the watchdog has no handler then */
+    while (strcmp(name, "/endless") == 0 || strcmp(name, "/unwatched") == 0)
         __asm__ volatile("" ::: "memory");
     return result;
 }

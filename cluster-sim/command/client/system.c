@@ -43,17 +43,21 @@ enum outcome system_read_end(struct remote *remote, char line[REMOTE_LINE_BYTES_
     return outcome;
 }
 
-static enum outcome take_end(struct remote *remote)
+static enum outcome take_end(struct remote *remote, uint64_t *members)
 {
     char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
     enum outcome outcome = system_read_end(remote, line, sentence);
+    if (outcome == OUTCOME_OK && members != NULL &&
+        !parse_number(line + 2, 0, INT64_MAX, members)) {
+        *members = 0;
+    }
     return outcome == OUTCOME_OK && sentence[0] != 0
                ? outcome_fail(OUTCOME_FAILED, "the world does not take the system's files: %s",
                               sentence)
                : outcome;
 }
 
-enum outcome system_send(struct remote *remote, int file, uint64_t bytes)
+enum outcome system_send(struct remote *remote, int file, uint64_t bytes, uint64_t *members)
 {
     static char piece[PIECE_BYTES];
     uint64_t sent = 0, told_ms = clock_ms();
@@ -72,7 +76,7 @@ enum outcome system_send(struct remote *remote, int file, uint64_t bytes)
                      (unsigned long long)bytes >> 20);
         }
     }
-    return got > 0 ? take_end(remote) : fail_read(got < 0 ? errno : EIO);
+    return got > 0 ? take_end(remote, members) : fail_read(got < 0 ? errno : EIO);
 }
 
 enum outcome system_add(const struct cluster *cluster, const char *what, int tar)
@@ -86,7 +90,7 @@ enum outcome system_add(const struct cluster *cluster, const char *what, int tar
     (void)snprintf(first, sizeof first, "files %llu\n", (unsigned long long)facts.st_size);
     enum outcome outcome = remote_greet(&remote, cluster, what, first, "p 1", "p ", line);
     if (outcome == OUTCOME_OK) {
-        outcome = system_send(&remote, tar, (uint64_t)facts.st_size);
+        outcome = system_send(&remote, tar, (uint64_t)facts.st_size, NULL);
     }
     if (remote.descriptor >= 0) {
         remote_close(&remote);

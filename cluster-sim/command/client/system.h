@@ -35,7 +35,9 @@ enum { SYSTEM_SENTENCE_BYTES = 512 };
 MUST_CHECK enum outcome system_read_end(struct remote *remote, char line[REMOTE_LINE_BYTES_MAX],
                                         char sentence[SYSTEM_SENTENCE_BYTES]);
 
-/* Send `bytes` of `file`, with progress, and read the end of the answer. FAILED: reported. */
-MUST_CHECK enum outcome system_send(struct remote *remote, int file, uint64_t bytes);
+/* Send `bytes` of `file`, with progress, and read the end of the answer. `members`, unless NULL,
+ * gets how many of them the world has taken. FAILED: reported. */
+MUST_CHECK enum outcome system_send(struct remote *remote, int file, uint64_t bytes,
+                                    uint64_t *members);
 
 #endif

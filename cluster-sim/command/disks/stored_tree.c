@@ -17,8 +17,7 @@ enum {
     TABLE_LEVELS_MAX = 6,
     LINKS_FOLLOWED_MAX = 40,
     MOUNTS_HERE_MAX = 4096,
-    XATTR_BYTES_MAX = 65536,   /* of a value, */
-    XATTRS_BYTES_MAX = 131072, /* and of all names and values of a file */
+    XATTRS_BYTES_MAX = 131072, /* of all names and values of a file */
 };
 
 struct cached_page {
@@ -630,7 +629,7 @@ bool stored_tree_readlink(struct stored_tree *tree, const struct stored_inode *l
 bool stored_tree_xattrs(struct stored_tree *tree, const struct stored_inode *inode,
                         stored_xattr_visitor *visit, void *context)
 {
-    static uint8_t value[XATTR_BYTES_MAX];
+    static uint8_t value[STORED_XATTR_BYTES_MAX];
     char name[STORED_NAME_BYTES];
     uint8_t raw[XATTR_NAME];
     void *seen = NULL;

@@ -18,6 +18,7 @@
 #include "include/status.h"
 
 enum { STORED_PAGE_BYTES = 4096, STORED_PATH_BYTES = 4096, STORED_NAME_BYTES = 256 };
+enum { STORED_XATTR_BYTES_MAX = 65536 };
 
 struct stored_memory {
     void *context;

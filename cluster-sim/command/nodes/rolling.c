@@ -48,6 +48,14 @@ static unsigned find_unwell(const struct rolling *rolling)
     return 0;
 }
 
+/* A cold reboot may need other nodes or larger disks first. */
+static bool awaits_cold_reboot(const struct rolling *rolling)
+{
+    const struct cluster_status *status = rolling->status;
+    return rolling->cluster->world_program == BOOT_WORLD_LINUX &&
+           strcmp(status->world_state, "stopped") == 0;
+}
+
 /* Given that all nodes are whole. No upgrade or resize can fix a processor, so none waits for that. */
 static bool is_well(const struct rolling *rolling)
 {
@@ -56,8 +64,8 @@ static bool is_well(const struct rolling *rolling)
     for (unsigned node = 1; node <= rolling->cluster->nodes; node++) {
         lacks_features |= status->nodes[node].need == NEED_FEATURES;
     }
-    return status->state == CLUSTER_OK ||
-           (lacks_features && status->background_alive && status->host != 0);
+    return status->state == CLUSTER_OK || ((lacks_features || awaits_cold_reboot(rolling)) &&
+                                           status->background_alive && status->host != 0);
 }
 
 /* Another node that can run the world; 0: there is none. */
@@ -176,7 +184,8 @@ static enum outcome await_well(struct rolling *rolling)
         }
         if (!rolling->status->background_alive ||
             (unwell == 0 && status_lacks_features(cluster, rolling->status)) ||
-            strcmp(rolling->status->world_state, "stopped") == 0) {
+            (strcmp(rolling->status->world_state, "stopped") == 0 &&
+             !awaits_cold_reboot(rolling))) {
             return status_require_world(cluster, rolling->status, rolling->verb);
         }
         enum outcome outcome = start_missing(rolling);
@@ -237,7 +246,8 @@ enum outcome rolling_run(struct rolling *rolling)
         if (interrupted) {
             return fail_interrupted(rolling);
         }
-        outcome = node == rolling->status->host && find_heir(rolling, node) != 0
+        outcome = node == rolling->status->host && find_heir(rolling, node) != 0 &&
+                          strcmp(rolling->status->world_state, "stopped") != 0
                       ? move_away(rolling, node)
                       : restart(rolling, node, true);
         if (outcome != OUTCOME_OK) {
@@ -249,7 +259,7 @@ enum outcome rolling_run(struct rolling *rolling)
 /* --- Alone --- */
 
 /* Two at once would stop two nodes at once. */
-static enum outcome be_alone(const struct cluster *cluster)
+enum outcome rolling_lock(const struct cluster *cluster)
 {
     static bool is_alone; /* until the command ends: `world renew` does both */
     if (is_alone) {
@@ -265,7 +275,8 @@ static enum outcome be_alone(const struct cluster *cluster)
         close(descriptor);
     }
     return error == EWOULDBLOCK
-               ? outcome_fail(OUTCOME_FAILED, "another upgrade or resize of %s is under way",
+               ? outcome_fail(OUTCOME_FAILED,
+                              "another upgrade or resize of %s is under way, or a cold reboot",
                               cluster->shown)
                : outcome_fail(OUTCOME_FAILED, "cannot lock %s/upgrade.lock: %s", cluster->shown,
                               strerror(error));
@@ -288,7 +299,7 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
                             "changed; look at: %s status %s",
                             verb, command_name(), cluster->shown);
     }
-    enum outcome outcome = be_alone(cluster);
+    enum outcome outcome = rolling_lock(cluster);
     outcome = outcome == OUTCOME_OK ? files_require_room(cluster, verb) : outcome;
     if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
         outcome = agents_require_current(cluster, status, verb, false);

@@ -38,4 +38,7 @@ unsigned rolling_next(const struct rolling *rolling);
  * was said. Any other failure is said. */
 MUST_CHECK enum outcome rolling_run(struct rolling *rolling);
 
+/* Exclude other upgrades, resizes and cold reboots until the command ends. FAILED: reported. */
+MUST_CHECK enum outcome rolling_lock(const struct cluster *cluster);
+
 #endif

@@ -421,6 +421,15 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
                             what, status->leader, status->nodes[status->leader].missing_features,
                             command_name(), cluster->shown);
     }
+    if (strcmp(status->world_state, "stopped") == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "%s failed: the world is stopped: %s; all that it holds is kept; to "
+                            "boot it with its files: %s world reboot %s --cold; to delete it all: "
+                            "%s world reset %s; other choices: %s status %s",
+                            what, status->world_reason, command_name(), cluster->shown,
+                            command_name(), cluster->shown,
+                            command_name(), cluster->shown);
+    }
     if (strcmp(status->world_state, "stopped") == 0) {
         return outcome_fail(
             OUTCOME_DEGRADED,

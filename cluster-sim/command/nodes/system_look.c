@@ -15,9 +15,11 @@ enum { ANSWER_BYTES = 4096, AGAIN_MS = 100 };
 
 static void take_services_line(struct system_look *look, const char *line)
 {
-    unsigned boots;
+    unsigned boots, point;
     if (sscanf(line, "b %u %15[a-z] %15[a-z]", &boots, look->boot_state, look->manager) == 3) {
         look->boots = boots;
+    } else if (sscanf(line, "k %9u", &point) == 1) {
+        look->cold_point = point;
     } else if (strncmp(line, "g ", 2) == 0) {
         look->screen = line[2] == '1' ? SCREEN_AT_BOOT : SCREEN_ON_REQUEST;
     } else if (line[0] == 'F') {

@@ -25,7 +25,8 @@ struct system_look {
     bool python_starts; /* ahead of its cluster, and is not through */
     bool has_services;  /* its system came with settings; then the ports of its image: */
     char ports[SYSTEM_PORTS_BYTES];
-    unsigned boots; /* 0: the world's code cannot reboot, and tells nothing of services */
+    unsigned cold_point; /* the restore point whose files a cold reboot has brought; 0: none */
+    unsigned boots;      /* 0: the world's code cannot reboot, and tells nothing of services */
     char boot_state[SYSTEM_WORD_BYTES], manager[SYSTEM_WORD_BYTES]; /* world/services/boot.h */
     enum { FAILURES_UNKNOWN, FAILURES_CHANGE, FAILURES_TOLD } failures;
     unsigned failed_count, failed_named;

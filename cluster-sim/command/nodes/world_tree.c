@@ -2,12 +2,17 @@
 
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 
-enum { FIRST_LOOK_MS = 500, LAST_LOOK_MS = 12000 }; /* the watchdog ends a system call after 10 s */
+enum {
+    FIRST_LOOK_MS = 500,
+    SILENCE_MS = 12000, /* the watchdog ends a system call after 10 s */
+    PAUSE_MS = 200,     /* after a connection that has failed at once */
+};
 
 struct reading {
     const char *what;
@@ -71,8 +76,16 @@ bool world_is_unresponsive(const struct cluster *cluster)
     if (system_answers(status.attach_port, FIRST_LOOK_MS)) {
         return false;
     }
-    status_collect(cluster, &status);
-    return status.leader != 0 && status.background_alive &&
-           (strcmp(status.world_state, "stopped") == 0 ||
-            (status.host != 0 && !system_answers(status.attach_port, LAST_LOOK_MS)));
+    for (const uint64_t deadline_ms = clock_ms() + SILENCE_MS;; sleep_ms(PAUSE_MS)) {
+        status_collect(cluster, &status);
+        if (status.host == 0 || !status.background_alive) {
+            return false;
+        }
+        if (strcmp(status.world_state, "stopped") == 0 || clock_ms() >= deadline_ms) {
+            return true;
+        }
+        if (system_answers(status.attach_port, SILENCE_MS)) {
+            return false;
+        }
+    }
 }

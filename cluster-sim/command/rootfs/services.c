@@ -10,6 +10,7 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/system_bring.h"
 #include "cluster-sim/command/state/files.h"
@@ -50,7 +51,8 @@ enum outcome services_welcome(const struct cluster *cluster)
     char *rest = look.ports;
     enum outcome outcome = system_ask(cluster, "start", &look);
     if (outcome == OUTCOME_OK && look.state != SYSTEM_THERE) {
-        outcome = system_bring(cluster);
+        outcome = cold_marker_require_none(cluster);
+        outcome = outcome == OUTCOME_OK ? system_bring(cluster) : outcome;
         outcome = outcome == OUTCOME_OK ? system_ask(cluster, "start", &look) : outcome;
     }
     system_look_warn(cluster, &look);

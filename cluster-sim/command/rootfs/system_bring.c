@@ -56,8 +56,9 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
             progress("bringing the system's files into the world: %llu MiB",
                      (unsigned long long)facts.st_size >> 20);
             outcome = remote_send(&remote, settings, settings_bytes);
-            outcome = outcome == OUTCOME_OK ? system_send(&remote, file, (uint64_t)facts.st_size)
-                                            : outcome;
+            outcome = outcome == OUTCOME_OK
+                          ? system_send(&remote, file, (uint64_t)facts.st_size, NULL)
+                          : outcome;
         }
     }
     free(kept);

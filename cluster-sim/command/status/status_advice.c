@@ -258,6 +258,10 @@ static void advise_world(const struct cluster *cluster, FILE *to)
 {
     const char *name = command_name(), *shown = cluster->shown;
     fprintf(to, "  the world is stopped, and all that it holds is kept\n");
+    if (cluster->world_program == BOOT_WORLD_LINUX) {
+        fprintf(to, "    boot it again with its files: %s world reboot %s --cold\n", name, shown);
+        fprintf(to, "    copy files out of it: %s get %s PATH\n", name, shown);
+    }
     if (placement_of(cluster)->has_local_disks) {
         fprintf(to, "    keep that in a file first: %s stop %s; %s backup %s FILE; %s start %s\n",
                 name, shown, name, shown, name, shown);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/status/status_services.h"
+#include "cluster-sim/command/verbs/cold_reboot.h"
 #include "include/boot_config.h"
 #include "objects/world/services/places.h"
 
@@ -92,11 +93,16 @@ static enum outcome await_services(const struct cluster *cluster)
 enum outcome command_world_reboot(struct cluster *cluster, const struct arguments *arguments)
 {
     struct system_look look = {.boots = 0};
-    enum outcome outcome = require_reboots(cluster, &look);
-    const unsigned before = look.boots;
-    if (outcome == OUTCOME_OK) {
-        outcome = system_reboot(cluster, WHAT, arguments_has(arguments, "--force"));
+    const bool at_once = arguments_has(arguments, "--force");
+    bool has_loss = false;
+    enum outcome outcome;
+    if (arguments_has(arguments, "--cold") && cluster->world_program == BOOT_WORLD_LINUX) {
+        outcome = cold_reboot(cluster, at_once, &has_loss);
+    } else {
+        outcome = require_reboots(cluster, &look);
+        outcome = outcome == OUTCOME_OK ? system_reboot(cluster, WHAT, at_once) : outcome;
     }
+    const unsigned before = look.boots;
     outcome = outcome == OUTCOME_OK ? await_boot(cluster, before, &look) : outcome;
     outcome = outcome == OUTCOME_OK && look.has_services ? await_services(cluster) : outcome;
     outcome = outcome == OUTCOME_OK ? await_boot(cluster, before, &look) : outcome;
@@ -105,5 +111,5 @@ enum outcome command_world_reboot(struct cluster *cluster, const struct argument
                strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
         status_print_services(cluster, &look);
     }
-    return outcome;
+    return outcome == OUTCOME_OK && has_loss ? OUTCOME_DEGRADED : outcome;
 }

@@ -5,7 +5,8 @@
 #include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Returns when the services have started again; OK even if some have failed, which it names. */
+/* Returns when the services have started again; OK even if some have failed, which it names.
+ * DEGRADED: a cold reboot could not carry all files or objects over. */
 MUST_CHECK enum outcome command_world_reboot(struct cluster *cluster,
                                              const struct arguments *arguments);
 

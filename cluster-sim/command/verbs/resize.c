@@ -11,12 +11,14 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/verbs/history/nodes.h"
 
 enum { LOOK_MS = 100, OPTIONS_BYTES = 128 };
 
 static struct cluster_status status;
+static bool is_unresponsive; /* the world: only the nodes change, for a cold reboot */
 
 static uint64_t bytes_of(unsigned mib)
 {
@@ -123,7 +125,11 @@ static enum outcome check_releases(const struct cluster *cluster, const struct c
 /* Can it, and can its nodes? Changes nothing. */
 static enum outcome check(const struct cluster *cluster, const struct cluster *larger)
 {
-    enum outcome outcome = status_require_world(cluster, &status, "resize");
+    is_unresponsive =
+        world_is_unresponsive(cluster) && (strcmp(status.world_state, "stopped") == 0 ||
+                                           larger->world_memory_mib == cluster->world_memory_mib);
+    enum outcome outcome =
+        is_unresponsive ? OUTCOME_OK : status_require_world(cluster, &status, "resize");
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
@@ -135,12 +141,12 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
         return outcome_fail(OUTCOME_FAILED, "the nodes run an older release; first: %s upgrade %s",
                             command_name(), cluster->shown);
     }
-    system_look(status.attach_port, COMMAND_RESIZE_MS, &status.system);
-    if (status.system.state == SYSTEM_UNKNOWN) {
+    system_look(is_unresponsive ? 0 : status.attach_port, COMMAND_RESIZE_MS, &status.system);
+    if (!is_unresponsive && status.system.state == SYSTEM_UNKNOWN) {
         return outcome_fail(OUTCOME_FAILED, "the world does not answer; look at: %s status %s",
                             command_name(), cluster->shown);
     }
-    if (!status.system.memory_told) {
+    if (!is_unresponsive && !status.system.memory_told) {
         return outcome_fail(OUTCOME_FAILED,
                             "this world runs the code of an older release, which cannot use more "
                             "memory; make a new cluster with --world-memory, and bring its files");
@@ -211,6 +217,12 @@ static enum outcome resize(struct cluster *cluster, const char *options)
                             "the world is unchanged; when that is fixed: %s resize %s%s",
                             rolling.blamed, rolling.reason, command_name(), cluster->shown,
                             options);
+    }
+    if (outcome == OUTCOME_OK && is_unresponsive) {
+        printf("the nodes have these sizes; the world does not answer, and gets them by: %s world "
+               "reboot %s --cold\n",
+               command_name(), cluster->shown);
+        return OUTCOME_OK;
     }
     return outcome == OUTCOME_OK ? grow_world(cluster) : outcome;
 }

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/nodes/system_look.h"
+#include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/verbs/upgrade_control.h"
 
@@ -81,6 +82,12 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
 {
     char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
     struct system_look look;
+    if (strcmp(status->world_state, "stopped") == 0 || world_is_unresponsive(cluster)) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "the world is stopped or does not answer, so it keeps its own code; to "
+                            "boot its files with this release's: %s world reboot %s --cold",
+                            command_name(), cluster->shown);
+    }
     enum outcome outcome = ask_renew(cluster, "renew\n", line, sentence);
     if (outcome == OUTCOME_OK && sentence[0] != 0) {
         printf("the world keeps its own code, not this release's: %s\n", sentence);

@@ -12,13 +12,15 @@
  * and its system has one of another version. `a 1`: its interpreter starts ahead, and is not through.
  * Directly behind `h` it hears `z 1` if the warning of misc/random.h is due, else `z 0`. The lines
  * of boot_tell (../services/boot.h) follow those about the memory. `g 1`: a graphical session
- * starts at boot, else `g 0`; code without screens says neither.
+ * starts at boot, else `g 0`; code without screens says neither. `k NUMBER`: a cold reboot has
+ * brought the files of that restore point.
  *
  * A system is there as a whole or not at all: when its client goes before the end, what has come is
  * removed, and another client may begin. Of `files` whole ones stay. */
 #include <stdio.h>
 #include <string.h>
 
+#include "include/system_settings.h"
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"
@@ -34,6 +36,7 @@
 #include "objects/world/screen/installation.h"
 #include "objects/world/services/arrival.h"
 #include "objects/world/services/boot.h"
+#include "objects/world/services/own_text.h"
 #include "objects/world/tar/tar_reader.h"
 
 struct request {
@@ -93,7 +96,8 @@ static void finish(struct connection *connection, struct request *request)
     tar_reader_free(request->reader);
     request->reader = NULL;
     if (request->is_system) {
-        devices_init();
+        if (own_node(SETTING_COLD, false) == NULL) /* it would replace links such as /tmp */
+            devices_init();
         state = THERE;
         console_log(told);
     }
@@ -210,6 +214,8 @@ static void begin_system(struct connection *connection, struct words words)
         tell_memory_and_boot(connection);
         say_line(connection, "g %llu\n", screen_starts_at_boot());
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
+        if (arrival_cold_point() != 0)
+            say_line(connection, "k %llu\n", arrival_cold_point());
         if (python_starts_ahead())
             say_line(connection, "a %llu\n", 1);
     }

@@ -36,7 +36,8 @@ static struct {
     char ports[ARRIVAL_PORTS_BYTES_MAX];
     uint64_t later;         /* frames for settings; 0: there are none */
     uint64_t began_from_ns; /* history_from_ns of the history in which it settled */
-    uint64_t reserved[6];
+    uint64_t cold_point;    /* SETTING_COLD; 0: none */
+    uint64_t reserved[5];
 } arrival;
 
 /* --- Settings ----------------------------------------------------------------------------------- */
@@ -61,25 +62,43 @@ static void take_name(void)
     free(name);
 }
 
-static void settle(void)
+static void take_new_system(void)
 {
     size_t bytes;
     char *zone = own_text_read(SETTING_ZONE, &bytes),
          *name = own_text_read(SETTING_ZONE_NAME, NULL);
-    char *ports = own_text_read(SETTING_PORTS, NULL);
     names_begin();
     take_name();
     if (zone != NULL && name != NULL)
         names_offer_zone(name, zone, bytes);
-    if (ports != NULL)
-        (void)snprintf(arrival.ports, sizeof arrival.ports, "%.*s",
-                       (int)strspn(ports, "0123456789 "), ports);
     free(zone);
     free(name);
-    free(ports);
     (void)copy_setting(SETTING_ENVIRONMENT, SERVICES_ENVIRONMENT);
     arrival.has_main = copy_setting(SETTING_MAIN, SERVICES_UNITS "/" SERVICES_MAIN);
     own_remove(SERVICES_STATE);
+}
+
+static void take_own_system(const char *cold_point)
+{
+    for (; *cold_point >= '0' && *cold_point <= '9'; cold_point++)
+        arrival.cold_point = arrival.cold_point * 10 + (uint64_t)(*cold_point - '0');
+    arrival.has_main = own_node(SETTING_MAIN, false) != NULL;
+    names_continue();
+    boot_count_cold_reboot();
+}
+
+static void settle(void)
+{
+    char *ports = own_text_read(SETTING_PORTS, NULL), *cold = own_text_read(SETTING_COLD, NULL);
+    if (cold != NULL)
+        take_own_system(cold);
+    else
+        take_new_system();
+    if (ports != NULL)
+        (void)snprintf(arrival.ports, sizeof arrival.ports, "%.*s",
+                       (int)strspn(ports, "0123456789 "), ports);
+    free(ports);
+    free(cold);
     own_remove(SETTINGS_FOLDER);
     arrival.began_from_ns = abi_info()->history_from_ns;
     arrival.stage = SETTLED;
@@ -180,6 +199,11 @@ void arrival_poll(void)
 bool arrival_has_settled(void)
 {
     return arrival.stage >= TO_BOOT;
+}
+
+uint64_t arrival_cold_point(void)
+{
+    return arrival.cold_point;
 }
 
 bool arrival_has_main(void)

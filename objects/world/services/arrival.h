@@ -19,6 +19,9 @@ void arrival_poll(void);
 bool arrival_has_settled(void);
 bool arrival_has_main(void);
 
+/* The restore point from which a cold reboot has taken the files; 0: none has. */
+uint64_t arrival_cold_point(void);
+
 /* Variables that all programs of the system shall have: NAME=VALUE with a zero behind each, and
  * `*count` of them. From malloc. NULL: there are none, or their file cannot be used; then `*fault`
  * says why (a constant: do not keep it), and otherwise it is NULL. */

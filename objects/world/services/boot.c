@@ -105,6 +105,11 @@ static enum boot_mode choose_mode(void)
                : BOOT_BUILTIN;
 }
 
+void boot_count_cold_reboot(void)
+{
+    STATE(boot).reboots++;
+}
+
 void boot_begin(void)
 {
     STATE(boot).mode = choose_mode();

@@ -24,6 +24,9 @@ struct text;
 /* The first boot of a system that has got its settings. */
 void boot_begin(void);
 
+/* Before boot_begin: the files are those of an earlier boot, so /run is stale. */
+void boot_count_cold_reboot(void);
+
 /* Stop all programs, and boot again unless it `halts`. `at_once`: kill them without notice. */
 void boot_shut_down(bool halts, bool at_once);
 

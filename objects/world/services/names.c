@@ -108,13 +108,33 @@ static void draw_id_of_clone(void)
     free(id);
 }
 
+static void note_place(void)
+{
+    (void)is_new(written.address, abi_info()->address, sizeof written.address);
+    (void)is_new(written.owner_key, abi_info()->ssh_owner_key, sizeof written.owner_key);
+    (void)resolver_is_new();
+}
+
+void names_continue(void)
+{
+    char *text = own_text_read("/etc/hostname", NULL);
+    const char *name = text == NULL ? "" : text;
+    while (*(name += strspn(name, " \t\r\n")) == '#')
+        name += strcspn(name, "\n");
+    if (*name != 0) {
+        memset(system_names[0], 0, SYSTEM_NAME_BYTES);
+        (void)snprintf(system_names[0], SYSTEM_NAME_BYTES, "%.*s", (int)strcspn(name, " \t\r\n"),
+                       name);
+    }
+    free(text);
+    note_place();
+}
+
 void names_begin(void)
 {
     static const char local[] = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n";
     char line[32], *hosts = own_text_read("/etc/hosts", NULL);
-    (void)is_new(written.address, abi_info()->address, sizeof written.address);
-    (void)is_new(written.owner_key, abi_info()->ssh_owner_key, sizeof written.owner_key);
-    (void)resolver_is_new();
+    note_place();
     resolver_line(line);
     own_text_write("/etc/resolv.conf", line, strlen(line));
     if (hosts == NULL || strcmp(hosts, "127.0.0.1 localhost\n") == 0)

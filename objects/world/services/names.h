@@ -8,6 +8,9 @@
 /* A system has come: what it says of the machine that it was made on goes. */
 void names_begin(void);
 
+/* After a cold reboot: no file changes, and the host has the name of /etc/hostname. */
+void names_continue(void);
+
 /* The host's name from now on. */
 void names_set_host(const char *name);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/tar_extensions.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/world/tar/limits.h"
 
@@ -321,10 +322,12 @@ static enum tar_status take_sparse(const struct record *record, struct tar_membe
     return TAR_OK;
 }
 
-static enum tar_status take_attribute(const struct record *record, struct tar_member *member)
+/* The key is the attribute's name, after `skipped` bytes. */
+static enum tar_status take_attribute(const struct record *record, size_t skipped,
+                                      struct tar_member *member)
 {
     char name[NAME_BYTES_MAX + 1];
-    size_t skipped = strlen(ATTRIBUTE_KEY), bytes = record->key_bytes - skipped;
+    size_t bytes = record->key_bytes - skipped;
     if (bytes > NAME_BYTES_MAX || memchr(record->key, 0, record->key_bytes) != NULL)
         return TAR_RECORDS;
     memcpy(name, record->key + skipped, bytes);
@@ -334,6 +337,45 @@ static enum tar_status take_attribute(const struct record *record, struct tar_me
         return TAR_TOO_LONG;
     return attributes_set(&member->attributes, name, record->value, value_bytes) ? TAR_OK
                                                                                  : TAR_MEMORY;
+}
+
+static enum tar_status take_own_attribute(const struct record *record, struct tar_member *member)
+{
+    const char *zero = memchr(record->value, 0, (size_t)(record->end - record->value));
+    if (zero == NULL)
+        return TAR_RECORDS;
+    const struct record inner = {record->value, zero + 1, record->end,
+                                 (size_t)(zero - record->value)};
+    return take_attribute(&inner, 0, member);
+}
+
+/* Exactly `count`, between commas. */
+static bool take_numbers(const struct record *record, uint64_t *numbers, unsigned count)
+{
+    const char *at = record->value;
+    for (unsigned i = 0; i < count && at != NULL; i++)
+        at = take_decimal(at, record->end + 1, i + 1 < count ? ',' : '\n', &numbers[i]);
+    return at == record->end + 1;
+}
+
+static enum tar_status take_times(const struct record *record, struct tar_facts *facts)
+{
+    uint64_t numbers[2] = {0};
+    if (!take_numbers(record, numbers, 2))
+        return TAR_RECORDS;
+    facts->told |= TOLD_CHANGED | TOLD_ACCESSED;
+    facts->changed_ns = numbers[0];
+    facts->accessed_ns = numbers[1];
+    return TAR_OK;
+}
+
+static enum tar_status take_clone(const struct record *record, struct tar_member *member)
+{
+    uint64_t numbers[3] = {0};
+    if (!take_numbers(record, numbers, 3))
+        return TAR_RECORDS;
+    member->next_piece = numbers[1];
+    return tar_add_piece(member, numbers[0], numbers[2]);
 }
 
 static enum tar_status take_fact(const struct record *record, struct tar_facts *facts)
@@ -395,7 +437,13 @@ enum tar_status tar_take_records(const char *text, size_t bytes, struct tar_memb
         else if (is_key(&record, "linkpath"))
             status = take_text(&record, TOLD_LINK, member->link, member);
         else if (begins_with(&record, ATTRIBUTE_KEY))
-            status = take_attribute(&record, member);
+            status = take_attribute(&record, strlen(ATTRIBUTE_KEY), member);
+        else if (is_key(&record, TAR_KEY_XATTR))
+            status = take_own_attribute(&record, member);
+        else if (is_key(&record, TAR_KEY_TIMES))
+            status = take_times(&record, &member->facts);
+        else if (is_key(&record, TAR_KEY_CLONE))
+            status = take_clone(&record, member);
         else if (begins_with(&record, "GNU.sparse."))
             status = take_sparse(&record, member);
         else

@@ -74,6 +74,7 @@ struct tar_facts {
     uint32_t attributes; /* that were told and have no place here */
 };
 
+/* A clone (include/tar_extensions.h) has its pages as one piece, their source as `next_piece`. */
 struct tar_member {
     struct tar_facts facts;
     enum tar_kind kind;

@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/tar_extensions.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
+#include "objects/linux/memory/frames.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/world/tar/limits.h"
 
@@ -194,13 +196,54 @@ static enum outcome put_file(struct tar_member *member, struct node *content, co
     return outcome;
 }
 
+/* A regular file of the first volume that nobody has open or mapped; otherwise NULL. */
+static struct node *find_idle_file(const char *told)
+{
+    char path[PATH_BYTES_MAX + 1];
+    struct place place;
+    if (!clean_path(told, path) || tree_find(tree_root(), path, false, &place) != 0)
+        return NULL;
+    struct node *node = place.node;
+    return node != NULL && S_ISREG(node->mode) && node->volume == NULL && node->opened == 0 ? node
+                                                                                            : NULL;
+}
+
+static bool has_pages(const struct node *file, uint64_t first, uint64_t count)
+{
+    const uint64_t end = PAGE_UP(file->bytes) / PAGE_BYTES;
+    return first <= end && count <= end - first;
+}
+
+static enum outcome put_clone(const struct tar_member *member)
+{
+    struct node *target = find_idle_file(member->path), *source = find_idle_file(member->link);
+    if (target == NULL || source == NULL || member->piece_count != 1)
+        return NO_TARGET;
+    const uint64_t to = member->pieces->at, count = member->pieces->bytes,
+                   from = member->next_piece;
+    if (count > TAR_CLONE_PAGES_MAX || !has_pages(target, to, count) ||
+        !has_pages(source, from, count))
+        return NO_TARGET;
+    if (from + count > source->bytes / PAGE_BYTES && !node_clear_tail(source))
+        return NO_MEMORY;
+    for (uint64_t i = 0; i < count; i++) {
+        if (pages_find(&source->pages, from + i) == 0 || pages_find(&target->pages, to + i) != 0)
+            continue;
+        if (!pages_clone(&target->pages, to + i, &source->pages, from + i))
+            return NO_MEMORY;
+        target->pages.has_stale_tail |= to + i == target->bytes / PAGE_BYTES;
+    }
+    return MADE;
+}
+
 bool tar_put_member(struct tar_member *member, struct node *content, struct tar_count *count)
 {
     char path[PATH_BYTES_MAX + 1];
     if (member->kind == TAR_LABEL)
         return true;
-    enum outcome outcome = !clean_path(member->path, path) ? ABOVE_ROOT
-                           : is_folder_there(member, path) ? MADE
+    enum outcome outcome = !clean_path(member->path, path)       ? ABOVE_ROOT
+                           : (int)member->kind == TAR_TYPE_CLONE ? put_clone(member)
+                           : is_folder_there(member, path)       ? MADE
                                                            : put_file(member, content, path, count);
     if (outcome == NO_MEMORY)
         return false;

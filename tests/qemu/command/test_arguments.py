@@ -112,7 +112,7 @@ ARGUMENTS = {
     "resize": dict.fromkeys(["--size", "--memory", "--world-memory", "--disk"],
                             "resize what_cannot_be"),
     "scrub": {},
-    "world reboot": {"--force": "data_loss forced_reboot"},
+    "world reboot": {"--force": "data_loss forced_reboot", "--cold": "cold_reboot running_world"},
     "world isolation": {"on": "every_command isolation_is_on"},
     "world acknowledge": {},
     "world reset": {},

@@ -2,6 +2,7 @@
 
 import lab
 import test_hosts
+from programs import CORRUPT
 
 
 class HistoryOnHosts(test_hosts.Hosts):
@@ -23,3 +24,19 @@ class HistoryOnHosts(test_hosts.Hosts):
         self.assertEqual(self.ask("print(root.earlier, root.day)"), "monday tuesday")
         self.command("rewind", "DIR", "monday", "--yes")
         self.assertEqual(self.command("exec", "DIR", "print(root.day)"), "monday\n")
+
+
+class ColdRebootOnHosts(test_hosts.Hosts):
+    command = HistoryOnHosts.command
+
+    def test_crashed_world_gives_its_files_and_boots_with_them(self):
+        self.wait_state("ok")
+        self.command("exec", "DIR", "root.day = 'monday'")
+        self.command("world", "isolation", "DIR", "off")
+        self.client.run(lab.EIDOLON, "exec", self.directory, CORRUPT, timeout=300)
+        self.wait_state("degraded")
+        self.assertEqual(self.command("get", "DIR", "day", "-"), "monday")
+        self.command("world", "reboot", "DIR", "--cold")
+        self.command("exec", "DIR", "root.days = [root.day]")
+        self.command("world", "reboot", "DIR", "--cold")
+        self.assertEqual(self.command("exec", "DIR", "print(root.days)"), "['monday']\n")

@@ -93,9 +93,12 @@ class NewCluster(Compose):
         self.app.stop()
         self.app.start()
         self.assertEqual((page(address), self.ps()), ("web", before))
-        self.app.command("world", "reboot")
-        wait_until(lambda: self.inside("web", "wget -qO- db web").stdout == "db\nweb\n", "a boot")
-        self.assertEqual(page(address), "web")
+        for options in (), ("--cold", "--force"):
+            self.app.wait_ok()
+            self.app.command("world", "reboot", *options, timeout_s=600)
+            wait_until(lambda: self.inside("web", "wget -qO- db web").stdout == "db\nweb\n",
+                       "a boot")
+            self.assertEqual(page(address), "web")
         self.assertEqual(self.app.command("log", "--service", "once").split("\n").count("ran"), 1)
 
     def test_a_world_grows_for_its_images_unless_its_size_was_chosen(self):

@@ -9,6 +9,7 @@
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/events/inotify.h"
+#include "objects/linux/files/clone_counts.h"
 #include "objects/linux/files/dropping.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/node_operations.h"
@@ -20,6 +21,7 @@
 
 static _Alignas(4096) uint8_t memory[SMALL_TREE_PAGES][PAGE_BYTES];
 static bool taken[SMALL_TREE_PAGES];
+static unsigned shares[SMALL_TREE_PAGES], clones[SMALL_TREE_PAGES]; /* beyond the first */
 static uint32_t used, allowed, lines;
 static uint64_t now_ns;
 
@@ -82,6 +84,10 @@ void frames_release(uint64_t first, uint64_t count)
     for (uint64_t number = (first - (uint64_t)memory) / PAGE_BYTES; count > 0; number++, count--) {
         CHECK(number < SMALL_TREE_PAGES);
         CHECK(taken[number]);
+        if (shares[number] > 0) {
+            shares[number]--;
+            continue;
+        }
         taken[number] = false;
         used--;
         ASAN_POISON_MEMORY_REGION(memory[number], PAGE_BYTES);
@@ -98,19 +104,41 @@ void spaces_forget_file(const struct node *node)
     (void)node;
 }
 
-/* No file of this tree is cloned. */
+static uint64_t number_of(uint64_t frame)
+{
+    return (frame - (uint64_t)memory) / PAGE_BYTES;
+}
+
 void frame_share(uint64_t frame)
 {
-    (void)frame;
-    abort();
+    shares[number_of(frame)]++;
 }
 
 uint32_t frame_user_count(uint64_t frame)
 {
-    (void)frame;
-    abort();
+    return shares[number_of(frame)] + 1;
 }
 
+/* The world's own counts keep their tables, which would look like lost pages. */
+unsigned clone_counts_get(uint64_t frame)
+{
+    return frame == 0 ? 0 : clones[number_of(frame)];
+}
+
+bool clone_counts_increment(uint64_t frame)
+{
+    clones[number_of(frame)]++;
+    return true;
+}
+
+bool clone_counts_decrement(uint64_t frame)
+{
+    const bool is_cloned = clone_counts_get(frame) > 0;
+    clones[number_of(frame)] -= is_cloned;
+    return is_cloned;
+}
+
+/* No file of this tree is mapped. */
 void rmap_unmap(const struct node *node, uint64_t first, uint64_t end)
 {
     (void)node, (void)first, (void)end;

@@ -36,6 +36,7 @@ struct restoring {
     struct cluster *cluster;
     struct past_moment moment;
     struct copy copy;
+    bool is_cold; /* the present has none of the old sessions and interpreters */
     char source[COMMAND_SOURCE_BYTES_MAX];
     char sessions[COMMAND_SESSION_NAME_BYTES_MAX * 64]; /* of the present */
     char plan[COMMAND_SOURCE_BYTES_MAX / 2];
@@ -180,10 +181,41 @@ static enum outcome import(struct restoring *restoring, bool is_first)
                                  : outcome;
 }
 
+static enum outcome begin_import(struct restoring *restoring)
+{
+    const enum outcome outcome = run(restoring, restoring->cluster, "%s\ncoming = Import(%llu)",
+                                     objects_source, (unsigned long long)restoring->moment.number);
+    if (outcome == OUTCOME_OK && after(restoring, "sessions") != NULL) {
+        text_copy(restoring->sessions, sizeof restoring->sessions, after(restoring, "sessions"));
+    }
+    return outcome;
+}
+
+/* Those of the copy that have variables. Begins in the copy's directory. */
+static enum outcome create_sessions(struct restoring *restoring)
+{
+    char names[sizeof restoring->sessions] = "", *rest = NULL;
+    enum outcome outcome = run(restoring, &restoring->copy.cluster, "prepare_cold_export()");
+    if (outcome == OUTCOME_OK && after(restoring, "sessions") != NULL) {
+        text_copy(names, sizeof names, after(restoring, "sessions"));
+    }
+    outcome = outcome == OUTCOME_OK ? copy_turn_to(restoring->cluster) : outcome;
+    for (const char *name = strtok_r(names, " ", &rest); outcome == OUTCOME_OK && name != NULL;
+         name = strtok_r(NULL, " ", &rest)) {
+        struct exec_request request = request_for(restoring->cluster, "pass");
+        request.target = name;
+        outcome = strlen(name) <= COMMAND_SESSION_NAME_BYTES_MAX && strchr(name, '/') == NULL
+                      ? exec_send(&request)
+                      : fail(restoring, "a session has an invalid name");
+    }
+    return outcome == OUTCOME_OK ? begin_import(restoring) : outcome;
+}
+
 /* Begins in the copy's directory. */
 static enum outcome carry(struct restoring *restoring)
 {
     enum outcome outcome = begin_export(restoring);
+    outcome = outcome == OUTCOME_OK && restoring->is_cold ? create_sessions(restoring) : outcome;
     const char *plan = "[]", *note;
     for (unsigned pass = 0; outcome == OUTCOME_OK && plan != NULL && pass < PASSES_MAX; pass++) {
         text_copy(restoring->plan, sizeof restoring->plan, plan);
@@ -263,13 +295,13 @@ static enum outcome conclude(const struct restoring *restoring)
                         cluster->shown);
 }
 
-enum outcome objects_restore(struct cluster *cluster, const struct arguments *arguments)
+static enum outcome restore_from(struct cluster *cluster, const char *moment, bool is_cold)
 {
     static struct restoring restoring;
     struct system_look look;
     restoring.cluster = cluster;
-    enum outcome outcome =
-        history_find(cluster, COMMAND, arguments_word(arguments, 1), &restoring.moment);
+    restoring.is_cold = is_cold;
+    enum outcome outcome = history_find(cluster, COMMAND, moment, &restoring.moment);
     outcome = outcome == OUTCOME_OK ? system_ask(cluster, COMMAND, &look) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome;
@@ -280,10 +312,8 @@ enum outcome objects_restore(struct cluster *cluster, const struct arguments *ar
                                     "get %s OBJECT --at MOMENT --to OBJECT",
                             command_name(), cluster->shown);
     }
-    outcome = run(&restoring, cluster, "%s\ncoming = Import(%llu)", objects_source,
-                  (unsigned long long)restoring.moment.number);
+    outcome = begin_import(&restoring);
     if (outcome == OUTCOME_OK && after(&restoring, "sessions") != NULL) {
-        text_copy(restoring.sessions, sizeof restoring.sessions, after(&restoring, "sessions"));
         outcome = restore(&restoring);
     }
     outcome = outcome == OUTCOME_OK ? conclude(&restoring) : outcome;
@@ -293,4 +323,14 @@ enum outcome objects_restore(struct cluster *cluster, const struct arguments *ar
                  cluster->shown);
     }
     return outcome;
+}
+
+enum outcome objects_restore(struct cluster *cluster, const struct arguments *arguments)
+{
+    return restore_from(cluster, arguments_word(arguments, 1), false);
+}
+
+enum outcome objects_carry_over(struct cluster *cluster, const char *moment)
+{
+    return restore_from(cluster, moment, true);
 }

@@ -68,6 +68,38 @@ def variables_of(names: dict[str, Any]) -> list[tuple[str, Any]]:
             and (name != "root" or value is not tree.root)]
 
 
+def read_records(copies: Any) -> Iterator[str]:
+    """Takes the latest values that other interpreters have written. Yields notes on the rest."""
+    for entry in list(filter(nodes.is_mark, nodes.of_users())):
+        folders.change(folders.follow_stray, entry.path)
+    for directory in list(folders.known_below(tree.root)):
+        for name in {*copies.names_without_marks(directory), *directory._objects}:
+            key = copies.key_of(directory, name)
+            record = copies.read_record(f"{nodes.SHARED}{key}")[1]
+            if record is None or record[1] == 0:  # this interpreter has written it
+                continue
+            copy = copies.copy_of(key, directory, name)
+            value = directory._objects.setdefault(name, copies.UNREAD)
+            if record[2] == copies.VALUE and not copy.is_assigned and copies.is_stale(copy):
+                copies.receive(copy, value, False)
+            if record[2] != copies.VALUE or copies.is_remote(copy.value()):
+                title = title_of(path_in_tree(directory) or "/", name)
+                yield f"{title} is missing or outdated: only a control loop's process had it"
+
+
+cold_notes: list[str] = []
+
+
+def prepare_cold_export() -> None:
+    """Prints `sessions NAME...`: those that the present needs for their variables."""
+    folders.changing._at_fork_reinit()
+    if folders.copies is not None:
+        cold_notes.extend(read_records(folders.copies))
+        cold_notes.append("control loops have ended, with the variables of their sessions")
+    print("sessions", *(session for session, names in past.names_of_sessions().items()
+                        if session != eidolon.session() and variables_of(names)))
+
+
 class Packer(past.Packer):  # type: ignore[misc]
     def place_of(self, thing: Any) -> object:
         if type(thing) is not tree.Directory:
@@ -83,7 +115,7 @@ class Export:
         values.tokens.clear()
         self.sessions = [name for name in sessions.split() if name != eidolon.session()]
         self.entries = list(objects_in_tree())
-        self.notes: list[str] = []
+        self.notes = list(cold_notes)
         for session, names in past.names_of_sessions().items():
             if session in self.sessions:
                 self.entries += [(session, *variable) for variable in variables_of(names)]

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/verbs/history/copy.h"
 #include "cluster-sim/command/verbs/history/history.h"
 
@@ -72,6 +73,28 @@ static enum outcome carry(const struct thing_way *way, thing_carrier *carry_obje
     return outcome;
 }
 
+/* *is_left: the restore point can run, so nothing was done. */
+static enum outcome carry_from_disks(struct cluster *cluster, uint64_t moment, const char *from,
+                                     const char *to, bool *is_left)
+{
+    struct salvage files = {
+        .cluster = cluster, .what = "get", .moment = moment, .from = from, .to = to};
+    struct salvage_survey then = {.can_run = false};
+    enum outcome outcome = salvage_survey(cluster, "get", moment, &then);
+    *is_left = outcome == OUTCOME_OK && then.can_run;
+    if (outcome != OUTCOME_OK || then.can_run) {
+        return outcome;
+    }
+    progress("the world had crashed or hung then, so only files are read, and no objects");
+    outcome = salvage_read(&files);
+    outcome = outcome == OUTCOME_OK ? salvage_send(&files) : outcome;
+    salvage_close(&files);
+    if (outcome == OUTCOME_OK) {
+        printf("/%s of then is /%s now\n", from, to);
+    }
+    return outcome == OUTCOME_OK && files.damage_count > 0 ? OUTCOME_DEGRADED : outcome;
+}
+
 static bool is_plain_path(const char *path)
 {
     for (const char *name = path;; name++) {
@@ -130,8 +153,13 @@ enum outcome thing_get(struct cluster *cluster, const struct arguments *argument
         return outcome;
     }
     progress("reading %s", past_moment_text(&moment, which));
-    if (!into_world && remote_is_system(cluster)) {
-        return transfer_get(cluster, arguments, moment.number);
+    if (remote_is_system(cluster)) {
+        bool is_left = false;
+        outcome = into_world ? carry_from_disks(cluster, moment.number, from, to, &is_left)
+                             : transfer_get(cluster, arguments, moment.number);
+        if (!is_left) {
+            return outcome;
+        }
     }
     const struct thing_way way = {.then = &copy.cluster,
                                   .now = cluster,

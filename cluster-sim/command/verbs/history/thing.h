@@ -1,8 +1,8 @@
 /* `get --at`: one thing of a moment. The present stays as it is.
  *
- * A copy of the world of then serves it (copy.h), so that the command knows nothing of a world's
- * inside. It comes to this machine as by `get`; with `--to` into the present world, under a name
- * that is free there or has an empty folder:
+ * Files of a Linux world come to this machine straight from the disks, and so do those of a world
+ * that cannot run. Otherwise a copy of the world of then serves it (copy.h). With `--to` it comes
+ * into the present world, under a name that is free there or has an empty folder:
  *
  *   files     by the system's own `tar`, with owners, rights, times and links
  *   objects   any, with all that hangs from it. `root` and names of sessions are the present's. In

@@ -1,0 +1,38 @@
+/* Carries files from a restore point of a Linux world into the running one, without running the
+ * restore point. They pass through an unnamed archive beside the cluster's directory, in which this
+ * works. Failures and damaged files are reported. */
+#ifndef EIDOLON_COMMAND_ROOTFS_SALVAGE_H
+#define EIDOLON_COMMAND_ROOTFS_SALVAGE_H
+
+#include "cluster-sim/command/state/cluster.h"
+
+struct salvage {
+    struct cluster *cluster;
+    const char *what; /* the command, for messages */
+    uint64_t moment;
+    /* Paths without the first slash. Both NULL: the root file system, for a world that has none,
+     * which then reports `cold_point` (include/system_settings.h). */
+    const char *from, *to;
+    unsigned cold_point;
+    /* Results: */
+    int archive; /* a descriptor */
+    uint64_t archive_bytes, member_count, file_count, damage_count;
+    uint64_t world_bytes; /* about what the files take in a world */
+};
+
+/* Call salvage_close in any case. */
+MUST_CHECK enum outcome salvage_read(struct salvage *salvage);
+/* What the world leaves out counts as damage. A root file system arrives whole or not at all. */
+MUST_CHECK enum outcome salvage_send(struct salvage *salvage);
+void salvage_close(struct salvage *salvage);
+
+struct salvage_survey {
+    bool has_system; /* all of its root file system had arrived */
+    bool can_run;    /* it has not crashed, and does not hang */
+};
+
+/* `moment` 0: the present. */
+MUST_CHECK enum outcome salvage_survey(struct cluster *cluster, const char *what, uint64_t moment,
+                                       struct salvage_survey *survey);
+
+#endif
