@@ -101,9 +101,20 @@ static void update(struct crash_suspect *suspect, const struct node *file, bool 
     suspect->changed_ns = STATE(crash_loops).scanned_ns;
 }
 
+/* Between two runs, systemd reports a unit as failed and as inactive for a moment. */
+static bool has_settled(uint64_t since_ns)
+{
+    return STATE(crash_loops).scanned_ns - since_ns >= CRASH_WATCH_S * NS_PER_S;
+}
+
+static bool is_given_up(const struct crash_suspect *suspect)
+{
+    return suspect->activity == CRASH_FAILED && has_settled(suspect->changed_ns);
+}
+
 static bool is_cleared(const struct crash_suspect *suspect)
 {
-    if (suspect->activity == CRASH_FAILED)
+    if (is_given_up(suspect))
         return suspect->restarts < CRASH_LOOP_FAILED_RESTARTS;
     return suspect->restarts == 0 || suspect->activity == CRASH_STOPPED ||
            (suspect->activity == CRASH_RUNS &&
@@ -128,8 +139,8 @@ static bool is_in_loop(const char *name, const struct node *file, bool is_contai
         *suspect = (struct crash_suspect){0};
         return false;
     }
-    all->is_watching |= suspect->activity != CRASH_FAILED;
-    return suspect->activity == CRASH_FAILED || suspect->in_a_row >= CRASH_LOOP_RESTARTS;
+    all->is_watching |= !is_given_up(suspect);
+    return is_given_up(suspect) || suspect->in_a_row >= CRASH_LOOP_RESTARTS;
 }
 
 /* --- Scanning --------------------------------------------------------------------------------- */
@@ -166,6 +177,27 @@ static void scan_directory(const char *path, bool of_containers, char notice[ABI
     }
 }
 
+/* Forgets suspects whose file is gone. False: the file of one may yet come back. */
+static bool forget_missing(void)
+{
+    struct crash_loops *all = &STATE(crash_loops);
+    bool is_complete = true;
+    for (unsigned i = 0; i < CRASH_SUSPECTS_MAX; i++) {
+        struct crash_suspect *suspect = &all->suspects[i];
+        if (suspect->key == 0 || suspect->seen_ns == all->scanned_ns)
+            continue;
+        if (suspect->activity != CRASH_STOPPED) {
+            suspect->activity = CRASH_STOPPED;
+            suspect->changed_ns = all->scanned_ns;
+        }
+        if (has_settled(suspect->changed_ns))
+            *suspect = (struct crash_suspect){0};
+        else
+            is_complete = false;
+    }
+    return is_complete;
+}
+
 static void scan(uint64_t now_ns)
 {
     struct crash_loops *all = &STATE(crash_loops);
@@ -178,9 +210,9 @@ static void scan(uint64_t now_ns)
     scan_directory(SERVICES_STATE, false, notice);
     scan_directory(CONTAINER_STORE "/services", true, notice);
     all->scanned_wall_ns = wall_ns;
-    for (unsigned i = 0; i < CRASH_SUSPECTS_MAX; i++) {
-        if (all->suspects[i].key != 0 && all->suspects[i].seen_ns != now_ns)
-            all->suspects[i] = (struct crash_suspect){0};
+    if (!forget_missing()) {
+        all->is_watching = true;
+        return;
     }
     if (strlen(notice) == sizeof notice - 1)
         memcpy(notice + sizeof notice - sizeof MORE, MORE, sizeof MORE);
