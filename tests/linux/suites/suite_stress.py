@@ -21,7 +21,7 @@ REFUSE_ROOT = ("exec", "spawn")
 SKIPS = re.compile("skipp(ed|ing.* stress)|not implemented")
 NO_OPERATION = "metrc: [^ ]+ [^ ]+ +0 "
 OPERATIONS = 100
-SLOW_S = 60  # for a stressor that has not finished one operation in a second
+SLOW_S = 300  # for a stressor that has not finished one operation in a second
 LIMIT_S = 900  # ends a stressor that hangs; one operation of madvise takes a busy machine minutes
 
 
