@@ -86,6 +86,24 @@ class Services(System):
         await_loops("")
         self.world.pass_time(lambda: self.world.rest() is None, "nothing is due any more")
 
+    def test_a_crash_loop_outlasts_the_states_that_systemd_has_between_two_runs(self):
+        def is_noticed():
+            return b"crash-loop a.service" in bytes.fromhex(self.world.command("notices"))
+
+        self.begin()
+        file = "/run/eidolon/a.service.restarts"
+        for count in range(1, 7):
+            for step in f"echo 2 0 0 {count} >", f"echo 0 1 0 {count} >", "rm ":
+                self.sh(step + file)
+                self.world.command("forward 300")
+                self.sh("true")
+                self.assertEqual(is_noticed(), count >= 5, step)
+        self.world.pass_time(lambda: not is_noticed(), "the unit is forgotten")
+        self.sh(f"echo 0 1 0 5 >{file}")
+        self.world.command("forward 300")
+        self.sh("true")
+        self.world.pass_time(is_noticed, "a unit that was given up is named")
+
     def test_a_daemon_that_ended_starts_again_without_what_it_left(self):
         self.begin(member("daemon", b"sleep 1000 & echo $$ >/run/d.pid; wait"),
                    *unit("d", "Type=forking", "PIDFile=/run/d.pid", "KillMode=mixed",
