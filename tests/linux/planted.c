@@ -71,6 +71,7 @@ int64_t __wrap_linux_rename(uint64_t from, uint64_t to)
     }
     if (strcmp(name, "renamed") == 0)
         __asm__ volatile("" : : "r"(malloc(1)));
+    // NOLINTNEXTLINE(clang-analyzer-unix.Malloc)
     if (strcmp(name, "/old-inotify") == 0) /* last_number follows a pointer */
         ((int *)file_of(OLD_INOTIFY)->state)[2] = INT32_MAX - 1;
     if (strcmp(name, "/unwatched") == 0)
